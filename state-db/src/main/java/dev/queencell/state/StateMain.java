@@ -12,7 +12,9 @@ import dev.queencell.state.edge.ChangeFeed;
 import dev.queencell.state.http.StateApi;
 import dev.queencell.state.mail.Mailer;
 import dev.queencell.state.move.Mover;
+import dev.queencell.state.purge.Dormancy;
 import dev.queencell.state.purge.Purger;
+import dev.queencell.state.purge.Sweeps;
 import dev.queencell.state.session.Sessions;
 import dev.queencell.state.store.Database;
 import dev.queencell.state.usage.MonthlyQuotas;
@@ -60,18 +62,16 @@ public final class StateMain implements AutoCloseable {
             feed, quotas, sessions, history, points, processes, config.sqsPairs(), config.links());
     server = StateApi.start(config.access(), database, ledger, parts);
     Runnable addUp = () -> RollUp.run(database, config.usage().keepDays());
-    Runnable sweep = () -> ledger.change(tx -> tx.change("sessions/sweep"));
     housekeeping
         .every("prune the change feed", 0, PRUNE_INTERVAL_MS, feed::prune)
         .every("check monthly quotas", 0, config.usage().rollUpMs(), quotas::judgeAll)
         .every(
             "begin a month", 0, MONTH_INTERVAL_MS, () -> ledger.change(ChangeFeed::announceMonth))
-        .every(
-            "forget expired links",
-            0,
-            SWEEP_INTERVAL_MS,
-            () -> ledger.change(tx -> tx.change("links/sweep")))
-        .every("forget ended sessions", 0, SWEEP_INTERVAL_MS, sweep);
+        .every("sweep old rows", 0, SWEEP_INTERVAL_MS, new Sweeps(ledger)::run);
+    // The first round waits, so that after an outage tenants and spooled usage come back before it.
+    long dormancyMs = config.usage().rollUpMs();
+    var dormancy = new Dormancy(ledger, config.smtp().isPresent());
+    housekeeping.every("look for dormant tenants", dormancyMs, dormancyMs, dormancy::run);
     addingUp.every("add usage up", 0, config.usage().rollUpMs(), addUp);
     var mailer = new Mailer(ledger, config.smtp(), config.links());
     mailing.every("drop old mails", 0, SWEEP_INTERVAL_MS, mailer::giveUp);

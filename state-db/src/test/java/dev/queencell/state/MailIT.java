@@ -6,9 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.icegreen.greenmail.util.GreenMail;
 import com.icegreen.greenmail.util.ServerSetup;
 import dev.queencell.http.Json;
+import dev.queencell.state.purge.Dormancy;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Ports;
 import dev.queencell.testsupport.TestDatabase;
+import jakarta.mail.internet.MimeMessage;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -66,6 +68,8 @@ class MailIT {
       assertTrue(mails[0].getContent().toString().contains("9 of its 10"));
       assertEquals(1, state.client().get("/api/cp/outbox").body().get("messages").size());
       linksAreMailedOnlyToAccountsAndOnlySoOften(state, server);
+      eachStatusIsMailedOnceWithItsReason(state, server);
+      aMailedWarningLetsADormantTenantBeRemoved(state, server, acme);
     } finally {
       server.stop();
     }
@@ -94,6 +98,52 @@ class MailIT {
       assertEquals(
           i == 0 ? 200 : 404, state.edge("POST", "/api/edge/front/auth/link", body).status());
     }
+  }
+
+  private static void eachStatusIsMailedOnceWithItsReason(RunningState state, GreenMail server)
+      throws Exception {
+    server.purgeEmailFromAllMailboxes();
+    var suspended = "{\"status\": \"suspended\", \"reason\": \"<b>Gebühr</b> %s\"}";
+    var active = "{\"status\": \"active\"}";
+    for (var status : List.of(suspended, suspended, active, active)) {
+      state.client().put("/api/cp/tenants/other/status", status);
+    }
+    var mails = allMailed(state, server);
+    assertEquals(2, mails.length);
+    assertEquals("eve@other.test", mails[0].getHeader("To", ","));
+    assertEquals("other is suspended", mails[0].getSubject());
+    assertTrue(mails[0].getContent().toString().contains("The reason: <b>Gebühr</b> %s"));
+    assertEquals("other is active again", mails[1].getSubject());
+    assertEquals(1, state.client().get("/api/cp/outbox").body().get("messages").size());
+  }
+
+  private static void aMailedWarningLetsADormantTenantBeRemoved(
+      RunningState state, GreenMail server, String acme) throws Exception {
+    server.purgeEmailFromAllMailboxes();
+    state.takeBrokerAway();
+    state.override(acme, "{\"max_idle_days\": 30, \"max_dormant_days\": 7}");
+    state.age(30);
+    state.withLedger(ledger -> new Dormancy(ledger, true).run());
+    var day =
+        state
+            .client()
+            .get("/api/cp/tenants/acme")
+            .body()
+            .at("/dormant/removal_at")
+            .stringValue()
+            .split("T", -1)[0];
+    var mails = allMailed(state, server);
+    assertEquals(1, mails.length);
+    assertEquals("acme will be removed on " + day, mails[0].getSubject());
+    state.age(7);
+    state.withLedger(ledger -> new Dormancy(ledger, true).run());
+    assertEquals("deleting", state.client().get("/api/cp/tenants/acme").text("status"));
+  }
+
+  private static MimeMessage[] allMailed(RunningState state, GreenMail server) {
+    var due = "SELECT count(*) FROM queen_proxy.outbox WHERE mail_at IS NOT NULL";
+    Await.until("the notices are sent", () -> count(state, due) == 0);
+    return server.getReceivedMessages();
   }
 
   private static String member(RunningState state, String slug, String email, String role) {

@@ -2,6 +2,9 @@ package dev.queencell.state;
 
 import dev.queencell.http.Json;
 import dev.queencell.http.Settings;
+import dev.queencell.state.control.Ledger;
+import dev.queencell.state.store.Database;
+import dev.queencell.testsupport.Ports;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -9,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Consumer;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -18,6 +22,7 @@ final class RunningState implements AutoCloseable {
   private final Map<String, String> environment;
   private StateMain service;
   private StateClient client;
+  private Database second;
 
   private RunningState(TestDatabase database, Map<String, String> environment) {
     this.database = database;
@@ -72,6 +77,10 @@ final class RunningState implements AutoCloseable {
   public void close() {
     client.close();
     service.close();
+    if (second != null) {
+      second.close();
+      second = null;
+    }
   }
 
   /** Makes a tenant with one cluster of the same slug; answers the cluster's id. */
@@ -79,6 +88,13 @@ final class RunningState implements AutoCloseable {
     return client
         .post("/api/cp/bootstrap", "{\"tenant_slug\": \"%s\"}".formatted(slug))
         .text("cluster_id");
+  }
+
+  /** Gives the cell an address at which nothing listens. */
+  void takeBrokerAway() {
+    var cell =
+        Json.object().put("slug", "bench").put("base_url", "http://127.0.0.1:" + Ports.free());
+    client.post("/api/cp/cells", cell.toString());
   }
 
   void override(String clusterId, String overrides) {
@@ -157,6 +173,35 @@ final class RunningState implements AutoCloseable {
         var statement = connection.createStatement()) {
       statement.execute(sql);
     }
+  }
+
+  /**
+   * Lets days pass for tenants and their rows; usage by minute and the audit trail keep their
+   * times.
+   */
+  void age(int days) throws SQLException {
+    execute(
+        """
+        SET search_path = queen_proxy;
+        UPDATE tenants SET dormant_since = dormant_since - AGO, removal_at = removal_at - AGO;
+        UPDATE clusters SET created_at = created_at - AGO;
+        UPDATE users SET role_lost_at = role_lost_at - AGO;
+        UPDATE usage_months SET last_active_at = last_active_at - AGO;
+        UPDATE api_keys SET last_used_at = last_used_at - AGO, revoked_at = revoked_at - AGO;
+        UPDATE links SET expires_at = expires_at - AGO;
+        UPDATE revoked_tokens SET expires_at = expires_at - AGO;
+        UPDATE outbox SET created_at = created_at - AGO;
+        UPDATE moves SET next_attempt_at = next_attempt_at - AGO;
+        UPDATE deleted_clusters SET deleted_at = deleted_at - AGO"""
+            .replace("AGO", "interval '%d hours'".formatted(24 * days)));
+  }
+
+  /** Runs a round of periodic work now, as a second service on the same database would. */
+  void withLedger(Consumer<Ledger> round) {
+    if (second == null) {
+      second = Database.open(StateConfig.read(new Settings(environment)).database());
+    }
+    round.accept(new Ledger(second, _ -> {}));
   }
 
   private void open() {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.http.Settings;
+import dev.queencell.http.plan.PlanLimit;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
@@ -140,7 +141,7 @@ class SessionsIT extends FrontFixture {
     var overview = json(console("GET", "/overview", null, token));
     assertEquals("acme", overview.get("slug").stringValue());
     assertEquals("admin", overview.get("role").stringValue());
-    assertEquals(16, overview.get("limits").size());
+    assertEquals(PlanLimit.columns().size() - 1, overview.get("limits").size());
     assertEquals(6, overview.get("features").size(), "what the plan lacks is said too");
     assertTrue(overview.get("push_block").isNull());
     assertEquals("free", overview.at("/plan/code").stringValue());

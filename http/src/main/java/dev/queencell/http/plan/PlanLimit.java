@@ -31,7 +31,9 @@ public enum PlanLimit {
   MAX_BYTES_PER_SEC(Type.RATE, "bytes", 1),
   MAX_MESSAGE_GROUPS(Type.CAP, "groups", 0),
   MAX_OPEN_MESSAGES(Type.CAP, "messages", 0),
-  DEFAULT_RETENTION_SECONDS(Type.DEFAULT, "seconds", 1);
+  DEFAULT_RETENTION_SECONDS(Type.DEFAULT, "seconds", 1),
+  MAX_IDLE_DAYS(Type.AGE, "days", 1),
+  MAX_DORMANT_DAYS(Type.AGE, "days", 7);
 
   /** How a limit counts. Sizes and quotas always refuse; rates and caps only while enforced. */
   public enum Type {
@@ -46,7 +48,9 @@ public enum PlanLimit {
     /** So many units may be used up; then pushes are blocked. */
     QUOTA,
     /** So many units apply where a tenant has chosen nothing; refuses nothing. */
-    DEFAULT
+    DEFAULT,
+    /** So many units may pass; then the tenant-state service acts, enforced or not. */
+    AGE
   }
 
   public static final long BURST_DEFAULT_SECONDS = 2;

@@ -81,7 +81,15 @@ public final class Keys {
     Clusters.refuseDeleting(cluster);
     var minted = wanted.keyHash() == null ? KeyText.mint(cluster.cell()) : null;
     var hash = minted == null ? wanted.keyHash() : minted.hash();
-    var id = tx.one("keys/insert", UUID.class, cluster.id(), wanted.name(), hash, wanted.scopes());
+    var id =
+        tx.one(
+            "keys/insert",
+            UUID.class,
+            cluster.id(),
+            wanted.name(),
+            hash,
+            wanted.scopes(),
+            minted == null);
     if (id.isPresent()) {
       tx.keyCreated(cluster.id(), hash);
       return new Issued(id.get(), false, minted == null ? null : minted.text());

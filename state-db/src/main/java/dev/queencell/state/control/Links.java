@@ -193,6 +193,7 @@ public record Links(String address, boolean mails) {
     if (tx.change("tenants/insert_user", id, link.tenantId(), link.email(), hash) == 0) {
       throw Refusal.conflict("this address has an account already, and can have only one");
     }
+    tx.change("links/made_account", id);
     tx.change("tenants/grant_role", id, cluster.id(), link.role());
     tx.change("links/end_of_address", mailbox(link.email()), link.email(), INVITATION);
     tx.auditUser(

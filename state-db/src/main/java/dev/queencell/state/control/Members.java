@@ -44,6 +44,7 @@ public final class Members {
     }
     if (role == null) {
       tx.change("members/remove", user, clusterId);
+      tx.change("members/note_lost_role", user);
       tx.audit(Target.in(cluster, user), "member_revoked", Json.object().put("role", was));
       tx.clusterChanged(cluster);
     } else {

@@ -76,6 +76,7 @@ public final class SignUp {
     if (!made.created().tenant()) {
       throw Refusal.conflict("the chosen slug is taken; try again");
     }
+    tx.change("links/made_account", made.user().id());
     tx.change("sign_up/made", made.cluster().id(), link.id());
     tx.auditUser(made.user().id(), Target.of(made.cluster()), "signed_up", Json.object());
     return made;

@@ -15,6 +15,7 @@ import dev.queencell.state.control.SqsPairs;
 import dev.queencell.state.control.Target;
 import dev.queencell.state.edge.EdgeViews;
 import dev.queencell.state.policy.Features;
+import dev.queencell.state.purge.Dormancy;
 import dev.queencell.state.session.Sessions;
 import dev.queencell.state.usage.Tallies;
 import io.javalin.config.RoutesConfig;
@@ -89,6 +90,7 @@ record ConsoleRoutes(Ledger ledger, Sessions sessions, SqsPairs sqsPairs, int wa
         .set("monthly_msgs_quota", quota);
     var use = ledger.read(tx -> UseRoutes.Use.of(tx, visit.clusterId()));
     answer.put("status_reason", use.statusReason());
+    answer.putPOJO("dormant", ledger.read(tx -> Dormancy.warning(tx, use.tenantId())).orElse(null));
     answer.set("warnings", use.warnings(cluster.get("limits"), warnPercent));
     answer.putObject("usage").put("month", month.toString()).put("msgs", use.msgs());
     answer.put("push_block", overQuota ? "storage" : monthly ? "monthly_quota" : null);

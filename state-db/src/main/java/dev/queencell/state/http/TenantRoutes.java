@@ -17,6 +17,7 @@ import dev.queencell.state.control.SqsPairs;
 import dev.queencell.state.control.Tenants;
 import dev.queencell.state.control.Users;
 import dev.queencell.state.purge.Deletion;
+import dev.queencell.state.purge.Dormancy;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.time.YearMonth;
@@ -38,6 +39,7 @@ record TenantRoutes(Ledger ledger, SqsPairs sqsPairs) {
     routes.get("/api/cp/tenants/{slug}", json(this::showTenant));
     routes.put("/api/cp/tenants/{slug}/status", json(this::setStatus));
     routes.get("/api/cp/tenants/{slug}/usage", json(this::usage));
+    routes.get("/api/cp/tenants/{slug}/users", json(this::listUsers));
     routes.get("/api/cp/tenants/{slug}/audit", json(this::audit));
     routes.get(
         "/api/cp/tenants/{slug}/purge",
@@ -148,7 +150,8 @@ record TenantRoutes(Ledger ledger, SqsPairs sqsPairs) {
 
   private Object showTenant(Context ctx) {
     var tenant = ledger.read(tx -> Tenants.bySlug(tx, slug(ctx)));
-    return tree(tenant).putPOJO("clusters", clusters(tenant));
+    var warning = ledger.read(tx -> Dormancy.warning(tx, tenant.tenantId())).orElse(null);
+    return tree(tenant).putPOJO("dormant", warning).putPOJO("clusters", clusters(tenant));
   }
 
   private Object setStatus(Context ctx) {
@@ -180,6 +183,12 @@ record TenantRoutes(Ledger ledger, SqsPairs sqsPairs) {
     boolean force = "true".equals(Field.query(ctx, "force").choice(List.of("true", "false")));
     var gone = ledger.write(tx -> Deletion.delete(tx, slug(ctx), force));
     return Answers.of("clusters", gone.orElse(List.of())).put("existed", gone.isPresent());
+  }
+
+  private Object listUsers(Context ctx) {
+    var tenant = ledger.read(tx -> Tenants.bySlug(tx, slug(ctx)));
+    return Answers.of(
+        "users", ledger.rows("members/of_tenant", tenant.tenantId(), Ledger.ROWS_MAX));
   }
 
   private Object createUser(Context ctx) {

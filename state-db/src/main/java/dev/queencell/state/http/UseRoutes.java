@@ -11,6 +11,7 @@ import dev.queencell.state.control.Refusal;
 import dev.queencell.state.edge.EdgeViews;
 import dev.queencell.state.policy.Features;
 import dev.queencell.state.policy.MonthlyQuota;
+import dev.queencell.state.purge.Dormancy;
 import dev.queencell.state.usage.Tallies;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
@@ -34,7 +35,13 @@ record UseRoutes(Ledger ledger, int warnPercent) {
    * @param partitions of the queue with the most
    * @param statusReason the operator's words for a status other than active; or null
    */
-  record Use(long msgs, Long retainedBytes, long queues, long partitions, String statusReason) {
+  record Use(
+      UUID tenantId,
+      long msgs,
+      Long retainedBytes,
+      long queues,
+      long partitions,
+      String statusReason) {
     static Use of(Tx tx, UUID clusterId) throws SQLException {
       return tx.one("billing/use_of_cluster", Use.class, clusterId)
           .orElseThrow(() -> Refusal.clusterUnknown(clusterId));
@@ -96,6 +103,7 @@ record UseRoutes(Ledger ledger, int warnPercent) {
             .put("plan", cluster.get("plan_code").stringValue())
             .put("status", cluster.get("status").stringValue())
             .put("status_reason", use.statusReason());
+    answer.putPOJO("dormant", Dormancy.warning(tx, use.tenantId()).orElse(null));
     answer.set("limits", cluster.get("limits")).set("blocks", cluster.get("blocks"));
     var features = answer.putObject("features");
     Features.NAMES.forEach(

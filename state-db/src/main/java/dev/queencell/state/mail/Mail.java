@@ -1,4 +1,8 @@
 package dev.queencell.state.mail;
 
 /** The subject and the plain text of a mail. */
-record Mail(String subject, String text) {}
+record Mail(String subject, String text) {
+  Mail withConsole(String address) {
+    return new Mail(subject, "%s\n\nThe console: %s/console/".formatted(text, address));
+  }
+}

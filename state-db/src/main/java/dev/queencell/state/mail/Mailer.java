@@ -82,6 +82,15 @@ public final class Mailer {
         : Optional.of(Notices.ofLink(link.get(), links.mint(tx, id)));
   }
 
+  /** A dormant tenant is removed only after its warning was sent. */
+  private void noteSent(Row row) {
+    if (row.kind().equals(Notices.DORMANT)) {
+      var tenantId = row.payload().get("tenant_id").stringValue();
+      var since = row.payload().get("since").stringValue();
+      ledger.change(tx -> tx.change("dormancy/mailed", tenantId, since));
+    }
+  }
+
   private void send(Row row) {
     if (smtp.isEmpty()) {
       // Another process may have a server.
@@ -90,10 +99,11 @@ public final class Mailer {
     var mail =
         row.kind().equals("link")
             ? ledger.write(tx -> ofLink(tx, row))
-            : Notices.of(row.kind(), row.payload());
+            : Notices.of(row.kind(), row.payload()).map(one -> one.withConsole(links.address()));
     try {
       if (mail.isPresent()) {
         smtp.get().send(row.recipient(), mail.get());
+        noteSent(row);
       }
     } catch (AddressException e) {
       LOG.warn("dropped mail {}: {}", row.id(), e.getMessage());

@@ -1,6 +1,9 @@
 package dev.queencell.state.mail;
 
 import dev.queencell.state.control.Links;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.Optional;
 import tools.jackson.databind.JsonNode;
 
@@ -9,6 +12,8 @@ import tools.jackson.databind.JsonNode;
  * cluster_id}, or else to the admins of all clusters of its {@code tenant_id}.
  */
 final class Notices {
+  static final String DORMANT = "tenant_dormant";
+
   private Notices() {}
 
   /** The mail of an outbox row; nothing for a kind that only the operator reads. */
@@ -28,11 +33,14 @@ final class Notices {
           case "cluster_storage_quota_warning" ->
               new Mail(
                   slug + " is near its storage quota",
-                  "At the quota, pushes are refused. The console shows the usage.");
+                  stored(payload) + "At the quota, pushes are refused.");
           case "cluster_storage_quota_blocked" ->
               new Mail(
                   slug + " has used up its storage quota",
-                  "Pushes are refused until the cluster stores less or the quota is raised.");
+                  stored(payload)
+                      + "Pushes are refused until the cluster stores less or the quota is raised.");
+          case "status_set" -> ofStatus(slug, payload);
+          case DORMANT -> ofDormancy(slug, payload);
           default -> null;
         });
   }
@@ -51,6 +59,53 @@ final class Notices {
             text.formatted("Choose a password to join as " + link.role() + ":", address, "a week"))
         : new Mail(
             "Reset your password", text.formatted("Choose a new password here:", address, "a day"));
+  }
+
+  private static Mail ofStatus(String slug, JsonNode payload) {
+    var subject = (payload.hasNonNull("cluster_id") ? "the cluster " : "the tenant ") + slug;
+    var reason =
+        payload.hasNonNull("reason") ? "\nThe reason: " + payload.get("reason").asString() : "";
+    return switch (payload.path("status").asString("")) {
+      case "active" ->
+          new Mail(
+              slug + " is active again",
+              "The operator has made %s active again.%s".formatted(subject, reason));
+      case "suspended" ->
+          new Mail(
+              slug + " is suspended",
+              "The operator has suspended %s. Its requests are refused.%s"
+                  .formatted(subject, reason));
+      default ->
+          new Mail(
+              slug + " takes no pushes",
+              "The operator has blocked the pushes of %s. Consumers can go on.%s"
+                  .formatted(subject, reason));
+    };
+  }
+
+  private static Mail ofDormancy(String slug, JsonNode payload) {
+    var idle =
+        "The tenant %s has not been used for %s days.\n".formatted(slug, payload.path("idle_days"));
+    if (!payload.hasNonNull("removal_at")) {
+      return new Mail(
+          slug + " is dormant", idle + "If you no longer need it, close it in the console.");
+    }
+    var day =
+        LocalDate.ofInstant(Instant.parse(payload.get("removal_at").asString()), ZoneOffset.UTC);
+    return new Mail(
+        "%s will be removed on %s".formatted(slug, day),
+        idle
+            + "On %s (UTC) it will be removed, with its queues, messages, keys and accounts.\n"
+                .formatted(day)
+            + "To keep it, use one of its keys before that day, or open its queues in the console.");
+  }
+
+  private static String stored(JsonNode payload) {
+    return "The cluster %s stores %d of its %d bytes.\n"
+        .formatted(
+            payload.path("slug").asString(""),
+            payload.path("retained_bytes").asLong(0),
+            payload.path("max_retained_bytes").asLong(0));
   }
 
   private static String monthUsed(JsonNode payload) {

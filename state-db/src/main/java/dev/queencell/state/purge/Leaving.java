@@ -32,7 +32,7 @@ public final class Leaving {
     return true;
   }
 
-  /** Shuts a tenant out and begins its purge, at whose end the tenant is removed. */
+  /** Removes a tenant at the wish of a person who is admin of all its clusters. */
   public static void close(Mutation tx, String slug, UUID userId) throws SQLException {
     var tenant =
         tx.one("tenants/lock", Tenants.Tenant.class, slug)
@@ -44,10 +44,15 @@ public final class Leaving {
       throw Refusal.forbidden(
           "this needs the role admin on every cluster, and a tenant without operators");
     }
-    Tenants.setStatus(tx, slug, "deleting");
-    Deletion.purge(tx, slug);
-    tx.change("leaving/close", tenant.tenantId());
+    remove(tx, tenant);
     tx.auditUser(userId, tenant.target(), "tenant_closed", Json.object());
+  }
+
+  /** Shuts a tenant out and begins its purge, at whose end the tenant's rows are deleted. */
+  static void remove(Mutation tx, Tenants.Tenant tenant) throws SQLException {
+    Tenants.setStatus(tx, tenant.slug(), "deleting");
+    Deletion.purge(tx, tenant.slug());
+    tx.change("leaving/close", tenant.tenantId());
   }
 
   /** Removes a closed tenant whose last cluster is purged. */

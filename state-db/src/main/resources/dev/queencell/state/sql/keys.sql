@@ -1,7 +1,7 @@
 -- name: insert
 -- api_keys_key_hash_key decides which of two concurrent inserts wins.
-INSERT INTO queen_proxy.api_keys (cluster_id, name, key_hash, scopes)
-VALUES (?, ?, ?, ?)
+INSERT INTO queen_proxy.api_keys (cluster_id, name, key_hash, scopes, hash_brought)
+VALUES (?, ?, ?, ?, ?)
 ON CONFLICT (key_hash) DO NOTHING
 RETURNING id;
 

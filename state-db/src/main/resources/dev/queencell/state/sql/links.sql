@@ -1,6 +1,6 @@
 -- name: lock
 -- Held until commit, so that two requests never count the same room under a limit.
-SELECT pg_advisory_xact_lock(7140230916);
+SELECT pg_advisory_xact_lock(7140230917);
 
 -- name: of_day
 -- links_mailbox, links_tenant and links_client. Takes mailbox, tenant, client and kind. A stranger has no
@@ -69,6 +69,5 @@ SELECT count(*) FROM queen_proxy.users WHERE tenant_id = ?;
 -- name: mail
 INSERT INTO queen_proxy.outbox (kind, payload, recipient) VALUES ('link', jsonb_build_object('id', ?::uuid), ?);
 
--- name: sweep
--- Reads the whole table. No link expires before its day of counting is over.
-DELETE FROM queen_proxy.links WHERE expires_at < now();
+-- name: made_account
+UPDATE queen_proxy.users SET made_by_link = true WHERE id = ?;

@@ -23,5 +23,19 @@ SELECT EXISTS (
 -- name: remove
 DELETE FROM queen_proxy.cluster_roles WHERE user_id = ? AND cluster_id = ?;
 
+-- name: note_lost_role
+UPDATE queen_proxy.users SET role_lost_at = now() WHERE id = ? AND made_by_link;
+
+-- name: of_tenant
+-- users_tenant, then the primary key of cluster_roles.
+SELECT id AS user_id, email, is_operator AS operator,
+       (SELECT coalesce(jsonb_object_agg(c.slug, r.role), '{}')
+        FROM queen_proxy.cluster_roles r JOIN queen_proxy.clusters c ON c.id = r.cluster_id
+        WHERE r.user_id = u.id) AS roles
+FROM queen_proxy.users u
+WHERE tenant_id = ?
+ORDER BY email
+LIMIT ?;
+
 -- name: set_operator
 UPDATE queen_proxy.users SET is_operator = ? WHERE id = ?;

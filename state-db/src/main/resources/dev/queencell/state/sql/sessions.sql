@@ -17,10 +17,6 @@ INSERT INTO queen_proxy.revoked_tokens (jti, expires_at)
 VALUES (?, ?::timestamptz)
 ON CONFLICT (jti) DO NOTHING;
 
--- name: sweep
--- revoked_tokens_expiry
-DELETE FROM queen_proxy.revoked_tokens WHERE expires_at < now();
-
 -- name: clusters_of_user
 SELECT c.id, c.slug, r.role
 FROM queen_proxy.cluster_roles r

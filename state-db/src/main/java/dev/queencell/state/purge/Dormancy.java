@@ -1,0 +1,162 @@
+package dev.queencell.state.purge;
+
+import dev.queencell.http.Json;
+import dev.queencell.http.sql.Tx;
+import dev.queencell.state.control.Clusters;
+import dev.queencell.state.control.Ledger;
+import dev.queencell.state.control.Mutation;
+import dev.queencell.state.control.Target;
+import dev.queencell.state.control.Tenants;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * Warns the tenants whose clusters have all been idle for their {@code max_idle_days}, and removes
+ * those that stay idle for {@code max_dormant_days} after the warning.
+ *
+ * <p>A removal needs a warning that named its date, and whose date has come. In a cell with mail,
+ * the SMTP server must also have taken the warning; otherwise the tenant is warned anew. Activity
+ * cancels a warning. Operators' tenants and suspended tenants are never dormant.
+ *
+ * <p>Thread-safe; each step is decided under the lock of its tenant.
+ *
+ * @param mails whether the cell has an SMTP server
+ */
+public record Dormancy(Ledger ledger, boolean mails) {
+  /**
+   * A warning that is in force.
+   *
+   * @param removalAt null where the tenant's plans only warn
+   */
+  public record Warning(String since, String removalAt) {}
+
+  private enum Step {
+    NONE,
+    CANCEL,
+    WARN,
+    REMOVE
+  }
+
+  /**
+   * A tenant's activity, terms and warning.
+   *
+   * @param idle every cluster is beyond its {@code max_idle_days}, and the tenant is not exempt
+   * @param returned the tenant was active after the warning
+   * @param removalDays the longest {@code max_dormant_days}; null where one is unlimited
+   * @param warnedDays from the warning to the date that it named; null without a date
+   * @param reached the warning was mailed, or the tenant has no admin to mail it to
+   */
+  private record Standing(
+      UUID id,
+      String slug,
+      boolean idle,
+      boolean warned,
+      boolean returned,
+      Integer removalDays,
+      Integer warnedDays,
+      boolean overdue,
+      boolean reached,
+      String since,
+      String removalAt,
+      int idleDays) {
+    boolean staysDormant() {
+      return warned && idle && !returned;
+    }
+
+    /** Whether the plans now remove later than the warning said, or only one of the two removes. */
+    boolean termsDiffer() {
+      return removalDays == null
+          ? warnedDays != null
+          : warnedDays == null || removalDays > warnedDays;
+    }
+  }
+
+  private static final int PAGE_ROWS = 200;
+
+  /** Warnings and removals of a round. A link's mail waits behind those that are due before it. */
+  private static final int ROUND_STEPS_MAX = 200;
+
+  private static final UUID BEFORE_ALL = new UUID(0, 0);
+
+  /** The tenant's warning; nothing once the tenant is active, also before a round has seen that. */
+  public static Optional<Warning> warning(Tx tx, UUID tenantId) throws SQLException {
+    return standings(tx, List.of(tenantId)).stream()
+        .filter(Standing::staysDormant)
+        .findFirst()
+        .map(tenant -> new Warning(tenant.since(), tenant.removalAt()));
+  }
+
+  /** Takes the next step for each tenant that has one. */
+  public void run() {
+    int steps = 0;
+    for (var page = page(BEFORE_ALL); !page.isEmpty(); page = page(page.getLast().id())) {
+      for (var tenant : page) {
+        var step = next(tenant);
+        if (step == Step.CANCEL || (step != Step.NONE && ++steps <= ROUND_STEPS_MAX)) {
+          ledger.change(tx -> advance(tx, tenant.slug()));
+        }
+      }
+    }
+  }
+
+  private Step next(Standing tenant) {
+    if (!tenant.warned()) {
+      return tenant.idle() ? Step.WARN : Step.NONE;
+    }
+    if (!tenant.staysDormant()) {
+      return Step.CANCEL;
+    }
+    if (tenant.termsDiffer()) {
+      return Step.WARN;
+    }
+    if (!tenant.overdue()) {
+      return Step.NONE;
+    }
+    return mails && !tenant.reached() ? Step.WARN : Step.REMOVE;
+  }
+
+  private void advance(Mutation tx, String slug) throws SQLException {
+    var locked = tx.one("tenants/lock", Tenants.Tenant.class, slug).orElse(null);
+    if (locked == null) {
+      return;
+    }
+    var tenant = standings(tx, List.of(locked.tenantId())).getFirst();
+    switch (next(tenant)) {
+      case NONE -> {}
+      case CANCEL -> {
+        tx.change("dormancy/cancel", tenant.id());
+        tx.auditSystem(locked.target(), "dormancy_ended", Json.object());
+      }
+      case WARN -> warn(tx, tenant);
+      case REMOVE -> {
+        var meta = Json.object().put("since", tenant.since()).put("idle_days", tenant.idleDays());
+        tx.auditSystem(locked.target(), "dormant_tenant_removed", meta);
+        Leaving.remove(tx, locked);
+      }
+    }
+  }
+
+  private static void warn(Mutation tx, Standing tenant) throws SQLException {
+    tx.change("dormancy/warn", tenant.removalDays(), tenant.id());
+    var warned = standings(tx, List.of(tenant.id())).getFirst();
+    var meta =
+        Json.object()
+            .put("idle_days", warned.idleDays())
+            .put("since", warned.since())
+            .put("removal_at", warned.removalAt());
+    tx.auditSystem(Target.inTenant(tenant.id(), tenant.slug()), "dormancy_warned", meta);
+    meta.put("tenant_id", tenant.id().toString()).put("slug", tenant.slug());
+    tx.change("ledger/insert_outbox", "tenant_dormant", meta.toString());
+  }
+
+  private List<Standing> page(UUID after) {
+    return ledger.read(
+        tx -> standings(tx, tx.list("dormancy/candidates", UUID.class, after, PAGE_ROWS)));
+  }
+
+  private static List<Standing> standings(Tx tx, List<UUID> tenantIds) throws SQLException {
+    return tx.list("dormancy/standings", Standing.class, tenantIds, Clusters.DEFAULT_NAMESPACE);
+  }
+}

@@ -1,0 +1,58 @@
+package dev.queencell.state.purge;
+
+import dev.queencell.http.Json;
+import dev.queencell.state.control.Ledger;
+import dev.queencell.state.control.Mutation;
+import dev.queencell.state.control.Target;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * Deletes the rows that have outlived their use, each kind at its age, in short transactions. Usage
+ * has its own ages, in the roll-up. Thread-safe.
+ */
+public record Sweeps(Ledger ledger) {
+  /** A statement, and for how many days it spares a row that has expired, ended or been written. */
+  private record Sweep(String statement, int days) {}
+
+  private record Account(UUID id, UUID tenantId) {}
+
+  private static final List<Sweep> SWEEPS =
+      List.of(
+          new Sweep("sweeps/sessions", 0),
+          new Sweep("sweeps/links", 0),
+          new Sweep("sweeps/queues", 0),
+          new Sweep("sweeps/notices", 90),
+          new Sweep("sweeps/keys", 90),
+          new Sweep("sweeps/moves", 90),
+          new Sweep("sweeps/deleted_clusters", 730));
+
+  /** An address has one account, so an account without a role keeps its owner out of the cell. */
+  private static final int ACCOUNT_WITHOUT_ROLE_DAYS = 30;
+
+  private static final int STEP_ROWS = 1_000;
+
+  public void run() {
+    for (var sweep : SWEEPS) {
+      inSteps(tx -> tx.change(sweep.statement(), sweep.days(), STEP_ROWS));
+    }
+    inSteps(Sweeps::deleteAccounts);
+  }
+
+  private void inSteps(Ledger.Work<Integer> step) {
+    while (ledger.write(step) == STEP_ROWS) {
+      // A full step may have left rows.
+    }
+  }
+
+  private static int deleteAccounts(Mutation tx) throws SQLException {
+    var accounts = tx.list("sweeps/accounts", Account.class, ACCOUNT_WITHOUT_ROLE_DAYS, STEP_ROWS);
+    for (var account : accounts) {
+      tx.change("leaving/delete_user", account.id());
+      tx.auditSystem(
+          Target.inTenant(account.tenantId(), account.id()), "user_deleted", Json.object());
+    }
+    return accounts.size();
+  }
+}

@@ -1,0 +1,60 @@
+-- name: sessions
+-- revoked_tokens_expiry. Like every sweep, takes an age in days and the most rows to delete.
+DELETE FROM queen_proxy.revoked_tokens
+WHERE jti = ANY (ARRAY(
+  SELECT jti FROM queen_proxy.revoked_tokens WHERE expires_at < now() - make_interval(days => ?)
+  ORDER BY expires_at LIMIT ?));
+
+-- name: links
+-- links_expiry. No link expires before its day of counting is over.
+DELETE FROM queen_proxy.links
+WHERE id = ANY (ARRAY(
+  SELECT id FROM queen_proxy.links WHERE expires_at < now() - make_interval(days => ?)
+  ORDER BY expires_at LIMIT ?));
+
+-- name: notices
+-- outbox_created
+DELETE FROM queen_proxy.outbox
+WHERE id = ANY (ARRAY(
+  SELECT id FROM queen_proxy.outbox WHERE created_at < now() - make_interval(days => ?)
+  ORDER BY created_at LIMIT ?));
+
+-- name: keys
+-- api_keys_revoked, then api_keys_cluster. A cluster's newest key stays: a repeated bootstrap mints a key for a
+-- cluster that has no row of one.
+DELETE FROM queen_proxy.api_keys
+WHERE id = ANY (ARRAY(
+  SELECT id FROM queen_proxy.api_keys k
+  WHERE revoked_at < now() - make_interval(days => ?) AND NOT hash_brought
+    AND created_at < (SELECT max(created_at) FROM queen_proxy.api_keys WHERE cluster_id = k.cluster_id)
+  ORDER BY revoked_at LIMIT ?));
+
+-- name: moves
+-- moves_finished. A finished move's next_attempt_at is the end of its last claim.
+DELETE FROM queen_proxy.moves
+WHERE id = ANY (ARRAY(
+  SELECT id FROM queen_proxy.moves
+  WHERE state IN ('done', 'undone') AND next_attempt_at < now() - make_interval(days => ?)
+  ORDER BY next_attempt_at LIMIT ?));
+
+-- name: queues
+-- queues_deleted. A row that an inventory holds may be that of a queue which is back.
+DELETE FROM queen_proxy.queues
+WHERE ctid = ANY (ARRAY(
+  SELECT ctid FROM queen_proxy.queues WHERE deleted_at < now() - make_interval(days => ?)
+  ORDER BY deleted_at LIMIT ? FOR UPDATE SKIP LOCKED));
+
+-- name: deleted_clusters
+-- deleted_clusters_deleted
+DELETE FROM queen_proxy.deleted_clusters
+WHERE id = ANY (ARRAY(
+  SELECT id FROM queen_proxy.deleted_clusters WHERE deleted_at < now() - make_interval(days => ?)
+  ORDER BY deleted_at LIMIT ?));
+
+-- name: accounts
+-- users_role_lost. Holds the accounts' rows against a new role, and yields the accounts.
+SELECT id, tenant_id FROM queen_proxy.users u
+WHERE role_lost_at < now() - make_interval(days => ?) AND NOT is_operator
+  AND NOT EXISTS (SELECT FROM queen_proxy.cluster_roles WHERE user_id = u.id)
+ORDER BY role_lost_at LIMIT ?
+FOR UPDATE SKIP LOCKED;

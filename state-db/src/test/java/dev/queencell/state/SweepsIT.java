@@ -1,0 +1,114 @@
+package dev.queencell.state;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import dev.queencell.http.Json;
+import dev.queencell.http.token.Sha256;
+import dev.queencell.state.purge.Sweeps;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** What goes with age, and what must not. Days pass by moving the stored times back. */
+class SweepsIT extends FrontFixture {
+  @Test
+  void eachKindOfRowGoesAtItsAge() throws Exception {
+    var client = state.client();
+    client.post("/api/cp/clusters/acme/members/reset", "{\"email\": \"vic@acme.test\"}");
+    client.put("/api/cp/tenants/other/status", "{\"status\": \"suspended\"}");
+    client.put("/api/cp/tenants/other/status", "{\"status\": \"deleting\"}");
+    client.delete("/api/cp/tenants/other?force=true");
+    state.execute(
+        """
+        SET search_path = queen_proxy;
+        INSERT INTO queues (cluster_id, name, deleted_at)
+        SELECT id, n, CASE WHEN n > 0 THEN now() END FROM clusters, generate_series(0, 2500) AS n;
+        INSERT INTO revoked_tokens VALUES ('ended', now() + interval '1 day');
+        INSERT INTO moves (id, cluster_id, slug, tenant_id, broker_tenant_uuid, source, target,
+                           max_seconds, drop_ephemeral, state)
+        SELECT 1, id, slug, tenant_id, broker_tenant_uuid, 'bench', 'bench', 1, false, 'done' FROM clusters""");
+
+    assertEquals("links revoked_tokens outbox moves deleted_clusters", filledAfter(0));
+    assertEquals(1, state.count("SELECT count(*) FROM queen_proxy.queues"));
+    assertEquals("outbox moves deleted_clusters", filledAfter(89));
+    assertEquals("deleted_clusters", filledAfter(2));
+    assertEquals("deleted_clusters", filledAfter(638));
+    assertEquals("", filledAfter(2));
+  }
+
+  @Test
+  void revokedKeysGoAndNoRepeatedCallBringsAKeyBack() throws Exception {
+    var client = state.client();
+    var key =
+        "{\"cluster_id\": \"%s\", \"name\": \"%s\", \"scopes\": [\"read\"], \"key_hash\": %s}";
+    var brought = key.formatted(acme, "brought", '"' + Sha256.hex("a key") + '"');
+    client.post("/api/cp/keys", brought);
+    client.post("/api/cp/keys", key.formatted(acme, "newest", null));
+    client.post("/api/cp/keys", key.formatted(other, "second", null));
+    keys("acme", "id").forEach(id -> client.delete("/api/cp/keys/" + id));
+
+    pass(89);
+    assertEquals(List.of("default", "brought", "newest"), keys("acme", "name"));
+    pass(2);
+    assertEquals(List.of("brought", "newest"), keys("acme", "name"));
+    assertEquals(List.of("default", "second"), keys("other", "name"));
+    assertEquals(409, client.post("/api/cp/keys", brought).status());
+    var again = client.post("/api/cp/bootstrap", "{\"tenant_slug\": \"acme\"}");
+    assertFalse(again.body().at("/created/key").booleanValue());
+  }
+
+  @Test
+  void anInvitedAccountGoesAMonthAfterItsLastRole() throws Exception {
+    var client = state.client();
+    var members = "/api/cp/clusters/acme/members";
+    for (var email : List.of("back@acme.test", "left@acme.test", "vic@acme.test")) {
+      var body = Json.object().put("email", email);
+      var invited =
+          client.post(members + "/invitations", body.deepCopy().put("role", "viewer").toString());
+      if (invited.body().hasNonNull("link")) {
+        var token = invited.text("link").split("#", -1)[1];
+        front(
+            "POST",
+            "/auth/link",
+            Json.object().put("token", token).put("password", "a password").toString());
+      }
+      client.call("DELETE", members, body.toString(), "x-queen-cp-token", StateClient.ADMIN_TOKEN);
+    }
+    client.put(members, "{\"email\": \"back@acme.test\", \"role\": \"viewer\"}");
+
+    pass(29);
+    assertEquals(4, accounts().size());
+    pass(2);
+    assertEquals(List.of("ann@acme.test", "back@acme.test", "vic@acme.test"), accounts());
+  }
+
+  private List<String> accounts() {
+    return state.client().get("/api/cp/tenants/acme/users").body().findValuesAsString("email");
+  }
+
+  private List<String> keys(String cluster, String field) {
+    return state
+        .client()
+        .get("/api/cp/clusters/" + cluster + "/keys")
+        .body()
+        .findValuesAsString(field);
+  }
+
+  /** The tables that still have rows after so many more days. */
+  private String filledAfter(int days) throws Exception {
+    pass(days);
+    var filled = new ArrayList<String>();
+    for (var table : List.of("links", "revoked_tokens", "outbox", "moves", "deleted_clusters")) {
+      if (state.count("SELECT count(*) FROM queen_proxy." + table) > 0) {
+        filled.add(table);
+      }
+    }
+    return String.join(" ", filled);
+  }
+
+  private void pass(int days) throws Exception {
+    state.age(days);
+    state.withLedger(ledger -> new Sweeps(ledger).run());
+  }
+}
