@@ -35,11 +35,16 @@ Usage: tools/tenant.sh [--home DIR] COMMAND … [--json]
   revoke KEY-ID                     takes effect at once
   user SLUG EMAIL [--password-file FILE]
                                     an account in a tenant, or a new password for the account
+  users SLUG                        a tenant's accounts, also those without a role
+  delete-user EMAIL                 an account, unless it is an operator or a cluster's last admin
   member CLUSTER EMAIL ROLE         admin, producer, consumer, viewer, or none
   members CLUSTER
   link CLUSTER EMAIL [--invite ROLE] [--copy]
                                     a one-time link that resets a password, or invites; it is
                                     printed where the cell has no mail, and with --copy
+  sign-up [off|code|open] [--plan CODE] [--per-day N] [--contact TEXT] [--terms-file FILE]
+          [--new-code]              show or change how strangers sign up; a code is shown this once
+  sign-up-link REQUEST-ID           the link of a request that waits because the cell has no mail
   usage SLUG [--month 2026-11]      the numbers of an invoice
   export [--month 2026-11]          a month of all tenants, deleted ones too, as CSV
   audit SLUG [--rows N]             what was done, newest first
@@ -73,7 +78,7 @@ while (($# > 0)); do
   esac
   shift
 done
-take_help 'name= cluster= plan= cell= email= password-file= scopes= overlap= month= rows= capacity= class= secret-file= max-seconds= search= after= sort= offset= like= invite= copy reason= idle-days= troubled drop-ephemeral clear yes force json' "${words[@]}"
+take_help 'name= cluster= plan= cell= email= password-file= scopes= overlap= month= rows= capacity= class= secret-file= max-seconds= search= after= sort= offset= like= invite= copy reason= idle-days= per-day= contact= terms-file= new-code troubled drop-ephemeral clear yes force json' "${words[@]}"
 if ((${#words[@]} == 0)); then
   usage >&2
   exit 2

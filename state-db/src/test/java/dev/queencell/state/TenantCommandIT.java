@@ -258,6 +258,37 @@ class TenantCommandIT {
     assertEquals(0, run("member", "acme", "carol@acme.test", "viewer").code());
   }
 
+  @Test
+  void theSignUpIsSetAndAccountsAreListedAndDeleted() throws Exception {
+    state.restartWith("QUEEN_PROXY_JWT_SECRET", FrontFixture.SECRET);
+    assertTrue(run("sign-up").out().startsWith("mode     off\n"));
+    assertEquals(2, run("sign-up", "--new-code").code());
+    assertEquals(1, run("sign-up", "ajar").code());
+    var terms =
+        Files.writeString(folder.resolve("terms.txt"), "Be kind.\nPay nothing.\n").toString();
+    var first = run("sign-up", "code", "--plan", "dev", "--terms-file", terms, "--json").json();
+    var changed = run("sign-up", "--per-day", "5").out();
+    assertEquals(
+        "mode     code\nplan     dev\nper_day  5\nterms    Be kind.\nPay nothing.\n", changed);
+    var second = run("sign-up", "--new-code", "--json").json();
+    for (var rules : List.of(first, second)) {
+      var body = Json.object().put("email", "new@new.test").set("code", rules.get("code"));
+      var asked = state.edge("POST", "/api/edge/front/auth/sign-up", body);
+      assertEquals(rules.equals(second) ? 200 : 403, asked.status());
+    }
+    var request = run("sign-up").out().lines().toList().getLast().split(" +", -1);
+    assertEquals("new@new.test", request[1]);
+    assertTrue(run("sign-up-link", request[0]).out().startsWith("/console/link#"));
+
+    run("create", "acme", "--email", "ann@acme.test");
+    run("user", "acme", "bob@acme.test");
+    assertTrue(run("users", "acme").out().contains("bob@acme.test  {}"));
+    assertTrue(run("delete-user", "ann@acme.test").err().contains("last admin"));
+    assertEquals("bob@acme.test is deleted\n", run("delete-user", "bob@acme.test").out());
+    assertEquals(0, run("delete-user", "bob@acme.test").code());
+    assertFalse(run("users", "acme").out().contains("bob@"));
+  }
+
   private String status() {
     return state.client().edge("/api/edge/clusters/by-slug/acme").text("status");
   }

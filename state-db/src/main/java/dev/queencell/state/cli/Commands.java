@@ -29,6 +29,10 @@ import tools.jackson.databind.node.ObjectNode;
       LinkCommand.class,
       ListCommands.Tenants.class,
       ListCommands.Top.class,
+      PeopleCommands.SignUp.class,
+      PeopleCommands.SignUpLink.class,
+      PeopleCommands.Users.class,
+      PeopleCommands.DeleteUser.class,
       UsageExport.class,
       PlanCommands.Plans.class,
       PlanCommands.Define.class
@@ -90,10 +94,11 @@ final class Commands {
     var answer = plane.get("/tenants/" + part(slug));
     var clusters =
         Table.of(answer.get("clusters"), "slug", "status", "plan_code", "cell", "overrides", "id");
+    var dormant = answer.hasNonNull("dormant") ? "\ndormant " + answer.get("dormant") : "";
     print(
         answer,
-        "%s  %s  (%s)\n\n%s"
-            .formatted(slug, text(answer, "status"), text(answer, "name"), clusters));
+        "%s  %s  (%s)%s\n\n%s"
+            .formatted(slug, text(answer, "status"), text(answer, "name"), dormant, clusters));
   }
 
   @Command

@@ -1,0 +1,130 @@
+package dev.queencell.state.cli;
+
+import static dev.queencell.state.cli.ControlPlane.part;
+
+import dev.queencell.http.Json;
+import dev.queencell.http.TextFile;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParentCommand;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/** The commands of {@code tools/tenant.sh} for the sign-up, and to list and delete accounts. */
+final class PeopleCommands {
+  private PeopleCommands() {}
+
+  /** Shows the rules of the sign-up and its waiting requests, after changing the named rules. */
+  @Command(name = "sign-up")
+  static final class SignUp implements Runnable {
+    @ParentCommand private Commands commands;
+
+    @Parameters(paramLabel = "off | code | open", arity = "0..1")
+    private String mode;
+
+    @Option(names = "--plan")
+    private String plan;
+
+    @Option(names = "--per-day")
+    private Long perDay;
+
+    @Option(names = "--contact")
+    private String contact;
+
+    @Option(names = "--terms-file")
+    private Path termsFile;
+
+    @Option(names = "--new-code")
+    private boolean newCode;
+
+    @Override
+    public void run() {
+      var answer = commands.plane.get("/sign-up");
+      var wantedMode = mode == null ? answer.get("mode").stringValue() : mode;
+      if (newCode && !wantedMode.equals("code")) {
+        throw commands.wrongUse("--new-code goes with: sign-up code");
+      }
+      var changes = changes();
+      if (newCode || changes.valueStream().anyMatch(value -> !value.isNull())) {
+        answer =
+            commands.plane.put(
+                "/sign-up", changes.put("mode", wantedMode).put("new_code", newCode));
+      }
+      commands.print(answer, describe(answer));
+    }
+
+    private ObjectNode changes() {
+      try {
+        return Json.object()
+            .put("mode", mode)
+            .put("plan", plan)
+            .put("per_day", perDay)
+            .put("contact", contact)
+            .put("terms", termsFile == null ? null : TextFile.read(termsFile).strip());
+      } catch (IOException e) {
+        throw new CommandException("can't read %s: %s".formatted(termsFile, e));
+      }
+    }
+
+    private static String describe(JsonNode answer) {
+      var rules =
+          Stream.of("mode", "code", "plan", "per_day", "contact", "terms")
+              .filter(answer::hasNonNull)
+              .map(name -> "%-8s %s".formatted(name, answer.get(name).asString()))
+              .collect(Collectors.joining("\n"));
+      var waiting = answer.get("waiting");
+      return waiting.isEmpty() ? rules : rules + "\n\n" + Table.of(waiting, "id", "email");
+    }
+  }
+
+  /** Prints the link of a waiting request, for the operator to send. */
+  @Command(name = "sign-up-link")
+  static final class SignUpLink implements Runnable {
+    @ParentCommand private Commands commands;
+
+    @Parameters(paramLabel = "REQUEST-ID")
+    private String id;
+
+    @Override
+    public void run() {
+      var answer = commands.plane.post("/sign-up/" + part(id) + "/link", Json.object());
+      commands.print(answer, answer.get("link").stringValue());
+    }
+  }
+
+  /** Lists a tenant's accounts, also those without a role. */
+  @Command(name = "users")
+  static final class Users implements Runnable {
+    @ParentCommand private Commands commands;
+
+    @Parameters(paramLabel = "SLUG")
+    private String slug;
+
+    @Override
+    public void run() {
+      var answer = commands.plane.get("/tenants/" + part(slug) + "/users");
+      commands.print(
+          answer, Table.of(answer.get("users"), "email", "roles", "operator", "user_id"));
+    }
+  }
+
+  @Command(name = "delete-user")
+  static final class DeleteUser implements Runnable {
+    @ParentCommand private Commands commands;
+
+    @Parameters(paramLabel = "EMAIL")
+    private String email;
+
+    @Override
+    public void run() {
+      var answer = commands.plane.delete("/users", Json.object().put("email", email));
+      var text = answer.get("existed").asBoolean() ? "%s is deleted" : "there is no account '%s'";
+      commands.print(answer, text.formatted(email));
+    }
+  }
+}
