@@ -107,7 +107,7 @@ class SharesIT extends EdgeFixture {
     assertEquals(200, post("transaction", operations(ack)).status());
     assertEquals(
         200, post("locks", operations("{\"op\":\"renew\"},{\"op\":\"release\"}")).status());
-    assertRefused(429, "rate_limited", post("transaction", operations(ack + "," + push)));
+    assertRefused(403, "quota_exceeded", post("transaction", operations(ack + "," + push)));
     assertRefused(429, "rate_limited", post("locks", operations("{\"op\":\"acquire\"}")));
 
     var counted =

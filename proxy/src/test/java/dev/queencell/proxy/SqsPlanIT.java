@@ -92,7 +92,7 @@ class SqsPlanIT extends EdgeFixture {
     send("one");
     send("two");
     var handle = receive().at("/0/ReceiptHandle").stringValue();
-    override("{'max_req_per_sec':0}");
+    override("{'max_req_per_sec':0,'req_burst':1}");
 
     assertError(REQUEST_THROTTLED, json("SendMessage", "{'QueueUrl':'q','MessageBody':'x'}"));
     var hide = "{'QueueUrl':'q','ReceiptHandle':'%s','VisibilityTimeout':600}".formatted(handle);

@@ -38,13 +38,18 @@ final class Refusals {
   static HttpProblem of(Denial denial) {
     var text = denial.getMessage();
     return switch (denial.reason()) {
-      case REQUESTS, MESSAGES, BYTES, PARKED_POPS -> rateLimited(text, denial.retrySeconds());
-      case QUEUES, PARTITIONS, RETENTION -> new HttpProblem(403, text, "quota_exceeded");
+      case REQUESTS, MESSAGES, BYTES, PARKED_POPS ->
+          denial.retrySeconds() > 0 ? rateLimited(text, denial.retrySeconds()) : overQuota(text);
+      case QUEUES, PARTITIONS, RETENTION -> overQuota(text);
       case STORAGE -> new HttpProblem(403, text, "storage_quota_exceeded");
       case ITEMS -> tooLarge(text).because("too_many_messages");
       case SIZE -> tooLarge(text);
       case REPLAY_DEST -> invalidRequest(text);
     };
+  }
+
+  private static HttpProblem overQuota(String text) {
+    return new HttpProblem(403, text, "quota_exceeded");
   }
 
   /** Where a denial counts in its cluster's usage; null for nowhere. */

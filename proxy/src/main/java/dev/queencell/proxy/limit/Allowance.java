@@ -117,6 +117,8 @@ public final class Allowance {
     } else if (purpose == Purpose.SETTLE) {
       use.overdrawRequest();
       return rules.enforced.getAsBoolean() ? use.excessPauseMs(1) : 0;
+    } else if (purpose == Purpose.PRODUCE && limits.requestBurst() == 0) {
+      deny(new Denial(Reason.REQUESTS, "req_burst is 0, so the plan allows no push"));
     } else {
       deny(new Denial(Reason.REQUESTS, "request rate limit exceeded", waitSeconds));
     }

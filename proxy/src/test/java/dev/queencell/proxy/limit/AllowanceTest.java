@@ -116,6 +116,15 @@ class AllowanceTest implements Allowance.Notes {
   }
 
   @Test
+  void aPushIsNotToldToRetryAtARequestBurstOfZero() {
+    var cluster = TestClusters.of("closed", FREE.limits().with(PlanLimit.REQ_BURST, 0));
+    var rules = new Allowance.Rules(1_000, 1, () -> true, null, this);
+    var allowance = new Allowance(rules, cluster, cell.ofRequest(cluster));
+    var denial = assertThrows(Denial.class, () -> allowance.takeRequest(Purpose.PRODUCE));
+    assertEquals(0, denial.retrySeconds());
+  }
+
+  @Test
   void noRequestIsTooLargeForTheByteRate() {
     var large = request();
     assertEquals(0, large.bytesPauseMs());
