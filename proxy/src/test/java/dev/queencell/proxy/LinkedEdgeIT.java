@@ -29,6 +29,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The proxy and a broker that offers a link: what crosses it, and what a broken side does. */
 class LinkedEdgeIT extends EdgeFixture {
@@ -179,12 +181,14 @@ class LinkedEdgeIT extends EdgeFixture {
     }
   }
 
-  @Test
-  void aLeaseWhoseAnswerCrossesTheEndOfItsClientIsGivenBackAlsoWithoutAWait() throws Exception {
+  @ParameterizedTest
+  @ValueSource(ints = {15, 70_000, 1_000_000})
+  void aLeaseWhoseAnswerCrossesTheEndOfItsClientIsGivenBackAlsoWithoutAWait(int answerBytes)
+      throws Exception {
     try (var socket = call("GET", POP + "parked").open()) {
       var first = broker.parked.take();
       socket.shutdownOutput();
-      awaitHalfClose(first).send(200, NO_MESSAGES, NO_MESSAGES.length, () -> {});
+      awaitHalfClose(first).send(200, broker.large, answerBytes, () -> {});
 
       assertEquals(204, EdgeClient.read(socket.getInputStream(), "GET").status());
       var again = awaitHalfClose(broker.parked.take());

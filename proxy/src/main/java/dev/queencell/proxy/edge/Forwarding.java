@@ -251,19 +251,39 @@ final class Forwarding implements AnswerReceiver {
 
   @Override
   public boolean more() {
-    return answer.isInOnePiece() || answer.pass(call::resume, this::clientLeft);
+    if (answer.isInOnePiece()) {
+      return true;
+    }
+    if (crossesClientEnd()) {
+      call.cancel();
+      withhold();
+      return false;
+    }
+    return answer.pass(call::resume, this::clientLeft);
+  }
+
+  /** Whether the broker leased the messages before it heard that the client has left. */
+  private boolean crossesClientEnd() {
+    return clientEnded
+        && returnLease != null
+        && !answer.isBegun()
+        && !(exchange.route.acksAndPops() && answer.isInOnePiece() && !answer.hasMessages());
+  }
+
+  /** Gives the lease back, and answers without its messages. */
+  private void withhold() {
+    returnLease.run();
+    leave();
+    edge.metrics.clientGone();
+    reply.nothing();
   }
 
   @Override
   public void ends() {
     if (answer.isRefusal()) {
       guarded(this::refused);
-    } else if (clientEnded && answer.isInOnePiece() && attempts.hasLeased(answer)) {
-      // The broker leased the messages before it heard that the client has left.
-      attempts.returnLease();
-      leave();
-      edge.metrics.clientGone();
-      reply.nothing();
+    } else if (crossesClientEnd()) {
+      withhold();
     } else {
       if (clientEnded) {
         edge.metrics.clientGone();
