@@ -97,7 +97,7 @@ public final class BodyMemory {
     }
 
     /** Whether this is the one body that goes on uncounted; other bodies may wait for its end. */
-    public boolean isLastResort() {
+    boolean isLastResort() {
       return uncounted;
     }
 

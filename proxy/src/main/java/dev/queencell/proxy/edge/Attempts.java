@@ -189,11 +189,6 @@ final class Attempts {
     call.replace(request(), timeoutMs());
   }
 
-  /** Whether an answer in one piece brings messages under a lease. */
-  boolean hasLeased(Relay answer) {
-    return mayLease(answer.status()) && (!exchange.route.acksAndPops() || answer.hasMessages());
-  }
-
   /** Whether an answer of this status may bring messages under a lease. */
   boolean mayLease(int status) {
     return leaseId != null && status == Status.OK && !PopQuery.autoAcks(exchange.sentQuery);
@@ -237,8 +232,8 @@ final class Attempts {
 
   /** Lets the request wait for its broker; null when it may not, or when there is no room. */
   WaitingRoom.Ticket awaitBroker(Trouble trouble, Runnable back, Runnable late) {
-    // An over-budget body must not hold up other bodies, and a begun upload can't be replayed.
-    if (exchange.share.isLastResort() || (uploads() && upload.isBegun()) || !mayRepeat(trouble)) {
+    // A begun upload can't be replayed.
+    if ((uploads() && upload.isBegun()) || !mayRepeat(trouble)) {
       return null;
     }
     again = true;

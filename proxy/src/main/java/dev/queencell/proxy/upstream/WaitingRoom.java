@@ -153,7 +153,7 @@ public final class WaitingRoom implements AutoCloseable {
     return waiting.get();
   }
 
-  /** Bytes that they hold. */
+  /** Bytes that they count for, see {@link RoomUse}. */
   public long bytes() {
     return use.bytes();
   }

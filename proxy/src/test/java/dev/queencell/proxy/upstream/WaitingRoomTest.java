@@ -69,12 +69,17 @@ class WaitingRoomTest {
   }
 
   private WaitingRoom.Ticket enter(String tenant, String name, boolean needsOwner, long waitMs) {
+    return enter(tenant, name, needsOwner, waitMs, 100);
+  }
+
+  private WaitingRoom.Ticket enter(
+      String tenant, String name, boolean needsOwner, long waitMs, long bytes) {
     return room.enter(
         new WaitingRoom.Guest(
             address,
             tenant,
             true,
-            100,
+            bytes,
             needsOwner,
             System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(waitMs),
             () -> heard.add(name),
@@ -178,6 +183,17 @@ class WaitingRoomTest {
     }
     assertNull(enter("a", "out", true, 20_000));
     assertNotNull(enter("b", "in", true, 20_000));
+  }
+
+  @Test
+  void aRequestThatIsLargerThanTheRoomWaitsAndLeavesRoomForTheOthers() {
+    var large = enter("a", "large", true, 20_000, 3 * BYTES_MAX);
+    assertNotNull(large);
+    var small = enter("b", "small", true, 20_000);
+    assertNotNull(small);
+    large.leave();
+    small.leave();
+    assertEquals(0, room.bytes());
   }
 
   @Test
