@@ -2,6 +2,7 @@ package dev.queencell.broker.message;
 
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.Transactions.Push;
+import dev.queencell.broker.kv.ParsedKeys;
 import dev.queencell.broker.timers.ParsedTimers;
 import java.util.List;
 import java.util.stream.Stream;
@@ -12,6 +13,10 @@ public final class ParsedPushes {
 
   public static List<PushItem> ofPush(byte[] body) {
     return PushBody.parse(body, null);
+  }
+
+  public static ParsedKeys keysOfTransaction(byte[] body) {
+    return ParsedKeys.of(TransactionBody.parse(body, null).kv());
   }
 
   /** The pushes of a transaction, and then the timers that it schedules. */

@@ -6,7 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.entries.Refusal;
 import dev.queencell.broker.ephemeral.ParsedEphemeral;
+import dev.queencell.broker.kv.ParsedKeys;
 import dev.queencell.broker.message.ParsedPushes;
 import dev.queencell.broker.streams.ParsedCycle;
 import dev.queencell.broker.timers.ParsedTimers;
@@ -38,6 +40,38 @@ class CountAgreementTest {
       }
     }
     assertTrue(takenWithMessages > SEEDS / 10, "bodies with messages: " + takenWithMessages);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"KV", "TRANSACTION"})
+  void theProxyCountsTheKeysThatTheBrokerWrites(Shape shape) {
+    int takenWithWrites = 0;
+    for (long seed = 0; seed < SEEDS; seed++) {
+      var body = new OddBodies(seed * 7_919).next(shape);
+      var taken = keysTakenByBroker(shape, body);
+      if (taken != null) {
+        var shown = "seed " + seed + ": " + new String(body, UTF_8);
+        var found = PushScan.scan(body, shape, false);
+        assertNotNull(found, shown);
+        var state = found.state();
+        assertEquals(taken.operations() > 0, state.hasKv(), shown);
+        if (taken.writes() > 0 || !state.hasTimers()) {
+          assertEquals(taken.writes() > 0, state.grows(), shown);
+        }
+        assertTrue(state.bytes() >= taken.valueBytes(), shown);
+        takenWithWrites += taken.writes() > 0 ? 1 : 0;
+      }
+    }
+    assertTrue(takenWithWrites > SEEDS / 20, "bodies with writes: " + takenWithWrites);
+  }
+
+  /** Null when the broker refuses the body. */
+  private static ParsedKeys keysTakenByBroker(Shape shape, byte[] body) {
+    try {
+      return shape == Shape.KV ? ParsedKeys.ofBatch(body) : ParsedPushes.keysOfTransaction(body);
+    } catch (HttpProblem | Refusal refusal) {
+      return null;
+    }
   }
 
   private static void assertCounted(

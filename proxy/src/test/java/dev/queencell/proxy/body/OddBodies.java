@@ -37,11 +37,15 @@ final class OddBodies {
   private String body(Shape shape) {
     return switch (shape) {
       case PUSH -> object(list("items", this::message));
-      case TRANSACTION -> object(list("operations", this::operation), list("timers", this::timer));
+      case TRANSACTION ->
+          object(
+              list("operations", this::operation),
+              list("timers", this::timer),
+              list("kv", this::onKey));
       case CYCLE -> object(list("push_items", () -> oneIn(8) ? object() : message()));
       case EPHEMERAL -> object(new Field("queue", this::name), list("messages", this::message));
       case TIMERS -> oneIn(3) ? array(this::timer) : object(list("operations", this::timer));
-      case KV -> throw new IllegalArgumentException("operations on keys carry no messages");
+      case KV -> oneIn(3) ? array(this::onKey) : object(list("operations", this::onKey));
     };
   }
 
@@ -68,6 +72,17 @@ final class OddBodies {
         new Field("txn", this::name),
         new Field("delayMs", () -> "5"),
         new Field("payload", () -> string(oneOf("", "MQ==", "MQ", "MTI=", "MTIz", "MTIzNA=="))));
+  }
+
+  private String onKey() {
+    var op = new Field("op", () -> string(oneOf("put", "putIfAbsent", "incr", "get", "delete")));
+    var namespace = new Field("ns", () -> string("n"));
+    var key = new Field("key", () -> string("k" + random.nextInt(100)));
+    var value = new Field("value", this::value);
+    var ttl = new Field("ttlSeconds", () -> "5");
+    return oneIn(3)
+        ? object(op, namespace, key, value, ttl, new Field("delta", () -> "1"))
+        : object(op, namespace, key, value, ttl);
   }
 
   private Field list(String name, Supplier<String> element) {
