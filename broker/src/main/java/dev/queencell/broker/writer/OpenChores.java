@@ -148,10 +148,12 @@ final class OpenChores {
   }
 
   /**
-   * Whether an expiring lease holds only this message. If it holds several, in any partitions, the
-   * first call marks them all, so that the last of them is not taken for the only one.
+   * Whether an expiring lease was given for only this message. A message of a larger pop may never
+   * have run, and is marked to come alone. A restart forgets the size of a pop, so then the
+   * messages that the lease still holds count, in any partitions.
    */
   private boolean singleOutLease(MessageCursor cursor, OpenMessage message) {
+    message.alone |= message.leaseSize > 1;
     if (message.leaseSize == 1 || message.alone) {
       return message.leaseSize == 1;
     }

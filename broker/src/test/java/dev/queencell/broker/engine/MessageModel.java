@@ -35,6 +35,9 @@ final class MessageModel {
     /** It has failed, or its lease has expired, so it comes again in a pop of its own. */
     boolean suspect;
 
+    /** The messages of its last pop; 0 after a restart. */
+    int popSize;
+
     Message(String text, long dueMs) {
       this.text = text;
       this.dueMs = dueMs;
@@ -83,6 +86,7 @@ final class MessageModel {
   void deliver(List<Message> offer, String lease, long untilMs) {
     for (var message : offer) {
       message.deliveries++;
+      message.popSize = offer.size();
       message.done = lease == null;
       message.lease = lease;
       message.dueMs = untilMs;
@@ -165,11 +169,12 @@ final class MessageModel {
     for (var message : messages) {
       if (message.lease != null && message.dueMs <= nowMs) {
         var held = heldBy(message.lease);
+        boolean isBatch = Math.max(held.size(), message.popSize) > 1;
         for (var expired : held) {
           expired.lease = null;
-          expired.suspect |= held.size() > 1 || options.countsDeliveries();
+          expired.suspect |= isBatch || options.countsDeliveries();
         }
-        if (options.countsDeliveries() && held.size() == 1) {
+        if (options.countsDeliveries() && !isBatch) {
           charge(message, options);
         }
       }
@@ -185,7 +190,10 @@ final class MessageModel {
 
   /** What was in memory only is gone. */
   void restart() {
-    messages.forEach(message -> message.suspect = false);
+    for (var message : messages) {
+      message.suspect = false;
+      message.popSize = 0;
+    }
   }
 
   private List<Message> heldBy(String lease) {

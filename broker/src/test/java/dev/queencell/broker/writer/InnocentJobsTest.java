@@ -123,6 +123,24 @@ class InnocentJobsTest {
     assertEquals(List.of("bad", "worse"), deadLetters());
   }
 
+  /** Queen MQ's libraries drop the rest of a batch after a failure, and don't tell the broker. */
+  @ParameterizedTest
+  @CsvSource({"shared,1", "shared,3", "ordered,1", "ordered,3"})
+  void jobsThatAreDroppedBehindAFailureComeAgainAtNoCost(String delivery, int dropped) {
+    queue.configure("'delivery':'%s','leaseTime':10,%s".formatted(delivery, ONE_TRY)).push("bad");
+    var jobs = List.of("a", "b", "c").subList(0, dropped);
+    jobs.forEach(queue::push);
+    queue.ack(queue.pop(10).getFirst(), FAILED);
+    simulation.pass(Duration.ofSeconds(11));
+
+    for (var job : jobs) {
+      var got = queue.pop(10);
+      assertEquals(List.of(job), texts(got));
+      queue.ack(got, COMPLETED);
+    }
+    assertEquals(List.of("bad"), deadLetters());
+  }
+
   /** Consumes four jobs with a handler that can't get through a batch with the bad one. */
   private void workOff(int partitions, Consumer<List<Received>> onBadBatch) {
     var jobs = List.of("a", "bad", "b", "c");
