@@ -10,6 +10,7 @@ import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
+import dev.queencell.broker.store.SegmentReader;
 import dev.queencell.http.sql.Primary;
 import dev.queencell.http.sql.Statements;
 import dev.queencell.http.sql.Tx;
@@ -18,6 +19,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
 
@@ -137,6 +139,11 @@ final class PostgresSnapshot implements Snapshot {
     tx.visit(
         "load/rates",
         row -> each.accept(new RateRow(row.getLong(1), row.getLong(2), row.getBytes(3))));
+  }
+
+  @Override
+  public Map<Long, Long> messageTimes(Map<Long, Long> offsets) throws SQLException {
+    return new SegmentReader(connection).times(offsets);
   }
 
   @Override

@@ -11,6 +11,7 @@ import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
 
@@ -63,6 +64,9 @@ public interface Snapshot extends AutoCloseable {
   void openMessages(Consumer<OpenRow> each) throws SQLException;
 
   void rates(Consumer<RateRow> each) throws SQLException;
+
+  /** For each partition, when the message at its offset, or the next one left, was written. */
+  Map<Long, Long> messageTimes(Map<Long, Long> offsets) throws SQLException;
 
   List<DeadLetterSum> deadLetterSums() throws SQLException;
 

@@ -6,6 +6,7 @@ import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.store.Segment;
+import java.util.Map;
 
 /**
  * Decides when a partition is ready for a group, and when its delivery is suspended. Nothing polls:
@@ -203,7 +204,7 @@ final class Deliveries {
         ready(cursor);
       }
     }
-    group.sortReady();
+    group.sortReady(Map.of());
     group.markAllPinned();
     touch(group);
   }

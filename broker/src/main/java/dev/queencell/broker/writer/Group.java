@@ -1,7 +1,6 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.PopRequest;
-import dev.queencell.broker.engine.SqsCommands;
 import dev.queencell.broker.store.Rows.GroupRow;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -124,22 +123,25 @@ final class Group {
   /**
    * Sorts the ready list of an SQS FIFO queue, oldest message group first. The list is not stored,
    * so a load or a seeding fills it in no order.
+   *
+   * @param nextMicros by partition, the time of the next new message where it is not the oldest
    */
-  void sortReady() {
-    if (queue.options.sqs() != null && queue.key.name().endsWith(SqsCommands.FIFO_SUFFIX)) {
+  void sortReady(Map<Long, Long> nextMicros) {
+    if (queue.isFifo()) {
       var cursors = new ArrayList<>(ready);
       cursors.sort(
-          Comparator.comparingLong(Group::oldestMicros)
+          Comparator.<GroupCursor>comparingLong(cursor -> oldestMicros(cursor, nextMicros))
               .thenComparingLong(cursor -> cursor.partition.id));
       ready.clear();
       ready.addAll(cursors);
     }
   }
 
-  /** The time of a cursor's first open message; without one, of its partition's oldest message. */
-  private static long oldestMicros(GroupCursor cursor) {
+  /** The time of a cursor's first open message; without one, of its next new message. */
+  private static long oldestMicros(GroupCursor cursor, Map<Long, Long> nextMicros) {
+    var partition = cursor.partition;
     long since = cursor.head().sinceMicros();
-    return since == 0 ? cursor.partition.oldestAtMicros : since;
+    return since == 0 ? nextMicros.getOrDefault(partition.id, partition.oldestAtMicros) : since;
   }
 
   boolean isQueueMode() {

@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Where a group starts. The first queue-wide pop of a group registers it and places its cursor on
@@ -74,7 +75,7 @@ final class GroupStart {
     var placed = addCursors(delivery, group, group.mode.equals(ALL));
     if (placed.size() <= CURSORS_PER_COMMIT) {
       placed.forEach(cursor -> write(delivery, cursor));
-      group.sortReady();
+      group.sortReady(Map.of());
       delivery.commit.rows().groups.add(group.toRow());
     } else {
       writeSome(delivery, group, begin(group), placed.iterator());

@@ -2,6 +2,7 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.Scope;
+import dev.queencell.broker.engine.SqsCommands;
 import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.rule.RetentionPolicy;
 import dev.queencell.broker.store.QueueCounts;
@@ -146,5 +147,10 @@ final class Queue {
       bytes += partition.retainedBytes;
     }
     return bytes;
+  }
+
+  /** Whether this is a FIFO queue of SQS. */
+  boolean isFifo() {
+    return options.sqs() != null && key.name().endsWith(SqsCommands.FIFO_SUFFIX);
   }
 }

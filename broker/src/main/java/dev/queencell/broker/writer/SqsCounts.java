@@ -58,7 +58,7 @@ final class SqsCounts {
 
   private static long delayMicros(Partition partition) {
     long ofQueue = Visibility.delayMicros(partition.queue.options);
-    if (partition.queue.key.name().endsWith(SqsCommands.FIFO_SUFFIX)) {
+    if (partition.queue.isFifo()) {
       return ofQueue;
     }
     var named = DELAY_PARTITION.matcher(partition.name);

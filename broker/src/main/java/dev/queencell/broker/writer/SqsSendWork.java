@@ -181,19 +181,15 @@ final class SqsSendWork extends WriterWork<List<Sent>> {
 
   /** Whether a message would give its tenant's FIFO queues more partitions than they may have. */
   static boolean lacksRoomForGroup(Writer writer, Queue queue, String partition, int groupsMax) {
-    if (!isFifo(queue)
+    if (!queue.isFifo()
         || writer.directory.partitionCount() < groupsMax
         || queue.partitions.containsKey(partition)) {
       return false;
     }
     long groups = 0;
     for (var own : writer.directory.queuesOf(queue.key.tenant())) {
-      groups += isFifo(own) ? own.partitions.size() : 0;
+      groups += own.isFifo() ? own.partitions.size() : 0;
     }
     return groups >= groupsMax;
-  }
-
-  private static boolean isFifo(Queue queue) {
-    return queue.options.sqs() != null && queue.key.name().endsWith(SqsCommands.FIFO_SUFFIX);
   }
 }

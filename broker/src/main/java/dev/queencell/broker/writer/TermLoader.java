@@ -45,6 +45,7 @@ final class TermLoader {
     term.moving.load(snapshot);
     term.queues.plans.load(snapshot);
     placeMissingCursors();
+    sortFifoGroups(snapshot);
   }
 
   private void addGroup(GroupRow row) {
@@ -112,7 +113,24 @@ final class TermLoader {
           cursor.reconsider();
         }
       }
-      group.sortReady();
     }
+  }
+
+  /** Messages that a FIFO group has deleted stay in its partition, and must not give its rank. */
+  private void sortFifoGroups(Snapshot snapshot) throws SQLException {
+    var offsets = new HashMap<Long, Long>();
+    var receivers =
+        groups.values().stream()
+            .filter(group -> group.isQueueMode() && group.queue.isFifo())
+            .toList();
+    for (var group : receivers) {
+      for (var cursor : group.ready) {
+        if (cursor.openCount() == 0 && cursor.nextWanted() > cursor.partition.firstOffset) {
+          offsets.put(cursor.partition.id, cursor.nextWanted());
+        }
+      }
+    }
+    var times = offsets.isEmpty() ? Map.<Long, Long>of() : snapshot.messageTimes(offsets);
+    receivers.forEach(group -> group.sortReady(times));
   }
 }

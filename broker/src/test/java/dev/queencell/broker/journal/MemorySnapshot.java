@@ -11,8 +11,11 @@ import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
+import dev.queencell.broker.store.SegmentReader.Source;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -121,6 +124,19 @@ record MemorySnapshot(MemoryTables tables, long wallMicros) implements Snapshot 
   @Override
   public void rates(Consumer<RateRow> each) {
     tables.rates.values().forEach(each);
+  }
+
+  @Override
+  public Map<Long, Long> messageTimes(Map<Long, Long> offsets) {
+    var times = new HashMap<Long, Long>();
+    offsets.forEach(
+        (id, offset) ->
+            new MemorySegments(tables)
+                .forward(Source.of(id), offset, Long.MAX_VALUE, 2, Long.MAX_VALUE).stream()
+                    .filter(segment -> segment.end() > offset)
+                    .findFirst()
+                    .ifPresent(segment -> times.put(id, segment.createdAtMicros())));
+    return times;
   }
 
   @Override

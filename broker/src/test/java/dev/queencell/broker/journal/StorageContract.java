@@ -103,6 +103,15 @@ abstract class StorageContract extends StorageFixture {
   }
 
   @Test
+  void aSnapshotTellsWhenAMessageWasWritten() throws SQLException {
+    writeThreeSegments();
+    try (var snapshot = storage().snapshot()) {
+      assertEquals(Map.of(id, start + 20), snapshot.messageTimes(Map.of(id, 2L, neighbour, 0L)));
+      assertEquals(Map.of(), snapshot.messageTimes(Map.of(id, 6L)));
+    }
+  }
+
+  @Test
   void aStoredLeaseRunsOutByTheDatabasesClockAndIsBoundedWhenThatJumpsBack() throws SQLException {
     write(commit -> commit.cursor(cursor(1, 4, 3_600_000)));
     setClockForward(1_800);

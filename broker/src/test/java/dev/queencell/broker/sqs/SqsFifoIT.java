@@ -65,6 +65,15 @@ class SqsFifoIT extends SqsCase {
   }
 
   @Test
+  void afterARestartAGroupRanksByItsOldestMessageThatIsNotDeleted() {
+    send("a1");
+    assertEquals(OK, sqs.delete(FIFO, sqs.receive(FIFO, LONG).getFirst()));
+    send("b1", "a2", "c1", "a3");
+    cell.reload();
+    assertEquals(List.of("b1", "a2", "a3", "c1"), sqs.bodies(FIFO, LONG));
+  }
+
+  @Test
   void aNewDeduplicationScopeLetsNoDuplicateThrough() {
     var byQueue = sqs.sendInGroup(FIFO, "a", "1");
     sqs.call("SetQueueAttributes", sqs.setting(FIFO, "DeduplicationScope", "messageGroup"));
