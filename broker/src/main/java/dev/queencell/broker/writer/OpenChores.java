@@ -148,12 +148,12 @@ final class OpenChores {
   }
 
   /**
-   * Whether an expiring lease was given for only this message. A message of a larger pop may never
-   * have run, and is marked to come alone. A restart forgets the size of a pop, so then the
-   * messages that the lease still holds count, in any partitions.
+   * Whether an expiry is this message's fault. If the lease holds several, in any partitions, the
+   * first call marks them all, so that the last of them is not taken for the only one. The last
+   * message of a larger pop may never have run either, so it must not lose a retry.
    */
   private boolean singleOutLease(MessageCursor cursor, OpenMessage message) {
-    message.alone |= message.leaseSize > 1;
+    message.alone |= message.leaseSize > 1 && cursor.partition.queue.options.countsDeliveries();
     if (message.leaseSize == 1 || message.alone) {
       return message.leaseSize == 1;
     }

@@ -169,7 +169,7 @@ final class MessageModel {
     for (var message : messages) {
       if (message.lease != null && message.dueMs <= nowMs) {
         var held = heldBy(message.lease);
-        boolean isBatch = Math.max(held.size(), message.popSize) > 1;
+        boolean isBatch = held.size() > 1 || (message.popSize > 1 && options.countsDeliveries());
         for (var expired : held) {
           expired.lease = null;
           expired.suspect |= isBatch || options.countsDeliveries();
