@@ -9,6 +9,7 @@ import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
+import dev.queencell.http.Json;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -19,19 +20,34 @@ import java.util.UUID;
  * the append.
  *
  * <p>A send that deduplicates within its message group writes the group's entry, and the queue-wide
- * one with a mark. A marked entry counts only for sends that deduplicate over the queue. So a
+ * one with {@code byGroup}. That entry counts only for sends that deduplicate over the queue. So a
  * change of {@code DeduplicationScope} forgets no id.
  */
 final class SqsSendWork extends WriterWork<List<Sent>> {
   private static final int MESSAGE_OVERHEAD_BYTES = 128;
   private static final byte[] NO_VALUE = {};
-  private static final String BY_GROUP_MARK = ",true]";
 
   private final SqsQueue addressed;
   private final List<Send> sends;
   private final int groupsMax;
   private final List<EntryKey> keys = new ArrayList<>(0);
   private long bytes;
+
+  /** The first message with a deduplication id, which its entry's attributes hold as a list. */
+  private record Original(UUID id, long offset, boolean byGroup) {
+    static Original of(Entry entry) {
+      var list = Json.mapper().readTree(entry.attributes());
+      return new Original(
+          UUID.fromString(list.get(0).stringValue()),
+          list.get(1).longValue(),
+          list.path(2).asBoolean(false));
+    }
+
+    String attributes() {
+      var list = Json.mapper().createArrayNode().add(id.toString()).add(offset);
+      return (byGroup ? list.add(true) : list).toString();
+    }
+  }
 
   /**
    * Prepares a send.
@@ -111,13 +127,12 @@ final class SqsSendWork extends WriterWork<List<Sent>> {
     var groupKey = send.deduplicationGroup() == null ? null : groupKeyOf(send);
     var first = key == null ? null : writer.entries.get(key);
     if (groupKey != null
-        && (first == null
-            || !isInForce(first, queue, now)
-            || first.attributes().endsWith(BY_GROUP_MARK))) {
+        && (first == null || !isInForce(first, queue, now) || Original.of(first).byGroup())) {
       first = writer.entries.get(groupKey);
     }
     if (first != null && isInForce(first, queue, now)) {
-      return original(first);
+      var original = Original.of(first);
+      return new Sent(original.id(), first.updatedAtMicros(), original.offset(), true, null);
     }
     var obstacle = obstacle(writer, queue);
     if (obstacle == null && lacksRoomForGroup(writer, queue, send.item().partition(), groupsMax)) {
@@ -129,7 +144,7 @@ final class SqsSendWork extends WriterWork<List<Sent>> {
     var id = writer.commit.mint();
     long offset = append(writer, queue, send.item(), id);
     if (key != null) {
-      var attributes = "[\"" + id + "\"," + offset + (groupKey == null ? "]" : BY_GROUP_MARK);
+      var attributes = new Original(id, offset, groupKey != null).attributes();
       long dueMicros = now + SqsCommands.DEDUPLICATION_MICROS;
       writer.entries.put(key, dueMicros, attributes, NO_VALUE);
       if (groupKey != null) {
@@ -157,15 +172,6 @@ final class SqsSendWork extends WriterWork<List<Sent>> {
     return !entry.isDue(nowMicros)
         && entry.updatedAtMicros() >= queue.createdAtMicros
         && entry.updatedAtMicros() > queue.options.sqs().purgedAtMicros();
-  }
-
-  private static Sent original(Entry entry) {
-    var text = entry.attributes();
-    int comma = text.indexOf(',');
-    var id = UUID.fromString(text.substring(2, comma - 1));
-    int end = text.length() - (text.endsWith(BY_GROUP_MARK) ? BY_GROUP_MARK.length() : 1);
-    long offset = Long.parseLong(text, comma + 1, end, 10);
-    return new Sent(id, entry.updatedAtMicros(), offset, true, null);
   }
 
   /** Why a queue takes no message now; null when it does. */
