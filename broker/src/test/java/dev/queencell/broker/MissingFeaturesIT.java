@@ -52,6 +52,12 @@ class MissingFeaturesIT {
           from where | ephemeral/pop?queue=q&@ |
           where | dlq?@ |
           where | messages?@ |
+          where | analytics/queue-ops?@ |
+          from where | resources/queues?@ |
+          from where | timers/q?@ |
+          from where | traces/names?@ |
+          from where | consumer-groups/lagging?@ |
+          from where | fetch?@ | {'entries':[]}
           from where | configure | {'queue':'q',@}
           from where | configure | {'queue':'q','options':{@}}
           from where | ephemeral/configure | {'queue':'q',@}
@@ -70,6 +76,12 @@ class MissingFeaturesIT {
         assertEquals(2, send(path, body, name, nothing).status() / 100, nothing);
       }
     }
+  }
+
+  @Test
+  void anEphemeralQueueNamesTheOptionsThatStandBesideItsOptions() {
+    var answer = client.send("POST", "ephemeral/configure", "{'queue':'q','maxLength':5}");
+    assertEquals("[\"maxLength\"]", answer.json().path("ignoredOptions").toString());
   }
 
   @Test

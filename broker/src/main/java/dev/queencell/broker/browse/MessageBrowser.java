@@ -6,7 +6,6 @@ import dev.queencell.broker.engine.PartitionState;
 import dev.queencell.broker.engine.Readers;
 import dev.queencell.broker.engine.Scope;
 import dev.queencell.broker.http.Document;
-import dev.queencell.broker.http.MissingFeatures;
 import dev.queencell.broker.http.Page;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.StoredPage;
@@ -67,7 +66,6 @@ final class MessageBrowser {
     this.calls = calls;
     picked = new PickedMessages(calls, cipher, pageBytes);
     page = Page.of(query, LIMIT_DEFAULT);
-    MissingFeatures.refuse(query, MissingFeatures.WHERE);
     window = Window.of(query);
     var namespace = query.text("namespace") == null ? query.text("ns") : query.text("namespace");
     scope = new Scope(tenant, query.text("queue"), namespace, query.text("task"));

@@ -5,7 +5,6 @@ import dev.queencell.broker.deadletters.DeadLetters.DeadLetter;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
-import dev.queencell.broker.http.MissingFeatures;
 import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.Page;
 import dev.queencell.broker.http.Query;
@@ -53,7 +52,6 @@ public record DeadLetterRoutes(
   private StoredPage list(ApiRequest request) {
     var tenant = request.tenant();
     var query = request.query();
-    MissingFeatures.refuse(query, MissingFeatures.WHERE);
     var page = Page.of(query, LIMIT_DEFAULT);
     var queue = query.storable("queue");
     var group = query.storable("consumerGroup");

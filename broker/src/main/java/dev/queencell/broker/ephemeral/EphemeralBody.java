@@ -64,6 +64,11 @@ final class EphemeralBody {
     return fields.has("options") ? Options.read(fields.object("options")) : Options.DEFAULTS;
   }
 
+  /** The fields of a configure call that have no effect. */
+  Stream<String> namesBesideOptions() {
+    return fields.names().stream().filter(name -> !name.equals("queue") && !name.equals("options"));
+  }
+
   String optionsAsSent() {
     return fields.has("options") ? fields.raw("options").text() : "{}";
   }

@@ -5,6 +5,7 @@ import dev.queencell.broker.http.ApiConfig;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
+import dev.queencell.broker.http.IgnoredOptions;
 import dev.queencell.broker.http.Meters;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.maintenance.Maintenance;
@@ -172,9 +173,9 @@ public final class EphemeralRoutes implements AutoCloseable {
 
   private Document configure(UUID tenant, EphemeralBody body) {
     declarations.declare(tenant, body.queue, body.options());
-    return Document.of("queue", body.queue)
-        .put("options", new RawValue(body.optionsAsSent()))
-        .withStatus(201);
+    var answer =
+        Document.of("queue", body.queue).put("options", new RawValue(body.optionsAsSent()));
+    return IgnoredOptions.addTo(answer, body.namesBesideOptions()).withStatus(201);
   }
 
   private Document reset(UUID tenant, EphemeralBody body) {

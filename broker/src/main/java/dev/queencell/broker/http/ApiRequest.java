@@ -164,12 +164,16 @@ public final class ApiRequest {
     return heldBody;
   }
 
-  /** Refuses a destructive call that says more than its row in the table of routes lists. */
+  /**
+   * Refuses a destructive call that says more than its row in the table of routes lists, and any
+   * call whose query asks for one of the {@link MissingFeatures}.
+   */
   void refuseUnknownInputs() {
     var takes = Routing.of(ctx).takes();
     if (takes != null) {
       takes.check(ctx.req().getQueryString(), body());
     }
+    MissingFeatures.refuse(Routing.of(ctx), ctx.req().getQueryString());
   }
 
   /** Hands the body to a function, which runs while the body holds its share of the budget. */

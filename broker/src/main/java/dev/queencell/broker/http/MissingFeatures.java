@@ -1,6 +1,7 @@
 package dev.queencell.broker.http;
 
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.route.Route;
 import java.util.List;
 import java.util.regex.Pattern;
 import tools.jackson.databind.JsonNode;
@@ -11,9 +12,13 @@ import tools.jackson.databind.JsonNode;
  * asks for nothing, and is accepted.
  */
 public final class MissingFeatures {
-  public static final String WHERE = "where";
-
+  private static final String WHERE = "where";
   private static final List<String> NAMES = List.of("from", WHERE);
+
+  /** The routes whose parameter {@code from} is the start of a span of time. */
+  private static final Pattern WITH_TIMES =
+      Pattern.compile("/api/v1/(messages|dlq|status(/.*)?|analytics/.*)");
+
   private static final Pattern NOTHING = Pattern.compile("null|false|\"\"|\\[\\s*+]|\\{\\s*+}");
 
   private MissingFeatures() {}
@@ -22,8 +27,18 @@ public final class MissingFeatures {
     NAMES.forEach(name -> refuse(query, name));
   }
 
-  /** For a route that gives {@code from} a meaning. */
-  public static void refuse(Query query, String name) {
+  /** Checks the query of any route, and parses only one that may hold such an option. */
+  static void refuse(Route route, String rawQuery) {
+    for (var name : NAMES) {
+      if (rawQuery != null
+          && rawQuery.contains(name + "=")
+          && (name.equals(WHERE) || !WITH_TIMES.matcher(route.path()).matches())) {
+        refuse(Query.parse(rawQuery), name);
+      }
+    }
+  }
+
+  private static void refuse(Query query, String name) {
     if (asksForSomething(query.text(name))) {
       throw refusal(name);
     }

@@ -5,6 +5,7 @@ import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Callers;
 import dev.queencell.broker.http.Document;
+import dev.queencell.broker.http.IgnoredOptions;
 import dev.queencell.broker.http.MissingFeatures;
 import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.Times;
@@ -29,9 +30,6 @@ public record ConfigureRoute(Engine engine) {
 
   /** Top-level keys that are no options when the options stand at the top level. */
   private static final List<String> NO_OPTIONS = List.of("queue", "options", "mode", "replace");
-
-  private static final int IGNORED_NAMES_MAX = 20;
-  private static final int IGNORED_NAME_CHARS_MAX = 64;
 
   public void register(ApiRoutes routes) {
     routes.post(
@@ -58,8 +56,7 @@ public record ConfigureRoute(Engine engine) {
     }
     try {
       var view = engine.configure(tenant, queue, namespace, task, options, replace);
-      var answer = new QueueDocuments(view).configured();
-      return ignored.isEmpty() ? answer : answer.put("ignoredOptions", ignored);
+      return IgnoredOptions.addTo(new QueueDocuments(view).configured(), ignored.stream());
     } catch (IllegalArgumentException e) {
       throw HttpProblem.badRequest(e.getMessage());
     }
@@ -73,19 +70,7 @@ public record ConfigureRoute(Engine engine) {
         request.propertyNames().stream()
             .filter(name -> !NO_OPTIONS.contains(name) && !options.has(name))
             .filter(name -> !name.equals("namespace") && !name.equals("task"));
-    return Stream.concat(unknown, misplaced)
-        .limit(IGNORED_NAMES_MAX)
-        .map(ConfigureRoute::shortened)
-        .toList();
-  }
-
-  private static String shortened(String name) {
-    var kept =
-        name.codePoints()
-            .limit(IGNORED_NAME_CHARS_MAX)
-            .map(point -> Character.getType(point) == Character.SURROGATE ? '?' : point)
-            .toArray();
-    return new String(kept, 0, kept.length);
+    return Stream.concat(unknown, misplaced).toList();
   }
 
   private static String queueName(ObjectNode request) {

@@ -11,6 +11,7 @@ import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.Meters;
+import dev.queencell.broker.http.MissingFeatures;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.maintenance.Switches;
@@ -91,6 +92,7 @@ public final class StreamRoutes {
   }
 
   private Document state(ApiRequest request, Fields fields) {
+    MissingFeatures.refuse(fields);
     var address = StateAddress.read(request.tenant(), fields, calls);
     var range = range(address, fields);
     if (!new LogCalls(calls).exists(address.tenant(), address.partitionId())) {
