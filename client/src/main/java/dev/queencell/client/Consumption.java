@@ -415,7 +415,8 @@ public final class Consumption implements AutoCloseable {
   private Renewal renew(PopResult popped, long sentNanos) {
     int seconds = settings.leaseSeconds();
     Supplier<LeaseExtension> extend = () -> client.extendLease(popped.leaseId(), seconds);
-    return new Renewal(extend, popped, sentNanos, seconds, renewals, this::report);
+    return new Renewal(
+        extend, popped, sentNanos, seconds, renewals, System::nanoTime, this::report);
   }
 
   private BooleanSupplier endOfWork(Renewal lease) {

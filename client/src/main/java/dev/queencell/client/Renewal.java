@@ -5,6 +5,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -20,6 +21,7 @@ final class Renewal implements AutoCloseable {
   /** Null for a pop that acked itself, and so has no lease. */
   private final Future<?> schedule;
 
+  private final LongSupplier nanoTime;
   private final long leaseNanos;
 
   /** When the lease began, or the last successful renewal was sent. */
@@ -37,16 +39,18 @@ final class Renewal implements AutoCloseable {
       long popSentNanos,
       int leaseSeconds,
       ScheduledExecutorService timer,
+      LongSupplier nanoTime,
       Consumer<Throwable> onFailure) {
+    this.nanoTime = nanoTime;
     unacked = new AtomicInteger(popped.size());
     leaseNanos = TimeUnit.SECONDS.toNanos(leaseSeconds);
     // The lease began before its answer arrived. A long poll hides by how much, so allow a third.
-    long now = System.nanoTime();
+    long now = nanoTime.getAsLong();
     confirmedNanos = now - Math.min(now - popSentNanos, leaseNanos / 3);
     Runnable renew =
         () -> {
           try {
-            long sentNanos = System.nanoTime();
+            long sentNanos = nanoTime.getAsLong();
             int renewed = lost ? 0 : extend.get().renewed();
             if (renewed == 0) {
               lost = true;
@@ -82,7 +86,7 @@ final class Renewal implements AutoCloseable {
    * renewal for the length of the lease.
    */
   boolean isLost() {
-    return lost || broken || System.nanoTime() - confirmedNanos >= leaseNanos;
+    return lost || broken || nanoTime.getAsLong() - confirmedNanos >= leaseNanos;
   }
 
   /** Notes that a message's ack is about to leave. */

@@ -1,0 +1,83 @@
+package dev.queencell.client;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** For how long a worker trusts a lease of 60 s, on a clock that the test moves. */
+class RenewalTest {
+  private static final PopResult POPPED =
+      PopResult.parse(JsonBytes.ascii("{\"leaseId\":\"L\",\"messages\":[{\"leaseId\":\"L\"}]}"));
+
+  private long nowNanos;
+  private Runnable renew;
+
+  private final ScheduledThreadPoolExecutor timer =
+      new ScheduledThreadPoolExecutor(0) {
+        @Override
+        public ScheduledFuture<?> scheduleWithFixedDelay(
+            Runnable task, long first, long every, TimeUnit unit) {
+          renew = task;
+          return null;
+        }
+      };
+
+  @AfterEach
+  void close() {
+    timer.close();
+  }
+
+  private void pass(int seconds) {
+    nowNanos += TimeUnit.SECONDS.toNanos(seconds);
+  }
+
+  private Renewal answeredAfter(int seconds, Supplier<LeaseExtension> extend) {
+    long sentNanos = nowNanos;
+    pass(seconds);
+    return new Renewal(extend, POPPED, sentNanos, 60, timer, () -> nowNanos, _ -> {});
+  }
+
+  private void assertLostAfter(int seconds, Renewal lease) {
+    pass(seconds - 1);
+    assertFalse(lease.isLost());
+    pass(1);
+    assertTrue(lease.isLost());
+  }
+
+  @Test
+  void aLeaseCountsFromTheRequestOfItsPop() {
+    assertLostAfter(50, answeredAfter(10, null));
+  }
+
+  @Test
+  void aLongPollTakesAtMostAThirdOfTheLease() {
+    assertLostAfter(40, answeredAfter(300, null));
+  }
+
+  @Test
+  void aRenewalCountsFromItsRequest() {
+    var lease =
+        answeredAfter(
+            0,
+            () -> {
+              pass(5);
+              return new LeaseExtension(1, "");
+            });
+    pass(20);
+    renew.run();
+    assertLostAfter(55, lease);
+  }
+
+  @Test
+  void aRenewalThatFindsNothingEndsTheLeaseAtOnce() {
+    var lease = answeredAfter(0, () -> new LeaseExtension(0, ""));
+    renew.run();
+    assertTrue(lease.isLost());
+  }
+}
