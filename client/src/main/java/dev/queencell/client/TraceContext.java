@@ -1,44 +1,55 @@
 package dev.queencell.client;
 
-import java.util.Arrays;
+import java.util.ArrayList;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/** The two headers of <a href="https://www.w3.org/TR/trace-context/">W3C Trace Context</a>. */
+/**
+ * The two headers of <a href="https://www.w3.org/TR/trace-context/">W3C Trace Context</a>. A cell
+ * stores a message's own headers unchecked, so the library applies the cell's rules itself; {@code
+ * TraceContextTest} holds the two to each other.
+ */
 final class TraceContext {
   static final String PARENT = "traceparent";
   static final String STATE = "tracestate";
 
   private static final int STATE_MEMBERS_MAX = 32;
+  private static final int STATE_CHARS_MAX = 512;
 
   /** No id is all zeros, and only versions after 00 may have further fields. */
   private static final Pattern PARENT_FORM =
       Pattern.compile(
-          "(?!ff|00.{53}-)[0-9a-f]{2}-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-[0-9a-f]{2}(-[!-~]*)?");
+          "(?!ff|00.{54})[0-9a-f]{2}-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-[0-9a-f]{2}"
+              + "(-[!-~&&[^,]]{0,64})?");
 
   private static final Pattern STATE_MEMBER =
-      Pattern.compile("[ \t]*[a-z0-9][a-z0-9_*/@-]{0,255}=[ -~&&[^,=]]{0,255}[!-~&&[^,=]][ \t]*");
+      Pattern.compile("[a-z0-9][a-z0-9_*/@-]{0,255}=[ -~&&[^=]]{1,256}");
 
   private TraceContext() {}
 
-  /** Removes an invalid state from headers, and an invalid parent with its state. */
+  /** Removes an invalid parent with its state from headers, and the invalid members of a state. */
   static void removeInvalid(Map<String, String> headers) {
     var parent = headers.get(PARENT);
     if (parent == null || !PARENT_FORM.matcher(parent).matches()) {
       headers.remove(PARENT);
       headers.remove(STATE);
-    } else if (!isState(headers.get(STATE))) {
-      headers.remove(STATE);
+    } else {
+      headers.computeIfPresent(STATE, (name, state) -> validMembers(state));
     }
   }
 
-  private static boolean isState(String state) {
-    if (state == null) {
-      return false;
+  /** The first valid members that fit; null for none. */
+  private static String validMembers(String state) {
+    var kept = new ArrayList<String>();
+    int room = STATE_CHARS_MAX;
+    for (var part : state.split(",", -1)) {
+      var member = part.strip();
+      boolean fits = kept.size() < STATE_MEMBERS_MAX && member.length() <= room;
+      if (fits && STATE_MEMBER.matcher(member).matches()) {
+        kept.add(member);
+        room -= member.length() + 1;
+      }
     }
-    var members = Arrays.stream(state.split(",", -1)).filter(each -> !each.isBlank()).toList();
-    return !members.isEmpty()
-        && members.size() <= STATE_MEMBERS_MAX
-        && members.stream().allMatch(STATE_MEMBER.asMatchPredicate());
+    return kept.isEmpty() ? null : String.join(",", kept);
   }
 }

@@ -83,15 +83,29 @@ class TraceContextTest {
 
   @Test
   void theStateTravelsWithTheParent() throws InterruptedException {
-    var context = context(PARENT, "shop=a b, ,1st@vendor=x:2");
+    var context = context(PARENT, "shop=a b,1st@vendor=x:2");
     assertSent(context, context);
   }
 
   @Test
-  void anInvalidStateIsLeftOut() throws InterruptedException {
+  void theLibraryKeepsWhatACellKeeps() {
     var many =
         IntStream.range(0, 33).mapToObj(i -> "k" + i + "=v").collect(Collectors.joining(","));
-    for (var state : List.of("", "novalue", "Upper=1", "a=1\r\nb=2", "a=é", many)) {
+    var large = "a=%1$s,b=%1$s,c=1".formatted("x".repeat(255));
+    var later = "01" + PARENT.substring(2) + "-";
+    for (var parent : List.of(PARENT, later + "x", later + "a,b", later + "x".repeat(65))) {
+      for (var state : List.of("a=1, ,b=2", "a=1,Upper=2,b=3", many, large)) {
+        var headers = new TreeMap<>(context(parent, state));
+        TraceContext.removeInvalid(headers);
+        var ofCell = dev.queencell.http.TraceContext.of(parent, state);
+        assertEquals(ofCell == null ? Map.of() : context(parent, ofCell.state()), headers);
+      }
+    }
+  }
+
+  @Test
+  void anInvalidStateIsLeftOut() throws InterruptedException {
+    for (var state : List.of("", "novalue", "Upper=1", "a=1\r\nb=2", "a=é")) {
       assertSent(Map.of("traceparent", PARENT), context(PARENT, state));
     }
   }
