@@ -10,11 +10,14 @@ import java.lang.reflect.Method;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
 import java.util.Arrays;
+import java.util.Map;
 import java.util.function.UnaryOperator;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.core.GenericTypeResolver;
+import org.springframework.core.MethodIntrospector;
 import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.AsyncAnnotationAdvisor;
 import org.springframework.util.ReflectionUtils;
@@ -27,6 +30,15 @@ record ListenerMethod(
     Codec<Object> codec,
     Consumption.Settings settings) {
   private static final long WAIT_MS = 20_000;
+
+  /** The listeners of a class, with the inherited ones. */
+  static Map<Method, QueenListener> declaredIn(Class<?> type) {
+    MethodIntrospector.MetadataLookup<QueenListener> lookup =
+        method -> AnnotatedElementUtils.findMergedAnnotation(method, QueenListener.class);
+    return AnnotationUtils.isCandidateClass(type, QueenListener.class)
+        ? MethodIntrospector.selectMethods(type, lookup)
+        : Map.of();
+  }
 
   /**
    * Checks a method.

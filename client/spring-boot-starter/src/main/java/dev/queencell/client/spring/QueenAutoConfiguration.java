@@ -108,7 +108,7 @@ public class QueenAutoConfiguration {
 
   @Bean
   static LazyInitializationExcludeFilter queenEagerBeans() {
-    return (name, definition, type) -> QueenListeners.mayHideListener(definition, type);
+    return (name, definition, type) -> LazyListeners.hidesItsClass(definition, type);
   }
 
   /** Loaded only where Jackson 3 is. */

@@ -2,18 +2,11 @@ package dev.queencell.client.spring;
 
 import dev.queencell.client.Consumption;
 import dev.queencell.client.QueenClient;
-import java.lang.reflect.Method;
-import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.List;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
-import org.springframework.beans.factory.annotation.AnnotatedBeanDefinition;
-import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.SmartLifecycle;
-import org.springframework.core.MethodIntrospector;
-import org.springframework.core.annotation.AnnotatedElementUtils;
-import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -52,12 +45,11 @@ public final class QueenListeners implements SmartLifecycle {
 
   private List<ListenerMethod> find() {
     var found = new ArrayList<ListenerMethod>();
-    MethodIntrospector.MetadataLookup<QueenListener> lookup =
-        (Method method) -> AnnotatedElementUtils.findMergedAnnotation(method, QueenListener.class);
+    LazyListeners.create(beans);
     for (var name : beans.getBeanNamesForType(Object.class, false, false)) {
       var type = AutoProxyUtils.determineTargetClass(beans, name);
-      if (type != null && AnnotationUtils.isCandidateClass(type, QueenListener.class)) {
-        MethodIntrospector.selectMethods(ClassUtils.getUserClass(type), lookup)
+      if (type != null) {
+        ListenerMethod.declaredIn(ClassUtils.getUserClass(type))
             .forEach(
                 (method, listener) ->
                     found.add(
@@ -70,20 +62,6 @@ public final class QueenListeners implements SmartLifecycle {
       }
     }
     return found;
-  }
-
-  /**
-   * Whether a bean must exist before its listeners can be found, because its declared type does not
-   * tell its class. Spring's own beans have no listeners.
-   */
-  static boolean mayHideListener(BeanDefinition definition, Class<?> type) {
-    var factory =
-        definition instanceof AnnotatedBeanDefinition annotated
-            ? annotated.getFactoryMethodMetadata()
-            : null;
-    var maker = factory == null ? definition.getBeanClassName() : factory.getDeclaringClassName();
-    return (type == Object.class || Modifier.isAbstract(type.getModifiers()))
-        && (maker == null || !maker.startsWith("org.springframework."));
   }
 
   private static void await(List<Consumption> loops) {

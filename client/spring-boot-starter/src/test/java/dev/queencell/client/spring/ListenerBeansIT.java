@@ -64,7 +64,11 @@ class ListenerBeansIT {
   @EnableAsync(annotation = Later.class)
   static class LaterIsAsync {}
 
-  static class Mails {
+  interface Sender {}
+
+  static class Service {}
+
+  static class Mails extends Service implements Sender {
     final CountDownLatch sent = new CountDownLatch(1);
 
     @QueenListener(queue = "mails")
@@ -89,8 +93,28 @@ class ListenerBeansIT {
 
     @Bean
     @Lazy
-    Object onDemand() {
-      return new Object();
+    Runnable onDemand() {
+      return () -> {};
+    }
+  }
+
+  static class BySuperclass {
+    @Bean
+    Service hidden() {
+      return new Mails() {};
+    }
+
+    @Bean
+    Unused onDemand() {
+      return new Unused();
+    }
+  }
+
+  static class LazyByInterface {
+    @Bean
+    @Lazy
+    Sender hidden() {
+      return new Mails();
     }
   }
 
@@ -116,7 +140,8 @@ class ListenerBeansIT {
   }
 
   @ParameterizedTest
-  @ValueSource(classes = {Mails.class, Declarations.class})
+  @ValueSource(
+      classes = {Mails.class, Declarations.class, BySuperclass.class, LazyByInterface.class})
   void aListenerStartsUnderLazyInitialisation(Class<?> beans, QueenClient queen)
       throws InterruptedException {
     try (var application = application(queen, beans)) {
