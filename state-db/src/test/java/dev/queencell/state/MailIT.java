@@ -68,6 +68,7 @@ class MailIT {
       assertTrue(mails[0].getContent().toString().contains("9 of its 10"));
       assertEquals(1, state.client().get("/api/cp/outbox").body().get("messages").size());
       linksAreMailedOnlyToAccountsAndOnlySoOften(state, server);
+      aNameThatLooksEncodedStaysText(state, server);
       eachStatusIsMailedOnceWithItsReason(state, server);
       aMailedWarningLetsADormantTenantBeRemoved(state, server, acme);
     } finally {
@@ -98,6 +99,17 @@ class MailIT {
       assertEquals(
           i == 0 ? 200 : 404, state.edge("POST", "/api/edge/front/auth/link", body).status());
     }
+  }
+
+  private static void aNameThatLooksEncodedStaysText(RunningState state, GreenMail server)
+      throws Exception {
+    server.purgeEmailFromAllMailboxes();
+    var tenant = Json.object().put("tenant_slug", "odd").put("tenant_name", "=?utf-8?q?a=0Ab?=");
+    state.client().post("/api/cp/bootstrap", tenant.toString());
+    var invited = Json.object().put("email", "new@odd.test").put("role", "viewer");
+    state.client().post("/api/cp/clusters/odd/members/invitations", invited.toString());
+    var subject = allMailed(state, server)[0].getSubject();
+    assertEquals("You are invited to =?utf-8?q?a=0Ab?=", subject.replaceAll("\\p{Cf}", ""));
   }
 
   private static void eachStatusIsMailedOnceWithItsReason(RunningState state, GreenMail server)

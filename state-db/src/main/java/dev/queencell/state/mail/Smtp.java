@@ -96,7 +96,9 @@ public final class Smtp {
     var message = new MimeMessage(Session.getInstance(properties));
     message.setFrom(from);
     message.setRecipient(Message.RecipientType.TO, new InternetAddress(recipient, true));
-    message.setSubject(mail.subject().replaceAll("\\p{Cc}", " "), "UTF-8");
+    // A word joiner keeps a mail reader from decoding a name that looks like an encoded word.
+    var subject = mail.subject().replaceAll("\\p{Cc}", " ").replace("=?", "=\u2060?");
+    message.setSubject(subject, "UTF-8");
     message.setHeader("Auto-Submitted", "auto-generated");
     message.setText(mail.text(), "UTF-8");
     Transport.send(message, user, password);
