@@ -45,6 +45,10 @@ class DormancyIT extends FrontFixture {
     assertEquals("", warned());
     pass(1);
     assertEquals("acme", warned());
+    assertEquals(
+        1,
+        state.count("SELECT count(*) FROM queen_proxy.operations WHERE action = 'dormancy_ended'"),
+        "a removal ends no dormancy");
 
     state.execute("UPDATE queen_proxy.api_keys SET last_used_at = now() + interval '1 second'");
     pass(40);

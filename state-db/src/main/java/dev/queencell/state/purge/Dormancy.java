@@ -133,6 +133,7 @@ public record Dormancy(Ledger ledger, boolean mails) {
       case REMOVE -> {
         var meta = Json.object().put("since", tenant.since()).put("idle_days", tenant.idleDays());
         tx.auditSystem(locked.target(), "dormant_tenant_removed", meta);
+        tx.change("dormancy/cancel", tenant.id());
         Leaving.remove(tx, locked);
       }
     }
