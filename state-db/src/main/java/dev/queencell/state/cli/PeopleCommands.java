@@ -56,6 +56,23 @@ final class PeopleCommands {
                 "/sign-up", changes.put("mode", wantedMode).put("new_code", newCode));
       }
       commands.print(answer, describe(answer));
+      if (!wantedMode.equals("off")) {
+        warnOfUnboundedCells();
+      }
+    }
+
+    private void warnOfUnboundedCells() {
+      for (var cell : commands.plane.get("/cells").get("cells")) {
+        if (!cell.hasNonNull("capacity")) {
+          var brokers =
+              Stream.concat(
+                  Stream.of(cell.get("base_url")), cell.get("standby_urls").valueStream());
+          commands.progress.printf(
+              "cell %s has no capacity, so it is never full: tools/tenant.sh cell %1$s %s --capacity N%n",
+              cell.get("slug").asString(),
+              brokers.map(JsonNode::asString).collect(Collectors.joining(" ")));
+        }
+      }
     }
 
     private ObjectNode changes() {
