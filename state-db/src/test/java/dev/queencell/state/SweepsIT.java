@@ -83,6 +83,23 @@ class SweepsIT extends FrontFixture {
     assertEquals(List.of("ann@acme.test", "back@acme.test", "vic@acme.test"), accounts());
   }
 
+  @Test
+  void theChangeFeedKeepsADayAndItsNewestRow() throws Exception {
+    long rows = state.count("SELECT count(*) FROM queen_proxy.changes");
+    assertEquals(rows - 2, changesLeftAfterAgeing(2));
+    assertEquals(1, changesLeftAfterAgeing(rows));
+  }
+
+  private long changesLeftAfterAgeing(long oldest) throws Exception {
+    state.execute(
+        """
+        UPDATE queen_proxy.changes SET at = now() - interval '25 hours'
+        WHERE seq IN (SELECT seq FROM queen_proxy.changes ORDER BY seq LIMIT %d)"""
+            .formatted(oldest));
+    state.withLedger(ledger -> ledger.change(tx -> tx.change("edge/prune_changes", 86_400.0)));
+    return state.count("SELECT count(*) FROM queen_proxy.changes");
+  }
+
   private List<String> accounts() {
     return state.client().get("/api/cp/tenants/acme/users").body().findValuesAsString("email");
   }

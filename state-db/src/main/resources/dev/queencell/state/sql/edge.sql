@@ -70,10 +70,13 @@ ORDER BY seq
 LIMIT ?;
 
 -- name: prune_changes
--- Keeps the newest row for ever: its number is the feed's position.
+-- A range at the beginning of the primary key, up to the first row that is young enough. Keeps the newest row for ever:
+-- its number is the feed's position.
 DELETE FROM queen_proxy.changes
-WHERE at < now() - make_interval(secs => ?)
-  AND seq < (SELECT max(seq) FROM queen_proxy.changes);
+WHERE seq >= (SELECT min(seq) FROM queen_proxy.changes)
+  AND seq < coalesce(
+    (SELECT seq FROM queen_proxy.changes WHERE at >= now() - make_interval(secs => ?) ORDER BY seq LIMIT 1),
+    (SELECT max(seq) FROM queen_proxy.changes));
 
 -- name: alive
 SELECT 1;

@@ -5,14 +5,16 @@ SELECT pg_advisory_xact_lock(7140230917);
 -- name: of_day
 -- links_mailbox, links_tenant and links_client. Takes mailbox, tenant, client and kind. A stranger has no
 -- tenant, and a limit for each kind.
-SELECT count(*) FILTER (WHERE mailbox = ?1 AND tenant_id IS NOT DISTINCT FROM ?2::uuid
-                          AND (?2::uuid IS NOT NULL OR kind = ?4)) AS to_mailbox,
-       count(*) FILTER (WHERE mailbox = ?1 AND kind = 'invitation') AS invitations_to_mailbox,
-       count(*) FILTER (WHERE tenant_id = ?2::uuid OR client = ?3::text) AS of_asker,
-       count(client) AS of_strangers
-FROM queen_proxy.links
-WHERE created_at > now() - interval '1 day' AND (issued_by IS NOT NULL OR client IS NOT NULL)
-  AND (mailbox = ?1 OR tenant_id = ?2::uuid OR (?3::text IS NOT NULL AND client IS NOT NULL));
+WITH counted AS NOT MATERIALIZED (
+  SELECT * FROM queen_proxy.links
+  WHERE created_at > now() - interval '1 day' AND (issued_by IS NOT NULL OR client IS NOT NULL)
+)
+SELECT count(*) FILTER (WHERE tenant_id IS NOT DISTINCT FROM ?2::uuid AND (?2::uuid IS NOT NULL OR kind = ?4)) AS to_mailbox,
+       count(*) FILTER (WHERE kind = 'invitation') AS invitations_to_mailbox,
+       (SELECT count(*) FROM counted WHERE tenant_id = ?2::uuid OR client = ?3::text) AS of_asker,
+       (SELECT count(*) FROM counted WHERE ?3::text IS NOT NULL AND client IS NOT NULL) AS of_strangers
+FROM counted
+WHERE mailbox = ?1;
 
 -- name: insert
 INSERT INTO queen_proxy.links (kind, email, mailbox, tenant_id, cluster_id, role, issued_by, client, expires_at)

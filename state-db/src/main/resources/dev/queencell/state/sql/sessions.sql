@@ -26,11 +26,16 @@ ORDER BY c.slug
 LIMIT ?;
 
 -- name: clusters_of_operator
--- Every cluster, that of the host first, then those of the operator's own tenant.
+-- Every cluster, that of the host first, then those of the operator's own tenant. The primary key, clusters_tenant,
+-- and the beginning of clusters_slug_key.
 SELECT id, slug, 'admin' AS role
-FROM queen_proxy.clusters
-ORDER BY id IS DISTINCT FROM ?::uuid, tenant_id <> ?, slug
-LIMIT ?;
+FROM (
+  SELECT id, slug, tenant_id FROM queen_proxy.clusters WHERE id = ?1::uuid OR tenant_id = ?2
+  UNION
+  (SELECT id, slug, tenant_id FROM queen_proxy.clusters ORDER BY slug LIMIT ?3)
+) AS first
+ORDER BY id IS DISTINCT FROM ?1::uuid, tenant_id <> ?2, slug
+LIMIT ?3;
 
 -- name: role_by_id
 SELECT c.id AS cluster_id, r.role
