@@ -1,11 +1,13 @@
 package dev.queencell.state.control;
 
+import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
 import dev.queencell.http.sql.Tx;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -14,6 +16,13 @@ import tools.jackson.databind.node.ObjectNode;
  * forget because of it, which {@link Ledger} writes last, just before the commit.
  */
 public final class Mutation extends Tx {
+  /** Audit rows count in no quota, so a session in a loop must not write them without end. */
+  private static final int ACTS_OF_PEOPLE_PER_DAY_MAX = 2_000;
+
+  /** Access can always be taken away. Each of these follows a grant, which was counted. */
+  private static final Set<String> WITHDRAWALS =
+      Set.of("api_key_revoked", "member_revoked", "invitation_withdrawn", "user_deleted");
+
   private final UUID operator;
   private final UUID consoleUser;
   private final List<Object[]> changes = new ArrayList<>();
@@ -32,10 +41,15 @@ public final class Mutation extends Tx {
   /**
    * Notes what the caller did; {@code meta} never holds a secret. A change at the console is noted
    * once more, under its person.
+   *
+   * @throws HttpProblem 429 for a change at the console, see {@link #requireAuditRoom}
    */
   public void audit(Target target, String action, ObjectNode meta) throws SQLException {
     note(actor(), operator, target, action, meta);
     if (consoleUser != null) {
+      if (!WITHDRAWALS.contains(action)) {
+        requireAuditRoom(target);
+      }
       auditUser(consoleUser, target, "console_" + action, meta);
     }
   }
@@ -63,6 +77,30 @@ public final class Mutation extends Tx {
   public void auditUser(UUID userId, Target target, String action, ObjectNode meta)
       throws SQLException {
     note("user", userId, target, action, meta);
+  }
+
+  /**
+   * Notes what a person may always do, unless the tenant's people have used up their day's rows.
+   */
+  public void auditUserIfRoom(UUID userId, Target target, String action) throws SQLException {
+    if (hasAuditRoom(target)) {
+      auditUser(userId, target, action, Json.object());
+    }
+  }
+
+  /**
+   * Refuses a person's change once the people of the target's tenant have used up their day's rows.
+   *
+   * @throws HttpProblem 429
+   */
+  public void requireAuditRoom(Target target) throws SQLException {
+    if (!hasAuditRoom(target)) {
+      throw new HttpProblem(
+          429,
+          "the people of a tenant may make %d changes in 24 hours; calls with a key do not count"
+              .formatted(ACTS_OF_PEOPLE_PER_DAY_MAX),
+          "rate_limited");
+    }
   }
 
   /** Notes what a program did with a key. */
@@ -122,6 +160,10 @@ public final class Mutation extends Tx {
   /** Whether something changed that a proxy may have in memory. */
   boolean changesKnown() {
     return changesKnown;
+  }
+
+  private boolean hasAuditRoom(Target target) throws SQLException {
+    return number("ledger/acts_of_people", target.tenantId()) < ACTS_OF_PEOPLE_PER_DAY_MAX;
   }
 
   private String actor() {

@@ -45,7 +45,7 @@ public final class Passwords {
     if (!tx.one("sessions/login", Users.Login.class, email).orElseThrow().equals(checked)) {
       throw Refusal.conflict("the password was replaced meanwhile; sign in again");
     }
-    tx.auditUser(account.id(), account.target(), "password_changed", Json.object());
+    tx.auditUserIfRoom(account.id(), account.target(), "password_changed");
     return store(tx, account, email, hash);
   }
 

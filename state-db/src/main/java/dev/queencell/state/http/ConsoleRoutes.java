@@ -10,6 +10,7 @@ import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.KeyRotation;
 import dev.queencell.state.control.Keys;
 import dev.queencell.state.control.Ledger;
+import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.control.SqsPairs;
 import dev.queencell.state.control.Target;
@@ -37,8 +38,11 @@ import tools.jackson.databind.node.ObjectNode;
  * whether the cluster is suspended, whether it is a person. Under the guard of {@link StateApi}.
  */
 record ConsoleRoutes(Ledger ledger, Sessions sessions, SqsPairs sqsPairs, int warnPercent) {
-  /** Audit rows stay for ever, so a program in a loop must not write them without end. */
+  /** Audit rows count in no quota, so a program in a loop must not write them without end. */
   private static final int KEY_CALLS_PER_DAY_MAX = 1_000;
+
+  /** Every proxy holds every live key in memory. */
+  private static final int LIVE_KEYS_MAX = 1_000;
 
   private static final String PREFIX = Caller.FRONT + "/api/console";
   private static final int HOURS_DEFAULT = 24;
@@ -124,8 +128,17 @@ record ConsoleRoutes(Ledger ledger, Sessions sessions, SqsPairs sqsPairs, int wa
     var name = body.required("name").label();
     var scopes = body.required("scopes").require("some of " + Keys.SCOPES).choices(Keys.SCOPES);
     var wanted = new Keys.Issue(name, null, scopes);
-    var issued = visit.ledger().write(tx -> Keys.issue(tx, visit.clusterId(), wanted));
-    return shown(ctx, issued);
+    return shown(ctx, visit.ledger().write(tx -> issueIfRoom(tx, visit.clusterId(), wanted)));
+  }
+
+  /** Counts after the issue, which holds the cluster's row; the refusal rolls the key back. */
+  private static Keys.Issued issueIfRoom(Mutation tx, UUID clusterId, Keys.Issue wanted)
+      throws SQLException {
+    var issued = Keys.issue(tx, clusterId, wanted);
+    if (tx.number("keys/live_count", clusterId) > LIVE_KEYS_MAX) {
+      throw Refusal.conflict("a cluster may have %d keys; revoke one".formatted(LIVE_KEYS_MAX));
+    }
+    return issued;
   }
 
   private Object revokeKey(Context ctx, Visit visit) {
@@ -185,7 +198,7 @@ record ConsoleRoutes(Ledger ledger, Sessions sessions, SqsPairs sqsPairs, int wa
   private Object noteCall(Context ctx) {
     var body = Field.body(ctx);
     var keyId = body.optional("key_id").uuid();
-    var userId = keyId == null ? person(body).id() : null;
+    var person = keyId == null ? person(body) : null;
     // A change of the whole cell names no cluster.
     var clusterId = body.optional("cluster").uuid();
     var call = body.required("call").require("a method and a path").anyText();
@@ -196,8 +209,11 @@ record ConsoleRoutes(Ledger ledger, Sessions sessions, SqsPairs sqsPairs, int wa
               clusterId == null
                   ? Target.inCell(call)
                   : Target.in(Clusters.get(tx, clusterId), call);
-          if (keyId == null) {
-            tx.auditUser(userId, target, "broker_called", meta);
+          if (person != null) {
+            if (!person.operator()) {
+              tx.requireAuditRoom(target);
+            }
+            tx.auditUser(person.id(), target, "broker_called", meta);
           } else if (tx.number("ledger/calls_of_keys", clusterId) < KEY_CALLS_PER_DAY_MAX) {
             tx.auditKey(keyId, target, "broker_called", meta);
           } else {

@@ -26,7 +26,8 @@ public record Sweeps(Ledger ledger) {
           new Sweep("sweeps/notices", 90),
           new Sweep("sweeps/keys", 90),
           new Sweep("sweeps/moves", 90),
-          new Sweep("sweeps/deleted_clusters", 730));
+          new Sweep("sweeps/deleted_clusters", 730),
+          new Sweep("sweeps/audit", 730));
 
   /** An address has one account, so an account without a role keeps its owner out of the cell. */
   private static final int ACCOUNT_WITHOUT_ROLE_DAYS = 30;

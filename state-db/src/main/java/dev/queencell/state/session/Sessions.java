@@ -1,7 +1,6 @@
 package dev.queencell.state.session;
 
 import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Json;
 import dev.queencell.http.sql.Tx;
 import dev.queencell.state.control.Ids;
 import dev.queencell.state.control.Ledger;
@@ -190,7 +189,7 @@ public final class Sessions {
         tx -> {
           if (tx.change("sessions/revoke", jti, claims.expiresAt().toString()) > 0) {
             var session = Target.inTenant(person.account().tenantId(), jti);
-            tx.auditUser(person.id(), session, "session_ended", Json.object());
+            tx.auditUserIfRoom(person.id(), session, "session_ended");
             tx.sessionEnded(jti);
           }
         });

@@ -36,6 +36,10 @@ UPDATE queen_proxy.api_keys SET revoked_at = now() WHERE id = ?;
 -- api_keys_cluster
 SELECT EXISTS (SELECT 1 FROM queen_proxy.api_keys WHERE cluster_id = ?) AS found;
 
+-- name: live_count
+-- api_keys_cluster. A rotated key ends by itself, and does not count.
+SELECT count(*) FROM queen_proxy.api_keys WHERE cluster_id = ? AND revoked_at IS NULL AND replaced_by IS NULL;
+
 -- name: live_by_name
 -- api_keys_cluster
 SELECT id

@@ -31,18 +31,21 @@ INSERT INTO queen_proxy.outbox (kind, payload) VALUES (?, ?::jsonb);
 INSERT INTO queen_proxy.outbox (kind, payload, consumed_at) VALUES ('status_set', ?::jsonb, now());
 
 -- name: operations_of_tenant
--- operations_tenant. The id of a tenant that is gone is found in what was written about it.
+-- Walks operations_tenant downwards, for each tenant that has had the slug. The id of a tenant that is gone is found in
+-- what was written about it (operations_deleted_tenant).
 SELECT to_char(at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS at,
        actor, actor_id, action, target, cluster_id, meta,
        CASE WHEN actor = 'user' THEN (SELECT email FROM queen_proxy.users WHERE id = actor_id::uuid) END
          AS actor_email
-FROM queen_proxy.operations
-WHERE tenant_id IN (
-  SELECT id FROM queen_proxy.tenants WHERE slug = ?1
+FROM (
+  SELECT id AS named FROM queen_proxy.tenants WHERE slug = ?1
   UNION
   SELECT tenant_id FROM queen_proxy.operations WHERE action = 'tenant_deleted' AND target = ?1
-)
-ORDER BY operations.at DESC, id
+) AS tenant
+CROSS JOIN LATERAL (
+  SELECT * FROM queen_proxy.operations WHERE tenant_id = tenant.named ORDER BY at DESC, id LIMIT ?2
+) AS o
+ORDER BY o.at DESC, o.id
 LIMIT ?2;
 
 -- name: calls_of_keys
@@ -50,9 +53,33 @@ LIMIT ?2;
 SELECT count(*) FROM queen_proxy.operations
 WHERE cluster_id = ? AND at > now() - interval '24 hours' AND actor = 'api_key';
 
+-- name: acts_of_people
+-- A day's range of operations_tenant. For a tenant that it knows to be large the planner would read all tenants' day.
+SELECT count(*) FROM queen_proxy.operations
+WHERE tenant_id = (SELECT ?::uuid) AND at > now() - interval '24 hours' AND actor = 'user';
+
 -- name: trail
--- Walks operations_cluster, operations_tenant or operations_at downwards. A change at the console has
--- two rows; the one without the person is left out.
+-- Walks operations_cluster, operations_tenant or operations_at downwards, each in a branch of its own. The ids stand in
+-- subqueries: for a tenant that it knows to be large the planner would walk all tenants' rows. A change at the console
+-- has two rows; the one without the person is left out.
+WITH listed AS NOT MATERIALIZED (
+  SELECT * FROM queen_proxy.operations o
+  WHERE at <= CASE WHEN ?3::uuid IS NULL THEN 'infinity' ELSE (SELECT at FROM queen_proxy.operations WHERE id = ?3::uuid) END
+    AND (?3::uuid IS NULL OR (at, id) < (SELECT at, id FROM queen_proxy.operations WHERE id = ?3::uuid))
+    AND NOT EXISTS (
+      SELECT FROM queen_proxy.operations twin
+      WHERE twin.cluster_id = o.cluster_id AND twin.at = o.at AND twin.action = 'console_' || o.action
+      OFFSET 0)
+), page AS (
+  (SELECT * FROM listed
+   WHERE ?2::uuid IS NOT NULL AND cluster_id = (SELECT ?2::uuid) AND coalesce(tenant_id = ?1::uuid, ?1::uuid IS NULL)
+   ORDER BY at DESC, id DESC LIMIT ?4)
+  UNION ALL
+  (SELECT * FROM listed WHERE ?2::uuid IS NULL AND ?1::uuid IS NOT NULL AND tenant_id = (SELECT ?1::uuid)
+   ORDER BY at DESC, id DESC LIMIT ?4)
+  UNION ALL
+  (SELECT * FROM listed WHERE ?2::uuid IS NULL AND ?1::uuid IS NULL ORDER BY at DESC, id DESC LIMIT ?4)
+)
 SELECT o.id::text AS id, to_char(o.at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS at,
        o.actor, o.action, o.target, o.meta,
        CASE WHEN o.actor = 'user' THEN (SELECT email FROM queen_proxy.users WHERE id = o.actor_id::uuid) END
@@ -64,16 +91,8 @@ SELECT o.id::text AS id, to_char(o.at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:
          (SELECT name FROM queen_proxy.api_keys WHERE id = o.target::uuid AND cluster_id = o.cluster_id)
        ) END AS target_name,
        (SELECT slug FROM queen_proxy.tenants WHERE id = o.tenant_id) AS tenant
-FROM queen_proxy.operations o
-WHERE (?1::uuid IS NULL OR o.tenant_id = ?1::uuid)
-  AND (?2::uuid IS NULL OR o.cluster_id = ?2::uuid)
-  AND (?3::uuid IS NULL OR (o.at, o.id) < (SELECT at, id FROM queen_proxy.operations WHERE id = ?3::uuid))
-  AND NOT EXISTS (
-    SELECT 1 FROM queen_proxy.operations twin
-    WHERE twin.cluster_id = o.cluster_id AND twin.at = o.at AND twin.action = 'console_' || o.action
-  )
-ORDER BY o.at DESC, o.id DESC
-LIMIT ?4;
+FROM page o
+ORDER BY o.at DESC, o.id DESC;
 
 -- name: open_messages
 -- outbox_open

@@ -51,10 +51,18 @@ WHERE id = ANY (ARRAY(
   SELECT id FROM queen_proxy.deleted_clusters WHERE deleted_at < now() - make_interval(days => ?)
   ORDER BY deleted_at LIMIT ?));
 
+-- name: audit
+-- operations_at. The table's trigger refuses rows of the last 730 days.
+DELETE FROM queen_proxy.operations
+WHERE id = ANY (ARRAY(
+  SELECT id FROM queen_proxy.operations WHERE at < now() - make_interval(days => ?)
+  ORDER BY at LIMIT ?));
+
 -- name: accounts
--- users_role_lost. Holds the accounts' rows against a new role, and yields the accounts.
+-- users_role_lost. Holds the accounts' rows against a new role, and yields the accounts. OFFSET keeps the
+-- planner from reading all roles.
 SELECT id, tenant_id FROM queen_proxy.users u
 WHERE role_lost_at < now() - make_interval(days => ?) AND NOT is_operator
-  AND NOT EXISTS (SELECT FROM queen_proxy.cluster_roles WHERE user_id = u.id)
+  AND NOT EXISTS (SELECT FROM queen_proxy.cluster_roles WHERE user_id = u.id OFFSET 0)
 ORDER BY role_lost_at LIMIT ?
 FOR UPDATE SKIP LOCKED;
