@@ -4,10 +4,12 @@ import dev.queencell.broker.engine.ProcessUse;
 import dev.queencell.broker.engine.Scope;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Window;
+import dev.queencell.broker.store.HistoryTiers;
 import dev.queencell.broker.writer.HistoryCalls;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.sql.Statements;
 import dev.queencell.http.sql.Tx;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -15,8 +17,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The history and the present contents of queues. History comes from counts per minute, never from
- * counting rows; answers include what the writer has counted but not written yet. Thread-safe.
+ * The history and the present contents of queues. History comes from counts per minute, hour or
+ * day, never from counting rows; answers include what the writer has counted but not written yet.
+ * Thread-safe.
  *
  * <p>Reads history beside the writer and adds what it has not written yet. A write between the two
  * readings would make a minute count twice or not at all: then both are done again.
@@ -39,6 +42,29 @@ public final class Analytics implements AutoCloseable {
     this.calls = calls;
     this.history = new HistoryCalls(calls);
     this.backlogs = new BacklogHistory(calls);
+  }
+
+  /**
+   * The window for which a scope's history has an exact answer: the one asked for, or whole hours
+   * or days where the counts have been added up to those.
+   */
+  Window fitted(Scope scope, Window asked) {
+    var minutesFrom = Instant.now().minus(HistoryTiers.MINUTES_KEPT);
+    if (!asked.from().isBefore(minutesFrom) || asked.to().isBefore(asked.from())) {
+      return asked;
+    }
+    int grainMinutes =
+        list(
+                "read_grain",
+                row -> row.getInt(1),
+                asked.fromMinute(),
+                asked.toMinute(),
+                scope.tenant(),
+                scope.queue(),
+                scope.namespace(),
+                scope.task())
+            .getFirst();
+    return grainMinutes == 1 ? asked : asked.widened(grainMinutes, minutesFrom);
   }
 
   /** The counts of a scope, oldest first, by key. */

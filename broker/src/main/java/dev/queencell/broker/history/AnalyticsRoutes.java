@@ -40,10 +40,11 @@ public record AnalyticsRoutes(Analytics analytics) {
     routes.get(PATH + "partition-liveness", report((scope, _, query) -> liveness(scope, query)));
   }
 
-  private static Function<ApiRequest, ?> report(Report report) {
+  private Function<ApiRequest, ?> report(Report report) {
     return request -> {
       var query = request.query();
-      return report.of(query.scope(request.tenant()), Window.of(query), query);
+      var scope = query.scope(request.tenant());
+      return report.of(scope, analytics.fitted(scope, Window.of(query)), query);
     };
   }
 

@@ -67,9 +67,9 @@ public record CellRoutes(Analytics analytics) {
 
   private Document workers(ApiRequest request) {
     var query = request.query();
-    var window = Window.of(query);
     // The operator sees the cell; a tenant that gets this far sees its own part of it.
     var scope = new Scope(request.cellWide(), query.text("queue"), null, null);
+    var window = analytics.fitted(scope, Window.of(query));
     boolean others = isAboutOthers(query);
     List<Interval> intervals =
         others ? List.of() : analytics.intervals(scope, window, GroupBy.QUEUE);

@@ -79,7 +79,7 @@ public record OverviewRoutes(Engine engine, Analytics analytics) {
   private Document status(ApiRequest request) {
     var query = request.query();
     var scope = query.scope(request.cellWide());
-    var window = Window.of(query);
+    var window = analytics.fitted(scope, Window.of(query));
     var intervals = analytics.intervals(scope, window, GroupBy.ALL);
     var counts = Interval.total(intervals).counts();
     var now = analytics.now(scope);
@@ -109,7 +109,8 @@ public record OverviewRoutes(Engine engine, Analytics analytics) {
     var asked = Window.of(query, Duration.ofDays(1));
     var word = query.text("interval");
     var unit = word != null && UNIT_MINUTES.containsKey(word) ? word : "hour";
-    var window = new Window(asked.from(), asked.to(), UNIT_MINUTES.get(unit));
+    var window =
+        analytics.fitted(scope, new Window(asked.from(), asked.to(), UNIT_MINUTES.get(unit)));
     return new Document()
         .rows("dataPoints", analytics.intervals(scope, window, GroupBy.ALL), Interval::pushes)
         .put("interval", unit)

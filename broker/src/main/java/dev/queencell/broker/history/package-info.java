@@ -1,5 +1,5 @@
 /**
- * Reports the queues' traffic by minute, their current backlog, and the broker's CPU and memory.
+ * Reports the queues' traffic over time, their current backlog, and the broker's CPU and memory.
  *
  * <p>The writer counts the events; this package reads and sums the counts.
  */

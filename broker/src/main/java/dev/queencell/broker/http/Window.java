@@ -78,6 +78,20 @@ public record Window(Instant from, Instant to, int bucketMinutes) {
     return minutes <= 7 * 24 * 60 ? 60 : 360;
   }
 
+  /**
+   * The window that has no bucket shorter than a unit, and begins and ends on whole units.
+   *
+   * @param exactFrom an end at or after this time stays where it is
+   */
+  public Window widened(int unitMinutes, Instant exactFrom) {
+    var start = Times.ofMinute(fromMinute() / unitMinutes * unitMinutes);
+    var end =
+        to.isBefore(exactFrom)
+            ? Times.ofMinute(Math.ceilDiv(toMinute(), unitMinutes) * unitMinutes).minusMillis(1)
+            : to;
+    return new Window(start, end, Math.max(bucketMinutes, unitMinutes));
+  }
+
   /** The length for rates: at least 1. */
   public int minutes() {
     return Math.max(1, toMinute() - fromMinute());

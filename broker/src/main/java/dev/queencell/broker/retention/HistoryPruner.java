@@ -1,47 +1,55 @@
 package dev.queencell.broker.retention;
 
 import dev.queencell.broker.store.Database;
-import dev.queencell.http.sql.Statements;
-import dev.queencell.http.sql.Tx;
+import dev.queencell.broker.store.HistoryTiers;
+import dev.queencell.broker.writer.Term;
+import dev.queencell.http.Interrupts;
+import dev.queencell.http.series.Ageing;
 import java.sql.SQLException;
+import java.time.Instant;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes history that is older than it is kept, beside the writer and in small batches: at most
- * once an hour, when the writer has just written some, so that an idle cell does nothing. What it
- * deletes nobody writes any more, so that it needs no fence. Used by retention's thread.
+ * Ages the history beside the writer, at the start of a term and then once an hour. A run that
+ * finds nothing expired writes nothing. A run changes no sum, so it needs no fence. Used by
+ * retention's thread.
  */
 final class HistoryPruner {
-  private static final Statements SQL = Statements.beside(HistoryPruner.class);
-
   private static final Logger LOG = LoggerFactory.getLogger(HistoryPruner.class);
-  private static final int INTERVAL_MINUTES = 60;
-  private static final int KEPT_MINUTES = 90 * 24 * 60;
-  private static final int BATCH_ROWS = 5_000;
+  private static final long INTERVAL_NANOS = TimeUnit.HOURS.toNanos(1);
 
+  private final Term term;
   private final Database database;
-  private int lastMinute;
+  private long nextNanos;
+  private Thread run;
 
-  HistoryPruner(Database database) {
+  HistoryPruner(Term term, Database database) {
+    this.term = term;
     this.database = database;
+    this.nextNanos = term.clock.nanoTime();
   }
 
-  /** History was last written in this minute, 0 for never; prunes if it is time to. */
-  void tick(int minute) {
-    if (minute - lastMinute >= INTERVAL_MINUTES) {
-      lastMinute = minute;
-      Thread.ofVirtual().name("history-pruner").start(() -> prune(minute - KEPT_MINUTES));
+  /**
+   * Starts a run if it is time to.
+   *
+   * @param writtenMinute the newest minute of this term's history, 0 for none. It is ahead of a
+   *     clock that was set back.
+   */
+  void tick(int writtenMinute) {
+    if (term.clock.nanoTime() - nextNanos >= 0 && (run == null || !run.isAlive())) {
+      nextNanos = term.clock.nanoTime() + INTERVAL_NANOS;
+      var now =
+          Instant.ofEpochSecond(
+              Math.max(term.clock.instant().getEpochSecond(), writtenMinute * 60L));
+      run = Thread.ofVirtual().name("history-pruner").start(() -> age(now));
     }
   }
 
-  private void prune(int beforeMinute) {
-    try (var session = database.open("history")) {
-      var tx = new Tx(session, SQL);
-      tx.change("prune_cell_minutes", beforeMinute);
-      while (tx.change("prune_queue_minutes", beforeMinute, BATCH_ROWS) == BATCH_ROWS) {
-        LOG.debug("pruned {} rows of history", BATCH_ROWS);
-      }
+  private void age(Instant now) {
+    try (var session = database.open("history", Ageing.SILENCE_SECONDS)) {
+      Ageing.run(session, HistoryTiers.ALL, now, ms -> Interrupts.await(() -> !term.awaitEnd(ms)));
     } catch (SQLException e) {
       LOG.info("history is pruned later: {}", e.getMessage());
     }

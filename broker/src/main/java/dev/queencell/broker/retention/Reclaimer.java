@@ -19,9 +19,19 @@ import java.util.function.Consumer;
 public final class Reclaimer {
   private static final Statements SQL = Statements.beside(Reclaimer.class);
 
-  /** Tables of which rows go with their queue, each with an index by queue. */
+  /**
+   * Tables of which rows go with their queue, each with an index by queue. History is listed from
+   * fine to coarse, the way in which its counts move.
+   */
   private static final List<String> UNDER_QUEUE =
-      List.of("groups", "dead_letters", "replay_jobs", "queue_minutes", "trace_names");
+      List.of(
+          "groups",
+          "dead_letters",
+          "replay_jobs",
+          "queue_minutes",
+          "queue_hours",
+          "queue_days",
+          "trace_names");
 
   /** Partitions that one step looks at. */
   private static final int PARTITIONS_MAX = 1_000;
@@ -84,9 +94,9 @@ public final class Reclaimer {
     int rowsLeft = batchSize;
     for (var table : UNDER_QUEUE) {
       rowsLeft -= tx.onTables(table).change("reclaim_queue_rows", queueId, rowsLeft);
-    }
-    if (rowsLeft == 0) {
-      return;
+      if (rowsLeft <= 0) {
+        return;
+      }
     }
     var partitions = queueWalk.next(tx, queueId, queueId);
     tx.change("reclaim_partitions", ids(partitions));

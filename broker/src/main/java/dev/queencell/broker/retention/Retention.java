@@ -64,7 +64,7 @@ public final class Retention implements Runnable {
     this.slots = new Slots(term, config.batchSize());
     this.writer = new RetentionCalls(term);
     this.reclaimer = new Reclaimer(config.batchSize(), writer::removeEntries);
-    this.pruner = new HistoryPruner(engine.database());
+    this.pruner = new HistoryPruner(term, engine.database());
   }
 
   /** Opens the session of a term that is being loaded, and tells the writer where to write. */

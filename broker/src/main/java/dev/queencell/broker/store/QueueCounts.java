@@ -32,6 +32,16 @@ public final class QueueCounts {
     }
   }
 
+  /** Whether anything was counted besides empty pops. The maxima are states, not events. */
+  public boolean hasMoreThanEmptyPops() {
+    for (var count : QueueCount.values()) {
+      if (count != QueueCount.POP_EMPTY && !count.isMaximum() && get(count) != 0) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   public QueueCounts copy() {
     var copy = new QueueCounts();
     write(copy.values, 0);

@@ -23,6 +23,9 @@ import java.util.function.Predicate;
  * minute is over, the counts of all queues that had any are written, 500 with a commit. So an idle
  * writer writes nothing, and the minute of thousands of queues holds up no request for long.
  *
+ * <p>A queue's minute with nothing but empty pops is shown in the metrics and never stored, so a
+ * consumer that only waits takes no disk.
+ *
  * <p>Used by the writer's thread; {@link #lastMinute()} is for everybody.
  */
 final class QueueMinutes {
@@ -43,7 +46,7 @@ final class QueueMinutes {
   private long flushes;
   private volatile Minute last = new Minute(0, Map.of());
 
-  /** The written counts of a minute since the epoch; by key, so that no deleted queue stays. */
+  /** The counts of a closed minute since the epoch; by key, so that no deleted queue stays. */
   private record Minute(int minute, Map<Queue.Key, QueueCounts> queues) {}
 
   QueueMinutes(Clock clock, OpenCommit commit, Alarms<Runnable> alarms, ProcessSampler sampler) {
@@ -142,14 +145,19 @@ final class QueueMinutes {
     // A flush on demand splits a minute: its parts are one for whoever reads the last minute.
     var written = new LinkedHashMap<>(last.minute() == minute ? last.queues() : Map.of());
     for (var queue : touched) {
-      var whole = unwritten(queue);
-      keepClosed(queue, new MinuteRow(queue.id, minute, whole.copy()));
-      whole.fold(written.getOrDefault(queue.key, new QueueCounts()));
+      var part = unwritten(queue);
+      var earlier = written.getOrDefault(queue.key, new QueueCounts());
+      var whole = part.copy();
+      whole.fold(earlier);
+      if (whole.hasMoreThanEmptyPops()) {
+        var unstored = earlier.hasMoreThanEmptyPops() ? part : whole.copy();
+        keepClosed(queue, new MinuteRow(queue.id, minute, unstored));
+      }
       written.put(queue.key, whole);
       queue.minuteCounts = null;
     }
     touched.clear();
-    var sample = sampler.take(minute);
+    var sample = closed.isEmpty() ? null : sampler.take(minute);
     if (sample != null) {
       commit.rows().cellMinute = sample;
     }
@@ -204,7 +212,7 @@ final class QueueMinutes {
     queue.minuteCounts = null;
   }
 
-  /** The newest minute that was written. */
+  /** The newest minute that was closed. */
   LastMinute lastMinute() {
     var written = last;
     var queues = new ArrayList<QueueMinute>();

@@ -1,11 +1,11 @@
 -- Adds counts to queue_minutes: a flat array of a queue, a minute and its counts, again and again. A row is
--- there already after a restart within its minute. Only the writer touches these rows.
+-- there already after a restart within its minute. A slot holds six hours (HistoryTiers).
 INSERT INTO queen.queue_minutes AS m
 SELECT v[i], v[i + 1], v[i + 2], v[i + 3], v[i + 4], v[i + 5], v[i + 6], v[i + 7], v[i + 8], v[i + 9],
   v[i + 10], v[i + 11], v[i + 12], v[i + 13], v[i + 14], v[i + 15], v[i + 16], v[i + 17], v[i + 18],
-  v[i + 19], v[i + 20], v[i + 21], v[i + 22], v[i + 23]
+  v[i + 19], v[i + 20], v[i + 21], v[i + 22], v[i + 23], mod(v[i + 1] / 360, 6)
 FROM (SELECT ?::bigint[] AS v) a, generate_series(1, cardinality(v), 24) AS i
-ON CONFLICT (queue_id, minute) DO UPDATE SET
+ON CONFLICT (queue_id, minute, slot) DO UPDATE SET
   push_requests = m.push_requests + excluded.push_requests,
   push_messages = m.push_messages + excluded.push_messages,
   pops = m.pops + excluded.pops,

@@ -1,6 +1,7 @@
 -- name: hold_slots
 -- TRUNCATE would take rows from under a snapshot. Writers don't wait for this lock.
-LOCK queen.segments, queen.transaction_hashes IN ACCESS SHARE MODE;
+LOCK queen.segments, queen.transaction_hashes, queen.queue_minutes, queen.queue_hours, queen.queue_days
+  IN ACCESS SHARE MODE;
 
 -- name: now
 SELECT (extract(epoch FROM now()) * 1000000)::bigint;

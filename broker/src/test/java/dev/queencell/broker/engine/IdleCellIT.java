@@ -106,8 +106,8 @@ class IdleCellIT {
                 "SELECT (SELECT count(*) FROM queen.partitions WHERE next_offset = 1),"
                     + " (SELECT n_tup_upd FROM pg_stat_user_tables"
                     + " WHERE schemaname = 'queen' AND relname = 'partitions'),"
-                    + " (SELECT n_tup_ins FROM pg_stat_user_tables"
-                    + " WHERE schemaname = 'queen' AND relname = 'queue_minutes')")) {
+                    + " (SELECT sum(n_tup_ins) FROM pg_stat_user_tables"
+                    + " WHERE schemaname = 'queen' AND relname LIKE 'queue_minutes%')")) {
       row.next();
       return row.getLong(1) == QUEUES && row.getLong(2) >= QUEUES && row.getLong(3) >= QUEUES;
     } catch (SQLException e) {

@@ -3,6 +3,7 @@ package dev.queencell.endtoend;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.broker.store.QueueCount;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.Ports;
@@ -10,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -220,6 +222,31 @@ class MoveIT {
     var state = tenant.post("/streams/v1/state/get", address.apply(pop(tenant)) + "}");
     assertEquals(List.of("a", "b"), state.findValuesAsString("key"));
     assertEquals(0, sql("left", "SELECT count(*) FROM queen.entries"));
+  }
+
+  @Test
+  void minutesHoursAndDaysOfHistoryComeAlongAndTheNeighbourKeepsItsOwn() throws IOException {
+    var tenants = new ArrayList<ProxiedTenant>();
+    for (var name : List.of("historic", "staying")) {
+      var tenant = ProxiedTenant.create(cell, name, "left");
+      tenant.post("/api/v1/configure", "{'queue':'%s'}".formatted(name));
+      // In different slots, where the rows of both tenants have the same ctids.
+      for (var table : List.of("queue_minutes", "queue_hours", "queue_days")) {
+        sql(
+            "left",
+            """
+            INSERT INTO queen.%s
+            SELECT id, floor(extract(epoch FROM now()) / 86400 - 3) * 1440, %s %d
+            FROM queen.queues WHERE name = '%s'"""
+                .formatted(table, "1, ".repeat(QueueCount.SIZE), tenants.size(), name));
+      }
+      tenants.add(tenant);
+    }
+    move("historic", "right");
+    for (var tenant : tenants) {
+      var history = tenant.get("/api/v1/analytics/queue-ops?from=2020-01-01");
+      assertEquals(3, history.at("/series/0/pushMessages").asInt(), history::toString);
+    }
   }
 
   @Test

@@ -35,7 +35,7 @@ export function perMinute(series, name, now) {
 const HOUR_MS = 60 * MINUTE_MS;
 const DAY_MS = 24 * HOUR_MS;
 
-/** Up to the 90 days that the broker keeps. */
+/** Up to the 90 days for which the broker keeps hours. */
 const RANGES = {
   "1 h": HOUR_MS,
   "6 h": 6 * HOUR_MS,

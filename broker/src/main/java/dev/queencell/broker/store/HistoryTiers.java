@@ -1,0 +1,50 @@
+package dev.queencell.broker.store;
+
+import dev.queencell.http.series.Tier;
+import dev.queencell.http.sql.Statements;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * The tables of history, and how long each keeps its rows. The journal's statements that write
+ * minutes repeat the periods, to choose a row's slot.
+ */
+public final class HistoryTiers {
+  private static final Statements SQL = Statements.beside(HistoryTiers.class);
+  private static final Tier.Column MINUTE =
+      new Tier.Column("minute", Tier.Type.MINUTES_SINCE_EPOCH);
+
+  /** Spans of more than a day have buckets of an hour or more, and need no minutes. */
+  public static final Duration MINUTES_KEPT = Duration.ofDays(1);
+
+  private static final Tier DAYS =
+      Tier.ring("queen.queue_days", MINUTE, Duration.ofDays(400), Duration.ofDays(100));
+
+  private static final Tier HOURS =
+      folded(
+          Tier.ring("queen.queue_hours", MINUTE, Duration.ofDays(90), Duration.ofDays(23)),
+          DAYS,
+          Duration.ofDays(1));
+
+  private static final Tier MINUTES =
+      folded(
+          Tier.ring("queen.queue_minutes", MINUTE, MINUTES_KEPT, Duration.ofHours(6)),
+          HOURS,
+          Duration.ofHours(1));
+
+  /** One row a minute however many tenants there are, so these need not get coarser. */
+  private static final Tier CELL_MINUTES =
+      Tier.ring("queen.cell_minutes", MINUTE, Duration.ofDays(90), Duration.ofDays(23));
+
+  /** The finest first. */
+  public static final List<Tier> ALL = List.of(MINUTES, HOURS, DAYS, CELL_MINUTES);
+
+  private HistoryTiers() {}
+
+  private static Tier folded(Tier fine, Tier coarse, Duration grain) {
+    var statement =
+        SQL.named("fold_history")
+            .formatted(coarse.table(), grain.toMinutes(), coarse.period().toMinutes());
+    return fine.foldedBy(statement, grain);
+  }
+}

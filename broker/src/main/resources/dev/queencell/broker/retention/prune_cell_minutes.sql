@@ -1,1 +1,0 @@
-DELETE FROM queen.cell_minutes WHERE minute < ?
