@@ -72,7 +72,10 @@ record StateConfig(
         new Usage(
             settings.number("QUEEN_PROXY_ROLLUP_MS", 3_600_000, ROLL_UP_MS_MIN, ROLL_UP_MS_MAX),
             settings.integer(
-                "QUEEN_PROXY_USAGE_KEEP_DAYS", 90, RollUp.KEEP_DAYS_MIN, KEEP_DAYS_MAX),
+                "QUEEN_PROXY_USAGE_KEEP_DAYS",
+                RollUp.KEEP_DAYS_MIN,
+                RollUp.KEEP_DAYS_MIN,
+                KEEP_DAYS_MAX),
             settings.integer("QUEEN_PROXY_QUOTA_WARN_PERCENT", 80, 1, 100));
     var cookieDomain = Optional.ofNullable(settings.text("QUEEN_PROXY_COOKIE_DOMAIN", null));
     var sessions = SessionSettings.read(settings);

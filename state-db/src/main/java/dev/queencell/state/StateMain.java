@@ -1,6 +1,7 @@
 package dev.queencell.state;
 
 import dev.queencell.http.Housekeeping;
+import dev.queencell.http.Interrupts;
 import dev.queencell.http.Settings;
 import dev.queencell.http.process.DnsCache;
 import dev.queencell.http.process.LastWords;
@@ -61,7 +62,7 @@ public final class StateMain implements AutoCloseable {
         new StateApi.Parts(
             feed, quotas, sessions, history, points, processes, config.sqsPairs(), config.links());
     server = StateApi.start(config.access(), database, ledger, parts);
-    Runnable addUp = () -> RollUp.run(database, config.usage().keepDays());
+    Runnable addUp = () -> RollUp.run(database, config.usage().keepDays(), Interrupts::sleep);
     housekeeping
         .every("prune the change feed", 0, PRUNE_INTERVAL_MS, feed::prune)
         .every("check monthly quotas", 0, config.usage().rollUpMs(), quotas::judgeAll)

@@ -151,13 +151,9 @@ class ClusterLifeIT {
     assertTrue(rows.get(2).get("found").booleanValue());
     assertTrue(rows.get(2).get("first_push_at").isNull());
 
-    // What is left when the minutes are gone: the days.
-    state.execute(
-        "INSERT INTO queen_proxy.usage_days (cluster_id, day, op_class, reqs, msgs)"
-            + " VALUES ('%s', '2026-01-01', 'push', 1, 1)".formatted(cluster));
+    state.execute("TRUNCATE queen_proxy.usage_minutes");
     var later = client.post("/api/cp/activity", "{\"clusters\": [\"acme\"]}");
-    assertEquals(
-        "2026-01-01T00:00:00Z", later.body().at("/clusters/0/first_push_at").stringValue());
+    assertEquals(acme, later.body().at("/clusters/0"), "the times outlast the minutes");
 
     assertEquals("invalid", client.post("/api/cp/activity", "{}").code());
     var many = Json.object();

@@ -6,11 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.http.sql.DatabaseAddress;
 import dev.queencell.http.sql.Statements;
-import dev.queencell.http.sql.Tx;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.store.Database;
 import dev.queencell.state.usage.MonthlyQuotas;
-import dev.queencell.state.usage.RollUp;
 import dev.queencell.testsupport.LoggedErrors;
 import dev.queencell.testsupport.TestDatabase;
 import java.time.Instant;
@@ -108,6 +106,7 @@ class MeteringIT {
       }
     }
     assertEquals(expected, state.count(MSGS + "usage_minutes"), "seed " + seed);
+    assertEquals(expected, state.count(MSGS + "usage_days"), "seed " + seed);
     assertEquals(expected, state.count(MSGS + "usage_months"), "seed " + seed);
   }
 
@@ -156,79 +155,6 @@ class MeteringIT {
     var present = new Statements("/dev/queencell/state/sql/").named("usage/now");
     long seconds = state.count(present.replace("now()", "timestamptz '2026-02-28 23:59:59.9Z'"));
     assertEquals(Instant.parse("2026-02-28T23:59:59Z"), Instant.ofEpochSecond(seconds));
-  }
-
-  @Test
-  void aDayIsAddedUpAgainAfterALateBatchAndPruningLosesNothing() throws Exception {
-    var cluster = state.tenant("acme");
-    var yesterday = Instant.now().minus(1, ChronoUnit.DAYS).truncatedTo(ChronoUnit.DAYS).toString();
-    var longAgo = Instant.now().minus(44, ChronoUnit.DAYS).truncatedTo(ChronoUnit.DAYS).toString();
-    state.usage(
-        UUID.randomUUID(),
-        List.of(
-            RunningState.row(cluster, yesterday, "push", 3),
-            RunningState.row(cluster, longAgo, "delivery", 11),
-            RunningState.row(cluster, minute(), "push", 100)));
-    assertEquals(2, rollUp());
-    assertEquals(14, state.count(MSGS + "usage_days"));
-    assertEquals(0, rollUp());
-    assertEquals(14, state.count(MSGS + "usage_days"), "adding up twice changes nothing");
-
-    state.usage(UUID.randomUUID(), List.of(RunningState.row(cluster, yesterday, "push", 4)));
-    assertEquals(1, rollUp());
-    assertEquals(18, state.count(MSGS + "usage_days"));
-
-    state.execute(
-        """
-        UPDATE queen_proxy.usage_minutes SET minute = minute - interval '50 days'
-        WHERE op_class = 'delivery'""");
-    assertEquals(0, rollUp());
-    assertEquals(
-        0,
-        state.count("SELECT count(*) FROM queen_proxy.usage_minutes WHERE op_class = 'delivery'"));
-    assertEquals(18, state.count(MSGS + "usage_days"), "days are kept");
-    assertEquals(107, state.count(MSGS + "usage_minutes"), "young minutes are kept");
-  }
-
-  @Test
-  void daysAndPruningThatTakeSeveralStepsMissNoRow() throws Exception {
-    addMinutesOfTwentyClusters(1);
-    addMinutesOfTwentyClusters(50);
-    rollUp();
-    assertEquals(12_000, state.count(MSGS + "usage_days"));
-    assertEquals(6_000, state.count(MSGS + "usage_minutes"));
-    assertEquals(0, state.count("SELECT count(*) FROM queen_proxy.usage_open_days"));
-  }
-
-  @Test
-  void aDayThatChangesBetweenTwoStepsStaysOpen() throws Exception {
-    // Touches the day as a batch does, whenever a step commits.
-    state.execute(
-        """
-        CREATE FUNCTION queen_proxy.touch() RETURNS trigger LANGUAGE plpgsql AS
-          'BEGIN UPDATE queen_proxy.usage_open_days SET batches = batches + 1; RETURN NULL; END';
-        CREATE TRIGGER touch AFTER INSERT ON queen_proxy.usage_days
-          EXECUTE FUNCTION queen_proxy.touch()""");
-    addMinutesOfTwentyClusters(1);
-    assertEquals(0, rollUp());
-    assertEquals(1, state.count("SELECT count(*) FROM queen_proxy.usage_open_days"));
-
-    state.execute("DROP FUNCTION queen_proxy.touch CASCADE");
-    rollUp();
-    assertEquals(6_000, state.count(MSGS + "usage_days"));
-  }
-
-  /** Opens a day with 300 messages for each cluster. */
-  private void addMinutesOfTwentyClusters(int daysAgo) throws Exception {
-    state.execute(
-        """
-        WITH opened AS (
-          INSERT INTO queen_proxy.usage_open_days (day)
-          VALUES ((now() AT TIME ZONE 'UTC')::date - %d) RETURNING day)
-        INSERT INTO queen_proxy.usage_minutes (cluster_id, minute, op_class, msgs)
-        SELECT md5(c::text)::uuid, (day + m * interval '1 minute') AT TIME ZONE 'UTC', 'push', 1
-        FROM opened, generate_series(1, 20) AS c, generate_series(1, 300) AS m"""
-            .formatted(daysAgo));
   }
 
   @Test
@@ -363,26 +289,10 @@ class MeteringIT {
     return kinds == null ? List.of() : List.of(kinds.split(" "));
   }
 
-  @Test
-  void theConnectionOfARollUpWaitsAsLongAsItsStatementsMayRun() {
-    Tx.Row<Integer> silenceMs = row -> row.getStatement().getConnection().getNetworkTimeout();
-    Database.Work<Integer> ask = tx -> tx.one("edge/alive", silenceMs).orElseThrow();
-    try (var database = open()) {
-      assertEquals(615_000, database.longTransaction(ask));
-      assertEquals(15_000, database.transaction(ask));
-    }
-  }
-
   private long audited(String action) throws Exception {
     return state.count(
         "SELECT count(*) FROM queen_proxy.operations WHERE actor = 'system' AND action = '%s'"
             .formatted(action));
-  }
-
-  private static int rollUp() {
-    try (var database = open()) {
-      return RollUp.run(database, RollUp.KEEP_DAYS_MIN);
-    }
   }
 
   private static void judgeAll() {

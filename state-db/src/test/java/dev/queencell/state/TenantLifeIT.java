@@ -238,17 +238,6 @@ class TenantLifeIT {
     assertEquals(300, invoice.at("/clusters/0/classes/1/bytes_in").intValue());
     assertEquals(1, invoice.at("/clusters/0/days").size());
 
-    state.execute(
-        """
-        INSERT INTO queen_proxy.usage_days
-          SELECT cluster_id, (minute AT TIME ZONE 'UTC')::date, op_class, reqs, msgs, bytes_in, bytes_out
-          FROM queen_proxy.usage_minutes\
-        """);
-    assertEquals(
-        invoice,
-        client.get("/api/cp/tenants/acme/usage?month=" + month).body(),
-        "a day that is still open counts by its minutes");
-    state.execute("DELETE FROM queen_proxy.usage_open_days");
     state.execute("DELETE FROM queen_proxy.usage_minutes");
     assertEquals(invoice, client.get("/api/cp/tenants/acme/usage?month=" + month).body());
     var empty = client.get("/api/cp/tenants/acme/usage?month=2020-01").body();

@@ -22,6 +22,7 @@ import tools.jackson.databind.node.ObjectNode;
  */
 record BillingRoutes(Ledger ledger) {
   private static final int PAGE_ROWS = 200;
+  private static final UUID BEFORE_ALL = new UUID(0, 0);
   private static final List<String> SUMS = List.of("reqs", "bytes_in", "bytes_out");
   private static final List<String> COLUMNS =
       List.of(
@@ -56,7 +57,12 @@ record BillingRoutes(Ledger ledger) {
     var month = Field.query(ctx, "month").or(YearMonth.now(ZoneOffset.UTC).toString()).month();
     var after = Field.query(ctx, "after").uuid();
     int rows = Field.query(ctx, "rows").count(PAGE_ROWS, PAGE_ROWS);
-    var clusters = ledger.rows("billing/clusters_of_month", month.atDay(1).toString(), after, rows);
+    var clusters =
+        ledger.rows(
+            "billing/clusters_of_month",
+            month.atDay(1).toString(),
+            after == null ? BEFORE_ALL : after,
+            rows);
     var csv = new StringBuilder(after == null ? line(COLUMNS.stream()) : "");
     for (var cluster : clusters) {
       var row = ledger.read(tx -> withUsage(tx, cluster, month));

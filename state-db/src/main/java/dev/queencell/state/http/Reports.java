@@ -8,6 +8,7 @@ import dev.queencell.state.usage.Tallies;
 import io.javalin.http.Context;
 import java.sql.SQLException;
 import java.time.YearMonth;
+import java.util.ArrayList;
 import java.util.Set;
 import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
@@ -24,7 +25,7 @@ final class Reports {
 
   private Reports() {}
 
-  /** The minutes of the last {@code hours} in which a cluster had any use. */
+  /** The minutes of the last {@code hours} in which a cluster had any use; old ones by the hour. */
   static ObjectNode minutes(Ledger ledger, Context ctx, UUID clusterId, int hoursDefault) {
     int hours = Field.query(ctx, "hours").count(hoursDefault, HOURS_MAX);
     return Answers.of(
@@ -35,12 +36,17 @@ final class Reports {
 
   /**
    * A calendar month (UTC) of a cluster, for an invoice: its messages, and all counts by class and
-   * by day. One statement reads the days that are added up and the minutes of the others, so that a
-   * roll-up in between neither hides nor doubles anything.
+   * by day. Reads sums of days, never minutes.
    */
   static ObjectNode month(Tx tx, UUID clusterId, YearMonth month) throws SQLException {
     var first = month.atDay(1).toString();
-    var classes = tx.list("usage/month_by_class", ObjectNode.class, clusterId, first);
+    var classes = new ArrayList<ObjectNode>();
+    var days = new ArrayList<ObjectNode>();
+    for (var sums : tx.list("usage/month", ObjectNode.class, clusterId, first)) {
+      boolean isDay = sums.hasNonNull("day");
+      sums.remove(isDay ? "op_class" : "day");
+      (isDay ? days : classes).add(sums);
+    }
     long answerBytes =
         classes.stream()
             .filter(row -> READING.contains(row.get("op_class").stringValue()))
@@ -48,9 +54,7 @@ final class Reports {
             .sum();
     var invoice = Json.object().put("msgs", tx.number("usage/month_msgs", clusterId, first));
     invoice.putArray("classes").addAll(classes);
-    return invoice
-        .putPOJO("days", tx.list("usage/days_of_month", ObjectNode.class, clusterId, first))
-        .setAll(Tallies.ofMonth(tx, clusterId, month, answerBytes));
+    return invoice.putPOJO("days", days).setAll(Tallies.ofMonth(tx, clusterId, month, answerBytes));
   }
 
   /**

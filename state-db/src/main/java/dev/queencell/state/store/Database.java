@@ -3,6 +3,8 @@ package dev.queencell.state.store;
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.series.Ageing;
+import dev.queencell.http.series.Tier;
 import dev.queencell.http.sql.Commits;
 import dev.queencell.http.sql.DatabaseAddress;
 import dev.queencell.http.sql.NewerSchemaException;
@@ -11,7 +13,10 @@ import dev.queencell.http.sql.PrimaryStatus;
 import dev.queencell.http.sql.Statements;
 import dev.queencell.http.sql.Tx;
 import java.sql.SQLException;
+import java.time.Instant;
+import java.util.List;
 import java.util.Map;
+import java.util.function.LongPredicate;
 import org.flywaydb.core.Flyway;
 import org.flywaydb.core.api.MigrationState;
 import org.flywaydb.core.api.exception.FlywayValidateException;
@@ -45,7 +50,6 @@ public final class Database implements AutoCloseable {
   private static final int STATEMENT_TIMEOUT_MS = 10_000;
   private static final int VALIDATION_TIMEOUT_MS = 2_000;
   private static final int SILENCE_SECONDS_MAX = 15;
-  private static final int LONG_STATEMENT_SECONDS = 600;
   private static final int ATTEMPTS_MAX = 3;
 
   private static final String DEADLOCK = "40P01";
@@ -113,14 +117,22 @@ public final class Database implements AutoCloseable {
     }
   }
 
-  /** Runs one transaction whose statements may take minutes. */
-  public <T> T longTransaction(Work<T> work) {
-    return transaction(
-        tx -> {
-          tx.allowSilence(LONG_STATEMENT_SECONDS + SILENCE_SECONDS_MAX);
-          tx.change("usage/patiently", LONG_STATEMENT_SECONDS + "s");
-          return work.run(tx);
-        });
+  /**
+   * Runs {@link Ageing} on a session of its own, whose statements may take minutes.
+   *
+   * @throws HttpProblem 503 when the database is away
+   */
+  public void age(List<Tier> tiers, Instant now, LongPredicate pause) {
+    try (var session = primary.open("ageing", Ageing.SILENCE_SECONDS)) {
+      Ageing.run(session, tiers, now, pause);
+    } catch (SQLException e) {
+      throw problem(e);
+    }
+  }
+
+  /** The text of a named statement. */
+  public static String statement(String name) {
+    return STATEMENTS.named(name);
   }
 
   /**

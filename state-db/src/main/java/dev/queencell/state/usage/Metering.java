@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 
 /**
  * Takes in the edge's batches. A batch is one transaction that notes its id and adds its rows to
- * minutes and months, so that sending it again, for as long as its id is remembered, changes
+ * minutes, days and months, so that sending it again, for as long as its id is remembered, changes
  * nothing; and a batch old enough for its id to be forgotten is refused for the age of its minutes.
  *
  * <p>A minute that the database has yet to see comes from a clock that is ahead. It is counted at
@@ -97,6 +97,7 @@ public final class Metering {
     var byKind =
         noneAhead(sorted, nowSeconds).stream()
             .collect(Collectors.partitioningBy(sample -> OP_CLASSES.contains(sample.opClass())));
+    tx.change("usage/take_turn");
     add(tx, byKind.get(true));
     if (!byKind.get(false).isEmpty()) {
       Tallies.add(tx, byKind.get(false));
@@ -109,17 +110,19 @@ public final class Metering {
     var clusters = each(samples, Sample::clusterId);
     var minutes = each(samples, Sample::minute);
     var msgs = each(samples, Sample::msgs);
-    tx.change("usage/open_days", minutes);
-    tx.change(
-        "usage/add_minutes",
-        clusters,
-        minutes,
-        each(samples, Sample::opClass),
-        each(samples, Sample::reqs),
-        msgs,
-        each(samples, Sample::bytesIn),
-        each(samples, Sample::bytesOut));
-    tx.change("usage/add_months", clusters, minutes, msgs);
+    var classes = each(samples, Sample::opClass);
+    Object[] columns = {
+      clusters,
+      minutes,
+      classes,
+      each(samples, Sample::reqs),
+      msgs,
+      each(samples, Sample::bytesIn),
+      each(samples, Sample::bytesOut)
+    };
+    tx.change("usage/add_minutes", columns);
+    tx.change("usage/add_days", columns);
+    tx.change("usage/add_months", clusters, minutes, classes, msgs);
   }
 
   private static List<?> each(List<Sample> samples, Function<Sample, ?> field) {

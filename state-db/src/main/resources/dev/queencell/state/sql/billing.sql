@@ -9,30 +9,39 @@ WHERE c.tenant_id = ?
 ON CONFLICT (id) DO NOTHING;
 
 -- name: clusters_of_month
--- Walks both primary keys upwards from an id. The plan is the one at the month's end: the first change after
--- the month (operations_cluster) names it.
+-- Walks both primary keys upwards from an id, for one page each. The plan is the one at the month's end: the first
+-- change after the month (operations_cluster) names it.
+WITH m AS (
+  SELECT ?1::date::timestamp AT TIME ZONE 'UTC' AS begins_at,
+         (?1::date + interval '1 month') AT TIME ZONE 'UTC' AS ends_at
+), page AS (
+  (SELECT id, (SELECT slug FROM queen_proxy.tenants WHERE id = c.tenant_id) AS tenant,
+          (SELECT name FROM queen_proxy.tenants WHERE id = c.tenant_id) AS tenant_name, slug AS cluster,
+          (SELECT code FROM queen_proxy.plans WHERE id = c.plan_id) AS plan, NULL::timestamptz AS deleted_at
+   FROM queen_proxy.clusters c
+   WHERE id > ?2::uuid
+     AND (created_at < (SELECT ends_at FROM m)
+          OR (SELECT true FROM queen_proxy.usage_months WHERE cluster_id = c.id AND month = ?1::date))
+   ORDER BY id
+   LIMIT ?3)
+  UNION ALL
+  (SELECT id, tenant_slug, tenant_name, slug, plan_code, deleted_at
+   FROM queen_proxy.deleted_clusters c
+   WHERE id > ?2::uuid
+     AND ((coalesce(created_at < (SELECT ends_at FROM m), true) AND deleted_at >= (SELECT begins_at FROM m))
+          OR (SELECT true FROM queen_proxy.usage_months WHERE cluster_id = c.id AND month = ?1::date))
+   ORDER BY id
+   LIMIT ?3)
+  ORDER BY id
+  LIMIT ?3
+)
 SELECT c.id AS cluster_id, c.tenant, c.tenant_name, c.cluster,
        coalesce((SELECT meta ->> 'from' FROM queen_proxy.operations
                  WHERE cluster_id = c.id AND at >= m.ends_at AND action = 'plan_assigned'
                  ORDER BY at LIMIT 1), c.plan) AS plan,
        to_char(c.deleted_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS deleted_at
-FROM (
-  SELECT c.id, t.slug AS tenant, t.name AS tenant_name, c.slug AS cluster, p.code AS plan, c.created_at,
-         NULL::timestamptz AS deleted_at
-  FROM queen_proxy.clusters c
-  JOIN queen_proxy.tenants t ON t.id = c.tenant_id
-  JOIN queen_proxy.plans p ON p.id = c.plan_id
-  UNION ALL
-  SELECT id, tenant_slug, tenant_name, slug, plan_code, created_at, deleted_at FROM queen_proxy.deleted_clusters
-) AS c, (
-  SELECT ?1::date::timestamp AT TIME ZONE 'UTC' AS begins_at,
-         (?1::date + interval '1 month') AT TIME ZONE 'UTC' AS ends_at
-) AS m
-WHERE (?2::uuid IS NULL OR c.id > ?2::uuid)
-  AND ((coalesce(c.created_at < m.ends_at, true) AND coalesce(c.deleted_at >= m.begins_at, true))
-       OR EXISTS (SELECT FROM queen_proxy.usage_months WHERE cluster_id = c.id AND month = ?1::date))
-ORDER BY c.id
-LIMIT ?3;
+FROM page AS c, m
+ORDER BY c.id;
 
 -- name: use_of_cluster
 -- Primary keys. The reason is that of the stricter status.

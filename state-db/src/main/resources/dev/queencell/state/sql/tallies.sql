@@ -8,27 +8,14 @@ ORDER BY 1, 2, 3
 ON CONFLICT (cluster_id, day, name) DO UPDATE SET amount = t.amount + excluded.amount;
 
 -- name: add_refusal_minutes
--- refusal_minutes_pkey, in key order.
-INSERT INTO queen_proxy.refusal_minutes AS m (cluster_id, minute, reason, refusals)
-SELECT cluster_id, minute, substr(name, length('refused_') + 1), sum(amount)
+-- refusal_minutes_pkey, in key order. A slot holds twelve hours (RollUp).
+INSERT INTO queen_proxy.refusal_minutes AS m (cluster_id, minute, reason, refusals, slot)
+SELECT cluster_id, minute, substr(name, length('refused_') + 1), sum(amount), queen_proxy.slot_of(minute, 12)
 FROM unnest(?::uuid[], ?::text[]::timestamptz[], ?::text[], ?::bigint[]) AS r (cluster_id, minute, name, amount)
 WHERE starts_with(name, 'refused_')
 GROUP BY 1, 2, 3
 ORDER BY 1, 2, 3
-ON CONFLICT (cluster_id, minute, reason) DO UPDATE SET refusals = m.refusals + excluded.refusals;
-
--- name: prune_refusal_minutes
--- refusal_minutes_minute, upwards from a time. Yields where it ended.
-WITH gone AS (
-  DELETE FROM queen_proxy.refusal_minutes
-  WHERE ctid = ANY (ARRAY(
-    SELECT ctid FROM queen_proxy.refusal_minutes
-    WHERE minute >= ?::timestamptz AND minute < now() - make_interval(days => ?::int)
-    ORDER BY minute
-    LIMIT ?))
-  RETURNING minute
-)
-SELECT max(minute)::text FROM gone;
+ON CONFLICT (cluster_id, minute, reason, slot) DO UPDATE SET refusals = m.refusals + excluded.refusals;
 
 -- name: recent_refusals
 -- refusal_minutes_pkey: the last whole minute and the running one.
@@ -42,9 +29,11 @@ FROM (
 
 -- name: refusals_of_cluster
 -- refusal_minutes_pkey, downwards from now.
-SELECT to_char(minute AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS minute, reason, refusals
+SELECT to_char(minute AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS minute, reason,
+       sum(refusals)::bigint AS refusals
 FROM queen_proxy.refusal_minutes
 WHERE cluster_id = ? AND minute >= now() - make_interval(hours => ?::int)
+GROUP BY refusal_minutes.minute, reason
 ORDER BY refusal_minutes.minute, reason
 LIMIT ?;
 
