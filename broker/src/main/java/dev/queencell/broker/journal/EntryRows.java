@@ -3,6 +3,7 @@ package dev.queencell.broker.journal;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -12,6 +13,9 @@ import java.util.Set;
 public final class EntryRows {
   /** The last state of each key; an entry without a value is removed. */
   final Map<EntryKey, Entry> entries = new LinkedHashMap<>();
+
+  /** The keys that had no row before this commit. */
+  final Set<EntryKey> fresh = new HashSet<>();
 
   /** By an address without a key. */
   final Map<EntryKey, Growth> spaces = new LinkedHashMap<>();
@@ -25,10 +29,16 @@ public final class EntryRows {
     }
   }
 
-  /** Writes an entry, or removes one that has no value; its space grows by the two numbers. */
+  /**
+   * Writes an entry, or removes one that has no value; its space grows by the two numbers.
+   *
+   * @param moreEntries 1 only if the key has no entry: the journal then stores it without a look-up
+   */
   public void add(Entry entry, int moreEntries, int moreBytes) {
     var key = entry.key();
-    entries.put(key, entry);
+    if (entries.put(key, entry) == null && moreEntries == 1) {
+      fresh.add(key);
+    }
     if (moreEntries != 0 || moreBytes != 0) {
       spaces.merge(
           new EntryKey(key.tenant(), key.kind(), key.space(), ""),
@@ -47,7 +57,17 @@ public final class EntryRows {
     return entries.isEmpty();
   }
 
-  Part part() {
+  /** Adds the statements. */
+  void addTo(List<Part> parts, SpaceGenerations generations) {
+    if (!entries.isEmpty()) {
+      parts.add(entriesPart());
+    }
+    if (!spaces.isEmpty()) {
+      parts.add(spacesPart(generations));
+    }
+  }
+
+  private Part entriesPart() {
     var rows = entries.values();
     var columns = addresses(entries.keySet());
     columns.add(rows.stream().map(row -> row.key().key()).toArray(String[]::new));
@@ -61,12 +81,19 @@ public final class EntryRows {
     columns.add(rows.stream().mapToInt(Entry::bytes).toArray());
     columns.add(rows.stream().map(Entry::attributes).toArray(String[]::new));
     columns.add(rows.stream().map(Entry::value).toArray(byte[][]::new));
-    columns.addAll(addresses(spaces.keySet()));
-    columns.add(spaces.values().stream().mapToLong(Growth::entries).toArray());
-    columns.add(spaces.values().stream().mapToLong(Growth::bytes).toArray());
+    columns.add(rows.stream().map(row -> !fresh.contains(row.key())).toArray(Boolean[]::new));
     columns.add(epoch);
     columns.add(version);
     return new Part("write_entries", columns);
+  }
+
+  private Part spacesPart(SpaceGenerations generations) {
+    var columns = addresses(spaces.keySet());
+    columns.add(spaces.values().stream().mapToLong(Growth::entries).toArray());
+    columns.add(spaces.values().stream().mapToLong(Growth::bytes).toArray());
+    columns.add(spaces.keySet().stream().mapToLong(generations::last).toArray());
+    columns.add(SpaceGenerations.of(this));
+    return new Part("write_entry_spaces", columns);
   }
 
   private static List<Object> addresses(Set<EntryKey> keys) {

@@ -32,11 +32,12 @@ final class PostgresJournal implements Journal {
 
   /**
    * Cursors are locked in the order of the sorted arrays, which only a nested loop over the primary
-   * key does; a plan made once for any number of rows is the plan wanted.
+   * key does; a plan made once for any number of rows is the plan wanted. A row's newest version
+   * comes first in a backward scan of its index, while a sort would read all versions.
    */
   private static final String SESSION_SETTINGS =
       "SET enable_hashjoin = off; SET enable_mergejoin = off; SET enable_seqscan = off;"
-          + " SET plan_cache_mode = force_generic_plan; SET jit = off;"
+          + " SET plan_cache_mode = force_generic_plan; SET jit = off; SET enable_sort = off;"
           + " SET statement_timeout = '30s'";
 
   private static final Comparator<CursorRow> KEY_ORDER =
@@ -46,6 +47,7 @@ final class PostgresJournal implements Journal {
   private final Statements statements;
   private final CommitWatch watch;
   private final Map<List<String>, String> compounds = new HashMap<>();
+  private final SpaceGenerations generations = new SpaceGenerations();
   private long commits;
   private volatile long commitUnderWay;
 
@@ -92,6 +94,7 @@ final class PostgresJournal implements Journal {
       writeTransaction(commit);
     }
     commitUnderWay = 0;
+    generations.committed(commit.entries);
     watch.afterCommit(commit);
   }
 
@@ -101,11 +104,9 @@ final class PostgresJournal implements Journal {
   }
 
   /** The statements of the hot path that follow the segments. */
-  private static List<Part> hotParts(Commit commit) {
+  private List<Part> hotParts(Commit commit) {
     var parts = new ArrayList<Part>();
-    if (!commit.entries.isEmpty()) {
-      parts.add(commit.entries.part());
-    }
+    commit.entries.addTo(parts, generations);
     if (!commit.hashes.isEmpty()) {
       parts.add(Part.hashes(commit.hashes));
     }

@@ -117,7 +117,8 @@ final class RareRows {
         progress.passed().failedAt(),
         progress.passed().id(),
         progress.error(),
-        progress.endedAt());
+        progress.endedAt(),
+        job.id());
     if (!job.isRunning()) {
       tx.change("prune_replay_jobs", job.tenant(), ReplayJob.ENDED_KEPT);
     }

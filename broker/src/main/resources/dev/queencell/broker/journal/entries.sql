@@ -5,6 +5,7 @@ SELECT e.* FROM unnest(?::uuid[], ?::text[], ?::text[], ?::text[]) AS n (tenant,
          CASE WHEN kind = 'kv' THEN value END AS value
   FROM queen.entries
   WHERE (tenant, kind, space, key) = (n.tenant, n.kind, n.space, n.key)
+  ORDER BY generation DESC
   LIMIT 1) e
 
 -- name: sums

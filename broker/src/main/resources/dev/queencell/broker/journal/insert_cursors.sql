@@ -1,8 +1,12 @@
+-- A cursor that exists already lends its generation, so that the primary key refuses the second row.
 INSERT INTO queen.cursors (partition_id, group_id, revision, committed, lease_high, lease_low, lease_end,
-  lease_until, attempts, attempt_base, retries)
+  lease_until, attempts, attempt_base, retries, generation)
 SELECT partition_id, group_id, revision, committed, lease_high, lease_low, lease_end,
   CASE WHEN lease_ms > 0 THEN now() + lease_ms * interval '1 millisecond' END,
-  attempts, attempt_base, retries
+  attempts, attempt_base, retries,
+  coalesce((
+    SELECT generation FROM queen.cursors WHERE partition_id = n.partition_id AND group_id = n.group_id
+    ORDER BY generation DESC LIMIT 1), 0)
 FROM unnest(?::bigint[], ?::bigint[], ?::integer[], ?::bigint[], ?::bigint[], ?::bigint[], ?::bigint[],
     ?::bigint[], ?::integer[], ?::bigint[], ?::integer[])
   AS n (partition_id, group_id, revision, committed, lease_high, lease_low, lease_end,

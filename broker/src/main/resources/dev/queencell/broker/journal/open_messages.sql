@@ -5,6 +5,7 @@ USING (SELECT unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[])) AS 
 WHERE o.partition_id = ANY (ARRAY[n.partition_id]) AND o.group_id = n.group_id AND o.message_offset = n.message_offset
 
 -- name: insert
+-- Spares each delivery a look-up, so the primary key refuses a second row only beside one of the first generation.
 INSERT INTO queen.open_messages (partition_id, group_id, message_offset, lease_high, lease_low, leased,
   leased_at_micros, due_at_micros, deliveries, failures, first_delivered_micros,
   key_high, key_low, created_at_micros, opened_at_micros)
@@ -13,17 +14,21 @@ SELECT unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::
   unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[])
 
 -- name: update
+-- Reads the primary key backwards to each row's newest version.
 UPDATE queen.open_messages o
 SET lease_high = n.lease_high, lease_low = n.lease_low, leased = n.leased, leased_at_micros = n.leased_at_micros,
   due_at_micros = n.due_at_micros, deliveries = n.deliveries, failures = n.failures,
-  first_delivered_micros = n.first_delivered_micros
+  first_delivered_micros = n.first_delivered_micros, generation = queen.next_generation(o.generation, o.ctid)
 FROM (
   SELECT unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[]),
     unnest(?::boolean[]), unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::integer[]), unnest(?::integer[]),
     unnest(?::bigint[])
 ) AS n (partition_id, group_id, message_offset, lease_high, lease_low, leased, leased_at_micros, due_at_micros,
   deliveries, failures, first_delivered_micros)
-WHERE o.partition_id = ANY (ARRAY[n.partition_id]) AND o.group_id = n.group_id AND o.message_offset = n.message_offset
+WHERE o.ctid = (
+  SELECT ctid FROM queen.open_messages
+  WHERE partition_id = n.partition_id AND group_id = n.group_id AND message_offset = n.message_offset
+  ORDER BY generation DESC LIMIT 1)
 
 -- name: copy
 UPDATE queen.open_messages o SET frame = n.frame
@@ -36,4 +41,6 @@ WHERE o.partition_id = ANY (ARRAY[n.partition_id]) AND o.group_id = n.group_id A
 -- A statement of its own, so that cursors without a rate pay nothing for the column.
 UPDATE queen.cursors c SET rate_log = n.rate_log
 FROM (SELECT unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bytea[])) AS n (partition_id, group_id, rate_log)
-WHERE c.partition_id = ANY (ARRAY[n.partition_id]) AND c.group_id = n.group_id
+WHERE c.ctid = (
+  SELECT ctid FROM queen.cursors WHERE partition_id = n.partition_id AND group_id = n.group_id
+  ORDER BY generation DESC LIMIT 1)

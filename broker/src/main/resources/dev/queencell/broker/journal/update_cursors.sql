@@ -1,20 +1,22 @@
--- Compare and set by revision (2 follows the highest), by primary key, in the order of the arrays (sorted; hash joins are off in
--- this session). A row that is not what the owner remembers fails the whole transaction.
+-- Compare and set by revision (2 follows the highest), in the order of the arrays (sorted). Reads the primary key
+-- backwards to each row's newest version. A row that is not what the owner remembers fails the whole transaction.
 -- In FROM, unnest would first copy each array into a store of its own.
--- ANY keeps the planner from passing over a table that it believes to be tiny.
 WITH changed AS (
   UPDATE queen.cursors c
   SET revision = n.revision, committed = n.committed, lease_high = n.lease_high, lease_low = n.lease_low,
     lease_end = n.lease_end,
     lease_until = CASE WHEN n.lease_ms > 0 THEN now() + n.lease_ms * interval '1 millisecond' END,
-    attempts = n.attempts, attempt_base = n.attempt_base, retries = n.retries
+    attempts = n.attempts, attempt_base = n.attempt_base, retries = n.retries,
+    generation = queen.next_generation(c.generation, c.ctid)
   FROM (
     SELECT unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::integer[]), unnest(?::bigint[]),
       unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[]),
       unnest(?::integer[]), unnest(?::bigint[]), unnest(?::integer[])
   ) AS n (partition_id, group_id, revision, committed, lease_high, lease_low, lease_end,
     lease_ms, attempts, attempt_base, retries)
-  WHERE c.partition_id = ANY (ARRAY[n.partition_id]) AND c.group_id = n.group_id
+  WHERE c.ctid = (
+    SELECT ctid FROM queen.cursors WHERE partition_id = n.partition_id AND group_id = n.group_id
+    ORDER BY generation DESC LIMIT 1)
     AND (c.revision = n.revision - 1 OR (n.revision = 2 AND c.revision = 2147483647))
   RETURNING 1
 )

@@ -142,6 +142,9 @@ final class MemoryTables {
     if (rows.isEmpty()) {
       return;
     }
+    if (rows.fresh.stream().anyMatch(entries::containsKey)) {
+      throw new AssertionError("an entry that exists is written as new: " + rows.fresh);
+    }
     rows.entries.forEach(
         (key, row) -> entries.compute(key, (_, _) -> row.value() == null ? null : row));
     rows.spaces.forEach((space, more) -> entrySpaces.merge(space, more, EntryRows.Growth::plus));

@@ -152,6 +152,17 @@ abstract class StorageContract extends StorageFixture {
   }
 
   @Test
+  void aSecondRowIsRefusedAfterManyChangesOfTheFirst() throws SQLException {
+    for (int revision = 1; revision <= 300; revision++) {
+      var row = cursor(revision, 4, 0);
+      write(commit -> commit.cursor(row), commit -> commit.contents(id, Contents.NONE));
+    }
+    var namesake = new PartitionRow(neighbour + 1, id, "p", 1);
+    assertThrows(SQLException.class, () -> write(commit -> commit.cursor(cursor(1, 5, 0))));
+    assertThrows(SQLException.class, () -> write(commit -> commit.partitions.add(namesake)));
+  }
+
+  @Test
   void theNextEpochEndsTheSessionsOfTheOneBefore() throws Exception {
     takeOver();
     var write =
@@ -207,7 +218,7 @@ abstract class StorageContract extends StorageFixture {
             () ->
                 write(
                     commit -> commit.cursor(cursor(3, -1, 0)),
-                    commit -> commit.open.opened.add(open(1, 1, 0))));
+                    commit -> commit.open.opened.add(open(2, 1, 0))));
     assertTrue(Database.rowsRefused(twice));
     assertEquals(2, storedCursor().revision());
   }

@@ -101,7 +101,7 @@ class HotStatementsIT {
         SELECT n, %2$d, 0 FROM generate_series(1, 1001) AS n ON CONFLICT DO NOTHING;
         INSERT INTO queen.partitions (id, queue_id, name, created_at_micros, next_offset)
         SELECT n, 1, 'p' || n, 0, %2$d FROM generate_series(1, 1001 + %2$d / 10) AS n
-        ON CONFLICT (id) DO UPDATE SET next_offset = excluded.next_offset;
+        ON CONFLICT (id, generation) DO UPDATE SET next_offset = excluded.next_offset;
         INSERT INTO queen.cursors (partition_id, group_id, revision, committed, lease_high, lease_low, lease_end,
           attempts, attempt_base, retries)
         SELECT n, 1, 1, -1, 0, 0, -1, 0, -1, 0 FROM generate_series(1, 1001 + %2$d / 10) AS n
