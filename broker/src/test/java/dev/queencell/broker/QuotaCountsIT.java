@@ -1,6 +1,8 @@
 package dev.queencell.broker;
 
 import static dev.queencell.broker.StateFixture.fields;
+import static dev.queencell.broker.StateFixture.put;
+import static dev.queencell.broker.StateFixture.schedule;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,15 +11,20 @@ import dev.queencell.http.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.net.http.HttpRequest.BodyPublishers;
+import java.sql.SQLException;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * What the broker counts for a tenant's quotas beside messages: dead letters, traces and groups.
+ * What the broker counts for a tenant's quotas: the rows' overhead, dead letters, traces and
+ * groups.
  */
 @Timeout(120)
 class QuotaCountsIT {
@@ -181,5 +188,53 @@ class QuotaCountsIT {
     assertEquals("ok", limited(client, "pop/queue/shop.orders?consumerGroup=c", null));
     client.delete("/api/v1/resources/queues/shop.orders");
     assertEquals(0, counted(client, "groups"));
+  }
+
+  private long countedBytes() {
+    var list = client.get("/api/v1/resources/queues").json();
+    return list.get("stateBytes").longValue() + list.at("/queues/0/retainedBytes").asLong(0);
+  }
+
+  private static long tableBytes() throws SQLException {
+    try (var session = DATABASE.connect();
+        var statement = session.createStatement();
+        var row =
+            statement.executeQuery(
+                "SELECT sum(pg_total_relation_size(oid)) FROM pg_class WHERE relkind = 'r'"
+                    + " AND relname ~ '^(segments_|transaction_hashes_|entries$)'")) {
+      row.next();
+      return row.getLong(1);
+    }
+  }
+
+  private void store(String what, int count) {
+    var ids = Stream.generate(() -> UUID.randomUUID().toString()).limit(count).toList();
+    var operations =
+        ids.stream()
+            .map(id -> what.equals("kv") ? put(id, "1", "") : schedule(id, 600_000, "x"))
+            .toList();
+    if (what.equals("push")) {
+      client.push("q", "p", ids.toArray(String[]::new));
+    } else {
+      var body = operations.toString().replace('\'', '"');
+      assertEquals(200, cell.api.postAs(client.tenant(), "/api/v1/" + what, body).status());
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"push, 1000, 1", "push, 50, 100", "kv, 20, 100", "timers, 20, 100"})
+  void smallThingsCountWhatTheyTakeInPostgres(String what, int calls, int each) throws Exception {
+    long before = tableBytes();
+    for (int i = 0; i < calls; i++) {
+      store(what, each);
+    }
+
+    long taken = tableBytes() - before;
+    long counted = countedBytes();
+    System.out.printf(
+        "%s %d x %d: %d bytes counted, %d taken%n", what, calls, each, counted, taken);
+    assertEquals(1, (double) taken / counted, 0.35, counted + " bytes counted took " + taken);
+    cell.reload();
+    assertEquals(counted, countedBytes());
   }
 }

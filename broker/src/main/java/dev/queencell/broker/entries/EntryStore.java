@@ -92,7 +92,9 @@ public final class EntryStore {
 
   /** The stored bytes of all of a tenant's entries; 0 between terms. */
   public long bytesOf(UUID tenant) {
-    return Stream.of(EntryKey.Kind.values()).mapToLong(kind -> sum(tenant, kind).bytes()).sum();
+    return Stream.of(EntryKey.Kind.values())
+        .mapToLong(kind -> sum(tenant, kind).storedBytes(kind))
+        .sum();
   }
 
   private EntrySum sum(UUID tenant, EntryKey.Kind kind) {

@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.rule.DedupWindow;
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Segment;
@@ -17,6 +18,9 @@ import java.util.UUID;
  */
 final class Partition {
   private static final GroupCursor[] NO_CURSORS = {};
+
+  /** What PostgreSQL takes for a row of segments or of transaction keys, with its index entry. */
+  private static final int ROW_OVERHEAD_BYTES = 128;
 
   final Queue queue;
   final long id;
@@ -124,6 +128,23 @@ final class Partition {
   void addDeadLetters(long more) {
     deadLetters += more;
     queue.deadLetters.addAndGet(more);
+  }
+
+  /**
+   * What the partition counts towards its tenant's storage: its segments with their rows, and their
+   * transaction keys. Nobody counts the stored keys, so every message of the keys' retention is
+   * assumed to have one, and the messages to have come at an even pace.
+   */
+  long storedBytes() {
+    long rowBytes = (long) segmentCount * ROW_OVERHEAD_BYTES;
+    if (segmentCount == 0 || queue.options.dedupWindowSeconds() <= 0) {
+      return retainedBytes + rowBytes;
+    }
+    long keyBytes = rowBytes + (sealedEnd() - firstOffset) * TransactionKey.BYTES;
+    double keptMicros = queue.retention.hashSeconds() * 1e6;
+    double keptShare =
+        keptMicros / Math.max(keptMicros, (double) (newestAtMicros - oldestAtMicros));
+    return retainedBytes + rowBytes + (long) (keyBytes * keptShare);
   }
 
   /** The offset after the last sealed message; an open segment does not count. */

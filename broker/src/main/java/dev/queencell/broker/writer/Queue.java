@@ -140,11 +140,11 @@ final class Queue {
     return wanted == null || wanted.isEmpty() || wanted.equals(actual);
   }
 
-  /** The stored bytes of the messages of all partitions. */
+  /** What the messages of all partitions count towards the tenant's storage. */
   long retainedBytes() {
     long bytes = copyBytes;
     for (var partition : partitions.values()) {
-      bytes += partition.retainedBytes;
+      bytes += partition.storedBytes();
     }
     return bytes;
   }

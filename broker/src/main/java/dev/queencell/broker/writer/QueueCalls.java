@@ -186,7 +186,7 @@ public record QueueCalls(WriterCalls calls) {
     var sum = writer.queues.sums.of(tenant);
     long bytes = sum.deadLetterBytes() + sum.traceBytes();
     for (var kind : EntryKey.Kind.values()) {
-      bytes += writer.entries.sums.of(tenant, kind).bytes();
+      bytes += writer.entries.sums.of(tenant, kind).storedBytes(kind);
     }
     return bytes;
   }

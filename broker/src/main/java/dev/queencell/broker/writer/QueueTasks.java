@@ -165,7 +165,7 @@ final class QueueTasks {
         Math.min(processing, pending),
         read ? pending - notWaiting : 0,
         partition.segmentCount,
-        partition.retainedBytes,
+        partition.storedBytes(),
         partition.segmentCount == 0 ? null : instant(partition.oldestAtMicros),
         partition.newestAtMicros == 0 ? null : instant(partition.newestAtMicros),
         partition.deadLetters);
