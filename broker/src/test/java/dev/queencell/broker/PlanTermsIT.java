@@ -177,4 +177,24 @@ class PlanTermsIT {
     skipUntil("a name has gone", () -> number(names) < 2);
     assertTrue(number(names + " WHERE name = 'recent/messages'") > 0);
   }
+
+  @Test
+  void aQueueBeyondItsCapLosesEmptyPartitionsDownToTheCapAlsoInAnotherProcess() {
+    for (var queue : new String[] {"within", "beyond"}) {
+      post(0, "configure", "{'queue':'" + queue + "','options':{'dedupWindowSeconds':300}}");
+      push(0, queue, "a");
+      push(0, queue, "b");
+      post(0, "purge", "{'queue':'" + queue + "'}");
+    }
+    push(0, "beyond", "c");
+    skipUntil("an empty partition has gone", () -> view("beyond").partitionCount() < 3);
+    assertEquals(2, view("beyond").partitionCount());
+
+    push(0, "beyond", "d");
+    close();
+    open();
+    skipUntil("the other one has gone", () -> view("beyond").partitionCount() < 3);
+    assertEquals(2, view("beyond").retained());
+    assertEquals(2, view("within").partitionCount());
+  }
 }

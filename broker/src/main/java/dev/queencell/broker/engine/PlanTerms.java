@@ -10,8 +10,6 @@ import java.util.function.UnaryOperator;
  * @param partitionsMax a queue with more partitions loses its empty ones early
  */
 public record PlanTerms(int retentionSeconds, int partitionsMax) {
-  public static final int NO_CAP = GroupLimit.NONE;
-
   /** The terms in a request's headers; null when the request names none. */
   public static PlanTerms of(UnaryOperator<String> headers) {
     var seconds = headers.apply(PlanHeaders.DEFAULT_RETENTION_SECONDS);

@@ -149,6 +149,13 @@ public final class OptionsJson {
     return Json.mapper().treeToValue(result.put(DEFAULT_RETENTION, seconds), QueueOptions.class);
   }
 
+  /** The same options of a queue that has outgrown its plan's cap on partitions. */
+  public static QueueOptions capped(QueueOptions options, int partitionsMax) {
+    ObjectNode result = Json.mapper().valueToTree(options);
+    return Json.mapper()
+        .treeToValue(result.put("partitionsMax", partitionsMax), QueueOptions.class);
+  }
+
   /** The options of a new SQS queue: the defaults, changed as by a configure call. */
   public static QueueOptions ofNewSqsQueue(ObjectNode changes, SqsOptions sqs) {
     ObjectNode first = OptionTable.defaults().set("delivery", changes.get("delivery"));

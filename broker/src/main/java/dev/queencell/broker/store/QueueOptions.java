@@ -17,6 +17,7 @@ import dev.queencell.http.Json;
  * @param delaysMessages some message of the queue has had a delay of its own
  * @param defaultRetentionSeconds the default retention of the plan under which the queue was made;
  *     0 for none
+ * @param partitionsMax the plan's cap, once the queue has outgrown it; else 0
  * @param pauser who began the newest of the pauses; null without a pause, and when it is unknown
  * @param sqs what an SQS queue has beside; null for a native queue
  */
@@ -72,6 +73,7 @@ public record QueueOptions(
     boolean retryLimitAsked,
     boolean delaysMessages,
     int defaultRetentionSeconds,
+    int partitionsMax,
     Pauser pauser,
     SqsOptions sqs) {
 

@@ -42,6 +42,9 @@ final class Queue {
 
   final QueueSize size = new QueueSize(this);
 
+  /** What {@link #isCrowded} answered when retention last scheduled the partitions. */
+  boolean wasCrowded;
+
   /** The serial number of the last discovery pop that the queue served. */
   long served;
 
@@ -126,6 +129,11 @@ final class Queue {
     var all = new ArrayList<PopWork>();
     groups.values().forEach(group -> all.addAll(group.waiting()));
     return all;
+  }
+
+  /** Whether the queue has more partitions than its plan's cap, which empty ones may cause. */
+  boolean isCrowded() {
+    return options.partitionsMax() > 0 && partitions.size() > options.partitionsMax();
   }
 
   boolean isIn(Scope scope) {

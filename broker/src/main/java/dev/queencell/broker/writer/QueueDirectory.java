@@ -235,7 +235,20 @@ final class QueueDirectory {
     add(partition);
     history.add(queue, QueueCount.PARTITIONS_CREATED, 1);
     commit.rows().partitions.add(new PartitionRow(partition.id, queue.id, name, createdAt));
+    noteCap(queue);
     return partition;
+  }
+
+  /** Records the plan's cap in a queue that outgrows it, and follows the cap's later changes. */
+  private void noteCap(Queue queue) {
+    int cap = all.plans.partitionsMax(queue.key.tenant());
+    int noted = queue.options.partitionsMax();
+    boolean matters = noted != 0 || queue.partitions.size() > cap;
+    // The message groups of SQS have a limit and a cleanup of their own.
+    if (cap != 0 && cap != noted && matters && queue.options.sqs() == null) {
+      queue.options = OptionsJson.capped(queue.options, cap);
+      write(queue);
+    }
   }
 
   void add(Partition partition) {

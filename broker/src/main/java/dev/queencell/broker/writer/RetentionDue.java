@@ -28,6 +28,9 @@ final class RetentionDue {
   private static final long SECONDS_PER_DAY = 86_400L;
   private static final long RETRY_MICROS = 1_000_000L;
 
+  /** An empty partition of a crowded queue stays at least so long after its last use. */
+  private static final int CROWDED_SECONDS_MIN = 60;
+
   private final OpenCommit commit;
   private final QueueDirectory directory;
   private final QueueMinutes history;
@@ -65,6 +68,7 @@ final class RetentionDue {
 
   /** Schedules a partition's next expiry or cleanup, unless an earlier look is scheduled. */
   void watch(Partition partition) {
+    followCrowding(partition.queue);
     if (partition.due == TAKEN || partition.waitsForGroup) {
       return;
     }
@@ -73,6 +77,16 @@ final class RetentionDue {
       // An empty partition waits for its cleanup; its first segment may be due long before.
       cancel(partition);
       add(partition, at);
+    }
+  }
+
+  /** Brings the cleanup of empty partitions forward when their queue has become crowded. */
+  private void followCrowding(Queue queue) {
+    if (queue.wasCrowded != queue.isCrowded()) {
+      queue.wasCrowded = !queue.wasCrowded;
+      queue.partitions.values().stream()
+          .filter(partition -> queue.wasCrowded && partition.segmentCount == 0)
+          .forEach(this::watch);
     }
   }
 
@@ -123,7 +137,9 @@ final class RetentionDue {
     var options = partition.queue.options;
     // The transaction keys go with their partition.
     int seconds = Math.max(options.emptyPartitionSeconds(), options.dedupWindowSeconds());
-    return options.emptyPartitionSeconds() == 0 ? cleanupMicros : seconds * MICROS;
+    long usual = options.emptyPartitionSeconds() == 0 ? cleanupMicros : seconds * MICROS;
+    int crowdedSeconds = Math.max(CROWDED_SECONDS_MIN, options.dedupWindowSeconds());
+    return partition.queue.isCrowded() ? Math.min(usual, crowdedSeconds * MICROS) : usual;
   }
 
   private static long usedMicros(Partition partition) {
@@ -356,6 +372,7 @@ final class RetentionDue {
       cursor.committed = partition.nextOffset - 1;
     }
     directory.remove(partition);
+    followCrowding(partition.queue);
     windows.remove(partition);
     commit.drop(partition);
     history.add(partition.queue, QueueCount.PARTITIONS_DELETED, 1);

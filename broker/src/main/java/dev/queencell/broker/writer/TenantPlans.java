@@ -46,9 +46,10 @@ final class TenantPlans {
     return seconds;
   }
 
+  /** The cap on the partitions of a tenant's queues; 0 while no request has named the plan. */
   int partitionsMax(UUID tenant) {
     var plan = named.get(tenant);
-    return plan == null ? PlanTerms.NO_CAP : plan.partitionsMax();
+    return plan == null ? 0 : plan.partitionsMax();
   }
 
   /** Removes the terms of a tenant that is deleted. */
