@@ -1,6 +1,7 @@
 package dev.queencell.proxy;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.http.Json;
@@ -157,6 +158,55 @@ class FamiliesIT extends EdgeFixture {
     done(batch("timers", CANCEL));
     done(riders(GET.replace("get", "delete"), CANCEL));
     Await.until("there is room again", () -> batch("kv", PUT).status() == 200);
+  }
+
+  private EdgeClient.Answer pushTo(String queue, String partition) {
+    return post(
+        "push",
+        "{'items':[{'queue':'%s','partition':'%s','payload':1}]}".formatted(queue, partition));
+  }
+
+  private JsonNode account() {
+    return done(get(tenant, "/api/v1/account"));
+  }
+
+  @Test
+  void anEmptyPartitionLeavesItsPlaceToANewOne() {
+    override("{'max_partitions_per_queue':2}");
+    done(pushTo("q", "a"));
+    done(pushTo("q", "b"));
+    assertRefused(403, "quota_exceeded", pushTo("q", "c"));
+
+    done(post("purge", "{'queue':'q','partition':'a'}"));
+    Await.until("there is room", () -> pushTo("q", "c").status() == 201);
+    assertRefused(403, "quota_exceeded", pushTo("q", "d"));
+    done(post("purge", "{'queue':'q'}"));
+    done(pushTo("q", "b"));
+    Await.until("one counts", () -> account().at("/usage/partitions_per_queue").asInt() == 1);
+  }
+
+  @Test
+  void aBlockedTenantIsToldWhatHoldsTheSpaceAndAStrangerIsNot() {
+    done(pushTo("orders", "p"));
+    done(pushTo("mails", "p"));
+    done(riders(PUT, SCHEDULE));
+    override("{'max_retained_bytes':100}");
+    Await.until("the block is stored", () -> account().at("/blocks/storage").asBoolean());
+    restart(Map.of("QUEEN_PROXY_RECONCILE_MS", "300"));
+    Await.until("a new proxy tells", () -> pushTo("orders", "p").error().contains("backlog"));
+    done(get(tenant, "/api/v1/pop/queue/orders?autoAck=true"));
+
+    Await.until("the pop shows", () -> account().at("/holdings/completed_bytes").asLong() > 0);
+    var holdings = account().get("holdings");
+    var sizes = holdings.valueStream().filter(JsonNode::isNumber).mapToLong(JsonNode::longValue);
+    assertEquals(account().at("/usage/retained_bytes").longValue(), sizes.sum());
+    assertEquals(2, holdings.get("queues").size());
+    var told = pushTo("orders", "p").error();
+    for (var part : List.of("completed messages ", "backlog ", "state ", "timers ", "'mails' ")) {
+      assertTrue(told.contains(part), told);
+    }
+    var stranger = client.post("/api/v1/push").host(tenant.host()).key(state.tenant("bench").key());
+    assertFalse(stranger.body(ONE).send().text().contains("mails"));
   }
 
   private int completedRetention(String queue) {

@@ -1,5 +1,6 @@
 package dev.queencell.broker.engine;
 
+import dev.queencell.http.plan.Holdings;
 import java.util.List;
 import java.util.UUID;
 
@@ -8,13 +9,19 @@ import java.util.UUID;
  *
  * @param queues null for a tenant that moves or has moved: its inventory is another cell's to tell
  * @param otherBytes stored beside the messages: dead letters, traces and entries
+ * @param holdings all stored bytes by what holds them; null without {@code queues}
  */
-public record Inventory(UUID tenant, List<QueueRow> queues, long otherBytes) {
+public record Inventory(UUID tenant, List<QueueRow> queues, long otherBytes, Holdings holdings) {
   /**
    * One queue.
    *
+   * @param emptyPartitions those of its partitions that hold neither messages nor dead letters
    * @param partitionNames null for a queue with more partitions than were asked for
    */
   public record QueueRow(
-      String name, int partitions, long retainedBytes, List<String> partitionNames) {}
+      String name,
+      int partitions,
+      int emptyPartitions,
+      long retainedBytes,
+      List<String> partitionNames) {}
 }

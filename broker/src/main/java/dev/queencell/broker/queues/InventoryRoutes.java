@@ -66,12 +66,14 @@ public final class InventoryRoutes {
         ? document
         : document
             .rows("queues", inventory.queues(), InventoryRoutes::row)
-            .put("otherBytes", inventory.otherBytes());
+            .put("otherBytes", inventory.otherBytes())
+            .put("holdings", inventory.holdings().toJson());
   }
 
   private static Document row(Inventory.QueueRow queue) {
     return Document.of("name", queue.name())
         .put("partitions", queue.partitions())
+        .put("emptyPartitions", queue.emptyPartitions())
         .put("retainedBytes", queue.retainedBytes())
         .putUnlessNull("partitionNames", queue.partitionNames());
   }

@@ -147,6 +147,21 @@ final class Partition {
     return retainedBytes + rowBytes + (long) (keyBytes * keptShare);
   }
 
+  /** The part of {@link #storedBytes} that every group has completed, by the number of messages. */
+  long completedBytes() {
+    long stored = nextOffset - firstOffset;
+    long pending = cursors.length == 0 ? stored : 0;
+    for (var cursor : cursors) {
+      pending = Math.max(pending, cursor.pending());
+    }
+    return pending >= stored ? 0 : Math.round(storedBytes() * (1 - (double) pending / stored));
+  }
+
+  /** Whether the partition holds neither messages nor dead letters. */
+  boolean isEmpty() {
+    return retained() == 0 && deadLetters == 0;
+  }
+
   /** The offset after the last sealed message; an open segment does not count. */
   long sealedEnd() {
     return open == null ? nextOffset : Math.max(firstOffset, open.base);

@@ -3,6 +3,7 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.Inventory;
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.store.EntryKey;
+import dev.queencell.http.plan.Holdings;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -169,22 +170,50 @@ public record QueueCalls(WriterCalls calls) {
 
   private static Inventory inventory(Writer writer, UUID tenant, int namesMax) {
     if (writer.moving.refusal(tenant) != null) {
-      return new Inventory(tenant, null, 0);
+      return new Inventory(tenant, null, 0, null);
     }
     var queues = new ArrayList<Inventory.QueueRow>();
     for (var queue : writer.directory.queuesOf(tenant)) {
       int partitions = queue.partitions.size();
       var names = partitions <= namesMax ? List.copyOf(queue.partitions.keySet()) : null;
+      int empty = (int) queue.partitions.values().stream().filter(Partition::isEmpty).count();
       queues.add(
-          new Inventory.QueueRow(queue.key.name(), partitions, queue.retainedBytes(), names));
+          new Inventory.QueueRow(
+              queue.key.name(), partitions, empty, queue.retainedBytes(), names));
     }
-    return new Inventory(tenant, queues, bytesBesideQueues(writer, tenant));
+    return new Inventory(
+        tenant, queues, bytesBesideQueues(writer, tenant), holdings(writer, tenant));
+  }
+
+  private static Holdings holdings(Writer writer, UUID tenant) {
+    var queues = writer.directory.queuesOf(tenant).stream().map(QueueCalls::holding).toList();
+    var sum = writer.queues.sums.of(tenant);
+    var timer = EntryKey.Kind.TIMER;
+    long timerBytes = writer.entries.sums.of(tenant, timer).storedBytes(timer);
+    return new Holdings(
+        queues.stream().mapToLong(Holdings.Queue::completedBytes).sum(),
+        queues.stream().mapToLong(Holdings.Queue::backlogBytes).sum(),
+        sum.deadLetterBytes(),
+        entryBytes(writer, tenant) - timerBytes,
+        timerBytes,
+        sum.traceBytes(),
+        queues);
+  }
+
+  private static Holdings.Queue holding(Queue queue) {
+    long completed = queue.partitions.values().stream().mapToLong(Partition::completedBytes).sum();
+    return new Holdings.Queue(
+        queue.key.name(), completed, queue.retainedBytes() - completed, queue.deadLetterBytes);
   }
 
   /** What a tenant stores beside the messages of its queues. */
   private static long bytesBesideQueues(Writer writer, UUID tenant) {
     var sum = writer.queues.sums.of(tenant);
-    long bytes = sum.deadLetterBytes() + sum.traceBytes();
+    return sum.deadLetterBytes() + sum.traceBytes() + entryBytes(writer, tenant);
+  }
+
+  private static long entryBytes(Writer writer, UUID tenant) {
+    long bytes = 0;
     for (var kind : EntryKey.Kind.values()) {
       bytes += writer.entries.sums.of(tenant, kind).storedBytes(kind);
     }
@@ -199,7 +228,7 @@ public record QueueCalls(WriterCalls calls) {
     return tenants;
   }
 
-  /** For each tenant a number that changes with its queues, partitions or stored bytes. */
+  /** For each tenant a number that changes with its queues, partitions or holdings. */
   public static long[] fingerprints(Term term, List<UUID> tenants) {
     return WriterCalls.joined(
         term.ask(
@@ -213,6 +242,7 @@ public record QueueCalls(WriterCalls calls) {
       print = print * MIX + queue.retainedBytes();
       for (var partition : queue.partitions.values()) {
         print = print * MIX + partition.id;
+        print = print * MIX + partition.completedBytes();
       }
     }
     return print;

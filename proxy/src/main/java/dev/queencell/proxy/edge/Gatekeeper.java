@@ -16,9 +16,11 @@ import dev.queencell.proxy.directory.SessionView;
 import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.directory.UsedKeys;
 import dev.queencell.proxy.limit.CellUse;
+import dev.queencell.proxy.limit.Denial;
 import dev.queencell.proxy.route.Scope;
 import java.time.YearMonth;
 import java.time.ZoneOffset;
+import java.util.function.BooleanSupplier;
 
 /**
  * Finds the cluster of a request, and checks in this order: the cluster's status, the route, the
@@ -70,14 +72,20 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
         || (headers.contains(ACT_CLUSTER) && clusterAt(host, mayAsk) == null);
   }
 
-  /** The refusal for pushes of a blocked cluster; null when the cluster may push. */
-  HttpProblem pushBlock(ClusterView cluster) {
+  /**
+   * The refusal for pushes of a blocked cluster; null when the cluster may push.
+   *
+   * @param isMember whether the caller may learn the cluster's queues and their sizes
+   */
+  HttpProblem pushBlock(ClusterView cluster, BooleanSupplier isMember) {
     if (cluster.status() == ClusterStatus.PUSH_BLOCKED) {
       return new HttpProblem(
           403, "pushing is blocked for this cluster; consuming still works", "push_blocked");
     }
     if (isFull(cluster)) {
-      return Refusals.storageExceeded();
+      var use = cell.ofKnown(cluster.id());
+      boolean tells = use != null && isMember.getAsBoolean();
+      return Refusals.of(tells ? use.storageDenial() : Denial.storage(null));
     }
     return cluster.blocks().monthly()
         ? Refusals.monthExceeded(YearMonth.now(ZoneOffset.UTC))
@@ -134,7 +142,7 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
           "cluster_unknown");
     }
     if (!sharing) {
-      refuseByStatus(named, exchange.route);
+      refuseByStatus(named, exchange.route, hasKeyOf(exchange, named, mayAsk));
     }
     refuseByRoute(named, exchange.route);
     var cluster = named;
@@ -146,10 +154,10 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
       if (principal.key() != null) {
         throw new HttpProblem(403, "key/cluster mismatch", "forbidden");
       }
-      refuseByStatus(cluster, exchange.route);
+      refuseByStatus(cluster, exchange.route, () -> true);
       refuseByRoute(cluster, exchange.route);
     } else if (sharing) {
-      refuseByStatus(cluster, exchange.route);
+      refuseByStatus(cluster, exchange.route, () -> true);
     }
     authorize(principal, exchange.route.routeClass());
     if (principal.key() != null) {
@@ -183,7 +191,7 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
         && directory.clusterBySlug(label, mayAsk).isPresent()) {
       throw new HttpProblem(403, "the host names another cluster than the key's", "forbidden");
     }
-    refuseByStatus(cluster, exchange.route);
+    refuseByStatus(cluster, exchange.route, () -> true);
     refuseByRoute(cluster, exchange.route);
     // A call of STS has no action of SQS.
     if (sqs.action() == null || sqs.action().access() != SqsAction.Access.WRITE) {
@@ -216,6 +224,22 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
   private boolean hasKnownKey(Exchange exchange, boolean mayAsk) {
     var hash = exchange.credential.keyHash();
     return hash != null && directory.keyByHash(hash, mayAsk).isPresent();
+  }
+
+  /** Tells, when asked, whether a request that is not authenticated yet has a key of a cluster. */
+  private BooleanSupplier hasKeyOf(Exchange exchange, ClusterView cluster, boolean mayAsk) {
+    var hash = exchange.credential.keyHash();
+    return () -> {
+      try {
+        return hash != null
+            && directory
+                .keyByHash(hash, mayAsk)
+                .filter(key -> key.clusterId().equals(cluster.id()))
+                .isPresent();
+      } catch (StateAwayException e) {
+        return false;
+      }
+    };
   }
 
   private ClusterView clusterOf(Principal principal, boolean mayAsk) {
@@ -264,12 +288,12 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
     }
   }
 
-  private void refuseByStatus(ClusterView cluster, Route route) {
+  private void refuseByStatus(ClusterView cluster, Route route, BooleanSupplier isMember) {
     if (cluster.status() == ClusterStatus.SUSPENDED) {
       throw new HttpProblem(403, "this cluster is suspended", "cluster_suspended");
     }
     if (route.operation().alwaysGrows()) {
-      var block = pushBlock(cluster);
+      var block = pushBlock(cluster, isMember);
       if (block != null) {
         throw block;
       }

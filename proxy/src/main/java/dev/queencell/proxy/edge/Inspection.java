@@ -97,7 +97,7 @@ record Inspection(Edge edge, Exchange exchange) {
   /** A trace is refused by the storage quota only, not by the other push blocks. */
   private void trace(Supplier<byte[]> body) {
     if (edge.gatekeeper.isFull(exchange.cluster())) {
-      throw Refusals.storageExceeded();
+      throw Refusals.of(exchange.limits.use().storageDenial());
     }
     exchange.limits.addState(body.get().length);
   }
@@ -141,7 +141,7 @@ record Inspection(Edge edge, Exchange exchange) {
   private void mixed(byte[] body, PushScan.Shape shape) {
     var found = scan(body, shape);
     var messages = found == null ? null : checked(found, shape);
-    HttpProblem block = edge.gatekeeper.pushBlock(exchange.cluster());
+    HttpProblem block = edge.gatekeeper.pushBlock(exchange.cluster(), () -> true);
     if (block != null && !passesBlock(found, shape)) {
       if (shape == PushScan.Shape.TIMERS) {
         exchange.http.answerHeader(

@@ -79,10 +79,6 @@ final class Refusals {
     };
   }
 
-  static HttpProblem storageExceeded() {
-    return of(Denial.storage());
-  }
-
   static HttpProblem noTurn() {
     return retryable(
         503, "the cluster's lists and searches have used its share of time", "overloaded");

@@ -3,6 +3,7 @@ package dev.queencell.proxy.inventory;
 import static java.util.stream.Collectors.toSet;
 
 import dev.queencell.http.Json;
+import dev.queencell.http.plan.Holdings;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.limit.Inventory;
 import dev.queencell.proxy.limit.StorageUse;
@@ -162,7 +163,7 @@ public final class BrokerInventory implements Inventory {
   }
 
   @Override
-  public Optional<Set<String>> partitions(ClusterView cluster, String queue) {
+  public Optional<Partitions> partitions(ClusterView cluster, String queue) {
     return get(cluster, ONE + inPath(queue)).flatMap(BrokerInventory::partitions);
   }
 
@@ -197,9 +198,11 @@ public final class BrokerInventory implements Inventory {
     // The call for many tenants has all of these in one number.
     retained += document.path("otherBytes").asLong(0);
     var names = new HashMap<String, Set<String>>();
+    var empty = new HashMap<String, Long>();
     boolean known = true;
     for (var queue : list) {
       partitions.put(queue.path("name").asString(""), queue.path("partitions").asLong(0));
+      empty.put(queue.path("name").asString(""), queue.path("emptyPartitions").asLong(0));
       if (queue.has("partitionNames")) {
         names.put(
             queue.path("name").asString(""),
@@ -209,20 +212,30 @@ public final class BrokerInventory implements Inventory {
       known &= bytes.isNumber();
       retained += bytes.asLong(0);
     }
-    return Optional.of(new Queues(partitions, known ? retained : StorageUse.UNKNOWN, names));
+    var holdings = Holdings.of(document.path("holdings"));
+    return Optional.of(
+        new Queues(partitions, known ? retained : StorageUse.UNKNOWN, names, empty, holdings));
   }
 
-  private static Optional<Set<String>> partitions(JsonNode document) {
+  private static Optional<Partitions> partitions(JsonNode document) {
     if (document.isMissingNode()) {
-      return Optional.of(Set.of());
+      return Optional.of(new Partitions(Set.of(), Set.of()));
     }
     var list = document.path("partitions");
     if (!list.isArray()) {
       return Optional.empty();
     }
     var names = new HashSet<String>();
-    list.forEach(partition -> names.add(partition.path("name").asString("")));
-    return Optional.of(names);
+    var empty = new HashSet<String>();
+    for (var partition : list) {
+      var name = partition.path("name").asString("");
+      var stats = partition.path("stats");
+      names.add(name);
+      if (stats.path("total").asLong(1) == 0 && stats.path("deadLetter").asLong(1) == 0) {
+        empty.add(name);
+      }
+    }
+    return Optional.of(new Partitions(names, empty));
   }
 
   /** The document; a missing node where there is none. */

@@ -90,7 +90,13 @@ public final class Reconciler implements AutoCloseable {
     try {
       var clusters = new HashMap<String, ClusterView>();
       use.inUse().forEach(cluster -> clusters.put(cluster.id(), cluster));
-      directory.allClusters().forEach(cluster -> clusters.put(cluster.id(), cluster));
+      for (var cluster : directory.allClusters().toList()) {
+        clusters.put(cluster.id(), cluster);
+        if (cluster.blocks().storage()) {
+          // Its refusals say what holds the space, and a refused push keeps no cluster in use.
+          var _ = use.of(cluster);
+        }
+      }
       var byCell = clusters.values().stream().collect(Collectors.groupingBy(Cell::of));
       reported.keySet().retainAll(clusters.keySet());
       cursors.keySet().retainAll(byCell.keySet());

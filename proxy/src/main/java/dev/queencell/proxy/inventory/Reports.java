@@ -73,13 +73,18 @@ record Reports(StateClient state) {
     Long retainedBytes = found.retainedBytes() == StorageUse.UNKNOWN ? null : found.retainedBytes();
     var report = Json.object().put("id", cluster.id()).put("retained_bytes", retainedBytes);
     report.put("complete", found.partitionsByQueue().size() <= queuesMax);
+    if (found.holdings() != null) {
+      report.set("holdings", found.holdings().toJson());
+    }
     var list = report.putArray("queues");
-    found.partitionsByQueue().entrySet().stream()
-        .filter(queue -> isStorable(queue.getKey()))
+    found.partitionsByQueue().keySet().stream()
+        .filter(Reports::isStorable)
         .limit(queuesMax)
         .forEach(
             queue ->
-                list.addObject().put("name", queue.getKey()).put("partitions", queue.getValue()));
+                list.addObject()
+                    .put("name", queue)
+                    .put("partitions", found.countedPartitions(queue)));
     return report;
   }
 

@@ -217,7 +217,7 @@ public final class Allowance {
   public void admit(Messages messages, boolean targetsAreKnown) {
     if (messages.count() > 0 && !use.storage().take(messages.bytes(), limits.retainedBytes())) {
       rules.notes.blocked(cluster, Reason.STORAGE.label());
-      throw Denial.storage();
+      throw use.storageDenial();
     }
     try {
       if (!targetsAreKnown) {
@@ -256,12 +256,13 @@ public final class Allowance {
   }
 
   /**
-   * The partitions of a queue; empty when the plan does not cap them, or the broker does not say.
+   * The partitions of a queue that hold anything; empty when the plan does not cap them, or the
+   * broker does not say.
    */
   public Optional<Set<String>> partitionsOf(String queue) {
     return limits.partitionsPerQueue() == ClusterLimits.UNLIMITED
         ? Optional.empty()
-        : rules.inventory.partitions(cluster, queue);
+        : rules.inventory.partitions(cluster, queue).map(Inventory.Partitions::holding);
   }
 
   /** Admits queues and partitions that a request is about to make. May wait for the broker. */
@@ -282,6 +283,12 @@ public final class Allowance {
                 Reason.PARTITIONS,
                 "one more partition of this queue would exceed max_partitions_per_queue = "
                     + limits.partitionsPerQueue()));
+      } else if (verdict == QueueRegistry.Verdict.TOO_MANY_EMPTY_PARTITIONS) {
+        var text =
+            ("with its empty partitions, this queue has %d times max_partitions_per_queue = %d;"
+                    + " empty ones are removed after the queue's dedupWindowSeconds")
+                .formatted(QueueRegistry.CAPS_WITH_EMPTY, limits.partitionsPerQueue());
+        deny(new Denial(Reason.PARTITIONS, text));
       }
     }
   }

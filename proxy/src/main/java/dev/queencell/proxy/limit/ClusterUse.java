@@ -1,6 +1,7 @@
 package dev.queencell.proxy.limit;
 
 import dev.queencell.http.Interrupts;
+import dev.queencell.http.plan.Holdings;
 import dev.queencell.http.plan.PlanLimit;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
@@ -56,6 +57,7 @@ public final class ClusterUse {
   private volatile long lastUsedNs;
   private volatile Pace bytes;
   private volatile long largeAnswerBytes;
+  private volatile Holdings holdings;
 
   // Made when they are first needed, which is never for most clusters.
   private Pace excess;
@@ -288,7 +290,13 @@ public final class ClusterUse {
     queues.take(found);
     if (found.retainedBytes() != StorageUse.UNKNOWN) {
       storage.measured(found.retainedBytes(), limits.retainedBytes());
+      holdings = limits.retainedBytes() == ClusterLimits.UNLIMITED ? null : found.holdings();
     }
+  }
+
+  /** The denial of the storage quota, with what held the space at the last measurement. */
+  public Denial storageDenial() {
+    return Denial.storage(holdings);
   }
 
   /**

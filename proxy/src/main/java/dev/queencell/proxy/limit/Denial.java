@@ -1,5 +1,6 @@
 package dev.queencell.proxy.limit;
 
+import dev.queencell.http.plan.Holdings;
 import java.io.Serial;
 import java.util.Locale;
 
@@ -48,11 +49,19 @@ public final class Denial extends RuntimeException {
     this(reason, text, 0);
   }
 
-  /** The cluster keeps as much as its plan allows. */
-  public static Denial storage() {
+  /**
+   * The cluster keeps as much as its plan allows.
+   *
+   * @param holdings null when they are unknown, or not for the caller to know
+   */
+  public static Denial storage(Holdings holdings) {
+    var held = holdings == null ? "" : holdings.inWords();
     return new Denial(
         Reason.STORAGE,
-        "the cluster keeps as much as max_retained_bytes allows; consuming and deleting still work");
+        "the cluster keeps as much as max_retained_bytes allows; consuming and deleting still work. "
+            + (held.isEmpty()
+                ? "GET /api/v1/account tells what holds the space"
+                : "At the last measurement: " + held));
   }
 
   public Reason reason() {

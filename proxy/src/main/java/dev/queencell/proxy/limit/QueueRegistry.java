@@ -19,6 +19,9 @@ import java.util.concurrent.locks.ReentrantLock;
  * yet: once for the queues, and once for the partitions of each queue that had some before this
  * process saw it. So a cap of N means N, also after a restart, and what exists keeps working.
  *
+ * <p>Empty partitions don't count against the cap. A push may fill one at any time, so the broker
+ * is asked which are empty only when that decides, and at most once a second for a queue.
+ *
  * <p>Holds what exists and what the caps allow: what is refused, or only would be, is not recorded.
  * Admitting is one step under a lock, so that two that come at once can't both be the last.
  *
@@ -29,11 +32,22 @@ public final class QueueRegistry {
   public enum Verdict {
     ADMITTED,
     TOO_MANY_QUEUES,
-    TOO_MANY_PARTITIONS
+    TOO_MANY_PARTITIONS,
+    TOO_MANY_EMPTY_PARTITIONS
   }
 
   private static final class Queue {
     final Set<String> partitions = new HashSet<>();
+
+    /**
+     * Those of the partitions that were admitted here and that no list has had yet, with the time.
+     */
+    final Map<String, Long> unlistedAtNs = new HashMap<>();
+
+    /** How many partitions were empty at the last recount. */
+    long empty;
+
+    long recountDueNs = System.nanoTime();
 
     /** How many the broker has: a floor while their names are not known. */
     long stored;
@@ -51,10 +65,20 @@ public final class QueueRegistry {
       partitions.addAll(names);
       namesKnown = true;
     }
+
+    /** Without all names, the broker's count is a floor. */
+    long size() {
+      return Math.max(partitions.size(), stored);
+    }
   }
 
   /** By then what was admitted is in the broker's list, or will never be. */
   private static final long ADMISSION_SETTLES_NS = TimeUnit.SECONDS.toNanos(60);
+
+  /** With its empty partitions, a queue has at most so many times the cap. */
+  static final int CAPS_WITH_EMPTY = 4;
+
+  private static final long RECOUNT_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Map<String, Queue> queues = new HashMap<>();
@@ -99,13 +123,13 @@ public final class QueueRegistry {
       if (queue.partitions.contains(partition)) {
         return Verdict.ADMITTED;
       }
-      // Without all names, the broker's count is a floor.
-      long partitionsThen = Math.max(queue.partitions.size(), queue.stored) + 1;
-      if (partition != null && isOver(partitionsThen, limits.partitionsPerQueue())) {
-        return Verdict.TOO_MANY_PARTITIONS;
-      }
       if (partition != null && capsPartitions) {
+        var verdict = roomForPartition(queueName, queue, cluster, inventory);
+        if (verdict != Verdict.ADMITTED) {
+          return verdict;
+        }
         queue.partitions.add(partition);
+        queue.unlistedAtNs.put(partition, System.nanoTime());
       }
       queue.admittedAtNs = System.nanoTime();
       queues.put(queueName, queue);
@@ -114,6 +138,47 @@ public final class QueueRegistry {
     } finally {
       lock.unlock();
     }
+  }
+
+  private static Verdict roomForPartition(
+      String name, Queue queue, ClusterView cluster, Inventory inventory) {
+    long cap = cluster.limits().partitionsPerQueue();
+    if (queue.size() < cap) {
+      return Verdict.ADMITTED;
+    }
+    // A list is not worth its cost for a queue that is far beyond the cap, as in shadow mode.
+    if (queue.size() <= CAPS_WITH_EMPTY * cap && System.nanoTime() - queue.recountDueNs >= 0) {
+      recount(name, queue, cluster, inventory);
+    }
+    if (queue.size() - queue.empty >= cap) {
+      return Verdict.TOO_MANY_PARTITIONS;
+    }
+    return queue.size() < CAPS_WITH_EMPTY * cap
+        ? Verdict.ADMITTED
+        : Verdict.TOO_MANY_EMPTY_PARTITIONS;
+  }
+
+  /** Learns which of a queue's partitions are empty, and forgets those that the broker removed. */
+  private static void recount(String name, Queue queue, ClusterView cluster, Inventory inventory) {
+    // Before the list: a timer that fires in between is then in one of the two.
+    var promised =
+        cluster.features().contains(Feature.TIMERS)
+            ? inventory.timerPartitions(cluster, name).orElse(null)
+            : Set.<String>of();
+    var listed = promised == null ? null : inventory.partitions(cluster, name).orElse(null);
+    long now = System.nanoTime();
+    queue.recountDueNs = now + RECOUNT_INTERVAL_NS;
+    queue.empty = 0;
+    if (listed == null) {
+      return;
+    }
+    queue.unlistedAtNs.keySet().removeIf(listed.names()::contains);
+    queue.unlistedAtNs.values().removeIf(atNs -> now - atNs >= ADMISSION_SETTLES_NS);
+    queue.partitions.retainAll(queue.unlistedAtNs.keySet());
+    queue.partitions.addAll(promised);
+    queue.learnNames(listed.names());
+    queue.stored = listed.names().size();
+    queue.empty = listed.empty().stream().filter(one -> !promised.contains(one)).count();
   }
 
   /** Completes a queue's partitions: those that exist, and those that pending timers will make. */
@@ -126,7 +191,10 @@ public final class QueueRegistry {
       queue.namesKnown = false;
     }
     if (!queue.namesKnown) {
-      inventory.partitions(cluster, name).ifPresent(queue::learnNames);
+      inventory
+          .partitions(cluster, name)
+          .map(Inventory.Partitions::names)
+          .ifPresent(queue::learnNames);
     }
     if (!queue.partitions.isEmpty()) {
       queues.put(name, queue);
@@ -222,6 +290,7 @@ public final class QueueRegistry {
     if (stored == 0) {
       queue.namesKnown = true;
     }
+    queue.unlistedAtNs.values().removeIf(atNs -> now - atNs >= ADMISSION_SETTLES_NS);
     // Partitions were deleted, or created without this proxy: the known names are stale.
     if (stored != queue.partitions.size() && isSettled(queue, now)) {
       queue.partitions.clear();

@@ -52,7 +52,7 @@ class ShadowModeTest {
         }
 
         @Override
-        public Optional<Set<String>> partitions(ClusterView cluster, String queue) {
+        public Optional<Partitions> partitions(ClusterView cluster, String queue) {
           return Optional.empty();
         }
       };

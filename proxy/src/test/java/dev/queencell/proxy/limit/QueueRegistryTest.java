@@ -36,6 +36,7 @@ class QueueRegistryTest {
       queues.put(queue, new TreeSet<>(Set.of(partitions)));
     }
 
+    Set<String> empty = Set.of();
     Set<String> timers = Set.of();
     Set<String> timerPartitions = Set.of();
 
@@ -47,9 +48,11 @@ class QueueRegistryTest {
     }
 
     @Override
-    public Optional<Set<String>> partitions(ClusterView cluster, String queue) {
+    public Optional<Partitions> partitions(ClusterView cluster, String queue) {
       questions++;
-      return answers ? Optional.ofNullable(queues.get(queue)) : Optional.empty();
+      return answers
+          ? Optional.ofNullable(queues.get(queue)).map(names -> new Partitions(names, empty))
+          : Optional.empty();
     }
 
     @Override
@@ -110,6 +113,29 @@ class QueueRegistryTest {
     assertEquals(ADMITTED, admit("q1", "p2", cluster));
     assertEquals(ADMITTED, admit("q2", "p1", cluster));
     assertEquals(TOO_MANY_QUEUES, admit("q3", "p1", cluster));
+  }
+
+  @Test
+  void emptyPartitionsLeaveRoomAndARunOfRefusalsAsksNotEachTime() {
+    var cluster = TestClusters.of("a", TestClusters.capped(1, 2));
+    broker.has("q", "full", "e1", "e2");
+    broker.empty = Set.of("e1", "e2");
+    assertEquals(ADMITTED, admit("q", "new", cluster));
+    for (int i = 0; i < 1_000; i++) {
+      assertEquals(TOO_MANY_PARTITIONS, admit("q", "p" + i, cluster));
+    }
+    assertTrue(broker.questions < 100, broker.questions + " questions");
+    assertEquals(ADMITTED, admit("q", "e1", cluster));
+  }
+
+  @Test
+  void emptyPartitionsAreBoundedUntilTheBrokerRemovesSome() {
+    var cluster = TestClusters.of("a", TestClusters.capped(1, 1));
+    broker.has("q", "e1", "e2", "e3", "e4");
+    broker.empty = broker.queues.get("q");
+    assertEquals(QueueRegistry.Verdict.TOO_MANY_EMPTY_PARTITIONS, admit("q", "new", cluster));
+    broker.empty.remove("e1");
+    Await.until("the next recount finds room", () -> admit("q", "new", cluster) == ADMITTED);
   }
 
   @Test
@@ -236,7 +262,7 @@ class QueueRegistryTest {
           }
 
           @Override
-          public Optional<Set<String>> partitions(ClusterView cluster, String queue) {
+          public Optional<Partitions> partitions(ClusterView cluster, String queue) {
             return Optional.empty();
           }
         };

@@ -95,6 +95,7 @@ record ConsoleRoutes(Ledger ledger, Sessions sessions, SqsPairs sqsPairs, int wa
     var use = ledger.read(tx -> UseRoutes.Use.of(tx, visit.clusterId()));
     answer.put("status_reason", use.statusReason());
     answer.putPOJO("dormant", ledger.read(tx -> Dormancy.warning(tx, use.tenantId())).orElse(null));
+    answer.put("partitions_per_queue", use.partitions()).set("holdings", use.holdings());
     answer.set("warnings", use.warnings(cluster.get("limits"), warnPercent));
     answer.putObject("usage").put("month", month.toString()).put("msgs", use.msgs());
     answer.put("push_block", overQuota ? "storage" : monthly ? "monthly_quota" : null);

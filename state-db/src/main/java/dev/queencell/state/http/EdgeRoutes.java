@@ -3,6 +3,7 @@ package dev.queencell.state.http;
 import static dev.queencell.state.http.Answers.json;
 
 import dev.queencell.http.Numbers;
+import dev.queencell.http.plan.Holdings;
 import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Refusal;
@@ -180,7 +181,9 @@ record EdgeRoutes(
     var queues = report.required("queues").objects(Storage.QUEUES_MAX, EdgeRoutes::queue);
     refuseRepeats(queues, Storage.Queue::name, "queues names a queue twice");
     var retained = report.optional("retained_bytes").number(0, Long.MAX_VALUE);
-    return new Storage.Inventory(retained, report.optional("complete").or(false).flag(), queues);
+    var holdings = Holdings.of(report.optional("holdings").value());
+    return new Storage.Inventory(
+        retained, holdings, report.optional("complete").or(false).flag(), queues);
   }
 
   private Object fullestQuotas() {

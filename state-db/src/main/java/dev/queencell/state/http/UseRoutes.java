@@ -32,13 +32,15 @@ record UseRoutes(Ledger ledger, int warnPercent) {
    * What a cluster uses of its plan, as last reported.
    *
    * @param retainedBytes null before the first measurement
-   * @param partitions of the queue with the most
+   * @param holdings what holds these bytes; null likewise
+   * @param partitions of the queue with the most, without its empty ones
    * @param statusReason the operator's words for a status other than active; or null
    */
   record Use(
       UUID tenantId,
       long msgs,
       Long retainedBytes,
+      JsonNode holdings,
       long queues,
       long partitions,
       String statusReason) {
@@ -116,6 +118,7 @@ record UseRoutes(Ledger ledger, int warnPercent) {
         .put("queues", use.queues())
         .put("partitions_per_queue", use.partitions())
         .set("stored_byte_hours", tallies.get("stored_byte_hours"));
+    answer.set("holdings", use.holdings());
     answer
         .putObject("refusals")
         .set("recent", Tallies.recentRefusals(tx, id))

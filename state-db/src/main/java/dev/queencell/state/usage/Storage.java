@@ -1,6 +1,7 @@
 package dev.queencell.state.usage;
 
 import dev.queencell.http.Json;
+import dev.queencell.http.plan.Holdings;
 import dev.queencell.http.plan.PlanLimit;
 import dev.queencell.state.control.ClusterRow;
 import dev.queencell.state.control.Mutation;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -29,9 +31,11 @@ public final class Storage {
    * The queues and bytes that a poll of the broker showed.
    *
    * @param retainedBytes null when the broker did not say
+   * @param holdings what holds these bytes; null when the broker did not say
    * @param complete false: there are more queues than these
    */
-  public record Inventory(Long retainedBytes, boolean complete, List<Queue> queues) {}
+  public record Inventory(
+      Long retainedBytes, Holdings holdings, boolean complete, List<Queue> queues) {}
 
   private record Known(
       UUID id,
@@ -40,6 +44,7 @@ public final class Storage {
       Long maxRetainedBytes,
       ObjectNode overrides,
       Long retainedBytes,
+      JsonNode holdings,
       boolean overQuota)
       implements ClusterRow {}
 
@@ -60,7 +65,9 @@ public final class Storage {
       var measuredBytes = seen.get(known.id()).retainedBytes();
       var now = measuredBytes == null ? known : judge(tx, known, measuredBytes, warnPercent);
       if (now.overQuota() != known.overQuota()
-          || !Objects.equals(now.retainedBytes(), known.retainedBytes())) {
+          || !Objects.equals(now.retainedBytes(), known.retainedBytes())
+          || (measuredBytes != null
+              && !Objects.equals(seen.get(known.id()).holdings(), Holdings.of(known.holdings())))) {
         changed.add(now);
       }
     }
@@ -68,7 +75,11 @@ public final class Storage {
         "storage/set_states",
         changed.stream().map(Known::id).toList(),
         changed.stream().map(Known::retainedBytes).toList(),
-        changed.stream().map(Known::overQuota).toList());
+        changed.stream().map(Known::overQuota).toList(),
+        changed.stream()
+            .map(known -> seen.get(known.id()).holdings())
+            .map(holdings -> holdings == null ? "null" : holdings.toJson().toString())
+            .toList());
     putQueues(tx, clusters.stream().map(Known::id).toList(), seen);
   }
 
@@ -101,6 +112,7 @@ public final class Storage {
         known.maxRetainedBytes(),
         known.overrides(),
         measuredBytes,
+        known.holdings(),
         over);
   }
 

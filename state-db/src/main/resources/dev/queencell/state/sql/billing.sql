@@ -45,7 +45,7 @@ ORDER BY c.id;
 
 -- name: use_of_cluster
 -- Primary keys. The reason is that of the stricter status.
-SELECT c.tenant_id, coalesce(m.msgs, 0) AS msgs, s.retained_bytes, q.queues, q.partitions,
+SELECT c.tenant_id, coalesce(m.msgs, 0) AS msgs, s.retained_bytes, s.holdings, q.queues, q.partitions,
        CASE WHEN t.status IN ('suspended', 'deleting') THEN t.status_reason
             WHEN c.status <> 'active' THEN c.status_reason
             WHEN t.status <> 'active' THEN t.status_reason END AS status_reason

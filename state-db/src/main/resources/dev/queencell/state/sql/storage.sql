@@ -5,7 +5,7 @@ SELECT pg_advisory_xact_lock(7140230916);
 -- name: clusters
 -- Primary keys.
 SELECT c.id, c.slug, c.tenant_id, p.max_retained_bytes, coalesce(c.limit_overrides, '{}') AS overrides,
-       s.retained_bytes, coalesce(s.over_quota, false) AS over_quota
+       s.retained_bytes, s.holdings, coalesce(s.over_quota, false) AS over_quota
 FROM queen_proxy.clusters c
 JOIN queen_proxy.plans p ON p.id = c.plan_id
 LEFT JOIN queen_proxy.storage_states s ON s.cluster_id = c.id
@@ -14,10 +14,11 @@ ORDER BY c.id;
 
 -- name: set_states
 -- storage_states_pkey, in key order.
-INSERT INTO queen_proxy.storage_states (cluster_id, retained_bytes, over_quota)
-SELECT * FROM unnest(?::uuid[], ?::bigint[], ?::boolean[])
+INSERT INTO queen_proxy.storage_states (cluster_id, retained_bytes, over_quota, holdings)
+SELECT * FROM unnest(?::uuid[], ?::bigint[], ?::boolean[], ?::text[]::jsonb[])
 ON CONFLICT (cluster_id) DO UPDATE
-SET retained_bytes = excluded.retained_bytes, over_quota = excluded.over_quota, measured_at = now();
+SET retained_bytes = excluded.retained_bytes, over_quota = excluded.over_quota, holdings = excluded.holdings,
+    measured_at = now();
 
 -- name: put_queues
 -- queues_pkey, in key order; a row that stays as it is is neither written nor locked.

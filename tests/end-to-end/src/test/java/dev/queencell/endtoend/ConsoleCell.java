@@ -45,7 +45,13 @@ final class ConsoleCell implements AutoCloseable {
     processes =
         new CellProcesses(
             folder,
-            Map.of("QUEEN_PROXY_OPERATOR_ENABLED", "true", "QUEEN_PROXY_METER_FLUSH_MS", "1000"),
+            Map.of(
+                "QUEEN_PROXY_OPERATOR_ENABLED",
+                "true",
+                "QUEEN_PROXY_METER_FLUSH_MS",
+                "1000",
+                "QUEEN_PROXY_RECONCILE_MS",
+                "2000"),
             Map.of(
                 "QUEEN_PROXY_OPERATOR_ENABLED",
                 "true",

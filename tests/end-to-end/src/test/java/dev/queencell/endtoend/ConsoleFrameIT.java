@@ -78,6 +78,18 @@ class ConsoleFrameIT extends ConsoleFixture {
     cell.control("PUT", "/clusters/" + id + "/status", Map.of("status", "push_blocked"));
     open(VIEWER, "");
     assertThat(page.getByRole(AriaRole.ALERT)).containsText("Pushes are blocked");
+
+    cell.control("PUT", "/clusters/" + id + "/status", Map.of("status", "active"));
+    cluster.deadLetters("mails", 1, "no such mailbox");
+    cell.control("PUT", "/clusters/" + id + "/overrides", Map.of("max_retained_bytes", 1));
+    Await.until(
+        "the storage is measured",
+        () -> cluster.get("/api/console/overview").path("push_block").isString());
+    page.reload();
+    var banner = page.getByRole(AriaRole.ALERT);
+    assertThat(banner).containsText("What holds the space: completed messages");
+    assertThat(banner).containsText("dead letters");
+    assertThat(banner).containsText("The largest queues: mails");
   }
 
   @Test

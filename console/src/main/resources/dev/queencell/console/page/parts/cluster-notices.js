@@ -1,12 +1,16 @@
 // What every screen says above itself: a suspension, a block of pushes, quotas that run out.
-import { Strip, html, link } from "../kit.js";
+import { Strip, bytes, html, link } from "../kit.js";
 import { termText, termTitle } from "./plan.js";
+
+/** @typedef {{ completed_bytes: number, backlog_bytes: number, dead_letter_bytes: number }} Held */
+/** @typedef {Held & { state_bytes: number, timer_bytes: number, trace_bytes: number, queues: (Held & { name: string })[] }} Holdings */
 
 /**
  * @typedef {object} Overview
  * @property {string} [status]
  * @property {string | null} [status_reason]
  * @property {string | null} [push_block]
+ * @property {Holdings | null} [holdings]
  * @property {{ limit: string, used: number, max: number }[]} [warnings]
  */
 
@@ -16,6 +20,28 @@ const QUOTA_BLOCKS = {
     "The cluster stores more than its plan allows. Purge a queue, shorten its retention, or ask the operator for a larger plan.",
   monthly_quota: "This month's messages are used up. Ask the operator for a larger quota.",
 };
+
+/** @type {[Exclude<keyof Holdings, "queues">, string][]} */
+const HOLDERS = [
+  ["completed_bytes", "completed messages"],
+  ["backlog_bytes", "backlog"],
+  ["dead_letter_bytes", "dead letters"],
+  ["state_bytes", "state"],
+  ["timer_bytes", "timers"],
+  ["trace_bytes", "traces"],
+];
+
+/** @param {{ of: Holdings }} holdings */
+function WhatHolds({ of }) {
+  const kinds = HOLDERS.filter(([field]) => of[field] > 0).map(
+    ([field, title]) => `${title} ${bytes(of[field])}`,
+  );
+  const queues = of.queues.map(
+    ({ name, completed_bytes, backlog_bytes, dead_letter_bytes }, index) =>
+      html`${index > 0 ? ", " : " The largest queues: "}<bdi>${name}</bdi> ${bytes(completed_bytes + backlog_bytes + dead_letter_bytes)}`,
+  );
+  return html`<p>What holds the space: ${kinds.join(", ")}.${queues}</p>`;
+}
 
 /** @param {Overview} overview */
 function blockOf({ push_block, status, status_reason }) {
@@ -35,8 +61,10 @@ export function ClusterNotices({ from: { data = {}, error } }) {
     ({ limit, used, max }) =>
       `${termTitle(limit)}: ${termText(limit, used)} of ${termText(limit, max)}`,
   );
+  const held =
+    data.push_block === "storage" && data.holdings && html`<${WhatHolds} of=${data.holdings} />`;
   const usage = html`<a class="button" href=${link("usage")}>See the usage</a>`;
   return html`
-    ${block && html`<${Strip} tone="bad" title="Pushes are blocked">${block}<//>`}
+    ${block && html`<${Strip} tone="bad" title="Pushes are blocked">${block}${held}<//>`}
     ${near.length > 0 && html`<${Strip} tone="warn" title="A quota is running out" actions=${usage}>${near.join(" · ")}<//>`}`;
 }

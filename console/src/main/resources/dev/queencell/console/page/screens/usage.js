@@ -25,7 +25,7 @@ const MEASURES = {
   monthly_msgs_quota: "Pushed and delivered this month",
   max_retained_bytes: "Measured about once a minute",
   max_queues: "Now",
-  max_partitions_per_queue: "Of the queue with the most",
+  max_partitions_per_queue: "Of the queue with the most, without empty ones",
   max_req_per_sec: BUSIEST,
   max_msgs_per_sec: BUSIEST,
 };
@@ -79,7 +79,7 @@ async function load(month) {
     monthly_msgs_quota: overview.usage.msgs,
     max_retained_bytes: usage.retained_bytes,
     max_queues: queues?.length,
-    max_partitions_per_queue: queues?.reduce((most, queue) => Math.max(most, queue.partitions), 0),
+    max_partitions_per_queue: overview.partitions_per_queue,
     max_req_per_sec: busiest(rows, "reqs"),
     max_msgs_per_sec: busiest(rows, "msgs"),
   };
