@@ -126,6 +126,7 @@ record CellStatus(
    *
    * @param promisedBytes the sum of the storage quotas of the cell's clusters; null when the tenant
    *     state does not tell, or the messages are on another disk
+   * @param plansWithoutRetention the codes of plans that have no default retention
    */
   record Disk(
       long pgBytes,
@@ -133,7 +134,8 @@ record CellStatus(
       long logBytes,
       long usedBytes,
       long freeBytes,
-      Long promisedBytes) {
+      Long promisedBytes,
+      List<String> plansWithoutRetention) {
     /** What the messages take already, and may take yet. */
     long roomBytes() {
       return pgBytes + freeBytes;

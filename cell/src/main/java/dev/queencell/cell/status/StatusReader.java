@@ -16,6 +16,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -149,11 +150,18 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration answerDea
         sizeBytes(folder.resolve("log")),
         sizeBytes(folder),
         freeBytes,
-        home.get("PG_MODE").equals("external") ? null : promisedBytes());
+        home.get("PG_MODE").equals("external") ? null : promisedBytes(),
+        askState("plans-without-retention.sql", String.class));
   }
 
-  /** Null when the tenant state's database does not tell; its health says why. */
   private Long promisedBytes() {
+    return askState("promised-bytes.sql", Long.class, home.get("BROKER_URL")).stream()
+        .findFirst()
+        .orElse(null);
+  }
+
+  /** A query's first column; empty when the tenant state's database does not tell. */
+  private <T> List<T> askState(String file, Class<T> type, String... parameters) {
     var passwordFile = Path.of(home.get("STATEPG_PASSWORD_FILE"));
     try (var connection =
             PostgresView.connect(
@@ -161,13 +169,18 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration answerDea
                 home.get("STATEPG_USER"),
                 passwordFile,
                 answerDeadline);
-        var query =
-            connection.prepareStatement(Resource.text(StatusReader.class, "promised-bytes.sql"))) {
-      query.setString(1, home.get("BROKER_URL"));
-      var sum = query.executeQuery();
-      return sum.next() ? sum.getLong(1) : null;
+        var query = connection.prepareStatement(Resource.text(StatusReader.class, file))) {
+      for (int i = 0; i < parameters.length; i++) {
+        query.setString(i + 1, parameters[i]);
+      }
+      var values = new ArrayList<T>();
+      for (var rows = query.executeQuery(); rows.next(); ) {
+        values.add(rows.getObject(1, type));
+      }
+      return values;
     } catch (IOException | SQLException e) {
-      return null;
+      // The database's health says why.
+      return List.of();
     }
   }
 

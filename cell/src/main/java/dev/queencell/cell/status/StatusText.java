@@ -3,6 +3,7 @@ package dev.queencell.cell.status;
 import dev.queencell.cell.output.TextTable;
 import dev.queencell.cell.status.CellStatus.UnitStatus;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -22,6 +23,7 @@ final class StatusText {
     text.append("proxy  %s; admin port %d%n".formatted(mode(status), status.proxyAdminPort()));
     text.append("disk   %s%n".formatted(disk(status.disk())));
     text.append(overPromise(status.disk()));
+    text.append(retentionAdvice(status.disk().plansWithoutRetention()));
     text.append(postgres("pg", status.pgMode(), status.pg()));
     text.append(ages(status.ages("broker")));
     text.append(postgres("statepg", "", status.statePg()));
@@ -118,6 +120,15 @@ final class StatusText {
             bytes(disk.statepgBytes()),
             bytes(disk.logBytes()),
             bytes(disk.freeBytes()));
+  }
+
+  private static String retentionAdvice(List<String> plans) {
+    if (plans.isEmpty()) {
+      return "";
+    }
+    return ("  queues keep completed messages for ever under the plans %s; to give new queues a default retention:%n"
+            + "    tools/tenant.sh define-plan PLAN default_retention_seconds=86400%n")
+        .formatted(String.join(", ", plans));
   }
 
   private static String overPromise(CellStatus.Disk disk) {

@@ -59,7 +59,7 @@ class StatusOutputTest {
         pg,
         "embedded",
         pg,
-        new Disk(2L << 20, 1L << 20, 1L << 10, 3L << 20, 7 * GIB, 21 * GIB),
+        new Disk(2L << 20, 1L << 20, 1L << 10, 3L << 20, 7 * GIB, 21 * GIB, List.of("dev", "free")),
         new CellStatus.Console("http://127.0.0.1:6711/console", "", ""));
   }
 
@@ -212,5 +212,7 @@ class StatusOutputTest {
     assertTrue(
         text.contains("plans promise 21.0 GiB of storage; this disk has room for 7.0 GiB"), text);
     assertEquals(21 * GIB, StatusJson.of(status).at("/disk/promisedBytes").longValue());
+    assertTrue(text.contains("for ever under the plans dev, free;"), text);
+    assertTrue(text.contains("define-plan PLAN default_retention_seconds="), text);
   }
 }
