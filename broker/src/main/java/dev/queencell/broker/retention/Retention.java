@@ -46,6 +46,7 @@ public final class Retention implements Runnable {
   private final RetentionCalls writer;
   private final Slots slots;
   private final Reclaimer reclaimer;
+  private final OldHashes oldHashes = new OldHashes();
   private final HistoryPruner pruner;
   private final Thread thread = Thread.ofPlatform().name("retention").unstarted(this);
 
@@ -122,6 +123,7 @@ public final class Retention implements Runnable {
     if (term.clock.nanoTime() - nextCleanupNanos >= 0) {
       boolean more = inSteps(() -> cleanUp(store));
       more |= inSteps(() -> Housekeeping.step(session, config.batchSize()));
+      more |= inSteps(() -> oldHashes.step(session, term.nowMicros(), config.batchSize()));
       nextCleanupNanos = term.clock.nanoTime() + (more ? 0 : CLEANUP_INTERVAL_NANOS);
       store.expireDeletedNames(config.batchSize());
       tracesDue = config.traceDays() > 0 && term.totals(null).traceBytes() > 0;

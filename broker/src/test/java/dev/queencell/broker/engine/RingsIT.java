@@ -84,6 +84,7 @@ class RingsIT {
           List.of(
               "segments.created_at_micros",
               "transaction_hashes.created_at_micros",
+              "transaction_keys.created_at_micros",
               "partitions.oldest_at_micros",
               "partitions.newest_at_micros",
               "buckets.opened_at_micros",
@@ -195,6 +196,31 @@ class RingsIT {
     hoursPass(1);
     Await.until("the keys are gone", () -> rows("transaction_hashes_1") == 0);
     assertEquals(Status.QUEUED, first.status());
+  }
+
+  @Test
+  void keysOfALongWindowGoAWeekAfterIt() throws Exception {
+    configure("dedupWindowSeconds", 30 * 86_400);
+    for (int i = 0; i < 20; i++) {
+      cell.pushWithId(QUEUE, "p" + i % 2, "old" + i, "a");
+    }
+    hoursPass(9 * 24);
+    cell.pushWithId(QUEUE, "p0", "young", "b");
+    assertEquals(
+        21,
+        number(
+            """
+            WITH indexed AS (
+              INSERT INTO queen.transaction_keys
+              SELECT partition_id, hashes, bucket, base_offset, created_at_micros
+              FROM queen.transaction_hashes_0 RETURNING 1)
+            SELECT count(*) FROM indexed
+            """));
+    hoursPass(29 * 24);
+    Await.until("the old keys are gone", () -> rows("transaction_hashes_0") == 1);
+    assertEquals(1, rows("transaction_keys_0"));
+    assertEquals(Status.DUPLICATE, cell.pushWithId(QUEUE, "p0", "young", "c").status());
+    assertEquals(Status.QUEUED, cell.pushWithId(QUEUE, "p0", "old0", "d").status());
   }
 
   @Test

@@ -1,0 +1,47 @@
+package dev.queencell.broker.retention;
+
+import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * Deletes the transaction keys that no truncation reaches: those of windows longer than a week, and
+ * those that a move has brought. Each clean-up takes the next page of their partitions. Used by
+ * retention's thread.
+ */
+final class OldHashes {
+  private static final Statements SQL = Statements.beside(OldHashes.class);
+  private static final int PARTITIONS_MAX = 1_000;
+  private static final int STEP_BYTES = 256 * 1024;
+
+  /** Keys outlive their window by so long, in case the window is lengthened again. */
+  private static final long GRACE_MICROS = Duration.ofDays(7).toNanos() / 1_000;
+
+  /** A partition, and before which time its keys are old; null where none is. */
+  private record Partition(long id, Long beforeMicros) {}
+
+  private long afterId;
+  private List<Partition> due = List.of();
+
+  /** Takes one step of a bounded number of rows; false when the page is done. */
+  boolean step(Connection session, long nowMicros, int rowsMax) throws SQLException {
+    var tx = new Tx(session, SQL);
+    if (due.isEmpty()) {
+      long endMicros = nowMicros - GRACE_MICROS;
+      var page =
+          tx.list("old_hashes/partitions", Partition.class, afterId, PARTITIONS_MAX, endMicros);
+      afterId = page.size() < PARTITIONS_MAX ? 0 : page.getLast().id();
+      due = page.stream().filter(partition -> partition.beforeMicros() != null).toList();
+    } else {
+      var first = due.getFirst();
+      if (tx.number("old_hashes/delete", first.id(), first.beforeMicros(), rowsMax, STEP_BYTES)
+          == 0) {
+        due = due.subList(1, due.size());
+      }
+    }
+    return !due.isEmpty();
+  }
+}
