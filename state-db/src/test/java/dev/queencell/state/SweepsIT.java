@@ -84,6 +84,24 @@ class SweepsIT extends FrontFixture {
   }
 
   @Test
+  void whatInvoicesNeedGoesAfterTenYears() throws Exception {
+    state.execute(
+        """
+        SET search_path = queen_proxy;
+        CREATE TEMPORARY TABLE ages AS
+        SELECT id, current_date - age AS day FROM clusters, unnest('{4000,3900,3000}'::int[]) AS age WHERE slug = 'acme';
+        INSERT INTO usage_months (cluster_id, month) SELECT id, date_trunc('month', day) FROM ages;
+        INSERT INTO storage_days SELECT id, day, 0, 5, 5, day FROM ages;
+        INSERT INTO operations (at, actor, action) SELECT day, 'control_plane', 'plan_assigned' FROM ages""");
+    pass(0);
+    assertEquals(1, state.count("SELECT count(*) FROM queen_proxy.usage_months"));
+    assertEquals(2, state.count("SELECT count(*) FROM queen_proxy.storage_days"));
+    assertEquals(
+        1,
+        state.count("SELECT count(*) FROM queen_proxy.operations WHERE action = 'plan_assigned'"));
+  }
+
+  @Test
   void theChangeFeedKeepsADayAndItsNewestRow() throws Exception {
     long rows = state.count("SELECT count(*) FROM queen_proxy.changes");
     assertEquals(rows - 2, changesLeftAfterAgeing(2));

@@ -18,6 +18,8 @@ public record Sweeps(Ledger ledger) {
 
   private record Account(UUID id, UUID tenantId) {}
 
+  private static final int INVOICE_DAYS = 10 * 366;
+
   private static final List<Sweep> SWEEPS =
       List.of(
           new Sweep("sweeps/sessions", 0),
@@ -27,7 +29,10 @@ public record Sweeps(Ledger ledger) {
           new Sweep("sweeps/keys", 90),
           new Sweep("sweeps/moves", 90),
           new Sweep("sweeps/deleted_clusters", 730),
-          new Sweep("sweeps/audit", 730));
+          new Sweep("sweeps/audit", 730),
+          new Sweep("sweeps/plan_changes", INVOICE_DAYS),
+          new Sweep("sweeps/months", INVOICE_DAYS),
+          new Sweep("sweeps/storage_days", INVOICE_DAYS));
 
   /** An address has one account, so an account without a role keeps its owner out of the cell. */
   private static final int ACCOUNT_WITHOUT_ROLE_DAYS = 30;

@@ -13,3 +13,7 @@ CREATE INDEX operations_deleted_tenant ON operations (target) WHERE action = 'te
 -- A cluster's keys, in the order of their list.
 DROP INDEX api_keys_cluster;
 CREATE INDEX api_keys_cluster ON api_keys (cluster_id, created_at, id);
+
+-- The sweeps walk these from their oldest ends.
+CREATE INDEX usage_months_month ON usage_months (month, cluster_id);
+CREATE INDEX storage_days_day ON storage_days (day);

@@ -52,11 +52,37 @@ WHERE id = ANY (ARRAY(
   ORDER BY deleted_at LIMIT ?));
 
 -- name: audit
--- operations_at. The table's trigger refuses rows of the last 730 days.
+-- operations_at. The table's trigger refuses rows of the last 730 days. Changes of plan tell the plan of a past month,
+-- and stay as long as its invoice.
+DELETE FROM queen_proxy.operations
+WHERE id = ANY (ARRAY(
+  SELECT id FROM queen_proxy.operations WHERE at < now() - make_interval(days => ?) AND action <> 'plan_assigned'
+  ORDER BY at LIMIT ?));
+
+-- name: plan_changes
+-- operations_at
 DELETE FROM queen_proxy.operations
 WHERE id = ANY (ARRAY(
   SELECT id FROM queen_proxy.operations WHERE at < now() - make_interval(days => ?)
   ORDER BY at LIMIT ?));
+
+-- name: months
+-- usage_months_month. A month counts from its end.
+DELETE FROM queen_proxy.usage_months
+WHERE ctid = ANY (ARRAY(
+  SELECT ctid FROM queen_proxy.usage_months WHERE month < current_date - 31 - ?::int ORDER BY month LIMIT ?));
+
+-- name: storage_days
+-- storage_days_day, then the primary key. A row holds until the cluster's next one, so it stays while it tells the
+-- bytes of a younger day.
+DELETE FROM queen_proxy.storage_days
+WHERE ctid = ANY (ARRAY(
+  SELECT ctid FROM queen_proxy.storage_days s
+  WHERE day < current_date - ?1::int
+    AND (last_bytes = 0
+         OR (SELECT min(day) FROM queen_proxy.storage_days WHERE cluster_id = s.cluster_id AND day > s.day)
+            < current_date - ?1::int)
+  ORDER BY day LIMIT ?2));
 
 -- name: accounts
 -- users_role_lost. Holds the accounts' rows against a new role, and yields the accounts. OFFSET keeps the
