@@ -65,8 +65,16 @@ groups:
         annotations:
           summary: "{{ $value }} pushed messages wait in the spool of {{ $labels.instance }}"
 
+      - alert: QueenCellDiskFull
+        expr: queencell_database_disk_marks > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The database's disk of {{ $labels.instance }} has passed water mark {{ $value }}, and tenants are refused"
+
       - alert: QueenCellDiskLow
-        expr: queencell_disk_free_bytes / queencell_disk_size_bytes < 0.1
+        expr: >
+          queencell_database_disk_free_bytes / queencell_database_disk_size_bytes < 0.15
+          or queencell_disk_free_bytes / queencell_disk_size_bytes < 0.1
         for: 5m
         labels: {severity: critical}
         annotations:

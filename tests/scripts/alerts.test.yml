@@ -78,3 +78,24 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, cell: c, database: state}
             exp_annotations: {summary: "The server of the state database has transaction ids of age 600M, and stops writing at 2.1G"}
+
+  # The database of a fills its stated size beside an empty spool. The size of the database of b is unknown.
+  - interval: 1m
+    input_series:
+      - {series: 'queencell_database_disk_size_bytes{instance="a"}', values: "100+0x20"}
+      - {series: 'queencell_database_disk_free_bytes{instance="a"}', values: "14+0x9 5+0x10"}
+      - {series: 'queencell_database_disk_marks{instance="a"}', values: "0+0x9 1+0x10"}
+      - {series: 'queencell_database_disk_size_bytes{instance="b"}', values: "0+0x20"}
+      - {series: 'queencell_database_disk_free_bytes{instance="b"}', values: "0+0x20"}
+    alert_rule_test:
+      - {eval_time: 8m, alertname: QueenCellDiskFull, exp_alerts: []}
+      - eval_time: 8m
+        alertname: QueenCellDiskLow
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations: {summary: "The disk of a has 14% free"}
+      - eval_time: 11m
+        alertname: QueenCellDiskFull
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations: {summary: "The database's disk of a has passed water mark 1, and tenants are refused"}

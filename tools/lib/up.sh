@@ -3,6 +3,8 @@
 
 OPERATOR_EMAIL=operator@localhost
 DISK_FREE_MIN_MB=512
+# A cell on a full disk must start, so that its tenants can delete.
+DISK_FREE_AGAIN_MB=32
 
 # What cell.env says of a cell. No secrets: their files are named instead.
 CELL_ENV_STATE=(
@@ -185,11 +187,12 @@ bring_up() {
 }
 
 check_room() {
-  local free
+  local free needed=$DISK_FREE_MIN_MB
   need_free_ports
+  if [[ -f $QUEENCELL_HOME/pg/PG_VERSION || -f $QUEENCELL_HOME/statepg/PG_VERSION ]]; then needed=$DISK_FREE_AGAIN_MB; fi
   free=$(free_space_mb "$QUEENCELL_HOME")
-  if ((free < DISK_FREE_MIN_MB)); then
-    die "$free MiB are free where $QUEENCELL_HOME is; a cell needs $DISK_FREE_MIN_MB MiB" "$(quoted df -h "$QUEENCELL_HOME")"
+  if ((free < needed)); then
+    die "$free MiB are free where $QUEENCELL_HOME is; a cell needs $needed MiB" "$(quoted df -h "$QUEENCELL_HOME")"
   fi
   STEP_NOTE="$QUEENCELL_PORT_PG $QUEENCELL_PORT_STATEPG $QUEENCELL_PORT_STATE $QUEENCELL_PORT_BROKER $QUEENCELL_PORT_PROXY $QUEENCELL_PORT_PROXY_ADMIN, $((free / 1024)) GiB free"
   if (($(thousandths "$QUEENCELL_CELL_MEM") > $(thousandths "$(machine_mem_gib)"))); then

@@ -7,6 +7,7 @@ import dev.queencell.broker.engine.PaceConfig;
 import dev.queencell.broker.http.ApiConfig;
 import dev.queencell.broker.http.ApiConfig.Autopilot.Mode;
 import dev.queencell.broker.journal.CommitWatch;
+import dev.queencell.broker.owner.DiskWatch;
 import dev.queencell.broker.spool.SpoolConfig;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.writer.EngineConfig;
@@ -29,6 +30,7 @@ record BrokerConfig(
     EngineConfig engine,
     AuthConfig auth,
     SpoolConfig spool,
+    DiskWatch.Extent disk,
     String spoolToken,
     int warmUpMs) {
   private static final int PORT = 6632;
@@ -40,6 +42,7 @@ record BrokerConfig(
   private static final int POLL_HOLD_MS_MAX = 200;
   private static final long MIB = 1024 * 1024;
   private static final long BYTES_MAX = 1L << 40;
+  private static final long DATABASE_BYTES_MIN = 128 * MIB;
   private static final int BODY_BYTES_MIN = 1024;
   private static final int POP_TIMEOUT_MS = 30_000;
   private static final int SPOOL_RECORDS_PER_FILE_MAX = 10_000_000;
@@ -74,6 +77,7 @@ record BrokerConfig(
             engine(settings, ownUrl),
             AuthSettings.read(settings),
             spool(settings, ownUrl),
+            disk(settings),
             settings.secret("QUEENCELL_SPOOL_TOKEN"),
             WarmUp.readLimitMs(settings));
     settings.conclude();
@@ -82,7 +86,7 @@ record BrokerConfig(
 
   /** The same, with its commits watched. */
   BrokerConfig with(CommitWatch watch) {
-    return new BrokerConfig(api, engine.with(watch), auth, spool, spoolToken, warmUpMs);
+    return new BrokerConfig(api, engine.with(watch), auth, spool, disk, spoolToken, warmUpMs);
   }
 
   private static ApiConfig api(Settings settings, String bindAddr, int port) {
@@ -145,6 +149,20 @@ record BrokerConfig(
         .with(cipher(settings))
         .with(retention(settings))
         .with(pace(settings));
+  }
+
+  private static DiskWatch.Extent disk(Settings settings) {
+    var folder = settings.text("QUEENCELL_DATABASE_DIR", null);
+    long bytes = settings.number("QUEENCELL_DATABASE_MAX_BYTES", 0, 0, Long.MAX_VALUE);
+    if (bytes > 0 && bytes < DATABASE_BYTES_MIN) {
+      settings.problem(
+          "QUEENCELL_DATABASE_MAX_BYTES is %d; it takes 0, or %d and more"
+              .formatted(bytes, DATABASE_BYTES_MIN));
+    }
+    if (folder != null && !Files.isDirectory(Path.of(folder))) {
+      settings.problem("QUEENCELL_DATABASE_DIR is '%s', which is no folder".formatted(folder));
+    }
+    return new DiskWatch.Extent(folder == null || bytes > 0 ? null : Path.of(folder), bytes);
   }
 
   private static PaceConfig pace(Settings settings) {

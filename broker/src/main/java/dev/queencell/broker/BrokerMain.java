@@ -4,6 +4,7 @@ import dev.queencell.broker.auth.AccessControl;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.maintenance.DatabaseSwitches;
 import dev.queencell.broker.maintenance.Maintenance;
+import dev.queencell.broker.owner.DiskWatch;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.spool.OwnerClient;
 import dev.queencell.broker.spool.Pushes;
@@ -94,6 +95,7 @@ public final class BrokerMain implements AutoCloseable {
     started.push(spool);
     maintenance = started(new Maintenance(new DatabaseSwitches(cell.database())));
     engine = OwnerEngine.open(cell.answering(HttpServer::together));
+    started(new DiskWatch(engine, config.disk())).start();
     var owner = started(new OwnerClient(config.spoolToken()));
     pushes = new Pushes(engine, spool, maintenance::pushPaused, owner, config.spool().retryMs());
     var gates = new Gates(access, maintenance, pushes, cell.cipher(), owner);

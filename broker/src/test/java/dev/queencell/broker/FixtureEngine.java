@@ -14,6 +14,8 @@ import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.share.Shares;
+import dev.queencell.broker.store.Database;
+import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.http.sql.PrimaryStatus;
@@ -34,6 +36,7 @@ import tools.jackson.databind.node.ObjectNode;
  * that finds nothing parks until {@link #serve} or its cancellation.
  */
 public final class FixtureEngine implements Engine {
+  private final Disk disk = new Database("jdbc:postgresql://127.0.0.1:0/none", "", "").disk();
   private final Shares shares = new Shares(Shares.ANSWER_BYTES);
 
   static final UUID LEASE = UUID.fromString("01890a5d-ac96-774b-bcce-b302099a8057");
@@ -240,6 +243,11 @@ public final class FixtureEngine implements Engine {
 
   @Override
   public void close() {}
+
+  @Override
+  public Disk disk() {
+    return disk;
+  }
 
   @Override
   public Shares shares() {

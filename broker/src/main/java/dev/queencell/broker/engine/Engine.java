@@ -1,6 +1,7 @@
 package dev.queencell.broker.engine;
 
 import dev.queencell.broker.share.Shares;
+import dev.queencell.broker.store.Disk;
 import dev.queencell.http.sql.PrimaryStatus;
 import java.util.List;
 import java.util.Locale;
@@ -115,6 +116,9 @@ public interface Engine extends AutoCloseable {
 
   /** The heap budgets and turns that tenants share. */
   Shares shares();
+
+  /** How full the database's disk is. */
+  Disk disk();
 
   /** Counters since start and gauges of now. */
   EngineStats stats();

@@ -2,7 +2,10 @@ package dev.queencell.broker.engine;
 
 import java.io.Serial;
 
-/** This broker can't decide now: it is a standby, taking over, or without its database. */
+/**
+ * This broker can't decide now: it is a standby, taking over, or without its database or disk
+ * space.
+ */
 public final class EngineUnavailableException extends RuntimeException {
   @Serial private static final long serialVersionUID = 1;
 
@@ -18,6 +21,8 @@ public final class EngineUnavailableException extends RuntimeException {
     MOVING,
     /** Not done: its tenant lives in another cell. */
     MOVED,
+    /** Not done: its tenant's data may not grow, since the disk is full. */
+    DISK_FULL,
     IN_DOUBT
   }
 
@@ -51,6 +56,18 @@ public final class EngineUnavailableException extends RuntimeException {
   public static EngineUnavailableException moving(boolean gone) {
     return new EngineUnavailableException(
         "the cluster is moving to another cell", null, gone ? Work.MOVED : Work.MOVING);
+  }
+
+  /** The work would store more, and the disk has no room for its tenant. */
+  public static EngineUnavailableException diskFull() {
+    return new EngineUnavailableException(
+        "the cell's disk is full; pops, acknowledgements and deletions go on",
+        null,
+        Work.DISK_FULL);
+  }
+
+  public boolean isForDisk() {
+    return work == Work.DISK_FULL;
   }
 
   /** Whether a move of the work's tenant is the cause. */

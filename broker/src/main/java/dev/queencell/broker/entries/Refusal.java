@@ -62,7 +62,7 @@ public final class Refusal extends RuntimeException {
           default -> throw e;
         }
       } catch (EngineUnavailableException e) {
-        if (engine.role() == Engine.Role.STANDBY || e.isForMove()) {
+        if (engine.role() == Engine.Role.STANDBY || e.isForMove() || e.isForDisk()) {
           throw e;
         }
         var done = e.inDoubt() ? HttpProblem.Done.UNKNOWN : HttpProblem.Done.NO;

@@ -20,6 +20,7 @@ import org.slf4j.LoggerFactory;
  */
 public record Refusals(Engine engine, OwnerForward forward, HttpCounters counters) {
   private static final Logger LOG = LoggerFactory.getLogger(Refusals.class);
+  private static final int DISK_RETRY_SECONDS = 5;
 
   /** The 404 for a queue, a message or the like. */
   public static HttpProblem notFound(String thing) {
@@ -60,6 +61,10 @@ public record Refusals(Engine engine, OwnerForward forward, HttpCounters counter
   }
 
   private HttpProblem problem(EngineUnavailableException e) {
+    if (e.isForDisk()) {
+      engine.disk().refusals.increment();
+      return new HttpProblem(507, e.getMessage(), "disk_full", DISK_RETRY_SECONDS);
+    }
     counters.unavailable.increment();
     if (e.isForMove()) {
       return HttpProblem.unavailable(e.getMessage(), e.hasMoved() ? "moved" : "moving", Done.NO);

@@ -1,6 +1,7 @@
 package dev.queencell.broker.journal;
 
 import dev.queencell.broker.store.Database;
+import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.FencedSession;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.http.sql.Commits;
@@ -46,12 +47,15 @@ final class PostgresJournal implements Journal {
   private final Connection connection;
   private final Statements statements;
   private final CommitWatch watch;
+  private final Disk disk;
   private final Map<List<String>, String> compounds = new HashMap<>();
   private final SpaceGenerations generations = new SpaceGenerations();
   private long commits;
   private volatile long commitUnderWay;
 
-  private PostgresJournal(Connection connection, Statements statements, CommitWatch watch) {
+  private PostgresJournal(
+      Connection connection, Statements statements, CommitWatch watch, Disk disk) {
+    this.disk = disk;
     this.connection = connection;
     this.statements = statements;
     this.watch = watch;
@@ -59,21 +63,31 @@ final class PostgresJournal implements Journal {
 
   /** Opens the session of the writer in the given epoch. */
   static Journal open(Database database, long epoch, CommitWatch watch) throws SQLException {
-    return open(FencedSession.enter(database, "journal", epoch), SESSION_SETTINGS, SQL, watch);
+    return open(
+        FencedSession.enter(database, "journal", epoch),
+        SESSION_SETTINGS,
+        SQL,
+        watch,
+        database.disk());
   }
 
   /** Opens a session that can write only temporary copies of the tables, which end with it. */
   static Journal openScratch(Database database) throws SQLException {
     var setUp = SQL.named("scratch_tables") + ";" + SESSION_SETTINGS;
-    return open(database.open("warm-up"), setUp, SQL.moved("queen", "pg_temp"), CommitWatch.NONE);
+    return open(
+        database.open("warm-up"),
+        setUp,
+        SQL.moved("queen", "pg_temp"),
+        CommitWatch.NONE,
+        database.disk());
   }
 
   private static Journal open(
-      Connection connection, String setUp, Statements statements, CommitWatch watch)
+      Connection connection, String setUp, Statements statements, CommitWatch watch, Disk disk)
       throws SQLException {
     try (var statement = connection.createStatement()) {
       statement.execute(setUp);
-      return new PostgresJournal(connection, statements, watch);
+      return new PostgresJournal(connection, statements, watch, disk);
     } catch (SQLException e) {
       connection.close();
       throw e;
@@ -85,6 +99,13 @@ final class PostgresJournal implements Journal {
     commit.newCursors.sort(KEY_ORDER);
     commit.changedCursors.sort(KEY_ORDER);
     watch.beforeSend(commit);
+    disk.write(() -> send(commit));
+    commitUnderWay = 0;
+    generations.committed(commit.entries);
+    watch.afterCommit(commit);
+  }
+
+  private void send(Commit commit) throws SQLException {
     commitUnderWay = ++commits;
     if (commit.isPlain()
         && commit.segments.size() <= COMPOUND_ROWS_MAX
@@ -93,9 +114,6 @@ final class PostgresJournal implements Journal {
     } else {
       writeTransaction(commit);
     }
-    commitUnderWay = 0;
-    generations.committed(commit.entries);
-    watch.afterCommit(commit);
   }
 
   @Override

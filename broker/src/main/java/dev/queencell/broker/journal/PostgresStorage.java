@@ -1,6 +1,7 @@
 package dev.queencell.broker.journal;
 
 import dev.queencell.broker.store.Database;
+import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.FencedSession;
@@ -39,7 +40,7 @@ public record PostgresStorage(Database database, CommitWatch watch) implements S
   @Override
   public Reader reader(long epoch) throws SQLException {
     var session = FencedSession.enter(database, "reader", epoch);
-    return new SessionReader(Database.withSettings(session, READER_SETTINGS));
+    return new SessionReader(Database.withSettings(session, READER_SETTINGS), database.disk());
   }
 
   @Override
@@ -47,7 +48,7 @@ public record PostgresStorage(Database database, CommitWatch watch) implements S
     return PostgresSnapshot.open(database);
   }
 
-  private record SessionReader(Connection session) implements Reader {
+  private record SessionReader(Connection session, Disk disk) implements Reader {
     @Override
     public StoredSegments segments() {
       return new SegmentReader(session);
@@ -55,7 +56,7 @@ public record PostgresStorage(Database database, CommitWatch watch) implements S
 
     @Override
     public StoredKeys keys(SegmentReader.Source partition) {
-      return new KeyReader(session, partition);
+      return new KeyReader(session, partition, disk);
     }
 
     @Override

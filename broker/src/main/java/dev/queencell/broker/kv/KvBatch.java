@@ -90,6 +90,11 @@ public final class KvBatch implements Rider, AutoCloseable {
   }
 
   @Override
+  public boolean grows() {
+    return operations.stream().anyMatch(one -> one instanceof Put || one instanceof Incr);
+  }
+
+  @Override
   public boolean decide(RiderContext context) {
     nowMicros = context.nowMicros();
     for (int i = 0; i < entries.length; i++) {

@@ -136,6 +136,9 @@ public final class MoveRoutes {
   }
 
   private void requireFit(ObjectNode source, Move move, Term term) throws SQLException {
+    if (term.isDiskShort()) {
+      throw refusal("its disk is nearly full");
+    }
     if (!move.layout().equals(source.path("layout").asString(""))) {
       throw refusal("its tables differ from the source's; both cells must run the same release");
     }

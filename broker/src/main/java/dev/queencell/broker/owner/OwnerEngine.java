@@ -14,6 +14,7 @@ import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Database;
+import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.ReadSessions;
 import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.MessageCalls;
@@ -179,6 +180,11 @@ public final class OwnerEngine implements Engine {
   @Override
   public Shares shares() {
     return calls.shares();
+  }
+
+  @Override
+  public Disk disk() {
+    return database.disk();
   }
 
   @Override

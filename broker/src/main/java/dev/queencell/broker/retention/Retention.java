@@ -2,6 +2,7 @@ package dev.queencell.broker.retention;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.store.Database;
+import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.OwnershipLostException;
 import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.RetentionCalls;
@@ -36,7 +37,7 @@ public final class Retention implements Runnable {
   private static final long JOIN_MS = 3_000;
 
   /** Losing the last deletions in a crash costs nothing; waiting for the disk would. */
-  private static final String SESSION_SETTINGS =
+  static final String SESSION_SETTINGS =
       "SET enable_hashjoin = off; SET enable_mergejoin = off; SET enable_seqscan = off;"
           + " SET jit = off; SET statement_timeout = '30s'; SET lock_timeout = '50ms';"
           + " SET synchronous_commit = off";
@@ -47,6 +48,8 @@ public final class Retention implements Runnable {
   private final Slots slots;
   private final Reclaimer reclaimer;
   private final OldHashes oldHashes = new OldHashes();
+  private final Disk disk;
+  private final Compaction compaction;
   private final HistoryPruner pruner;
   private final Thread thread = Thread.ofPlatform().name("retention").unstarted(this);
 
@@ -66,6 +69,8 @@ public final class Retention implements Runnable {
     this.writer = new RetentionCalls(term);
     this.reclaimer = new Reclaimer(config.batchSize(), writer::removeEntries);
     this.pruner = new HistoryPruner(term, engine.database());
+    this.disk = engine.database().disk();
+    this.compaction = new Compaction(term.clock, config.batchSize());
   }
 
   /** Opens the session of a term that is being loaded, and tells the writer where to write. */
@@ -100,8 +105,11 @@ public final class Retention implements Runnable {
             connection = enter(term);
           }
           cycle(connection);
-          waitMs = writer.hasOrphanedRows() || tracesDue ? 0 : waitMs;
+          waitMs = writer.hasOrphanedRows() || tracesDue || compaction.isUnderWay() ? 0 : waitMs;
         } catch (SQLException | EngineUnavailableException e) {
+          if (e instanceof SQLException failure) {
+            disk.notice(failure);
+          }
           if (!term.isOver()) {
             LOG.warn("retention is held up: {}", e.getMessage());
             LOG.debug("cause", e);
@@ -145,6 +153,9 @@ public final class Retention implements Runnable {
         }
       }
     }
+    if (disk.marksPassed() > 0 || compaction.isUnderWay()) {
+      inSteps(() -> compaction.step(session));
+    }
   }
 
   /** Takes away what is due of some partitions; false when there were none. */
@@ -157,7 +168,7 @@ public final class Retention implements Runnable {
       int headsMax = Math.max(2, config.batchSize() / due.size());
       var starts = writer.expire(store.heads(due, headsMax));
       while (!starts.isEmpty() && store.sweep(starts, config.batchSize()) == config.batchSize()) {
-        // There may be more.
+        disk.limitWal();
       }
       writer.swept();
       return true;
@@ -190,6 +201,7 @@ public final class Retention implements Runnable {
     var clock = term.clock;
     long begin = clock.nanoTime();
     for (long start = begin; start - begin < RECLAIM_NANOS; start = clock.nanoTime()) {
+      disk.limitWal();
       if (!step.take()
           || term.awaitEnd(Math.min(clock.nanoTime() - start, RECLAIM_NANOS) / 1_000_000)) {
         return false;

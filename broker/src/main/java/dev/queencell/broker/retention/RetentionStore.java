@@ -2,6 +2,7 @@ package dev.queencell.broker.retention;
 
 import dev.queencell.broker.engine.RetentionCommands.Head;
 import dev.queencell.broker.engine.RetentionCommands.Start;
+import dev.queencell.broker.store.Ring;
 import dev.queencell.http.sql.Statements;
 import dev.queencell.http.sql.Tx;
 import java.sql.Connection;
@@ -44,8 +45,13 @@ public final class RetentionStore {
 
   /** Deletes dead rows of slot 0; returns how many, {@code rowsMax} when there may be more. */
   public int sweep(List<Start> starts, int rowsMax) throws SQLException {
-    return tx.change(
-        "retention_sweep", partitionIds(starts), firstOffsets(starts), rowsMax, rowsMax);
+    return sweep(Ring.KEPT, starts, rowsMax);
+  }
+
+  /** The same in any slot. */
+  int sweep(short slot, List<Start> starts, int rowsMax) throws SQLException {
+    Object[] bounds = {partitionIds(starts), firstOffsets(starts), rowsMax, rowsMax, rowsMax};
+    return (int) tx.onTables(slot).number("retention_sweep", bounds);
   }
 
   /** Deletes some of the names of queues that were deleted long ago. */

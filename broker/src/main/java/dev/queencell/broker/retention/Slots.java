@@ -1,5 +1,8 @@
 package dev.queencell.broker.retention;
 
+import static java.util.Objects.requireNonNullElse;
+
+import dev.queencell.broker.engine.RetentionCommands.Start;
 import dev.queencell.broker.store.Ring;
 import dev.queencell.broker.store.Ring.Kind;
 import dev.queencell.broker.writer.RetentionCalls;
@@ -196,6 +199,16 @@ final class Slots {
   private static boolean stays(Tx tx, Closed slot, Holding holding) throws SQLException {
     return scan(tx, slot.number, holding.partitionId(), 1).stream()
         .anyMatch(now -> now.partitionId() == holding.partitionId() && now.isWanted());
+  }
+
+  /** Where the next partitions with rows in a slot of segments start; a gone one starts nowhere. */
+  static List<Start> starts(Connection session, short slot, long from) throws SQLException {
+    return scan(new Tx(session, SQL), slot, from, SCAN_PARTITIONS_MAX).stream()
+        .map(
+            one ->
+                new Start(
+                    one.partitionId(), requireNonNullElse(one.firstOffset(), Long.MAX_VALUE), slot))
+        .toList();
   }
 
   /** Partitions that have rows in a slot of segments, in order from one on, up to a number. */

@@ -100,6 +100,9 @@ public final class Pushes implements AutoCloseable {
       awaitSpooledPredecessors(tenant, items);
       return direct(engine.push(tenant, items));
     }
+    if (engine.disk().refuses(tenant)) {
+      throw EngineUnavailableException.diskFull();
+    }
     if (paused.getAsBoolean()) {
       var outcomes = spoolAll(tenant, items);
       return new Result(outcomes, anyFailed(outcomes));
@@ -207,7 +210,7 @@ public final class Pushes implements AutoCloseable {
     }
     boolean elsewhere =
         e.isForMove() || e.ownerUrl() != null || engine.role() == Engine.Role.STANDBY;
-    if (stopping || elsewhere) {
+    if (stopping || elsewhere || e.isForDisk()) {
       throw e;
     }
     var reason = e.inDoubt() ? PushOutcome.IN_DOUBT : PushOutcome.NOT_COMMITTED;

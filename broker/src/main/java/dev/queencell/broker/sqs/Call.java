@@ -180,7 +180,7 @@ final class Call {
   }
 
   static boolean isTemporary(RuntimeException failure) {
-    return failure instanceof EngineUnavailableException
+    return (failure instanceof EngineUnavailableException e && !e.isForDisk())
         || (failure instanceof HttpProblem problem
             && (problem.status() == 429 || problem.status() == 503));
   }
@@ -190,6 +190,9 @@ final class Call {
     if (isTemporary(failure) && isRetriedForClient()) {
       exchange.passOn(failure);
       return;
+    }
+    if (failure instanceof EngineUnavailableException e && e.isForDisk()) {
+      engine.disk().refusals.increment();
     }
     var refusal =
         switch (failure) {

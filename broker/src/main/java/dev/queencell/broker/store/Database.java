@@ -17,7 +17,7 @@ import org.flywaydb.core.api.exception.FlywayValidateException;
  */
 public final class Database {
   /** A session that gives no sign for this long is taken for dead. */
-  static final int SOCKET_TIMEOUT_SECONDS = 60;
+  public static final int SOCKET_TIMEOUT_SECONDS = 60;
 
   private static final String SCHEMA = "queen";
 
@@ -38,12 +38,14 @@ public final class Database {
 
   private final DatabaseAddress address;
   private final Primary primary;
+  private final Disk disk;
   private volatile long switchesAtTakeOver;
   private volatile boolean migrated;
 
   public Database(DatabaseAddress address) {
     this.address = address;
     this.primary = new Primary(address, SCHEMA, DRIVER_SETTINGS);
+    this.disk = new Disk(new Reserve(primary));
   }
 
   public Database(String jdbcUrl, String user, String password) {
@@ -56,6 +58,10 @@ public final class Database {
 
   public Primary primary() {
     return primary;
+  }
+
+  public Disk disk() {
+    return disk;
   }
 
   /** Binds the epoch that is about to be taken to the primary of this moment. */

@@ -24,10 +24,12 @@ public final class KeyReader implements StoredKeys {
   private static final long INDEX_BYTES_MAX = 16L * 5_000;
 
   private final Tx tx;
+  private final Disk disk;
   private final long id;
   private final short slotMax;
 
-  public KeyReader(Connection connection, Source source) {
+  public KeyReader(Connection connection, Source source, Disk disk) {
+    this.disk = disk;
     this.id = source.partitionId();
     this.slotMax = source.slotMax();
     this.tx = new Tx(connection, SQL);
@@ -46,7 +48,7 @@ public final class KeyReader implements StoredKeys {
 
   @Override
   public void writeRanges(byte[] ranges) throws SQLException {
-    tx.change("key_ranges/write", ranges, id);
+    disk.write(() -> tx.change("key_ranges/write", ranges, id));
   }
 
   @Override
@@ -62,9 +64,8 @@ public final class KeyReader implements StoredKeys {
 
   @Override
   public void index(long from, long sinceMicros) throws SQLException {
-
-    tx.change(
-        "index_keys", id, slotMax, from, INDEX_ROWS_MAX, INDEX_BYTES_MAX, id, id, sinceMicros);
+    Object[] step = {id, slotMax, from, INDEX_ROWS_MAX, INDEX_BYTES_MAX, id, id, sinceMicros};
+    disk.write(() -> tx.change("index_keys", step));
   }
 
   @Override

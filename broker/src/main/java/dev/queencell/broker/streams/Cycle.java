@@ -58,6 +58,11 @@ final class Cycle implements Rider {
   }
 
   @Override
+  public boolean grows() {
+    return !body.pushes().isEmpty() || body.changes().stream().anyMatch(one -> one.value() != null);
+  }
+
+  @Override
   public List<EntryKey> keys() {
     return Stream.concat(Stream.of(queryKey), body.changes().stream().map(CycleBody.Change::key))
         .toList();

@@ -87,6 +87,7 @@ public final class MetricsPages {
     engineMeters();
     gateMeters(pushes, maintenance);
     workMeters();
+    diskMeters();
     meters.counter(
         "queencell.jvm.allocated.bytes", "Heap bytes allocated", JvmAllocation::totalBytes);
     meters.counter("queencell.http.request.body.bytes", "Request bytes read", bodies::bytesRead);
@@ -259,6 +260,24 @@ public final class MetricsPages {
         "1 while pushes reach the database",
         () -> pushes.status().healthy());
     flag("queen.maintenance.mode.enabled", "1 while pushes are paused", maintenance::pushSwitch);
+  }
+
+  private void diskMeters() {
+    var disk = engine.disk();
+    meters.gauge(
+        "queencell.database.disk.size.bytes",
+        "Size of the database's disk; 0 if unknown",
+        () -> disk.level().sizeBytes());
+    meters.gauge(
+        "queencell.database.disk.free.bytes",
+        "Free on the database's disk",
+        () -> disk.level().freeBytes());
+    meters.gauge(
+        "queencell.database.disk.marks", "Water marks passed: 0, 1 or 2", disk::marksPassed);
+    meters.gauge(
+        "queencell.database.disk.reserve.bytes", "Held in reserve", disk.reserve::heldBytes);
+    meters.counter(
+        "queencell.database.disk.refusals", "Requests refused for a full disk", disk.refusals::sum);
   }
 
   /** What waits for the writer, and how works share commits; what autopilot chooses. */

@@ -44,6 +44,10 @@ public record StatusRoutes(
     // The proxy passes this route on to tenants, who must not learn internal addresses.
     if (ctx.header("x-queen-tenant") == null) {
       engine.primary().addTo(answer);
+      int marks = engine.disk().marksPassed();
+      if (marks > 0) {
+        answer.put("disk", marks == 1 ? "nearly full" : "full");
+      }
     }
     Answer.send(ctx, ready ? 200 : 503, answer);
   }

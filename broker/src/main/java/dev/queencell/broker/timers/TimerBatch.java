@@ -58,6 +58,11 @@ public final class TimerBatch implements Rider {
   }
 
   @Override
+  public boolean grows() {
+    return schedules();
+  }
+
+  @Override
   public List<EntryKey> keys() {
     return operations.stream().map(TimerOperation::key).toList();
   }

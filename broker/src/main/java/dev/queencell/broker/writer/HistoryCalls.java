@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.History.Activity;
 import dev.queencell.broker.engine.History.Liveness;
 import dev.queencell.broker.engine.History.Pending;
@@ -122,6 +123,9 @@ public record HistoryCalls(WriterCalls calls) {
     var queue = term.queues.find(tenant, place.queue());
     if (owned && queue == null) {
       return Optional.empty();
+    }
+    if (term.disk.refuses(tenant)) {
+      throw EngineUnavailableException.diskFull();
     }
     return WriterCalls.joined(
         term.ask(

@@ -7,6 +7,7 @@ import dev.queencell.broker.engine.PushOutcome.Failure;
 import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.engine.WorkKind;
+import dev.queencell.broker.store.Disk;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -73,6 +74,13 @@ final class PushWork extends WriterWork<List<PushOutcome>> {
   @Override
   int messages() {
     return items.size();
+  }
+
+  /** Spooled items have ids. They were accepted earlier, and wait only at the second mark. */
+  @Override
+  boolean lacksRoom(Disk disk) {
+    return disk.refuses(tenant)
+        && (disk.marksPassed() == 2 || items.stream().anyMatch(item -> item.id() == null));
   }
 
   @Override

@@ -1,5 +1,7 @@
 package dev.queencell.broker.writer;
 
+import static java.util.stream.Collectors.toMap;
+
 import dev.queencell.broker.engine.Inventory;
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.store.EntryKey;
@@ -10,6 +12,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -218,6 +221,18 @@ public record QueueCalls(WriterCalls calls) {
       bytes += writer.entries.sums.of(tenant, kind).storedBytes(kind);
     }
     return bytes;
+  }
+
+  /** The bytes that each tenant stores. */
+  public Map<UUID, Long> storedBytes() {
+    var tenants = tenants(calls.term());
+    return calls.onWriter(
+        null, writer -> tenants.stream().collect(toMap(one -> one, one -> bytesOf(writer, one))));
+  }
+
+  private static long bytesOf(Writer writer, UUID tenant) {
+    return bytesBesideQueues(writer, tenant)
+        + writer.directory.queuesOf(tenant).stream().mapToLong(Queue::retainedBytes).sum();
   }
 
   /** The tenants that store anything, as a new set. Does not wait for the writer. */

@@ -102,6 +102,9 @@ final class ReplayWork extends WriterWork<Step> {
     if (destination.options.paused().pushes()) {
       return "pushes to the destination queue are paused";
     }
+    if (writer.term.disk.refuses(destination.key.tenant())) {
+      return "the cell's disk is full";
+    }
     return destination.size.hasRoom(writer.clock)
         ? writer.commit.sealing.refusal(destination.options)
         : "the destination queue is full (maxSize)";

@@ -23,6 +23,11 @@ public interface Rider {
     return 0;
   }
 
+  /** Whether the rider stores new data of its tenant, which a full disk refuses. */
+  default boolean grows() {
+    return false;
+  }
+
   /** False when the rider has asked for another read, for which the work waits. */
   default boolean isReady(RiderContext context) {
     return true;

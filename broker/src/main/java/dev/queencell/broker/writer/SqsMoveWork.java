@@ -89,6 +89,7 @@ final class SqsMoveWork extends WriterWork<Boolean> {
       return failed(task, "The destination of a message does not exist.");
     }
     if (SqsSendWork.obstacle(writer, destination) != null
+        || writer.term.disk.refuses(tenant)
         || writer.commit.sealing.refusal(source.options) != null) {
       return null;
     }

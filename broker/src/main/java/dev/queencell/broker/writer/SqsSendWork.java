@@ -7,6 +7,7 @@ import dev.queencell.broker.engine.SqsCommands.Send;
 import dev.queencell.broker.engine.SqsCommands.Sent;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.engine.WorkKind;
+import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.http.Json;
@@ -92,6 +93,11 @@ final class SqsSendWork extends WriterWork<List<Sent>> {
   @Override
   int messages() {
     return sends.size();
+  }
+
+  @Override
+  boolean lacksRoom(Disk disk) {
+    return disk.refuses(tenant);
   }
 
   @Override

@@ -10,6 +10,7 @@ import dev.queencell.broker.journal.Journal;
 import dev.queencell.broker.journal.PostgresStorage;
 import dev.queencell.broker.journal.Storage;
 import dev.queencell.broker.store.Database;
+import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.FencedSession;
 import dev.queencell.broker.store.Ring;
 import dev.queencell.broker.store.Rows.HighestIds;
@@ -37,6 +38,7 @@ public final class Term {
 
   public final long epoch;
   public final Clock clock;
+  final Disk disk;
   final EngineCounters counters;
   final TermQueues queues;
   final Writer writer;
@@ -95,6 +97,7 @@ public final class Term {
     this.clock = config.clock();
     this.sampler = new ProcessSampler(clock, this::sessions);
     this.database = config.database();
+    this.disk = database.disk();
     this.host = config.host();
     this.counters = counters;
     this.queues = new TermQueues(ids, plans);
@@ -110,6 +113,12 @@ public final class Term {
     } else {
       work.refuse(EngineUnavailableException.termOver());
     }
+  }
+
+  /** Why the writer does not take a work now; null when it does. */
+  EngineUnavailableException refusal(Work work) {
+    var moves = moving.refusal(work.tenant);
+    return moves == null && work.lacksRoom(disk) ? EngineUnavailableException.diskFull() : moves;
   }
 
   <T> CompletableFuture<T> start(WriterWork<T> work) {
@@ -146,6 +155,11 @@ public final class Term {
       LOG.warn("a read failed, reloading: {}", cause.toString());
     }
     end();
+  }
+
+  /** Whether the database's disk has passed its first water mark. */
+  public boolean isDiskShort() {
+    return disk.marksPassed() > 0;
   }
 
   public boolean isOver() {

@@ -14,6 +14,7 @@ import dev.queencell.broker.engine.Transactions.Request;
 import dev.queencell.broker.engine.Transactions.Result;
 import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.rule.AckRules.Verdict;
+import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.writer.AckGroup.Step;
@@ -98,6 +99,13 @@ final class TransactionWork extends WriterWork<Outcome> {
   @Override
   int messages() {
     return operations.size();
+  }
+
+  @Override
+  boolean lacksRoom(Disk disk) {
+    return disk.refuses(tenant)
+        && (operations.stream().anyMatch(Push.class::isInstance)
+            || riders.stream().anyMatch(Rider::grows));
   }
 
   @Override

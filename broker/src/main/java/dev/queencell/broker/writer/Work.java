@@ -2,6 +2,7 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.WorkKind;
+import dev.queencell.broker.store.Disk;
 import java.util.UUID;
 
 /**
@@ -34,6 +35,11 @@ abstract class Work {
   /** The bytes that the waiting work holds; they decide how much one commit gathers. */
   long bytes() {
     return 0;
+  }
+
+  /** Whether a disk in this state has no room for what the work would store. */
+  boolean lacksRoom(Disk disk) {
+    return false;
   }
 
   /** Answers the request; the work's commit is durable. */

@@ -43,12 +43,11 @@ final class Writer {
   private static final long CHECKPOINT_INTERVAL_NANOS = 5_000_000_000L;
   private static final long WAIT_NANOS_MAX = 3_600_000_000_000L;
 
+  final Term term;
   final Clock clock;
   final Inbox inbox;
   final AppendWatch appends = new AppendWatch();
-
   final TermQueues queues;
-
   final OpenCommit commit;
   final QueueMinutes history;
   final QueueDirectory directory;
@@ -85,6 +84,7 @@ final class Writer {
 
   Writer(
       Term term, Storage storage, Journal journal, MessageClock messageClock, EngineConfig config) {
+    this.term = term;
     this.clock = config.clock();
     this.journal = journal;
     this.pace = new CommitPace(config.pace(), config.host().newCpuGauge(), clock.nanoTime());
@@ -212,7 +212,7 @@ final class Writer {
   }
 
   private void process(Work work) throws SQLException {
-    var refusal = moving.refusal(work.tenant);
+    var refusal = term.refusal(work);
     if (refusal != null) {
       dedup.release(work);
       work.refuse(refusal);

@@ -1,14 +1,17 @@
--- Deletes rows of bucket 0 below the first offsets of their partitions; a bounded number, by primary key. Nobody
--- reads them any more, so that it matters to nobody when it happens, or whether twice.
-DELETE FROM queen.segments_0
-WHERE ctid = ANY (ARRAY(
-  SELECT s.ctid
+-- Deletes rows of a slot below the first offsets of their partitions; a bounded number, by primary key. Nobody
+-- reads them any more, so that it matters to nobody when it happens, or whether twice. Deleting a value can write its
+-- size in WAL, so the statement ends behind 16 MiB. Returns the rows, or the bound if the bytes have ended it.
+WITH dead AS (
+  SELECT s.ctid, sum(s.bytes) OVER (ROWS UNBOUNDED PRECEDING) - s.bytes < 16777216 AS goes
   FROM unnest(?::bigint[], ?::bigint[]) AS p (id, first_offset)
   CROSS JOIN LATERAL (
-    SELECT ctid FROM queen.segments_0
+    SELECT ctid, octet_length(frames) AS bytes FROM queen.segments_%1$d
     WHERE partition_id = p.id AND base_offset < p.first_offset
     ORDER BY base_offset
     LIMIT ?
   ) s
   LIMIT ?
-))
+), gone AS (
+  DELETE FROM queen.segments_%1$d WHERE ctid = ANY (ARRAY(SELECT ctid FROM dead WHERE goes))
+)
+SELECT CASE WHEN bool_or(NOT goes) THEN ? ELSE count(*) END FROM dead

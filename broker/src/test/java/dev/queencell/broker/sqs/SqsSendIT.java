@@ -9,11 +9,13 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.broker.store.Disk;
 import dev.queencell.http.Json;
 import dev.queencell.http.sqs.SqsHeaders;
 import dev.queencell.testsupport.Await;
 import java.math.BigInteger;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -54,6 +56,18 @@ class SqsSendIT extends SqsCase {
     assertFalse(sent.isDone());
     holds.freeAll();
     assertEquals(OK, sent.join());
+  }
+
+  @Test
+  void aFullDiskRefusesSendsAndNoReceive() {
+    assertEquals(OK, send(Q, "before", ""));
+    cell.engine.disk().measured(new Disk.Level(0, 0, 1, Set.of(sqs.tenant())));
+    try {
+      assertEquals("503 ServiceUnavailable", send(Q, "after", ""));
+      assertEquals(List.of("before"), sqs.bodies(Q, ""));
+    } finally {
+      cell.engine.disk().measured(Disk.Level.UNKNOWN);
+    }
   }
 
   @Test

@@ -140,6 +140,7 @@ class HotStatementsIT {
     var sql = new StringBuilder();
     Statements.beside(owner)
         .named(name)
+        .replace("%1$d", "0")
         .lines()
         .filter(line -> !line.stripLeading().startsWith("--"))
         .forEach(line -> sql.append(line).append('\n'));
@@ -165,7 +166,7 @@ class HotStatementsIT {
         "retention_heads",
         "%s, array_fill(%d::bigint, ARRAY[10]), array_fill(0::smallint, ARRAY[10]), 2"
             .formatted(ids(), middle));
-    explain(statement, "retention_sweep", ids() + ", array_fill(2::bigint, ARRAY[10]), 10, 10");
+    explain(statement, "retention_sweep", ids() + ", array_fill(2::bigint, ARRAY[10]), 10, 10, 10");
     explainKeys(statement, backlog);
     explainOpenMessages(statement);
     explain(statement, "insert_segment", "2000001, 0, 1, 0, 0, 5, '\\x00'");

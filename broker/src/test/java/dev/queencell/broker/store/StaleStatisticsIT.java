@@ -46,6 +46,7 @@ class StaleStatisticsIT {
   void aStatementThatJoinsABatchLooksEachRowUp(String name) throws SQLException {
     var text =
         Resources.text("/dev/queencell/broker/" + name + ".sql")
+            .replace("%1$d", "0")
             .replaceAll("\n-- name.*", ";")
             .replaceAll("--.*", "");
     try (var session = DATABASE.connect();

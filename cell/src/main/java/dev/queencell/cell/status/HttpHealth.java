@@ -69,7 +69,8 @@ final class HttpHealth implements AutoCloseable {
     try {
       var end = answer.path("certificateNotAfter").asString("");
       if (end.isEmpty()) {
-        return Health.well(answer.path("role").asString(""));
+        var disk = answer.has("disk") ? ", disk " + answer.get("disk").asString("") : "";
+        return Health.well(answer.path("role").asString("") + disk);
       }
       return Instant.parse(end).isAfter(Instant.now())
           ? Health.well("certificate valid until " + end)

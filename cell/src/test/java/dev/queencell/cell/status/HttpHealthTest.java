@@ -45,6 +45,12 @@ class HttpHealthTest {
   }
 
   @Test
+  void aBrokerOnAFullDiskIsWellAndSaysSo() throws IOException {
+    var body = "{\"role\":\"owner\",\"disk\":\"full\"}";
+    assertEquals(Health.well("owner, disk full"), answered(200, body));
+  }
+
+  @Test
   void theAgesInTheDatabaseAreKeptAlsoFromAServiceThatIsNotWell() throws IOException {
     var body = "{\"primary\":{\"ages\":{\"snapshotSeconds\":5,\"transactionIds\":9}}}";
     assertEquals(new Ages(5, 0, "", 0, 0, "", 9), answered(200, body).ages());

@@ -1,0 +1,142 @@
+package dev.queencell.broker.owner;
+
+import dev.queencell.broker.engine.Engine.Role;
+import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.store.Disk;
+import dev.queencell.broker.store.Disk.Level;
+import dev.queencell.broker.store.Reserve;
+import dev.queencell.broker.store.WaterMarks;
+import dev.queencell.broker.writer.QueueCalls;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Measures the database's disk every second, and tells {@link Disk} whose data may not grow. Holds
+ * the {@link Reserve} while this broker owns the database, and releases it at the second mark.
+ */
+public final class DiskWatch implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(DiskWatch.class);
+  private static final long INTERVAL_MS = 1_000;
+
+  /** An attempt to fill the reserve may take the disk's last block for a moment. */
+  private static final int LOOKS_BETWEEN_FILLS = 10;
+
+  private final OwnerEngine engine;
+  private final Extent extent;
+  private final Disk disk;
+  private final CountDownLatch closing = new CountDownLatch(1);
+  private int looksUntilFill;
+  private int marksTold;
+  private String failureTold;
+
+  /**
+   * How the disk is measured. Without folder and size it is full when PostgreSQL says so.
+   *
+   * @param folder on the file system of a PostgreSQL on this machine; or null
+   * @param sizeBytes that the database may reach, if there is no folder; or 0
+   */
+  public record Extent(Path folder, long sizeBytes) {}
+
+  public DiskWatch(OwnerEngine engine, Extent extent) {
+    this.engine = engine;
+    this.extent = extent;
+    this.disk = engine.disk();
+  }
+
+  /** Looks at the disk from a thread of its own, until {@link #close}. */
+  public void start() {
+    Thread.ofPlatform().name("disk").daemon().start(this::run);
+  }
+
+  private void run() {
+    try (var _ = disk.reserve) {
+      do {
+        look();
+      } while (!closing.await(INTERVAL_MS, TimeUnit.MILLISECONDS));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Measures once and acts on it. What can't be measured now stays as it was. */
+  public void look() {
+    try {
+      if (engine.role() == Role.STANDBY) {
+        disk.reserve.close();
+        return;
+      }
+      measure();
+      if (engine.role() == Role.OWNER) {
+        tendReserve();
+        disk.limitWal();
+      }
+    } catch (SQLException e) {
+      if (!disk.notice(e) && !e.toString().equals(failureTold)) {
+        failureTold = e.toString();
+        LOG.warn("can't watch the database's disk now: {}", e.getMessage());
+      }
+    }
+    tell();
+  }
+
+  private void measure() throws SQLException {
+    var folder = extent.folder() == null ? null : extent.folder().toFile();
+    long size = folder == null ? extent.sizeBytes() : folder.getTotalSpace();
+    if (size == 0) {
+      return;
+    }
+    long free =
+        folder == null ? Math.max(0, size - disk.reserve.databaseBytes()) : folder.getUsableSpace();
+    // A released reserve is no room for growth.
+    long room = free + disk.reserve.heldBytes() - Reserve.BYTES;
+    var marks = WaterMarks.of(size);
+    int passed = marks.passed(room, disk.level().marksPassed());
+    disk.measured(new Level(free, size, passed, passed == 1 ? refused(marks, room) : Set.of()));
+    if (passed == 2) {
+      disk.reserve.release();
+    }
+  }
+
+  private Set<UUID> refused(WaterMarks marks, long room) {
+    try {
+      if (engine.role() == Role.OWNER) {
+        return marks.largestHolders(room, new QueueCalls(engine.calls()).storedBytes());
+      }
+    } catch (EngineUnavailableException | IllegalStateException e) {
+      LOG.debug("the tenants' bytes can't be read now: {}", e.getMessage());
+    }
+    return disk.level().refused();
+  }
+
+  private void tendReserve() throws SQLException {
+    if (disk.reserve.heldBytes() > 0) {
+      disk.holdReserve();
+    } else if (--looksUntilFill < 0 && disk.level().marksPassed() < 2) {
+      looksUntilFill = LOOKS_BETWEEN_FILLS;
+      disk.holdReserve();
+    }
+  }
+
+  private void tell() {
+    int marks = disk.marksPassed();
+    if (marks != marksTold) {
+      marksTold = marks;
+      switch (marks) {
+        case 0 -> LOG.info("the database's disk has room again");
+        case 1 -> LOG.warn("the database's disk is nearly full: the largest tenants can't grow");
+        default -> LOG.warn("the database's disk is full: no tenant can grow");
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    closing.countDown();
+  }
+}

@@ -1,0 +1,131 @@
+package dev.queencell.broker.retention;
+
+import dev.queencell.broker.store.Database;
+import dev.queencell.http.sql.Statements;
+import dev.queencell.http.sql.Tx;
+import java.sql.Connection;
+import java.sql.SQLException;
+
+/**
+ * Returns the space of one table's deleted rows to the file system. VACUUM only cuts off empty
+ * pages at the end of a file, and VACUUM FULL needs room for a copy. So the rows move from the end
+ * into the gaps, a few at a time, and VACUUM follows.
+ *
+ * <p>The table's own file is compact once a moved row finds no gap before its page. Large values
+ * lie in a second file (TOAST), at places that SQL does not tell. Their rows move on until that
+ * file has few gaps, which is so at the latest when each has moved once.
+ */
+final class TableCompaction implements CompactionTask {
+  private static final Statements SQL = Statements.beside(TableCompaction.class);
+  private static final int VACUUM_SECONDS_MAX = 1_800;
+  private static final int STEP_PAGES = 32;
+  private static final long STEP_BYTES = 2L << 20;
+
+  /** Fewer bytes of gaps or of dead values in the TOAST file don't count. */
+  private static final long SLACK_BYTES = 8L << 20;
+
+  /**
+   * A table of tenants' data.
+   *
+   * @param content the column that may be large
+   * @param inlineBytesMax a larger value lies in the TOAST file
+   */
+  record Table(String name, String content, int inlineBytesMax) {}
+
+  private record Shape(long pages, long toastBytes, long toastLiveBytes, long toastDeadBytes) {
+    long toastGapBytes() {
+      return toastBytes - toastLiveBytes - toastDeadBytes;
+    }
+
+    boolean hasToastGaps() {
+      return toastGapBytes() > Math.max(SLACK_BYTES, toastBytes / 32);
+    }
+
+    /** Whether an old snapshot keeps deleted values, so that moving more would only add some. */
+    boolean isHeldBack() {
+      return toastDeadBytes > SLACK_BYTES;
+    }
+  }
+
+  /**
+   * The outcome of one statement.
+   *
+   * @param lower whether all rows have landed before the pages that they came from
+   */
+  private record Moved(long bytes, long toastBytes, boolean lower) {}
+
+  private final Table table;
+
+  /** As of the last vacuum; null before the first. */
+  private Shape shape;
+
+  private long firstXid;
+
+  /** The rows from this page on have moved. */
+  private long endPage;
+
+  private boolean hasGaps = true;
+  private long toastBytesSinceVacuum;
+
+  TableCompaction(Table table) {
+    this.table = table;
+  }
+
+  @Override
+  public boolean step(Connection session) throws SQLException {
+    if (shape == null) {
+      vacuum(session);
+      firstXid = new Tx(session, SQL).number("slots/next_xid");
+      endPage = shape.pages();
+    } else {
+      boolean hadGaps = hasGaps;
+      move(session);
+      boolean gapsUsed = toastBytesSinceVacuum > Math.max(SLACK_BYTES, shape.toastGapBytes() / 4);
+      if (gapsUsed || endPage == 0 || hasGaps != hadGaps) {
+        vacuum(session);
+      }
+    }
+    return endPage > 0 && !shape.isHeldBack() && (hasGaps || shape.hasToastGaps());
+  }
+
+  private void move(Connection session) throws SQLException {
+    var tx = new Tx(session, SQL).onTables(table.name(), table.content());
+    long fromPage = Math.max(0, endPage - STEP_PAGES);
+    int inline = table.inlineBytesMax();
+    int bytesMin = hasGaps ? 0 : inline + 1;
+    session.setAutoCommit(false);
+    try {
+      tx.change("compaction/lock");
+      Object[] range = {fromPage, endPage, firstXid, bytesMin, STEP_BYTES, inline};
+      var moved = tx.one("compaction/move", Moved.class, range).orElseThrow();
+      if (hasGaps && !moved.lower()) {
+        hasGaps = false;
+        return;
+      }
+      session.commit();
+      toastBytesSinceVacuum += moved.toastBytes();
+      endPage = moved.bytes() < STEP_BYTES ? fromPage : endPage;
+    } finally {
+      if (!session.isClosed()) {
+        session.rollback();
+        session.setAutoCommit(true);
+      }
+    }
+  }
+
+  private void vacuum(Connection session) throws SQLException {
+    var tx = new Tx(session, SQL);
+    tx.change("compaction/patient");
+    tx.allowSilence(VACUUM_SECONDS_MAX);
+    try {
+      tx.onTables(table.name()).change("compaction/vacuum");
+    } finally {
+      if (!session.isClosed()) {
+        tx.allowSilence(Database.SOCKET_TIMEOUT_SECONDS);
+        Database.withSettings(session, Retention.SESSION_SETTINGS);
+      }
+    }
+    shape = tx.one("compaction/shape", Shape.class, table.name()).orElseThrow();
+    toastBytesSinceVacuum = 0;
+  }
+}

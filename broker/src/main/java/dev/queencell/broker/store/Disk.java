@@ -1,0 +1,115 @@
+package dev.queencell.broker.store;
+
+import java.sql.SQLException;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.atomic.LongAdder;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The database's disk as the broker knows it: how full it is, and whose data may still grow. It
+ * outlives terms. Thread-safe.
+ */
+public final class Disk {
+  private static final Logger LOG = LoggerFactory.getLogger(Disk.class);
+  private static final String DISK_FULL = "53100";
+  private static final String INSUFFICIENT_PRIVILEGE = "42501";
+
+  /** One segment of WAL. */
+  private static final long CHECKPOINT_BYTES_MIN = 16L << 20;
+
+  private static final long SCARCE_BYTES = 8L << 30;
+
+  public final Reserve reserve;
+
+  /** Requests that were refused for the disk. */
+  public final LongAdder refusals = new LongAdder();
+
+  private volatile Level level = Level.UNKNOWN;
+  private volatile boolean exhausted;
+
+  /**
+   * One measurement.
+   *
+   * @param sizeBytes 0 when the disk can't be measured
+   * @param marksPassed 0, 1 or 2 of the {@link WaterMarks}
+   * @param refused the tenants that may not grow between the marks
+   */
+  public record Level(long freeBytes, long sizeBytes, int marksPassed, Set<UUID> refused) {
+    public static final Level UNKNOWN = new Level(0, 0, 0, Set.of());
+  }
+
+  /** A transaction that can be tried again after PostgreSQL has refused it. */
+  public interface Write {
+    void run() throws SQLException;
+  }
+
+  Disk(Reserve reserve) {
+    this.reserve = reserve;
+  }
+
+  public Level level() {
+    return level;
+  }
+
+  public void measured(Level now) {
+    level = now;
+  }
+
+  /** As measured; 2 from a "disk full" of PostgreSQL until the reserve is held again. */
+  public int marksPassed() {
+    return exhausted ? 2 : level.marksPassed();
+  }
+
+  /** Whether a tenant's data may not grow now. */
+  public boolean refuses(UUID tenant) {
+    return marksPassed() == 2 || level.refused().contains(tenant);
+  }
+
+  /** Runs a transaction. If it finds the disk full, stops all growth and retries on the reserve. */
+  public void write(Write write) throws SQLException {
+    try {
+      write.run();
+    } catch (SQLException e) {
+      if (!notice(e)) {
+        throw e;
+      }
+      write.run();
+    }
+  }
+
+  /** If a failure says that the disk is full: stops all growth, and releases the reserve. */
+  public boolean notice(SQLException failure) {
+    if (!DISK_FULL.equals(failure.getSQLState())) {
+      return false;
+    }
+    if (!exhausted) {
+      LOG.warn("PostgreSQL has found its disk full: {}", failure.getMessage());
+    }
+    exhausted = true;
+    reserve.release();
+    return true;
+  }
+
+  /** Holds the reserve. That there is room for it ends a "disk full" of PostgreSQL. */
+  public void holdReserve() throws SQLException {
+    synchronized (reserve) {
+      try {
+        reserve.hold();
+        exhausted = false;
+      } catch (SQLException e) {
+        // A role that may hold no reserve has only the next commit to find out.
+        exhausted = exhausted && !INSUFFICIENT_PRIVILEGE.equals(e.getSQLState());
+        throw e;
+      }
+    }
+  }
+
+  /** Where space is scarce, keeps the WAL since the last checkpoint to a quarter of that space. */
+  public void limitWal() throws SQLException {
+    if (exhausted || (level.sizeBytes() > 0 && level.freeBytes() < SCARCE_BYTES)) {
+      reserve.limitWal(Math.max(CHECKPOINT_BYTES_MIN, exhausted ? 0 : level.freeBytes() / 4));
+    }
+  }
+}

@@ -1,0 +1,51 @@
+package dev.queencell.broker.store;
+
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/**
+ * The two levels of free space at which a disk stops taking new data. Between them the refusal
+ * spreads from the tenant that stores most to all tenants.
+ *
+ * @param firstBytes with less free space the largest holders are refused
+ * @param secondBytes with less free space everybody is refused
+ */
+public record WaterMarks(long firstBytes, long secondBytes) {
+  private static final long FIRST_BYTES_MAX = 2L << 30;
+
+  /** Refusing a tenant that stores less than this part of the remaining room would gain nothing. */
+  private static final int SMALL_HOLDER_DIVISOR = 64;
+
+  /** The marks of a disk of a size. */
+  public static WaterMarks of(long sizeBytes) {
+    long first = Math.min(sizeBytes / 8, FIRST_BYTES_MAX);
+    return new WaterMarks(first, first / 4);
+  }
+
+  /**
+   * The number of marks that are passed. A passed first mark ends a sixteenth higher, so that the
+   * state does not flap.
+   */
+  public int passed(long freeBytes, int passedBefore) {
+    if (freeBytes < secondBytes) {
+      return 2;
+    }
+    return freeBytes < firstBytes + (passedBefore > 0 ? firstBytes / 16 : 0) ? 1 : 0;
+  }
+
+  /**
+   * The tenants that are refused between the marks. With half of that way left, these are the
+   * tenants that store at least half as much as the largest holder.
+   */
+  public Set<UUID> largestHolders(long freeBytes, Map<UUID, Long> storedBytes) {
+    long room = Math.min(freeBytes, firstBytes) - secondBytes;
+    long largest = storedBytes.values().stream().max(Long::compare).orElse(0L);
+    double wayLeft = (double) room / (firstBytes - secondBytes);
+    double bound = Math.max(wayLeft * largest, (double) room / SMALL_HOLDER_DIVISOR);
+    return storedBytes.keySet().stream()
+        .filter(tenant -> storedBytes.get(tenant) >= bound)
+        .collect(Collectors.toUnmodifiableSet());
+  }
+}

@@ -1,0 +1,276 @@
+package dev.queencell.broker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.PushOutcome.Status;
+import dev.queencell.broker.engine.SkippingHost;
+import dev.queencell.broker.owner.DiskWatch;
+import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.broker.store.Reserve;
+import dev.queencell.broker.store.Slice;
+import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.TestDatabase;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Random;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The water marks, the reserve and the compaction, on a database whose size is stated. */
+@Timeout(120)
+class DiskFullIT {
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
+
+  private static final long MIB = 1 << 20;
+  private static final String REFUSED = "507 disk_full";
+  private static final String PUSH = "{'items':[{'queue':'q','payload':1}]}";
+  private static final String EPOCH = "SELECT epoch FROM queen.owner";
+  private static final String SEGMENT_BYTES =
+      "SELECT sum(pg_table_size(relid)) FROM pg_partition_tree('queen.segments')";
+
+  private final Random random = new Random(1);
+  private OwnerEngine engine;
+  private ApiFixture api;
+  private DocumentedClient large;
+  private DocumentedClient small;
+
+  @BeforeEach
+  void open(@TempDir Path spool) throws Exception {
+    DATABASE.reset();
+    engine = ApiFixture.engineOn(DATABASE, new SkippingHost());
+    api = new ApiFixture(engine, new GatesFixture(engine, spool));
+    large = new DocumentedClient(api);
+    small = new DocumentedClient(api);
+  }
+
+  @AfterEach
+  void close() {
+    engine.disk().reserve.close();
+    engine.close();
+    api.close();
+  }
+
+  private static long sql(String statement) {
+    try (var session = DATABASE.connect();
+        var sql = session.createStatement()) {
+      return sql.execute(statement) && sql.getResultSet().next()
+          ? sql.getResultSet().getLong(1)
+          : 0;
+    } catch (SQLException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  /** Watches a disk on which so many bytes are free beside the reserve, and looks once. */
+  private DiskWatch leaveFree(long bytes) {
+    long used = sql("SELECT pg_database_size(current_database())");
+    long size = used + Reserve.BYTES - engine.disk().reserve.heldBytes() + bytes;
+    var watch = new DiskWatch(engine, new DiskWatch.Extent(null, size));
+    watch.look();
+    return watch;
+  }
+
+  private String noise(int chars) {
+    var bytes = new byte[chars / 4 * 3];
+    random.nextBytes(bytes);
+    return Base64.getEncoder().encodeToString(bytes);
+  }
+
+  /** Pushes a message to each of some partitions, which makes a segment of each. */
+  private List<String> push(DocumentedClient tenant, int partitions, int chars) {
+    var payloads = IntStream.range(0, partitions).mapToObj(_ -> noise(chars)).toList();
+    var items =
+        IntStream.range(0, partitions)
+            .mapToObj(
+                n -> "{'queue':'q','partition':'p%d','payload':'%s'}".formatted(n, payloads.get(n)))
+            .collect(Collectors.joining(","));
+    tenant.post("push", "{'items':[" + items + "]}");
+    return payloads;
+  }
+
+  private List<String> drain(DocumentedClient tenant) {
+    var wire = new WireClient(api, tenant.tenant());
+    var payloads = new ArrayList<String>();
+    for (int before = -1; before < payloads.size(); ) {
+      before = payloads.size();
+      payloads.addAll(WireClient.texts(wire.pop("q", "batch=1000&partitions=64&autoAck=true")));
+    }
+    return payloads.stream().sorted().toList();
+  }
+
+  @Test
+  void theFirstMarkStopsTheLargestHolderAndTheSecondStopsEverybody() {
+    push(large, 8, 200_000);
+    small.post("push", PUSH);
+    long epoch = sql(EPOCH);
+    leaveFree(100 * MIB);
+    assertEquals(Reserve.BYTES, engine.disk().reserve.heldBytes());
+    large.post("push", PUSH);
+
+    leaveFree(8 * MIB);
+    assertEquals(REFUSED, large.refusal("push", PUSH));
+    small.post("push", PUSH);
+    assertEquals("nearly full", api.get("/health").json().get("disk").asString());
+    large.awaitMetric("queencell_database_disk_marks", 1);
+    large.awaitMetric("queencell_database_disk_refusals_total", 1);
+
+    var watch = leaveFree(MIB);
+    assertEquals(0, engine.disk().reserve.heldBytes());
+    assertTrue(sql("SELECT pg_database_size(current_database())") < Reserve.BYTES);
+    watch.look();
+    assertEquals(REFUSED, small.refusal("push", PUSH), "the released reserve is not for growth");
+
+    leaveFree(100 * MIB);
+    large.post("push", PUSH);
+    assertEquals(Reserve.BYTES, engine.disk().reserve.heldBytes());
+    assertEquals(epoch, sql(EPOCH));
+  }
+
+  @Test
+  void aFullDiskRefusesAllThatGrowsAndNothingElse() {
+    var wire = new WireClient(api, small.tenant());
+    wire.push("q", "p", "a", "b", "c");
+    small.post("kv", "[{'op':'put','ns':'n','key':'k','value':1,'forever':true}]");
+    var query =
+        small.post("/streams/v1/queries", "{'name':'s','source_queue':'q','config_hash':'1'}");
+    leaveFree(0);
+
+    var first = wire.pop("q", "batch=2").getFirst();
+    var place = "'transactionId':'a','partitionId':'%s'".formatted(first.partitionId());
+    var ack = "{'type':'ack',%s,'leaseId':'%s'}".formatted(place, first.leaseId());
+    var output = "{'type':'push','items':[{'queue':'out','payload':1}]}";
+    var timer = "[" + StateFixture.schedule("t", 60_000, "t", new byte[] {'7'}, "") + "]";
+    var cycle =
+        "{'query_id':%s,'partition_id':'%s','state_ops':[{'type':'upsert','key':'k','value':{}}]}"
+            .formatted(query.get("query_id"), first.partitionId());
+    assertEquals(
+        REFUSED, small.refusal("transaction", "{'operations':[%s,%s]}".formatted(ack, output)));
+    assertEquals(
+        REFUSED,
+        small.refusal("kv", "[{'op':'incr','ns':'n','key':'i','delta':1,'forever':true}]"));
+    assertEquals(507, small.send("PUT", "kv/n/other", "{'value':1,'forever':true}").status());
+    assertEquals(REFUSED, small.refusal("timers", timer));
+    assertEquals(REFUSED, small.refusal("traces", "{" + place + ",'data':{}}"));
+    assertEquals(REFUSED, small.refusal("/streams/v1/cycle", cycle));
+    api.post("/api/v1/system/maintenance", "{\"enabled\":true}");
+    assertEquals(REFUSED, small.refusal("push", PUSH), "nor does the spool grow");
+
+    assertTrue(
+        small.post("transaction", "{'operations':[" + ack + "]}").get("success").asBoolean());
+    small.post("locks", "[{'op':'acquire','name':'l','ttlSeconds':60}]");
+    small.post("configure", "{'queue':'q','options':{'completedRetentionSeconds':1}}");
+    small.delete("kv/n/k");
+    small.delete("resources/queues/q");
+  }
+
+  @Test
+  void aSpooledMessagePassesTheFirstMarkAndWaitsAtTheSecond() {
+    push(large, 8, 200_000);
+    var text = Slice.utf8("1");
+    var spooled = List.of(new PushItem("q", "p", text, null, text, UUID.randomUUID(), 0, null));
+
+    leaveFree(0);
+    assertThrows(EngineUnavailableException.class, () -> engine.push(large.tenant(), spooled));
+    leaveFree(8 * MIB);
+    assertEquals(REFUSED, large.refusal("push", PUSH));
+    assertEquals(Status.QUEUED, engine.push(large.tenant(), spooled).getFirst().status());
+  }
+
+  /** The tenants' rows alternate, so that no file has an empty end that VACUUM could cut off. */
+  @ParameterizedTest(name = "{0}")
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          small segments                  | 64 |   1000 |  40 | {}                        | false
+          small segments in a ring's slot | 64 |   1000 |  40 | {'retentionEnabled':true,'retentionSeconds':86400} | false
+          large segments                  |  1 | 400000 |  40 | {}                        | false
+          large segments in another order |  1 | 400000 |  40 | {}                        | true
+          """)
+  void deletingAQueueReturnsItsSpaceAndEndsTheRefusals(
+      String kind, int partitions, int chars, int rounds, String options, boolean reordered) {
+    var kept = new ArrayList<String>();
+    large.post("configure", "{'queue':'q','options':" + options + "}");
+    small.post("configure", "{'queue':'q','options':" + options + "}");
+    for (int i = 0; i < rounds; i++) {
+      push(large, 3 * partitions, chars);
+      kept.addAll(push(small, partitions, chars));
+    }
+    if (reordered) {
+      reverseRowsButNotTheirValues();
+    }
+    long before = sql(SEGMENT_BYTES);
+    var watch = leaveFree(9 * MIB);
+    assertEquals(REFUSED, large.refusal("push", PUSH));
+
+    large.delete("resources/queues/q");
+    Await.value("the files shrink", () -> sql(SEGMENT_BYTES), bytes -> bytes < before * 0.45);
+    watch.look();
+    assertEquals(0, engine.disk().marksPassed());
+    kept.addAll(push(small, 1, 40));
+    engine.close();
+    api.close();
+    engine.disk().reserve.close();
+    engine = ApiFixture.engineOn(DATABASE);
+    api = new ApiFixture(engine, true);
+    assertEquals(kept.stream().sorted().toList(), drain(small));
+  }
+
+  /** An update that leaves its page gives a row a new place, and leaves its value where it is. */
+  private static void reverseRowsButNotTheirValues() {
+    sql(
+        """
+        DO $$ DECLARE place tid; BEGIN
+          FOR place IN SELECT ctid FROM queen.segments_0 ORDER BY ctid DESC LOOP
+            FOR i IN 1..100 LOOP
+              UPDATE queen.segments_0 SET codec = codec WHERE ctid = place RETURNING ctid INTO place;
+            END LOOP;
+          END LOOP;
+        END $$""");
+  }
+
+  /** PostgreSQL's own error, raised for as long as the reserve takes the disk's last blocks. */
+  @Test
+  void theDiskFullOfPostgresIsPaidFromTheReserveAndEndsNoTerm() {
+    var watch = new DiskWatch(engine, new DiskWatch.Extent(null, 0));
+    watch.look();
+    long epoch = sql(EPOCH);
+    sql(
+        """
+        CREATE FUNCTION no_space() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+          IF EXISTS (SELECT FROM pg_class WHERE relname = 'disk_reserve') THEN RAISE disk_full; END IF;
+          RETURN NEW;
+        END $$;
+        CREATE TRIGGER no_space BEFORE INSERT ON queen.segments FOR EACH ROW EXECUTE FUNCTION no_space()""");
+
+    var sent = push(large, 1, 40);
+    assertEquals(REFUSED, small.refusal("push", PUSH));
+    assertEquals(sent, drain(large));
+
+    sql("DROP FUNCTION no_space CASCADE");
+    Await.until(
+        "the reserve is held again",
+        () -> {
+          watch.look();
+          return engine.disk().marksPassed() == 0;
+        });
+    small.post("push", PUSH);
+    assertEquals(epoch, sql(EPOCH));
+  }
+}
