@@ -8,7 +8,8 @@ groups:
           and queencell_group_idle_seconds > 120
           and queencell_group_paused == 0
         for: 3m
-        labels: {severity: critical}
+        # Tenants of a free plan come and go all day.
+        labels: {severity: '{{ if eq $labels.plan "free" }}warning{{ else }}critical{{ end }}'}
         annotations:
           summary: "Group {{ $labels.group }} of queue {{ $labels.queue }} has due messages and no active consumer"
 
@@ -24,7 +25,7 @@ groups:
 
       - alert: QueenCellBacklogGrowing
         expr: >-
-          queencell_group_backlog_messages{group!=""} > 1000
+          queencell_group_backlog_messages{group!="",tenant!="dormant"} > 1000
           and deriv(queencell_group_backlog_messages[10m]) > 0
         for: 15m
         labels: {severity: warning}

@@ -99,3 +99,23 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: a}
             exp_annotations: {summary: "The database's disk of a has passed water mark 1, and tenants are refused"}
+
+  # The consumers of a free and of a paying tenant die, while more and more groups become dormant.
+  - interval: 1m
+    input_series:
+      - {series: 'queencell_group_oldest_age_seconds{group="g",plan="free",queue="q",tenant="a"}', values: "0+60x30"}
+      - {series: 'queencell_group_idle_seconds{group="g",plan="free",queue="q",tenant="a"}', values: "0+60x30"}
+      - {series: 'queencell_group_paused{group="g",plan="free",queue="q",tenant="a"}', values: "0+0x30"}
+      - {series: 'queencell_group_oldest_age_seconds{group="g",plan="pro",queue="q",tenant="b"}', values: "0+60x30"}
+      - {series: 'queencell_group_idle_seconds{group="g",plan="pro",queue="q",tenant="b"}', values: "0+60x30"}
+      - {series: 'queencell_group_paused{group="g",plan="pro",queue="q",tenant="b"}', values: "0+0x30"}
+      - {series: 'queencell_group_backlog_messages{group="dormant",queue="dormant",tenant="dormant"}', values: "5000+100x30"}
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: QueenCellConsumerDead
+        exp_alerts:
+          - exp_labels: {severity: warning, group: g, plan: free, queue: q, tenant: a}
+            exp_annotations: {summary: "Group g of queue q has due messages and no active consumer"}
+          - exp_labels: {severity: critical, group: g, plan: pro, queue: q, tenant: b}
+            exp_annotations: {summary: "Group g of queue q has due messages and no active consumer"}
+      - {eval_time: 30m, alertname: QueenCellBacklogGrowing, exp_alerts: []}

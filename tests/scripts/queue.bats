@@ -121,4 +121,8 @@ has_series() { grep -qE "^$1" <<<"$(metrics)"; }
   ((${#names[@]} > 10))
   for name in "${names[@]}"; do eventually 90 has_series "${name}[{ ]"; done
   eventually 90 has_series 'queencell_proxy_quota_used_ratio\{cluster="acme",limit="monthly_msgs_quota".* 0\.00[1-9]'
+  eventually 90 has_series 'queencell_group_idle_seconds\{.*plan="bench",queue="watched"'
+  eventually 90 has_series 'queencell_db_transaction_id_age\{database="state"\} [1-9]'
+  run kit status
+  [[ $(grep -c '^  transaction ids: [1-9]' <<<"$output") == 2 ]]
 }

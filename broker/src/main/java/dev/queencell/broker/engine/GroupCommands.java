@@ -22,16 +22,18 @@ public interface GroupCommands {
   /**
    * The messages that one group has yet to complete in one queue.
    *
+   * @param plan the code of the tenant's plan; empty while no proxy has told it
    * @param group with the cursors that lag most; null for a queue that no group reads
    */
-  record GroupBacklog(UUID tenant, String queue, long messages, GroupState group) {}
+  record GroupBacklog(UUID tenant, String plan, String queue, long messages, GroupState group) {}
 
   /**
-   * The largest backlogs of a cell, the largest first.
+   * The backlogs of a cell, for the metrics page.
    *
-   * @param otherMessages the sum of the backlogs that are not listed
+   * @param otherMessages the sum of the backlogs of active groups that are not listed
+   * @param dormantMessages the sum of the backlogs of dormant groups that are not listed
    */
-  record LargestBacklogs(List<GroupBacklog> listed, long otherMessages) {
+  record ListedBacklogs(List<GroupBacklog> listed, long otherMessages, long dormantMessages) {
     /** Groups with a backlog that a bounded list has, and whose ages are looked up. */
     public static final int GROUPS_MAX = 500;
   }

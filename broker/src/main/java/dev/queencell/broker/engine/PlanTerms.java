@@ -8,8 +8,9 @@ import java.util.function.UnaryOperator;
  *
  * @param retentionSeconds how long a new queue keeps completed messages; 0 for ever
  * @param partitionsMax a queue with more partitions loses its empty ones early
+ * @param code names the plan in metrics; empty when the request does not tell it
  */
-public record PlanTerms(int retentionSeconds, int partitionsMax) {
+public record PlanTerms(int retentionSeconds, int partitionsMax, String code) {
   /** The terms in a request's headers; null when the request names none. */
   public static PlanTerms of(UnaryOperator<String> headers) {
     var seconds = headers.apply(PlanHeaders.DEFAULT_RETENTION_SECONDS);
@@ -17,7 +18,15 @@ public record PlanTerms(int retentionSeconds, int partitionsMax) {
         ? null
         : new PlanTerms(
             GroupLimit.parse(PlanHeaders.DEFAULT_RETENTION_SECONDS, seconds),
-            GroupLimit.parse(
-                PlanHeaders.PARTITIONS_MAX, headers.apply(PlanHeaders.PARTITIONS_MAX)));
+            GroupLimit.parse(PlanHeaders.PARTITIONS_MAX, headers.apply(PlanHeaders.PARTITIONS_MAX)),
+            code(headers.apply(PlanHeaders.CODE)));
+  }
+
+  private static String code(String header) {
+    return header == null || header.length() > PlanHeaders.CODE_CHARS_MAX ? "" : header;
+  }
+
+  public PlanTerms withCode(String other) {
+    return new PlanTerms(retentionSeconds, partitionsMax, other);
   }
 }

@@ -8,7 +8,7 @@ import java.util.List;
  * The backlog of a group, as a sample of the metrics page.
  *
  * @param group with the cursors that lag most; null for a queue that no group reads, and for the
- *     sum of the groups that a bounded page leaves out
+ *     sums of the groups that a bounded page leaves out
  */
 record Backlog(List<String> labels, long messages, GroupView group) {
   /** False for a group whose backlog is beyond those that are looked up. */
@@ -16,21 +16,29 @@ record Backlog(List<String> labels, long messages, GroupView group) {
     return messages == 0 || !group.cursors.isEmpty();
   }
 
-  /** The samples of the listed groups, then the sum of the others. */
-  static List<Backlog> of(GroupCommands.LargestBacklogs largest) {
+  /** The samples of the listed groups, then the sums of the other and of the dormant groups. */
+  static List<Backlog> of(GroupCommands.ListedBacklogs measured) {
     var backlogs = new ArrayList<Backlog>();
-    for (var one : largest.listed()) {
+    for (var one : measured.listed()) {
       var group = one.group() == null ? null : new GroupView(one.group());
-      var labels = labels(one.tenant().toString(), one.queue(), group == null ? "" : group.name);
+      var name = group == null ? "" : group.name;
+      var labels = labels(one.tenant().toString(), one.queue(), name, one.plan());
       backlogs.add(new Backlog(labels, one.messages(), group));
     }
-    if (largest.otherMessages() > 0) {
-      backlogs.add(new Backlog(labels("other", "other", "other"), largest.otherMessages(), null));
-    }
+    addSum("other", measured.otherMessages(), backlogs);
+    addSum("dormant", measured.dormantMessages(), backlogs);
     return backlogs;
   }
 
-  private static List<String> labels(String tenant, String queue, String group) {
-    return List.of("group", group, "queue", queue, "tenant", tenant);
+  private static void addSum(String name, long messages, List<Backlog> backlogs) {
+    if (messages > 0) {
+      backlogs.add(new Backlog(labels(name, name, name, ""), messages, null));
+    }
+  }
+
+  private static List<String> labels(String tenant, String queue, String group, String plan) {
+    return plan.isEmpty()
+        ? List.of("group", group, "queue", queue, "tenant", tenant)
+        : List.of("group", group, "plan", plan, "queue", queue, "tenant", tenant);
   }
 }

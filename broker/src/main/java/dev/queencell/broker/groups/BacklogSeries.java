@@ -92,7 +92,7 @@ public final class BacklogSeries {
         epoch = term.epoch;
         watchedSince = Instant.now();
       }
-      var measured = Backlog.of(GroupCalls.largestBacklogs(term, all));
+      var measured = Backlog.of(GroupCalls.listedBacklogs(term, all));
       var groups = new Groups(calls);
       measured.stream().map(Backlog::group).filter(Objects::nonNull).forEach(groups::readDueTimes);
       samples = measured;

@@ -68,6 +68,7 @@ public record OwnerForward(
           Tenancy.HEADER,
           GroupLimit.HEADER,
           OpenLimit.HEADER,
+          PlanHeaders.CODE,
           PlanHeaders.DEFAULT_RETENTION_SECONDS,
           PlanHeaders.PARTITIONS_MAX);
   private static final List<String> RESPONSE_HEADERS =

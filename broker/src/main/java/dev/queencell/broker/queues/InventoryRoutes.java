@@ -8,9 +8,13 @@ import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.http.Uuids;
+import dev.queencell.broker.writer.GroupCalls;
 import dev.queencell.broker.writer.QueueCalls;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.HttpProblem;
+import dev.queencell.http.plan.PlanHeaders;
+import java.util.HashMap;
+import java.util.List;
 import java.util.UUID;
 
 /**
@@ -56,8 +60,22 @@ public final class InventoryRoutes {
             .map(InventoryRoutes::tenant)
             .toList();
     int namesMax = body.flagOr(false, "partitionNames") ? NAMES_MAX : -1;
+    var plans = body.texts("plans", TENANTS_MAX, PlanHeaders.CODE_CHARS_MAX);
     var found = new QueueCalls(calls).inventories(tenants, namesMax, ROWS_MAX);
+    notePlans(found, plans);
     return new Document().rows("tenants", found, InventoryRoutes::document);
+  }
+
+  /** Only of tenants with queues, which bounds what the broker keeps. */
+  private void notePlans(List<Inventory> found, List<String> plans) {
+    var codes = new HashMap<UUID, String>();
+    for (int i = 0; i < Math.min(found.size(), plans.size()); i++) {
+      var inventory = found.get(i);
+      if (inventory.queues() != null && !inventory.queues().isEmpty()) {
+        codes.put(inventory.tenant(), plans.get(i));
+      }
+    }
+    new GroupCalls(calls).notePlans(codes);
   }
 
   private static Document document(Inventory inventory) {

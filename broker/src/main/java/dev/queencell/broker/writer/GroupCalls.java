@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.engine.GroupCommands.LargestBacklogs;
+import dev.queencell.broker.engine.GroupCommands.ListedBacklogs;
 import dev.queencell.broker.engine.GroupCommands.Outcome;
 import dev.queencell.broker.engine.GroupCommands.Place;
 import dev.queencell.broker.engine.GroupCommands.QueueBacklog;
@@ -46,12 +46,24 @@ public record GroupCalls(WriterCalls calls) {
   }
 
   /**
-   * The largest backlogs of all tenants.
+   * The backlogs of all tenants, for the metrics page.
    *
    * @param all lists every group
    */
-  public static LargestBacklogs largestBacklogs(Term term, boolean all) {
-    return WriterCalls.joined(term.ask(null, writer -> new GroupStates(writer).largest(all)));
+  public static ListedBacklogs listedBacklogs(Term term, boolean all) {
+    return WriterCalls.joined(term.ask(null, writer -> new BacklogRanking(writer).list(all)));
+  }
+
+  /** Notes the codes of some tenants' plans, which label their backlogs. */
+  public void notePlans(Map<UUID, String> codes) {
+    if (!codes.isEmpty()) {
+      calls.onWriter(
+          null,
+          writer -> {
+            codes.forEach(writer.queues.plans::noteCode);
+            return null;
+          });
+    }
   }
 
   /**

@@ -2,8 +2,6 @@ package dev.queencell.broker.writer;
 
 import static dev.queencell.broker.writer.QueueTasks.instant;
 
-import dev.queencell.broker.engine.GroupCommands.GroupBacklog;
-import dev.queencell.broker.engine.GroupCommands.LargestBacklogs;
 import dev.queencell.broker.engine.GroupCommands.QueueBacklog;
 import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.engine.PartitionId;
@@ -12,26 +10,14 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Objects;
-import java.util.PriorityQueue;
 
 /**
  * Copies groups and their backlogs out of the writer's memory, as values for other threads. Used by
  * the writer's thread.
  */
 record GroupStates(Writer writer) {
-
-  /** Groups without a backlog fill a bounded page up to so many. */
-  private static final int FILLED_TO = 50;
-
-  /**
-   * Partitions whose next message's age is looked up; the groups with a backlog share them evenly.
-   */
-  private static final int AGES_MAX = 2_000;
-
-  private record Count(Queue queue, Group group, long messages) {}
 
   /** A step ends with the queue that brings it to so many cursors. */
   private static final int CURSORS_PER_STEP = 2_000;
@@ -123,66 +109,6 @@ record GroupStates(Writer writer) {
         .map(partition -> partition.cursor(group))
         .filter(Objects::nonNull)
         .toList();
-  }
-
-  /**
-   * The largest backlogs of all tenants.
-   *
-   * @param all lists every group
-   */
-  LargestBacklogs largest(boolean all) {
-    var counts = new ArrayList<Count>();
-    writer.directory.queues().forEach(queue -> count(queue, counts));
-    counts.sort(Comparator.comparingLong(Count::messages).reversed());
-    long lagging =
-        counts.stream()
-            .limit(LargestBacklogs.GROUPS_MAX)
-            .filter(count -> count.messages > 0)
-            .count();
-    long shown = all ? counts.size() : Math.max(lagging, FILLED_TO);
-    var listed = new ArrayList<GroupBacklog>();
-    for (var count : counts.stream().limit(shown).toList()) {
-      var key = count.queue.key;
-      long cursorsMax = listed.size() < lagging ? AGES_MAX / lagging : 0;
-      var group = count.group == null ? null : of(count.group, longest(count.group, cursorsMax));
-      listed.add(new GroupBacklog(key.tenant(), key.name(), count.messages, group));
-    }
-    return new LargestBacklogs(
-        listed, counts.stream().skip(shown).mapToLong(Count::messages).sum());
-  }
-
-  private static void count(Queue queue, List<Count> into) {
-    var pending = new HashMap<Group, Long>();
-    long kept = 0;
-    for (var partition : queue.partitions.values()) {
-      kept += partition.nextOffset - partition.firstOffset;
-      for (var cursor : partition.cursors()) {
-        if (cursor.hasPending()) {
-          pending.merge(cursor.group, cursor.pending(), Long::sum);
-        }
-      }
-    }
-    for (var group : queue.groups.values()) {
-      into.add(new Count(queue, group, pending.getOrDefault(group, 0L)));
-    }
-    if (queue.groups.isEmpty() && kept > 0) {
-      into.add(new Count(queue, null, kept));
-    }
-  }
-
-  private static Collection<GroupCursor> longest(Group group, long cursorsMax) {
-    var longest = new PriorityQueue<>(Comparator.comparingLong(GroupCursor::pending));
-    if (cursorsMax > 0) {
-      for (var cursor : cursors(group)) {
-        if (cursor.hasPending()) {
-          longest.add(cursor);
-        }
-        if (longest.size() > cursorsMax) {
-          longest.remove();
-        }
-      }
-    }
-    return longest;
   }
 
   /** The backlogs of the first queues of a list, one for each; a deleted queue has none. */

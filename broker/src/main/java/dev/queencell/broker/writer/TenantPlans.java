@@ -22,6 +22,9 @@ final class TenantPlans {
   private final Map<UUID, PlanTerms> named;
   private final Map<UUID, Integer> storedSeconds = new HashMap<>();
 
+  /** The codes that came with a proxy's inventories, which also cover tenants without requests. */
+  private final Map<UUID, String> codes = new HashMap<>();
+
   /**
    * @param named is filled by the threads of requests
    */
@@ -52,9 +55,21 @@ final class TenantPlans {
     return plan == null ? 0 : plan.partitionsMax();
   }
 
+  /** The code of a tenant's plan; empty while no proxy has told it. */
+  String code(UUID tenant) {
+    var plan = named.get(tenant);
+    return plan == null || plan.code().isEmpty() ? codes.getOrDefault(tenant, "") : plan.code();
+  }
+
+  void noteCode(UUID tenant, String code) {
+    codes.put(tenant, code.intern());
+    named.computeIfPresent(tenant, (_, plan) -> plan.withCode(code));
+  }
+
   /** Removes the terms of a tenant that is deleted. */
   void forget(UUID tenant, Commit commit) {
     named.remove(tenant);
+    codes.remove(tenant);
     if (storedSeconds.remove(tenant) != null) {
       commit.changes.add(session -> new Tx(session, SQL).change("plans/forget", tenant));
     }

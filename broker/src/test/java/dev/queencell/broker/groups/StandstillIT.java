@@ -12,6 +12,7 @@ import dev.queencell.broker.engine.GroupCommands;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.http.Json;
+import dev.queencell.http.plan.PlanHeaders;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.net.http.HttpRequest;
@@ -115,21 +116,38 @@ class StandstillIT {
   }
 
   @Test
+  void theSeriesCarryThePlanThatARequestOrAnInventoryNamedLast() {
+    client.pop("q", "consumerGroup=g");
+    var push = "{\"items\":[{\"queue\":\"q\",\"payload\":1}]}";
+    api.send(
+        as("::1", "/api/v1/push")
+            .header(PlanHeaders.DEFAULT_RETENTION_SECONDS, "0")
+            .header(PlanHeaders.CODE, "free")
+            .POST(BodyPublishers.ofString(push)));
+    var series = "oldest_age_seconds{group=\"g\",plan=\"%s\",queue=\"q\",tenant=\"%s\"}";
+    pageWith(text -> text.contains(series.formatted("free", client.tenant())));
+    var inventory = "{\"tenants\":[\"%s\"],\"plans\":[\"pro\"]}".formatted(client.tenant());
+    assertEquals(200, api.post("/internal/api/inventory", inventory).status());
+    pageWith(text -> text.contains(series.formatted("pro", client.tenant())));
+    client.delete("/api/v1/resources/queues/q");
+  }
+
+  @Test
   void theSeriesAreBoundedAndGoWithTheirQueue() {
-    for (int i = 0; i <= GroupCommands.LargestBacklogs.GROUPS_MAX; i++) {
+    for (int i = 0; i <= GroupCommands.ListedBacklogs.GROUPS_MAX; i++) {
       client.pop("q", "consumerGroup=g" + i);
     }
     client.push("q", "p", "a");
     var page = pageWith(text -> text.contains("group=\"other\""));
     assertEquals(
-        GroupCommands.LargestBacklogs.GROUPS_MAX + 1,
+        GroupCommands.ListedBacklogs.GROUPS_MAX + 1,
         page.lines().filter(line -> line.startsWith("queencell_group_backlog")).count());
     Await.until(
         "all groups are shown on request",
         () -> {
           var whole = client.get("/metrics/prometheus?tenants=all").body();
           return whole.lines().filter(line -> line.startsWith("queencell_group_paused")).count()
-              > GroupCommands.LargestBacklogs.GROUPS_MAX;
+              > GroupCommands.ListedBacklogs.GROUPS_MAX;
         });
     client.delete("/api/v1/resources/queues/q");
     pageWith(text -> !text.contains("group=\"g1"));

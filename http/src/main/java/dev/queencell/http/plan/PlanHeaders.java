@@ -13,5 +13,11 @@ public final class PlanHeaders {
   /** {@link PlanLimit#MAX_PARTITIONS_PER_QUEUE}; missing while no such cap is enforced. */
   public static final String PARTITIONS_MAX = "x-queen-max-partitions";
 
+  /** The code of the plan, which labels the tenant's series of metrics. */
+  public static final String CODE = "x-queen-plan";
+
+  /** The longest code that a proxy tells. */
+  public static final int CODE_CHARS_MAX = 64;
+
   private PlanHeaders() {}
 }

@@ -1,11 +1,13 @@
 package dev.queencell.proxy.directory;
 
+import dev.queencell.http.plan.PlanHeaders;
 import dev.queencell.http.route.Feature;
 import dev.queencell.proxy.upstream.CellBrokers;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.regex.Pattern;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -13,6 +15,7 @@ import tools.jackson.databind.node.ObjectNode;
  * A cluster as the edge applies it.
  *
  * @param brokerTenantUuid what the broker knows the tenant by
+ * @param planCode empty for a code that no header can carry
  * @param blocks the quotas that are used up
  * @param brokers of its cell
  * @param cellAuthorization the {@code Authorization} header for the broker, or null for none
@@ -23,6 +26,7 @@ public record ClusterView(
     String slug,
     String brokerTenantUuid,
     ClusterStatus status,
+    String planCode,
     ClusterLimits limits,
     Set<Feature> features,
     Blocks blocks,
@@ -30,6 +34,9 @@ public record ClusterView(
     CellBrokers brokers,
     String cellAuthorization,
     String terms) {
+
+  private static final Pattern PLAN_CODE =
+      Pattern.compile("[!-~]{1,%d}".formatted(PlanHeaders.CODE_CHARS_MAX));
 
   /**
    * The quotas that stop pushes, as the tenant state has them.
@@ -52,6 +59,7 @@ public record ClusterView(
         "",
         "",
         ClusterStatus.of(view.path("status").asString(null)),
+        view.path("plan_code").stringValueOpt().filter(PLAN_CODE.asMatchPredicate()).orElse(""),
         ClusterLimits.of(view.get("limits")),
         features(view.path("features")),
         new Blocks(
@@ -77,6 +85,7 @@ public record ClusterView(
         otherSlug,
         otherTenantUuid,
         status,
+        planCode,
         limits,
         features,
         blocks,

@@ -155,6 +155,7 @@ final class Attempts {
       head.header(ForwardedHeaders.LEASE, leaseId);
     } else if (!exchange.reads() && !exchange.route.is(Operation.ACK)) {
       long seconds = Math.max(0, cluster.limits().get(PlanLimit.DEFAULT_RETENTION_SECONDS));
+      head.header(PlanHeaders.CODE, cluster.planCode());
       head.header(PlanHeaders.DEFAULT_RETENTION_SECONDS, Long.toString(seconds));
       edge.tellLimit(cluster, PlanLimit.MAX_PARTITIONS_PER_QUEUE, PlanHeaders.PARTITIONS_MAX, head);
     }

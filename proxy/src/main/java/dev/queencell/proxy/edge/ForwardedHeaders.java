@@ -53,6 +53,7 @@ final class ForwardedHeaders {
           CALLER,
           LEASE,
           GROUPS_MAX,
+          PlanHeaders.CODE,
           PlanHeaders.DEFAULT_RETENTION_SECONDS,
           PlanHeaders.PARTITIONS_MAX,
           SqsHeaders.OPEN_MESSAGES_MAX,

@@ -125,6 +125,7 @@ public final class BrokerInventory implements Inventory {
           .skip(done)
           .map(ClusterView::brokerTenantUuid)
           .forEach(body.putArray("tenants")::add);
+      clusters.stream().skip(done).map(ClusterView::planCode).forEach(body.putArray("plans")::add);
       var request = new HttpPost(owners.of(cell.brokers()).url(MANY));
       request.setEntity(new ByteArrayEntity(Json.bytes(body), ContentType.APPLICATION_JSON));
       var listed = askCell(cell, request).path("tenants");

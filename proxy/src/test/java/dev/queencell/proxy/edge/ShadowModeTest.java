@@ -208,6 +208,7 @@ class ShadowModeTest {
         "c",
         "uuid",
         ClusterStatus.ACTIVE,
+        "free",
         limits,
         Set.of(),
         new ClusterView.Blocks(false, false),

@@ -22,6 +22,7 @@ final class TestClusters {
         slug,
         "uuid",
         ClusterStatus.ACTIVE,
+        "free",
         limits,
         Set.of(features),
         new ClusterView.Blocks(false, false),
