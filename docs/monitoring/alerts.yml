@@ -81,6 +81,23 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} has {{ $value | humanizePercentage }} free"
 
+      - alert: QueenCellHeapFull
+        expr: queencell_budget_used{budget="heap_bytes"} / queencell_budget_capacity > 0.9
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The heap of {{ $labels.job }} at {{ $labels.instance }} is {{ $value | humanizePercentage }} full after a collection"
+
+      # A budget of requests under way is empty in one scrape and full in the next, so its mean decides.
+      - alert: QueenCellBudgetNear
+        expr: >-
+          avg_over_time(queencell_budget_used{budget!="heap_bytes"}[5m])
+          / (queencell_budget_capacity > 0) > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} at {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its {{ $labels.budget }}"
+
       # Several brokers, or several proxies, tell of the same database.
       - alert: QueenCellSnapshotOld
         expr: max by (cell, database) (queencell_db_oldest_snapshot_age_seconds) > 900

@@ -119,3 +119,27 @@ tests:
           - exp_labels: {severity: critical, group: g, plan: pro, queue: q, tenant: b}
             exp_annotations: {summary: "Group g of queue q has due messages and no active consumer"}
       - {eval_time: 30m, alertname: QueenCellBacklogGrowing, exp_alerts: []}
+
+  # A heap that fills, a budget that is full in all but a few scrapes, one with a short peak, and one of a former owner.
+  - interval: 1m
+    input_series:
+      - {series: 'queencell_budget_used{budget="heap_bytes",job="broker",instance="a"}', values: "85+0x9 95+0x20"}
+      - {series: 'queencell_budget_capacity{budget="heap_bytes",job="broker",instance="a"}', values: "100+0x30"}
+      - {series: 'queencell_budget_used{budget="parked_pops",job="proxy",instance="b"}', values: "100+0x7 50 100+0x20"}
+      - {series: 'queencell_budget_capacity{budget="parked_pops",job="proxy",instance="b"}', values: "100+0x30"}
+      - {series: 'queencell_budget_used{budget="body_bytes",job="proxy",instance="b"}', values: "0+0x13 100+0x3"}
+      - {series: 'queencell_budget_capacity{budget="body_bytes",job="proxy",instance="b"}', values: "100+0x30"}
+      - {series: 'queencell_budget_used{budget="open_messages",job="broker",instance="a"}', values: "5+0x30"}
+      - {series: 'queencell_budget_capacity{budget="open_messages",job="broker",instance="a"}', values: "0+0x30"}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: QueenCellHeapFull, exp_alerts: []}
+      - eval_time: 20m
+        alertname: QueenCellHeapFull
+        exp_alerts:
+          - exp_labels: {severity: critical, budget: heap_bytes, job: broker, instance: a}
+            exp_annotations: {summary: "The heap of broker at a is 95% full after a collection"}
+      - eval_time: 16m
+        alertname: QueenCellBudgetNear
+        exp_alerts:
+          - exp_labels: {severity: warning, budget: parked_pops, job: proxy, instance: b}
+            exp_annotations: {summary: "proxy at b uses 100% of its parked_pops"}

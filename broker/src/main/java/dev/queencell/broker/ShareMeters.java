@@ -5,13 +5,18 @@ import dev.queencell.broker.http.BodyBudget;
 import dev.queencell.broker.http.Meters;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.http.process.BudgetUse;
+import dev.queencell.http.server.HttpServer;
+import java.util.Optional;
 import java.util.function.DoubleSupplier;
+import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 
 /** The metrics of what tenants share in the broker, and of what they store beside messages. */
 record ShareMeters(Meters meters, WriterCalls calls) {
   void register(BodyBudget bodies) {
     var shares = calls.shares();
+    budgets(bodies);
     meters.gauge(
         "queencell.answer.budget.free.bytes", "Free budget of answers", shares.answers::freeBytes);
     meters.gauge(
@@ -19,7 +24,7 @@ record ShareMeters(Meters meters, WriterCalls calls) {
     meters.gauge(
         "queencell.open.messages",
         "Open messages of shared and ordered queues",
-        ofTerm(Term::openMessages));
+        ofTerm(term -> term.openMessages().used()));
     meters.gauge(
         "queencell.slowed.queues",
         "Queues whose producers are slowed because the cell is full",
@@ -42,6 +47,32 @@ record ShareMeters(Meters meters, WriterCalls calls) {
         "Stored bytes of dead letters",
         TenantTotals::deadLetterBytes);
     sum("queencell.trace.bytes", "Stored bytes of traces", TenantTotals::traceBytes);
+  }
+
+  /** The budgets of the HTTP server, which starts after the other meters are there. */
+  void register(HttpServer server) {
+    meters.budget("connections", server::connections);
+    meters.budget("requests", server::requests);
+  }
+
+  private void budgets(BodyBudget bodies) {
+    var shares = calls.shares();
+    meters.budget("heap_bytes", BudgetUse::ofHeap);
+    meters.budget("body_bytes", bodies::use);
+    meters.budget("answer_bytes", shares.answers::use);
+    meters.budget("held_push_bytes", shares.pushHolds::use);
+    meters.budget("read_sessions", shares.sessions::use);
+    meters.budget("listings", shares.listings::use);
+    meters.budget("parked_pops", calls::parkedPops);
+    meters.budget("load_waits", calls::waitingRequests);
+    budgetOfTerm("open_messages", Term::openMessages);
+    budgetOfTerm("ended_lease_bytes", Term::endedLeases);
+  }
+
+  /** Between terms such a budget has no capacity. */
+  private void budgetOfTerm(String name, Function<Term, BudgetUse> use) {
+    meters.budget(
+        name, () -> Optional.ofNullable(calls.termNow()).map(use).orElse(new BudgetUse(0, 0)));
   }
 
   private void waiting(String resource, DoubleSupplier value) {

@@ -16,6 +16,7 @@ import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.Housekeeping;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Json;
+import dev.queencell.http.process.BudgetUse;
 import dev.queencell.http.selector.ClientWatch;
 import io.javalin.http.Handler;
 import java.util.ArrayList;
@@ -247,6 +248,8 @@ public final class EphemeralRoutes implements AutoCloseable {
     meters.gauge("queencell.ephemeral.queues", null, queues::count);
     meters.gauge("queencell.ephemeral.bytes", null, queues::cellBytes);
     meters.gauge("queencell.ephemeral.max.bytes", null, () -> CELL_BYTES_MAX);
+    meters.budget("ephemeral_bytes", () -> new BudgetUse(queues.cellBytes(), CELL_BYTES_MAX));
+    meters.budget("ephemeral_wait_bytes", pops::use);
   }
 
   @Override

@@ -58,6 +58,7 @@ public final class FetchRoutes {
     requests = meters.adder("queencell.fetch.requests", "Fetches answered");
     records = meters.adder("queencell.fetch.records", "Records fetched");
     meters.gauge("queencell.fetch.waiting", "Fetches that wait now", waiting::sum);
+    meters.budget("fetch_wait_bytes", waits::use);
   }
 
   public void register(ApiRoutes routes) {

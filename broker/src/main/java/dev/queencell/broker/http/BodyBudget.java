@@ -5,6 +5,7 @@ import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.HttpProblem.Done;
+import dev.queencell.http.process.BudgetUse;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.server.HttpServer;
 import io.javalin.http.Context;
@@ -129,6 +130,10 @@ public final class BodyBudget {
   /** Bytes that are not taken at this moment. */
   public long freeBytes() {
     return shares.freeBytes();
+  }
+
+  public BudgetUse use() {
+    return shares.use();
   }
 
   /** Bodies that wait for a share. */

@@ -1,11 +1,13 @@
 package dev.queencell.broker.http;
 
+import dev.queencell.http.process.BudgetUse;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.DoubleSupplier;
+import java.util.function.Supplier;
 
 /** Registers meters that read their value at a scrape. Tags are names and values in turn. */
 public record Meters(MeterRegistry registry) {
@@ -19,6 +21,12 @@ public record Meters(MeterRegistry registry) {
 
   public void gauge(String name, String text, DoubleSupplier value, String... tags) {
     Gauge.builder(name, value::getAsDouble).description(text).tags(tags).register(registry);
+  }
+
+  /** Shows the use and the capacity of something that all tenants share. */
+  public void budget(String name, Supplier<BudgetUse> use) {
+    gauge(BudgetUse.USED, BudgetUse.USED_HELP, () -> use.get().used(), "budget", name);
+    gauge(BudgetUse.CAPACITY, BudgetUse.CAPACITY_HELP, () -> use.get().capacity(), "budget", name);
   }
 
   public MultiGauge series(String name, String text) {

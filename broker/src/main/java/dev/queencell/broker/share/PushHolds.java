@@ -1,5 +1,6 @@
 package dev.queencell.broker.share;
 
+import dev.queencell.http.process.BudgetUse;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -190,6 +191,11 @@ public final class PushHolds {
 
   public int slowedQueues() {
     return lines.size();
+  }
+
+  /** The heap that held pushes keep. */
+  public synchronized BudgetUse use() {
+    return new BudgetUse(bytes, bytesMax);
   }
 
   /** Answers that are held now. */

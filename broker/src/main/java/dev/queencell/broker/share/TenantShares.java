@@ -2,6 +2,7 @@ package dev.queencell.broker.share;
 
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Interrupts;
+import dev.queencell.http.process.BudgetUse;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -217,6 +218,10 @@ public final class TenantShares {
   /** Bytes that nobody holds; below zero while first shares overdraw the budget. */
   public synchronized long freeBytes() {
     return freeBytes;
+  }
+
+  public synchronized BudgetUse use() {
+    return new BudgetUse(budgetBytes - freeBytes, budgetBytes);
   }
 
   /** Requests that wait for room. */

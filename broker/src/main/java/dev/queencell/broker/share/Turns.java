@@ -2,6 +2,7 @@ package dev.queencell.broker.share;
 
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Interrupts;
+import dev.queencell.http.process.BudgetUse;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -140,6 +141,10 @@ public final class Turns {
   private synchronized void lookAgain() {
     looksAgain = false;
     dispatch();
+  }
+
+  public synchronized BudgetUse use() {
+    return new BudgetUse(places - free, places);
   }
 
   /** Requests that wait for a turn. */

@@ -8,6 +8,7 @@ import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.http.Interrupts;
+import dev.queencell.http.process.BudgetUse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -282,6 +283,13 @@ public final class Pushes implements AutoCloseable {
   /** The contents of the spool; empty without a spool. */
   public Spool.Status status() {
     return spool == null ? new Spool.Status(0, 0, 0, 0, false) : spool.status();
+  }
+
+  /** The bytes of the spool's files; no capacity without a spool. */
+  public BudgetUse spoolUse() {
+    var status = status();
+    return new BudgetUse(
+        status.bytes() + status.failedBytes(), spool == null ? 0 : spool.config.bytesMax());
   }
 
   /** The spool's directory; empty without a spool. */

@@ -249,6 +249,7 @@ public final class MetricsPages {
       meters.gauge("queencell.disk.free.bytes", "Free on the spool's disk", disk::getUsableSpace);
       meters.gauge("queencell.disk.size.bytes", "Size of the spool's disk", disk::getTotalSpace);
     }
+    meters.budget("spool_bytes", pushes::spoolUse);
     meters.gauge(
         "queen.file.buffer.pending", "Pushes spooled", () -> pushes.status().pendingRecords());
     meters.gauge(

@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.share.TenantShares;
+import dev.queencell.http.process.BudgetUse;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -50,6 +51,11 @@ final class EndedLeases {
       long until = lease.deadlineNanos + AFTER_DEADLINE_NANOS;
       lease.alarm = alarms.at(until, () -> remove(cursor, lease));
     }
+  }
+
+  /** For any thread. */
+  BudgetUse use() {
+    return budget.use();
   }
 
   /** A cursor's kept leases, oldest first; a copy. */

@@ -2,6 +2,7 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.MessageTerms;
+import dev.queencell.http.process.BudgetUse;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -51,6 +52,11 @@ final class OpenBudget {
   /** The open messages of all tenants; for any thread. */
   int total() {
     return total;
+  }
+
+  /** The same beside the capacity. */
+  BudgetUse use() {
+    return new BudgetUse(total, capacity);
   }
 
   /** The open messages of a group's tenant. */

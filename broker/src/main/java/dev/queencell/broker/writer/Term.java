@@ -14,6 +14,7 @@ import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.FencedSession;
 import dev.queencell.broker.store.Ring;
 import dev.queencell.broker.store.Rows.HighestIds;
+import dev.queencell.http.process.BudgetUse;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashMap;
@@ -218,8 +219,13 @@ public final class Term {
   }
 
   /** The open messages of all tenants. */
-  public int openMessages() {
-    return writer.delivery.budget.total();
+  public BudgetUse openMessages() {
+    return writer.delivery.budget.use();
+  }
+
+  /** The heap of the leases that are kept after their end. */
+  public BudgetUse endedLeases() {
+    return writer.delivery.leases.ended.use();
   }
 
   /** Reads of the writer that wait for their turn. */

@@ -5,6 +5,7 @@ import dev.queencell.broker.engine.Engine.Role;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PlanTerms;
+import dev.queencell.http.process.BudgetUse;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -151,6 +152,10 @@ public final class Terms {
     }
     settle(waiter.next, now);
     return waiter.next;
+  }
+
+  synchronized BudgetUse waitingRequests() {
+    return new BudgetUse(taken, requestsMax);
   }
 
   private boolean hasRoom(Waiter waiter) {

@@ -6,6 +6,7 @@ import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.engine.EngineStats;
 import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.Metering;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PlanTerms;
@@ -17,6 +18,7 @@ import dev.queencell.broker.store.NamedReading;
 import dev.queencell.broker.store.ReadSessions;
 import dev.queencell.broker.store.SegmentReader;
 import dev.queencell.broker.store.SegmentReading;
+import dev.queencell.http.process.BudgetUse;
 import dev.queencell.http.sql.Statements;
 import dev.queencell.http.sql.Tx;
 import java.sql.SQLException;
@@ -116,6 +118,16 @@ public final class WriterCalls {
     if (refusal != null) {
       throw refusal;
     }
+  }
+
+  /** The requests that wait for a term, parked pops aside. */
+  public BudgetUse waitingRequests() {
+    return terms.waitingRequests();
+  }
+
+  /** The pops that wait for messages. */
+  public BudgetUse parkedPops() {
+    return new BudgetUse(terms.counters.parked.sum(), Limits.PARKED_CONSUMERS_MAX);
   }
 
   /**

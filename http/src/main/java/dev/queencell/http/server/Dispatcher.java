@@ -3,6 +3,7 @@ package dev.queencell.http.server;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.HttpProblem.Done;
 import dev.queencell.http.link.LinkServer;
+import dev.queencell.http.process.BudgetUse;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.AsyncRoutes;
 import java.util.Set;
@@ -124,6 +125,10 @@ final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
       ended();
     }
     return begun;
+  }
+
+  BudgetUse requests() {
+    return new BudgetUse(underWay.get(), requestsMax);
   }
 
   @Override

@@ -4,6 +4,7 @@ import dev.queencell.http.Headers;
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.link.AsyncClient;
 import dev.queencell.http.link.LinkServer;
+import dev.queencell.http.process.BudgetUse;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.AsyncRoutes;
 import dev.queencell.http.selector.SelectorTurn;
@@ -31,6 +32,7 @@ import java.util.zip.ZipException;
 import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.server.NetworkConnectionLimit;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
@@ -159,6 +161,18 @@ public final class HttpServer implements AutoCloseable {
   /** The port that is listened on. */
   public int port() {
     return javalin.port();
+  }
+
+  /** The open connections; one beyond the capacity waits until another one ends. */
+  public BudgetUse connections() {
+    var connector = javalin.jettyServer().server().getConnectors()[0];
+    var limit = connector.getBean(NetworkConnectionLimit.class);
+    return new BudgetUse(limit.getNetworkConnectionCount(), limit.getMaxNetworkConnectionCount());
+  }
+
+  /** The requests under way; beyond the capacity, links carry no further ones. */
+  public BudgetUse requests() {
+    return dispatcher.requests();
   }
 
   /** How many requests have been given a thread of their own. */

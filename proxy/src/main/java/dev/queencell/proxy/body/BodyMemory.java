@@ -2,6 +2,7 @@ package dev.queencell.proxy.body;
 
 import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Interrupts;
+import dev.queencell.http.process.BudgetUse;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.SocketTimeoutException;
@@ -118,6 +119,10 @@ public final class BodyMemory {
   /** A request's share, which holds nothing yet. */
   public Share share(String tenant) {
     return new Share(tenant);
+  }
+
+  public synchronized BudgetUse use() {
+    return new BudgetUse(totalBytes - freeBytes, totalBytes);
   }
 
   /** Bytes that are not taken at this moment. */

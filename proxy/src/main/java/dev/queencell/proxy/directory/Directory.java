@@ -3,6 +3,7 @@ package dev.queencell.proxy.directory;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Ticker;
+import dev.queencell.http.process.BudgetUse;
 import dev.queencell.proxy.upstream.Batcher;
 import java.util.List;
 import java.util.Map;
@@ -164,6 +165,15 @@ public final class Directory {
   /** How many clusters are held. */
   public long clusters() {
     return Math.max(bySlug.size(), byId.size());
+  }
+
+  /** A full directory forgets clusters that are in use, and asks the tenant state for them. */
+  public BudgetUse clusterUse() {
+    return new BudgetUse(clusters(), CLUSTERS_MAX);
+  }
+
+  public BudgetUse keyUse() {
+    return new BudgetUse(keys(), KEYS_MAX);
   }
 
   /** How many keys are held. */

@@ -1,5 +1,6 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.http.process.BudgetUse;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -205,6 +206,11 @@ final class CallGate {
 
   private boolean isLate(Waiter waiter) {
     return nanoTime.getAsLong() - waiter.sinceNanos() >= WAIT_NANOS_MAX;
+  }
+
+  /** Spare permits let the use exceed the capacity. */
+  synchronized BudgetUse use() {
+    return new BudgetUse(running, CALLS_MAX);
   }
 
   /** Calls that run. */

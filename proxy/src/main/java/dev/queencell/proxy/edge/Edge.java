@@ -2,6 +2,7 @@ package dev.queencell.proxy.edge;
 
 import dev.queencell.http.link.AsyncClient;
 import dev.queencell.http.plan.PlanLimit;
+import dev.queencell.http.process.BudgetUse;
 import dev.queencell.http.server.ConnectionShares;
 import dev.queencell.http.server.HttpExchange;
 import dev.queencell.proxy.body.BodyMemory;
@@ -93,6 +94,7 @@ public final class Edge implements ChangeFollower.Listener {
     parkedPops = new ParkedPops(gatekeeper);
     room = new WaitingRoom(owners, Runtime.getRuntime().maxMemory() / ROOM_SHARE);
     showGauges();
+    showBudgets();
   }
 
   @Override
@@ -125,6 +127,23 @@ public final class Edge implements ChangeFollower.Listener {
   /** Reads the operator's settings again if their last read failed. */
   public void repeatMissedSettings() {
     enforcement.repeatMissedRead(state::enforce);
+  }
+
+  private void showBudgets() {
+    int connectionsMax = connections.connectionsMax();
+    metrics.budget("heap_bytes", BudgetUse::ofHeap);
+    metrics.budget("body_bytes", memory::use);
+    metrics.budget("connections", () -> new BudgetUse(connections.open(), connectionsMax));
+    metrics.budget("parked_pops", () -> new BudgetUse(cell.parked(), policy.cellParkedMax()));
+    metrics.budget(
+        "held_receives",
+        () -> new BudgetUse(heldReceives.get(), connectionsMax / HeldReceive.CONNECTION_PARTS));
+    metrics.budget("broker_calls", gate::use);
+    metrics.budget("broker_waits", room::requestUse);
+    metrics.budget("broker_wait_bytes", room::byteUse);
+    metrics.budget("known_clusters", directory::clusterUse);
+    metrics.budget("known_keys", directory::keyUse);
+    metrics.budget("usage_batches", meter::spoolUse);
   }
 
   private void showGauges() {

@@ -21,7 +21,7 @@ final class HeldReceive {
   private static final long HOLD_MS_MIN = 1_000;
 
   /** Once held receives take a quarter of all connections, further ones are held for a second. */
-  private static final int CONNECTION_PARTS = 4;
+  static final int CONNECTION_PARTS = 4;
 
   private final Edge edge;
   private final Exchange exchange;

@@ -1,6 +1,7 @@
 package dev.queencell.proxy.meter;
 
 import dev.queencell.http.Interrupts;
+import dev.queencell.http.process.BudgetUse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -124,6 +125,11 @@ public final class Meter implements AutoCloseable {
     }
     current = spool.next();
     return current;
+  }
+
+  /** The batches that the spool holds for the tenant state. */
+  public BudgetUse spoolUse() {
+    return new BudgetUse(spool.size(), UsageSpool.WAITING_MAX);
   }
 
   /** Batches that wait for the tenant state. */

@@ -1,6 +1,7 @@
 package dev.queencell.proxy.metrics;
 
 import dev.queencell.http.SeriesText;
+import dev.queencell.http.process.BudgetUse;
 import dev.queencell.http.process.JvmAllocation;
 import dev.queencell.http.sql.DatabaseAges;
 import io.micrometer.core.instrument.Counter;
@@ -98,13 +99,17 @@ public final class EdgeMetrics implements AutoCloseable {
     Gauge.builder("queencell_proxy_" + name, value).description(description).register(registry);
   }
 
+  /** Shows the use and the capacity of something that all tenants share. */
+  public void budget(String name, Supplier<BudgetUse> use) {
+    tagged(BudgetUse.USED, BudgetUse.USED_HELP, () -> use.get().used(), "budget", name);
+    tagged(BudgetUse.CAPACITY, BudgetUse.CAPACITY_HELP, () -> use.get().capacity(), "budget", name);
+  }
+
   /** Shows the ages in the tenant state's database, whose service has no page of its own. */
   public void stateAges(Supplier<DatabaseAges> ages) {
     for (var age : DatabaseAges.GAUGES) {
-      Gauge.builder(age.name(), () -> age.value().applyAsLong(ages.get()))
-          .description(age.help())
-          .tag("database", "state")
-          .register(registry);
+      tagged(
+          age.name(), age.help(), () -> age.value().applyAsLong(ages.get()), "database", "state");
     }
   }
 
@@ -135,6 +140,10 @@ public final class EdgeMetrics implements AutoCloseable {
   public void close() {
     gc.close();
     registry.close();
+  }
+
+  private void tagged(String name, String help, Supplier<Number> value, String... tags) {
+    Gauge.builder(name, value).description(help).tags(tags).register(registry);
   }
 
   private void count(Map<String, Counter> known, String name, String help, String tag, String key) {

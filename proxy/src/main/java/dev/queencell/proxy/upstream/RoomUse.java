@@ -1,5 +1,6 @@
 package dev.queencell.proxy.upstream;
 
+import dev.queencell.http.process.BudgetUse;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -55,7 +56,11 @@ final class RoomUse {
     return Math.min(heldBytes, whole.bytes / LARGE_REQUESTS);
   }
 
-  synchronized long bytes() {
-    return all.bytes;
+  synchronized BudgetUse requests() {
+    return new BudgetUse(all.requests, whole.requests);
+  }
+
+  synchronized BudgetUse bytes() {
+    return new BudgetUse(all.bytes, whole.bytes);
   }
 }

@@ -1,6 +1,7 @@
 package dev.queencell.proxy.upstream;
 
 import dev.queencell.http.Interrupts;
+import dev.queencell.http.process.BudgetUse;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Map;
@@ -155,6 +156,15 @@ public final class WaitingRoom implements AutoCloseable {
 
   /** Bytes that they count for, see {@link RoomUse}. */
   public long bytes() {
+    return use.bytes().used();
+  }
+
+  /** The places that requests take, waiting pops aside. */
+  public BudgetUse requestUse() {
+    return use.requests();
+  }
+
+  public BudgetUse byteUse() {
     return use.bytes();
   }
 
