@@ -126,8 +126,6 @@ public final class BrokerApi implements AutoCloseable {
     var messages = new Messages(engine, gates.pushes());
     var pops = new Pops(engine, gates.maintenance(), gates.cipher(), config, counters);
     var ephemeral = new EphemeralRoutes(calls, config, gates.maintenance());
-    var shareMeters = new ShareMeters(meters, calls);
-    shareMeters.register(bodies);
     store.measure(meters);
     firing.measure(meters);
     ephemeral.measure(meters);
@@ -158,7 +156,7 @@ public final class BrokerApi implements AutoCloseable {
     var threadless = gated(async, config, gates.access(), sqs);
     var listener = new Listener(socket, null, config.probes());
     var server = HttpServer.start(listener, config.stopTimeoutMs(), all, threadless);
-    shareMeters.register(server);
+    new ShareMeters(meters, calls).register(bodies, server);
     Routing.requireRows(server.routes());
     replays.start();
     return new BrokerApi(

@@ -14,9 +14,9 @@ import java.util.function.ToDoubleFunction;
 
 /** The metrics of what tenants share in the broker, and of what they store beside messages. */
 record ShareMeters(Meters meters, WriterCalls calls) {
-  void register(BodyBudget bodies) {
+  void register(BodyBudget bodies, HttpServer server) {
     var shares = calls.shares();
-    budgets(bodies);
+    budgets(bodies, server);
     meters.gauge(
         "queencell.answer.budget.free.bytes", "Free budget of answers", shares.answers::freeBytes);
     meters.gauge(
@@ -49,15 +49,11 @@ record ShareMeters(Meters meters, WriterCalls calls) {
     sum("queencell.trace.bytes", "Stored bytes of traces", TenantTotals::traceBytes);
   }
 
-  /** The budgets of the HTTP server, which starts after the other meters are there. */
-  void register(HttpServer server) {
-    meters.budget("connections", server::connections);
-    meters.budget("requests", server::requests);
-  }
-
-  private void budgets(BodyBudget bodies) {
+  private void budgets(BodyBudget bodies, HttpServer server) {
     var shares = calls.shares();
     meters.budget("heap_bytes", BudgetUse::ofHeap);
+    meters.budget("connections", server::connections);
+    meters.budget("requests", server::requests);
     meters.budget("body_bytes", bodies::use);
     meters.budget("answer_bytes", shares.answers::use);
     meters.budget("held_push_bytes", shares.pushHolds::use);
