@@ -34,7 +34,10 @@ teardown_file() {
 
 setup() { cd "$BATS_TEST_TMPDIR" || return; }
 
-teardown() { if [[ -n ${CLIENT:-} ]]; then kill -s KILL -- "-$CLIENT" 2>/dev/null || true; fi; }
+teardown() {
+  local group
+  for group in ${CLIENT:-} ${RELAY:-}; do kill -s KILL -- "-$group" 2>/dev/null || true; done
+}
 
 # install_python NAME PACKAGE…: an environment each, since the CLI and boto3 need different versions of botocore.
 install_python() {
@@ -64,6 +67,15 @@ start_client() {
 
 # logs LOG TEXT: waits for the text, and shows the log if it does not come.
 logs() { eventually 60 grep -qE -- "$2" "$1" || { tail -n 40 "$1" >&2 && return 1; }; }
+
+# start_relay PORT: leads that port to the proxy. The relay's process group is then in RELAY.
+start_relay() {
+  local CLIENT
+  : >relay.log
+  start_client relay.log node "$FILES/relay.mjs" "$1" "${ADDRESS#*:}"
+  RELAY=$CLIENT
+  logs relay.log listening
+}
 
 # tasks_done COUNT: is asked for minutes, so a no takes a second.
 tasks_done() { (($(sort -u "$BATS_FILE_TMPDIR/done" | wc -l) >= $1)) || { sleep 1 && false; }; }
@@ -106,12 +118,20 @@ start_tasks_and_kill_the_broker() {
   "$CLIENTS/celery/bin/python" "$FILES/boto3_calls.py"
 }
 
-@test "the page's Celery task is done" {
+@test "the page's Celery task is done, also after the port was closed for a moment" {
+  local port
+  port=$(free_port_base)
   become of-celery
-  example python >tasks.py
+  start_relay "$port"
+  ADDRESS=127.0.0.1:$port example python >tasks.py
   "$CLIENTS/celery/bin/celery" -A tasks call tasks.add --args '[2, 3]'
   start_client worker.log "$CLIENTS/celery/bin/celery" -A tasks worker --loglevel info --concurrency 1
   logs worker.log 'tasks.add.* succeeded in .*: 5$'
+  kill -s KILL "$RELAY"
+  logs worker.log 'Connection to broker lost'
+  start_relay "$port"
+  "$CLIENTS/celery/bin/celery" -A tasks call tasks.add --args '[3, 4]'
+  logs worker.log 'tasks.add.* succeeded in .*: 7$'
 }
 
 @test "the JavaScript SDK sends, and sqs-consumer handles every message, a failed one again" {

@@ -95,6 +95,13 @@ def urls_of_emulators_name_a_queue() -> None:
     assert len(receive("moved")) == 2 * len(urls)
 
 
+def a_new_cell_encrypts_a_queue_that_asks() -> None:
+    queue = sqs.create_queue(QueueName="sealed", Attributes={"SqsManagedSseEnabled": "true"})["QueueUrl"]
+    sqs.send_message(QueueUrl=queue, MessageBody="secret")
+    assert [message["Body"] for message in receive(queue)] == ["secret"]
+
+
+a_new_cell_encrypts_a_queue_that_asks()
 a_message_comes_back_to_the_letter()
 a_fifo_queue_keeps_order_and_drops_duplicates()
 a_message_that_fails_reaches_the_dead_letter_queue()

@@ -96,6 +96,14 @@ class SharesIT extends EdgeFixture {
   }
 
   @Test
+  void anIdleConnectionEndsAfterTheTimeThatIsSet() throws IOException {
+    restart(Map.of("QUEENCELL_PROXY_IDLE_TIMEOUT_MS", "1000"));
+    var idle = connect();
+    idle.setSoTimeout(30_000);
+    assertEquals(-1, idle.getInputStream().read());
+  }
+
+  @Test
   void whatOnlySettlesPassesAnEmptyBucketAndRefusalsAreCounted() {
     state.overrides(tenant, NO_REQUESTS);
     var ack = "{\"type\":\"ack\",\"transactionId\":\"t\"}";
