@@ -21,7 +21,7 @@ export const LIMITS = {
   max_payload_bytes: ["Size of a payload", bytes, "bytes"],
   max_batch_items: ["Messages in a push", count],
   max_retention_seconds: ["Highest retention setting", duration, "seconds"],
-  default_retention_seconds: ["Default retention of completed messages", duration, "seconds"],
+  default_retention_seconds: ["New queues' retention of completed messages", duration, "seconds"],
   max_idle_days: ["Idle days until a warning", count],
   max_dormant_days: ["Days from warning to removal", count],
 };

@@ -67,6 +67,8 @@ const YES_NO = [
 ];
 const inWords = (value) => ({ true: "yes", false: "no", null: "off", "": "none" })[value] ?? value;
 
+/** A queue takes their defaults from the plan under which it is made. */
+const BY_PLAN = ["retentionEnabled", "completedRetentionSeconds"];
 const FOR_WORK_QUEUES = ["partitionConcurrency", "partitionRate", "partitionRateSeconds"];
 const FOR_SPAN = ["windowBuffer", "leaseDurability"];
 
@@ -102,7 +104,7 @@ function Options({ name: queue, options, enforced, hasGroups }) {
     (name === "delivery" || textOf(name, fallback) === String(fallback));
   const field = ([name, label, fallback, choices]) => html`
     <${Field} key=${name + textOf(name, fallback)} name=${name} label=${label}
-      value=${textOf(name, fallback)} hint=${obstacle(name, delivery, hasGroups) ?? `${name}, default ${inWords(fallback)}`}
+      value=${textOf(name, fallback)} hint=${obstacle(name, delivery, hasGroups) ?? `${name}, default ${BY_PLAN.includes(name) ? "by the plan" : inWords(fallback)}`}
       options=${typeof fallback === "boolean" ? YES_NO : choices}
       type=${typeof (fallback ?? 0) === "number" ? "number" : null}
       disabled=${!session.may("admin") || isLocked(name, fallback)} />`;
