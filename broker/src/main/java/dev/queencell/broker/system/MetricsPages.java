@@ -119,7 +119,7 @@ public final class MetricsPages {
         .put("arrayBuffers", 0);
     var cpu = ProcessUse.cpu();
     page.putObject("cpu").put("user", cpu.userMicros()).put("system", cpu.systemMicros());
-    page.put("role", engine.role().word());
+    page.put("role", engine.role().word()).put("diskMarks", engine.disk().marksPassed());
     page.set("engine", Json.mapper().valueToTree(s));
     page.set("build", Json.mapper().valueToTree(build));
     return page;

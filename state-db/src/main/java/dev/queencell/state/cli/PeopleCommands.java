@@ -68,7 +68,7 @@ final class PeopleCommands {
               Stream.concat(
                   Stream.of(cell.get("base_url")), cell.get("standby_urls").valueStream());
           commands.progress.printf(
-              "cell %s has no capacity, so it is never full: tools/tenant.sh cell %1$s %s --capacity N%n",
+              "cell %s has no capacity, so only a full disk stops sign-ups: tools/tenant.sh cell %1$s %s --capacity N%n",
               cell.get("slug").asString(),
               brokers.map(JsonNode::asString).collect(Collectors.joining(" ")));
         }

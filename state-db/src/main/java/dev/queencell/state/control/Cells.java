@@ -105,7 +105,7 @@ public final class Cells {
 
   /** The cell with the most room for a new cluster of a plan. */
   static Cell roomiest(Tx tx, UUID plan) throws SQLException {
-    var slug = tx.one("cells/roomiest", String.class, plan, CAPACITY_ASSUMED);
+    var slug = roomiestSlug(tx, plan);
     if (slug.isPresent()) {
       return resolve(tx, slug.get());
     }
@@ -113,6 +113,10 @@ public final class Cells {
         ? Refusal.invalid("cell: no cell is registered yet; POST /api/cp/cells makes one")
         : Refusal.conflict(
             "cell: every cell for this plan is full; raise a capacity or name a cell");
+  }
+
+  static Optional<String> roomiestSlug(Tx tx, UUID plan) throws SQLException {
+    return tx.one("cells/roomiest", String.class, plan, CAPACITY_ASSUMED);
   }
 
   /** A cell at a new address loses its standbys: they may serve another database. */

@@ -7,6 +7,7 @@ import dev.queencell.http.token.Sha256;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.UUID;
 
 /**
@@ -90,10 +91,22 @@ public final class SignUp {
     if (tx.number("sign_up/made_in_day") >= rules.perDay()) {
       throw new HttpProblem(429, "no more sign-ups today; try again tomorrow", "rate_limited");
     }
-    if (tx.one("cells/roomiest", String.class, Clusters.planId(tx, rules.plan()), 0).isEmpty()) {
-      throw new HttpProblem(409, "there is no room for another tenant", "full");
+    if (nextCell(tx).isEmpty()) {
+      throw full();
     }
     return rules;
+  }
+
+  /** The cell that the next sign-up would go to; empty when sign-up is closed or all are full. */
+  public static Optional<String> nextCell(Tx tx) throws SQLException {
+    var rules = rules(tx);
+    return rules.mode().equals("off")
+        ? Optional.empty()
+        : Cells.roomiestSlug(tx, Clusters.planId(tx, rules.plan()));
+  }
+
+  public static HttpProblem full() {
+    return new HttpProblem(409, "there is no room for another tenant", "full");
   }
 
   private static String slug(String name) {

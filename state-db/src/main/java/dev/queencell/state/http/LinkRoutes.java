@@ -3,6 +3,7 @@ package dev.queencell.state.http;
 import static dev.queencell.state.http.Answers.json;
 
 import dev.queencell.http.Json;
+import dev.queencell.state.broker.CellBroker;
 import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Links;
@@ -93,6 +94,14 @@ record LinkRoutes(
     return Answers.ok();
   }
 
+  /** Refuses a sign-up whose cell has a full disk. A broker that does not answer refuses none. */
+  void requireDiskSpace() {
+    var owner = ledger.read(SignUp::nextCell).flatMap(new CellBroker(ledger)::owner);
+    if (owner.isPresent() && owner.get().metrics().path("diskMarks").asInt(0) > 0) {
+      throw SignUp.full();
+    }
+  }
+
   private Object look(Context ctx) {
     var link = find(Field.body(ctx).required("token").anyText());
     return Json.object()
@@ -112,6 +121,7 @@ record LinkRoutes(
     Users.Login login;
     if (link.signsUp()) {
       var name = body.required("name").label();
+      requireDiskSpace();
       var made = ledger.write(tx -> SignUp.confirm(tx, token, name, hash));
       answer.put("cluster", made.cluster().slug()).put("key", made.key().text());
       login = new Users.Login(made.user().id(), hash, 0);

@@ -41,6 +41,7 @@ record SignUpRoutes(Ledger ledger, Sessions sessions, Links links, LinkRoutes li
     var body = Field.body(ctx);
     var email = body.required("email").email();
     var code = body.optional("code").or("").anyText();
+    linkRoutes.requireDiskSpace();
     ledger.change(tx -> SignUp.request(tx, links, client, email, code));
     return Answers.ok();
   }

@@ -8,6 +8,11 @@ import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.Ports;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -46,7 +51,9 @@ class MoveIT {
 
   @BeforeAll
   static void start() throws IOException {
-    cell = new CellProcesses(folder, ProxiedTenant.PROXY_SETTINGS);
+    cell =
+        new CellProcesses(
+            folder, ProxiedTenant.PROXY_SETTINGS, Map.of("QUEEN_PROXY_JWT_SECRET", KEY));
     for (var name : PORTS.keySet()) {
       sql("postgres", "CREATE DATABASE \"" + name + '"');
       cell.tenantCommand("cell %s http://127.0.0.1:%d".formatted(name, PORTS.get(name)));
@@ -277,12 +284,22 @@ class MoveIT {
   }
 
   @Test
-  void aQueueKeyHoldsBackOnlyTheClustersThatUseIt() throws IOException {
+  void aQueueKeyHoldsBackOnlyTheClustersThatUseIt() throws Exception {
     int port = Ports.free();
     sql("postgres", "CREATE DATABASE keyed");
     cell.tenantCommand("cell keyed http://127.0.0.1:" + port);
     var spool = folder.resolve("keyed").toString();
-    cell.startBroker(port, "keyed", Map.of("QUEENCELL_QUEUE_KEY", KEY, "FILE_BUFFER_DIR", spool));
+    var size = Long.toString(128L << 20);
+    cell.startBroker(
+        port,
+        "keyed",
+        Map.of(
+            "QUEENCELL_QUEUE_KEY",
+            KEY,
+            "FILE_BUFFER_DIR",
+            spool,
+            "QUEENCELL_DATABASE_MAX_BYTES",
+            size));
     var plain = ProxiedTenant.create(cell, "plain", "keyed");
     plain.push("orders", "readable");
     plain.send("PUT", "/api/v1/kv/ns/key", "{'value':1,'ttlSeconds':3600}");
@@ -304,8 +321,35 @@ class MoveIT {
 
     move("plain", "bench");
     assertEquals(List.of("readable"), plain.take("orders"));
+    assertAFullDiskTakesNoTenant("keyed", "http://127.0.0.1:" + port, "plain");
     move("secretive", "right");
     assertEquals(List.of("sealed"), secretive.take("orders"));
+  }
+
+  /** Fills the disk of a cell, which then refuses a cluster of another cell and a stranger. */
+  private static void assertAFullDiskTakesNoTenant(String full, String url, String cluster)
+      throws Exception {
+    cell.tenantCommand("cell %s %s --capacity 1000000".formatted(full, url));
+    cell.control("PUT", "/api/cp/sign-up", "{\"mode\":\"open\"}");
+    assertEquals(200, signUp());
+    sql(
+        full,
+        "CREATE TABLE ballast WITH (fillfactor = 10) AS SELECT repeat(' ', 500) FROM generate_series(1, 8000)");
+    Await.until(
+        "the disk is full", () -> new ProxiedTenant(url, "", "none").get("/health").has("disk"));
+    assertEquals(409, signUp());
+    assertStays(cluster + " " + full, "its disk is nearly full");
+    cell.tenantCommand("cell %s %s --capacity 0".formatted(full, url));
+  }
+
+  private static int signUp() throws Exception {
+    var request =
+        HttpRequest.newBuilder(URI.create(cell.proxyUrl() + "/auth/sign-up"))
+            .header("Content-Type", "application/json")
+            .POST(BodyPublishers.ofString("{\"email\":\"new@new.test\"}"));
+    try (var http = HttpClient.newHttpClient()) {
+      return http.send(request.build(), BodyHandlers.discarding()).statusCode();
+    }
   }
 
   /**
