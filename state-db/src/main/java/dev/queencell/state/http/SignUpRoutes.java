@@ -53,12 +53,13 @@ record SignUpRoutes(Ledger ledger, Sessions sessions, Links links, LinkRoutes li
 
   private Object setRules(Context ctx) {
     var body = Field.body(ctx);
+    var contact = body.optional("contact");
     var wanted =
         new SignUp.Rules(
             body.required("mode").choice(SignUp.MODES),
             body.optional("plan").label(),
             body.optional("per_day").number(1, PER_DAY_MAX),
-            body.optional("contact").label(),
+            "".equals(contact.anyText()) ? "" : contact.label(),
             body.optional("terms").anyText());
     boolean newCode = body.optional("new_code").or(false).flag();
     var code = ledger.write(tx -> SignUp.set(tx, wanted, newCode));
