@@ -84,6 +84,7 @@ function Frame({ path, query }) {
       (inCluster || session.atBroker || section === "Cell") && shown(session, features),
   );
   const screen = path ? screens.find((each) => each.path === path) : screens[0];
+  const isRefused = cluster.error?.code === "cluster_suspended" && screen?.section !== "Cell";
   const main = useRef();
   useLayoutEffect(() => {
     main.current.focus({ preventScroll: true });
@@ -100,7 +101,8 @@ function Frame({ path, query }) {
         <${ClusterNotices} from=${cluster} />
         ${
           screen
-            ? html`<${Content} key=${screen.path} path=${screen.path} query=${query} features=${features} />`
+            ? !isRefused &&
+              html`<${Content} key=${screen.path} path=${screen.path} query=${query} features=${features} />`
             : html`<${Loaded} from=${cluster}>${missing}<//>`
         }
       </main>

@@ -45,7 +45,7 @@ final class CellProcesses implements AutoCloseable {
   private static final Duration DEADLINE = Duration.ofMinutes(3);
 
   final PostgresServer messages = PostgresServer.durable();
-  private final PostgresServer tenants = PostgresServer.disposable();
+  final PostgresServer tenants = PostgresServer.disposable();
   private final int statePort = Ports.free();
   private final int brokerPort = Ports.free();
   private final int proxyPort = Ports.free();
@@ -92,6 +92,17 @@ final class CellProcesses implements AutoCloseable {
   }
 
   void startState() {
+    startState(Map.of());
+  }
+
+  /** Stops the tenant-state service, and starts it with settings beside the cell's own. */
+  void restartState(Map<String, String> further) {
+    state.terminate();
+    state.exitCode(DEADLINE);
+    startState(further);
+  }
+
+  private void startState(Map<String, String> further) {
     state =
         keep(
             JavaProcess.ofClass("dev.queencell.state.StateMain")
@@ -106,6 +117,7 @@ final class CellProcesses implements AutoCloseable {
                 .env("QUEENCELL_EDGE_TOKEN", EDGE_TOKEN)
                 .env("QUEENCELL_PROXY_ADMIN_PORT", Integer.toString(proxyAdminPort))
                 .env(stateSettings)
+                .env(further)
                 .start());
     state.awaitReady();
   }

@@ -8,10 +8,8 @@ import com.microsoft.playwright.Page;
 import com.microsoft.playwright.options.AriaRole;
 import dev.queencell.http.token.Sha256;
 import dev.queencell.testsupport.Await;
-import java.io.IOException;
 import java.net.http.HttpRequest.BodyPublishers;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -62,7 +60,7 @@ class ConsoleAccountIT extends ConsoleFixture {
   }
 
   @Test
-  void aSuspendedTenantSeesTheReasonAndTheOperatorExportsItsMonth() throws IOException {
+  void aSuspendedTenantSeesTheReason() {
     var id = cell.control("GET", "/clusters/" + cluster.slug(), Map.of()).get("id").asString();
     var key =
         cell.control(
@@ -90,16 +88,10 @@ class ConsoleAccountIT extends ConsoleFixture {
             .statusCode());
     expectRefusal(403);
     open(VIEWER, "overview");
-    sees("the cluster is suspended: <b>unpaid</b>");
+    sees("The cluster is suspended: <b>unpaid</b>");
     look("suspended");
 
     cell.control("PUT", "/clusters/" + id + "/status", Map.of("status", "active"));
-    open(OPERATOR, "tenants");
-    look("tenants-idle");
-    press("Export month");
-    look("export-month");
-    var csv = Files.readString(page.waitForDownload(() -> confirm("Export")).path());
-    assertTrue(csv.contains(",%s,%s,bench,".formatted(cluster.slug(), id)), csv);
   }
 
   @Test
@@ -201,75 +193,66 @@ class ConsoleAccountIT extends ConsoleFixture {
   }
 
   @Test
-  void aColleagueJoinsByACopiedLink() {
-    var email = "invited@" + cluster.slug() + ".example";
-    open(ADMIN, "members");
-    press("Add member");
-    field("Email").fill(email);
-    confirm("Save");
-    var link = front().locator("pre").textContent();
-    look("link-shown");
-    press("Close");
-    assertThat(row(email).first()).containsText("Withdraw");
+  void aPlanWarnsADormantTenantWhichOperatorAndAdminSee() throws SQLException {
+    open(OPERATOR, "tenants?tab=plans");
+    press("New plan");
+    field("Code").fill("sleepy");
+    field("Idle days until a warning").fill("30");
+    field("Days from warning to removal").fill("14");
+    field("Default retention of completed messages in seconds").fill("7200");
+    look("plan-dormancy");
+    confirm("Create");
+    assertThat(row("Idle days until a warning").locator("[data-title=sleepy]")).hasText("30");
+    assertThat(row("Idle days until a warning").locator("[data-title=free]")).hasText("never");
+    assertThat(row("Default retention").locator("[data-title=sleepy]")).hasText("2 h");
 
-    openBrowser();
-    page.navigate(link);
-    field("New password").fill("a chosen password");
-    look("link");
-    press("Join");
-    assertThat(page.locator("aside footer")).containsText(email);
-    // The overview's calls that are under way find the session ended.
-    expectRefusal(401);
-    press("Sign out");
-    follow("Forgot your password?");
-    expectRefusal(409);
-    assertThat(button("Mail a link")).isVisible();
-    field("Email").fill(email);
-    press("Mail a link");
-    sees("ask an admin");
-    look("forgot");
-  }
-
-  @Test
-  void aStrangerSignsUpPushesWithThePrintedCallAndClosesTheTenant() throws Exception {
-    cell.control("PUT", "/sign-up", Map.of("mode", "open", "terms", "Be <b>kind</b>."));
-    openBrowser();
-    page.navigate(cell.processes.proxyUrl() + "/console");
-    follow("Sign up");
-    field("I accept these terms").check();
-    field("Email").fill("stranger@elsewhere.example");
-    look("sign-up");
-    press("Sign up");
-    sees("The operator will send you a link");
-    open(OPERATOR, "sign-ups");
-    assertThat(button("Show link")).isVisible();
-    look("sign-ups");
-    press("Show link");
-    var link = page.locator("dialog pre").textContent();
-
-    openBrowser();
-    page.navigate(link);
-    field("Name of your team").fill("Strangers");
-    field("New password").fill("a chosen password");
-    press("Join");
-    sees("A first push");
-    look("welcome");
-    var curl = new ProcessBuilder("sh", "-c", front().locator("pre").last().textContent()).start();
-    var pushed = new String(curl.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    assertTrue(pushed.contains("queued"), pushed);
-
-    // Polls that are under way find the tenant shut.
-    expectRefusal(401);
-    expectRefusal(403);
-    follow("Go to the console");
-    press("Delete account");
-    field("Delete").selectOption("tenant");
-    field("Password").fill("a chosen password");
-    look("leave");
-    press("Delete for good");
+    var admin = "admin@idle.example";
+    cell.control(
+        "POST",
+        "/bootstrap",
+        Map.of(
+            "tenant_slug",
+            "idle",
+            "plan",
+            "sleepy",
+            "admin_email",
+            admin,
+            "password",
+            ConsoleCell.PASSWORD));
+    cell.control(
+        "POST",
+        "/users",
+        Map.of(
+            "tenant_slug", "idle", "email", "gone@idle.example", "password", ConsoleCell.PASSWORD));
+    try (var session = cell.processes.tenants.dataSource("postgres").getConnection();
+        var sql = session.createStatement()) {
+      sql.execute(
+          "UPDATE queen_proxy.clusters SET created_at = now() - interval '40 days' WHERE slug = 'idle'");
+    }
     Await.until(
-        "the tenant is gone",
-        () -> cell.control("GET", "/tenants?search=strangers", Map.of()).get("tenants").isEmpty());
+        "the tenant is warned",
+        () -> cell.control("GET", "/tenants/idle", Map.of()).hasNonNull("dormant"));
+    open(OPERATOR, "tenants");
+    sees("idle is dormant");
+    field("Idle for at least, days").fill("30");
+    press("Search");
+    assertThat(row("")).hasCount(1);
+    assertThat(row("dormant")).containsText("none in 40 days");
+    look("tenants-idle");
+    follow("idle");
+    follow("Accounts");
+    sees("removed with all its data on");
+    assertThat(row(admin)).containsText("admin on idle");
+    look("tenant-accounts");
+    pressIn("gone@idle.example", "Delete account");
+    confirm("Delete for good");
+    assertThat(row("gone@idle.example")).hasCount(0);
+
+    // A look at the queues would end the warning.
+    cluster = new ConsoleCluster(cell, "idle");
+    open(admin, "keys");
+    sees("This tenant is dormant");
+    look("dormant");
   }
 
   private String takeKey() {

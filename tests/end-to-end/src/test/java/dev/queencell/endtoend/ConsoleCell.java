@@ -59,6 +59,8 @@ final class ConsoleCell implements AutoCloseable {
                 "bench",
                 "QUEENCELL_STATE_SAMPLE_MS",
                 "1000",
+                "QUEEN_PROXY_ROLLUP_MS",
+                "3000",
                 "QUEENCELL_STATE_POINTS_DIR",
                 folder.resolve("points").toString(),
                 "QUEENCELL_SQS_SECRET",

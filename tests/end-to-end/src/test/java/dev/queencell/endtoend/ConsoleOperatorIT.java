@@ -114,9 +114,12 @@ class ConsoleOperatorIT extends ConsoleFixture {
     sees("The slug acme is taken");
     expectRefusal(404);
     field("Slug").fill("globex");
+    field("Admin's email").fill("first@globex.example");
     look("tenant-new");
     confirm("Create");
     sees("Host: globex.localhost");
+    sees("/console/link#");
+    look("tenant-made");
     press("Close");
     assertThat(row("globex")).containsText("free");
     look("tenants");

@@ -10,7 +10,8 @@ const ROWS_MAX = 200;
 /**
  * `columns` are { title, cell(row), kind }, or false for none; a kind is "number", "wide" or
  * "buttons". `id(row)` keeps a row and its focus through a refresh. `empty` stands in for no rows.
- * `dense` keeps each row on one line. sorting.js says which columns can be sorted.
+ * `dense` keeps each row on one line, and `crowded` fits many columns. sorting.js says which
+ * columns can be sorted.
  */
 export function Table({
   label,
@@ -20,6 +21,7 @@ export function Table({
   empty,
   marked,
   dense,
+  crowded,
   size = ROWS_MAX,
 }) {
   const [wanted, setFirst] = useState(0);
@@ -35,7 +37,7 @@ export function Table({
       )}
     </tr>`;
   return html`
-    <div class="card table ${dense ? "dense" : ""}">
+    <div class="card table ${dense ? "dense" : ""} ${crowded ? "crowded" : ""}">
       <table aria-label=${label}>
         <thead><tr>${shown.map(columnHead)}</tr></thead>
         <tbody>${sorted(rows, shown).slice(first, end).map(line)}</tbody>

@@ -1,5 +1,5 @@
-// What every screen says above itself: a suspension, a block of pushes, quotas that run out.
-import { Strip, bytes, html, link } from "../kit.js";
+// What every screen says above itself: a suspension, a block of pushes, quotas that run out, dormancy.
+import { Strip, bytes, dateTime, html, link } from "../kit.js";
 import { termText, termTitle } from "./plan.js";
 
 /** @typedef {{ completed_bytes: number, backlog_bytes: number, dead_letter_bytes: number }} Held */
@@ -12,6 +12,7 @@ import { termText, termTitle } from "./plan.js";
  * @property {string | null} [push_block]
  * @property {Holdings | null} [holdings]
  * @property {{ limit: string, used: number, max: number }[]} [warnings]
+ * @property {{ removal_at: string | null } | null} [dormant]
  */
 
 /** @type {Record<string, string>} */
@@ -51,10 +52,22 @@ function blockOf({ push_block, status, status_reason }) {
   return `The operator has blocked them. Consumers still work. ${why}`;
 }
 
+/** @param {string | null} removalAt */
+export const removalText = (removalAt) =>
+  removalAt ? `Without activity it is removed with all its data on ${dateTime(removalAt)}.` : "";
+
+/** @param {{ of: Overview["dormant"] }} warning */
+export const Dormant = ({ of }) =>
+  of &&
+  html`
+    <${Strip} tone="warn" title="This tenant is dormant">
+      ${removalText(of.removal_at)} Any request to its queues counts as activity, also from the console.
+    <//>`;
+
 /** @param {{ from: { data?: Overview, error?: Error & { code?: string } } }} load */
 export function ClusterNotices({ from: { data = {}, error } }) {
   if (error?.code === "cluster_suspended") {
-    return html`<${Strip} tone="bad" title="Every call is refused">${error.message}<//>`;
+    return html`<${Strip} tone="bad" title="Every call is refused">${error.message.replace(/^the/, "The")}<//>`;
   }
   const block = blockOf(data);
   const near = (data.warnings ?? []).map(
@@ -65,6 +78,7 @@ export function ClusterNotices({ from: { data = {}, error } }) {
     data.push_block === "storage" && data.holdings && html`<${WhatHolds} of=${data.holdings} />`;
   const usage = html`<a class="button" href=${link("usage")}>See the usage</a>`;
   return html`
+    <${Dormant} of=${data.dormant} />
     ${block && html`<${Strip} tone="bad" title="Pushes are blocked">${block}${held}<//>`}
     ${near.length > 0 && html`<${Strip} tone="warn" title="A quota is running out" actions=${usage}>${near.join(" · ")}<//>`}`;
 }

@@ -47,11 +47,13 @@ aws sqs list-queues --region us-east-1 --endpoint-url '${location.origin}'`;
 
 const keyOf = (answer) => answer.key ?? answer.api_key;
 
-export const showKey = (answer, cluster, scopes = Object.keys(SCOPES)) =>
+/** `more` stands below the key. */
+export const showKey = (answer, cluster, scopes = Object.keys(SCOPES), more = null) =>
   openDialog(html`
     <${Dialog} title="The new key of ${cluster}">
       <${Strip} tone="warn" title="Copy the key now">It is shown this once. The cell keeps only its hash.<//>
       <${Code} text=${keyOf(answer)} />
+      ${more}
       <p>A first call, with the key in <code>KEY</code>:</p>
       <${Code} text=${firstCall(cluster, scopes)} />
       ${

@@ -1,25 +1,36 @@
-// The dialog in which people delete their account, and admins close their tenant.
-import { Dialog, Field, askWhoIAm, html, post, session } from "../kit.js";
+// The dialogs in which people delete their account, and admins close their tenant.
+import { Dialog, Field, Opens, askWhoIAm, html, post, session, useLoad } from "../kit.js";
 
-/** @param {{ password: string, what?: string }} values */
-async function leave({ password, what }) {
-  const close_tenant = what === "tenant" ? (await askWhoIAm()).tenant.slug : null;
-  await post("/auth/leave", { password, close_tenant });
-  location.assign("/console");
+/** @param {{ password: string, close_tenant?: string }} body */
+async function leave(body) {
+  await post("/auth/leave", body);
+  location.assign(`/console/?left=${body.close_tenant ? "tenant" : "account"}`);
 }
 
-const CHOICES = [
-  ["account", "My account"],
-  ["tenant", "The whole tenant"],
-];
+const Password = () => html`
+  <${Field} label="Your password" name="password" type="password" autocomplete="current-password" required />`;
 
-const choice = () => html`
-  <${Field} label="Delete" name="what" options=${CHOICES} value="account"
-    hint="With the tenant go all its clusters, messages, keys and accounts." />`;
+export function CloseTenant() {
+  /** @type {{ data?: { tenant: { slug: string } } }} */
+  const { data } = useLoad(askWhoIAm);
+  const slug = data?.tenant.slug;
+  return html`
+    <${Dialog} title="Close the tenant" action="Close for good" danger onSubmit=${leave}>
+      <p>All its clusters, queues, messages, keys and accounts are deleted, yours too. There is no way back.</p>
+      <${Field} label="Type ${slug ?? "its slug"} to confirm" name="close_tenant" required pattern=${slug} />
+      <${Password} />
+    <//>`;
+}
+
+const lastAdmin = () => html`
+  <p class="quiet">
+    A cluster's last admin must first name another admin, or${" "}
+    <${Opens} class="link" dialog=${CloseTenant}>close the whole tenant<//>.
+  </p>`;
 
 export const Leave = () => html`
   <${Dialog} title="Delete your account" action="Delete for good" danger onSubmit=${leave}>
-    <p>There is no way back.</p>
-    ${session.role === "admin" && choice()}
-    <${Field} label="Password" name="password" type="password" autocomplete="current-password" required />
+    <p>The account ${session.email} and its roles are deleted. Queues and keys stay. There is no way back.</p>
+    <${Password} />
+    ${session.role === "admin" && lastAdmin()}
   <//>`;

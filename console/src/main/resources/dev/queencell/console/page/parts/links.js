@@ -14,6 +14,11 @@ import {
   useLoad,
 } from "../kit.js";
 
+/** @param {{ link: string }} issued */
+export const LinkToCopy = ({ link }) => html`
+  <${Strip} tone="warn" title="Copy the link now">It works once, for whoever has it. Give it to this person alone.<//>
+  <${Code} text=${new URL(link, location.origin).href} />`;
+
 /**
  * Shows a link that must be copied; answers the notice for a mailed one.
  * @param {{ link: string | null, mailed: boolean }} issued
@@ -21,11 +26,7 @@ import {
  */
 export function showLink({ link, mailed }, email) {
   if (!link) return mailed ? `A link is on its way to ${email}.` : undefined;
-  openDialog(html`
-    <${Dialog} title="The link for ${email}">
-      <${Strip} tone="warn" title="Copy the link now">It works once, for whoever has it. Give it to this person alone.<//>
-      <${Code} text=${new URL(link, location.origin).href} />
-    <//>`);
+  openDialog(html`<${Dialog} title="The link for ${email}"><${LinkToCopy} link=${link} /><//>`);
   return null;
 }
 
@@ -49,8 +50,8 @@ export function Invitations({ path }) {
   const load = useLoad(() => get(`${path}/invitations`), [path]);
   /** @type {{ title: string, kind?: string, cell: (row: Row) => unknown }[]} */
   const columns = [
-    { title: "Invited", cell: (row) => row.email },
-    { title: "Role", cell: (row) => row.role },
+    { title: "Email", cell: (row) => row.email },
+    { title: "Invited as", cell: (row) => row.role },
     {
       title: "Actions",
       kind: "buttons",

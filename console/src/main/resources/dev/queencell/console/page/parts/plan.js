@@ -26,6 +26,13 @@ export const LIMITS = {
   max_dormant_days: ["Days from warning to removal", count],
 };
 
+/** The terms for which "unlimited" would not say what an empty value does. */
+const WITHOUT_VALUE = {
+  default_retention_seconds: "for ever",
+  max_idle_days: "never",
+  max_dormant_days: "never",
+};
+
 export const FEATURES = {
   kv: "Key-values",
   timers: "Timers",
@@ -42,7 +49,7 @@ export const planText = (plan, name) => termText(name, plan[name] ?? plan.featur
 
 export function termText(name, value) {
   if (FEATURES[name]) return value ? "on" : "off";
-  if (value == null) return name === "default_retention_seconds" ? "for ever" : "unlimited";
+  if (value == null) return WITHOUT_VALUE[name] ?? "unlimited";
   return LIMITS[name][1](value);
 }
 

@@ -4,6 +4,7 @@ import {
   Badge,
   Dialog,
   Field,
+  Strip,
   askWhoIAm,
   del,
   get,
@@ -16,6 +17,7 @@ import {
   session,
 } from "../kit.js";
 import { showKey } from "./keys.js";
+import { LinkToCopy } from "./links.js";
 import { FEATURES, LIMITS, planText, termTitle } from "./plan.js";
 
 /** Tone, name and effect. */
@@ -34,11 +36,24 @@ async function rereadClusters() {
   session.clusters = (await askWhoIAm().catch(() => session)).clusters;
 }
 
+/** Invites a new cluster's admin, and tells the outcome. A refusal must not cost the cluster's key. */
+async function inviteAdmin(cluster, email) {
+  try {
+    const path = route`/api/cp/clusters/${cluster}/members/invitations`;
+    const { link, mailed } = await post(path, { email, role: "admin" });
+    if (link) return html`<p>The invitation for ${email}:</p><${LinkToCopy} link=${link} />`;
+    return html`<p>${mailed ? `An invitation is on its way to ${email}.` : `${email} is admin now.`}</p>`;
+  } catch (error) {
+    return html`<${Strip} tone="bad" title="${email} is not invited">${error.message}<//>`;
+  }
+}
+
 /** Makes a tenant with its first cluster, or a further cluster of `tenant`. */
 export function Create({ plans, cells, tenant }) {
-  async function create(values) {
+  async function create({ admin_email, ...values }) {
     const body = {
       tenant_slug: tenant,
+      admin_email: (values.password && admin_email) || undefined,
       ...Object.fromEntries(Object.entries(values).filter(([, value]) => value)),
     };
     // The call would add the person to a tenant or cluster that has the slug already.
@@ -51,7 +66,9 @@ export function Create({ plans, cells, tenant }) {
     if (known) throw new Error(`The slug ${known.slug} is taken.`);
     const made = await post("/api/cp/bootstrap", body);
     await rereadClusters();
-    if (made.api_key) showKey(made, body.cluster_slug ?? body.tenant_slug);
+    const cluster = body.cluster_slug ?? body.tenant_slug;
+    const invited = admin_email && !values.password && (await inviteAdmin(cluster, admin_email));
+    if (made.api_key) showKey(made, cluster, undefined, invited);
   }
   const slug = { pattern: "[a-z0-9]([a-z0-9\\-]*[a-z0-9])?", maxlength: 63 };
   return html`
@@ -67,7 +84,8 @@ export function Create({ plans, cells, tenant }) {
       <${Field} label="Plan" name="plan" options=${plans.map(({ code }) => code)} value="free" />
       ${cells.length > 1 && html`<${Field} label="Cell" name="cell" options=${[["", "the one with most room"], ...cells.map((cell) => cell.slug)]} />`}
       <${Field} label="Admin's email" name="admin_email" type="email" placeholder="no account" />
-      <${Field} label="Admin's password" name="password" type="password" minlength="8" autocomplete="new-password" />
+      <${Field} label="Admin's password" name="password" type="password" minlength="8" autocomplete="new-password"
+        hint="Leave it empty to invite the admin by a link." />
     <//>`;
 }
 

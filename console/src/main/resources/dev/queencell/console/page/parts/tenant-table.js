@@ -1,5 +1,5 @@
 // Clusters of all tenants with their traffic and troubles: rows of /api/cp/standings.
-import { Badge, Strip, Table, bytes, count, html, link, some } from "../kit.js";
+import { Badge, Strip, Table, bytes, count, dateTime, html, link, some } from "../kit.js";
 import { Status } from "./tenant-dialogs.js";
 
 /**
@@ -18,7 +18,9 @@ import { Status } from "./tenant-dialogs.js";
  * @property {number | null} dead_letters
  * @property {number} refusals
  * @property {number | null} retained_bytes
+ * @property {string | null} last_activity_at
  * @property {number} idle_days
+ * @property {string | null} dormant_since
  */
 
 /** @typedef {{ standings: Standing[], total: number, next_offset: number | null, silent_cells: string[] }} Page */
@@ -34,6 +36,7 @@ function state({
   troubled_groups,
   refusals,
   dead_letters,
+  dormant_since,
 }) {
   const statuses = [...new Set([tenant_status, status ?? "active"])];
   const badges = [
@@ -43,8 +46,15 @@ function state({
       html`<a href=${link("groups", { cluster })}><${Badge} tone="bad">${some(troubled_groups, "group")} stuck<//></a> `,
     refusals && html`<${Badge} tone="warn">refused<//> `,
     dead_letters && html`<${Badge} tone="warn">dead letters<//> `,
+    dormant_since && html`<${Badge} tone="warn">dormant<//> `,
   ].filter(Boolean);
   return badges.length > 0 ? badges : html`<${Status} of="active" />`;
+}
+
+/** @param {Standing} row */
+function lastActivity({ last_activity_at: at, idle_days }) {
+  if (!at) return idle_days > 0 ? `none in ${some(idle_days, "day")}` : "none yet";
+  return html`<time datetime=${at} title=${dateTime(at)}>${idle_days > 0 ? `${some(idle_days, "day")} ago` : "within a day"}</time>`;
 }
 
 /**
@@ -81,7 +91,7 @@ const COLUMNS = [
   figure("Dead letters", "dead_letters"),
   figure("Refusals", "refusals"),
   figure("Stored", "retained_bytes", bytes),
-  figure("Idle", "idle_days", (days) => `${count(days)} d`),
+  { title: "Last activity", sort: "idle_days", kind: "number", cell: lastActivity },
 ];
 
 /**
@@ -92,7 +102,7 @@ export function TenantTable({ label, rows, sortable, empty }) {
   const columns = sortable ? COLUMNS : COLUMNS.map((column) => ({ ...column, sort: undefined }));
   /** @param {Standing} row */
   const id = (row) => `${row.tenant} ${row.cluster}`;
-  return html`<${Table} label=${label} columns=${columns} rows=${rows} id=${id} empty=${empty} />`;
+  return html`<${Table} label=${label} crowded columns=${columns} rows=${rows} id=${id} empty=${empty} />`;
 }
 
 /** @param {{ page: Page }} of */

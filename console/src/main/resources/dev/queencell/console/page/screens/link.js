@@ -2,30 +2,62 @@
 import { Code, Field, Form, Loaded, Strip, get, html, post, useLoad, useState } from "../kit.js";
 
 /** @typedef {{ kind: string, email: string, tenant_name: string }} Link */
+/** @typedef {{ mode: string, contact: string | null, terms: string | null, mail: boolean }} Offer */
 
-/** @param {{ title: string, children: unknown }} properties */
-const Page = ({ title, children }) => html`
-  <main class="sign-in">
+/** @returns {{ data?: Offer }} */
+const useOffer = () => useLoad(() => get("/auth/sign-up"));
+
+/** @param {{ title: string, wide?: boolean, children: unknown }} properties */
+const Page = ({ title, wide, children }) => html`
+  <main class="sign-in ${wide ? "wide" : ""}">
     <div class="brand"><img src="/console/icon.svg" alt="" /><h1>${title}</h1></div>
-    <div class="card">${children}</div>
+    <div class="card stack">${children}</div>
     <p><a href="/console/">Go to the console</a></p>
   </main>`;
+
+/** @param {{ of: Offer }} properties */
+const Contact = ({ of }) => of.contact && html`<p class="quiet">Contact: ${of.contact}</p>`;
+
+/** What the sign-in page offers to a person without a password. */
+export function WaysIn() {
+  const { data } = useOffer();
+  const join =
+    data?.mode === "off"
+      ? "Ask an admin or the operator for an invitation."
+      : html`<a href="/console/sign-up">Sign up</a>`;
+  return html`
+    <div>
+      <p><a href="/console/forgot">Forgot your password?</a></p>
+      ${data && html`<p class="quiet">No account? ${join}</p>`}
+    </div>`;
+}
 
 export function Forgot() {
   const [asked, setAsked] = useState(false);
   /** @param {{ email: string }} body */
   const ask = (body) => post("/auth/forgot", body).then(() => setAsked(true));
-  const form = html`
-    <${Form} action="Mail a link" onSubmit=${ask}>
-      <${Field} label="Email" name="email" inputmode="email" autocomplete="username" required />
-    <//>`;
-  const answer = html`
-    <${Strip} title="Look into your mail">If the address has an account, a link is on its way. It works for a day.<//>`;
-  return html`<${Page} title="Forgotten password">${asked ? answer : form}<//>`;
+  /** @param {Offer} offer */
+  function show(offer) {
+    if (!offer.mail) {
+      return html`
+        <p>This service sends no mail. Ask an admin of your team, or the operator, for a reset link.</p>
+        <${Contact} of=${offer} />`;
+    }
+    if (asked) {
+      return html`
+        <p role="status"><b>Check your mail.</b> If the address has an account, a link is on its way. It works for a day.</p>`;
+    }
+    return html`
+      <${Form} action="Mail a link" onSubmit=${ask}>
+        <${Field} label="Email" name="email" inputmode="email" autocomplete="username" required />
+      <//>`;
+  }
+  return html`<${Page} title="Forgotten password"><${Loaded} from=${useOffer()}>${show}<//><//>`;
 }
 
 export function UseLink() {
   const token = location.hash.slice(1);
+  /** @type {{ data?: Link, error?: Error & { status?: number } }} */
   const load = useLoad(() => post("/auth/link/look", { token }));
   const [key, setKey] = useState("");
   /** @param {{ password: string, name?: string }} values */
@@ -34,11 +66,18 @@ export function UseLink() {
     if (answer.key) setKey(answer.key);
     else location.replace("/console");
   }
-  if (key) return html`<${Page} title="Your queues are ready"><${Welcome} apiKey=${key} /><//>`;
+  if (key)
+    return html`<${Page} title="Your queues are ready" wide><${Welcome} apiKey=${key} /><//>`;
+  if (load.error?.status === 404) {
+    return html`
+      <${Page} title="This link does not work">
+        <p>It was used already, has expired, or was replaced by a newer one. Ask for a new link where you got this one.</p>
+      <//>`;
+  }
   /** @param {Link} link */
   const form = ({ kind, email, tenant_name }) => html`
     <${Form} action=${kind === "reset" ? "Save password" : "Join"} onSubmit=${save}>
-      ${kind === "invitation" && html`<p>You are invited to ${tenant_name}.</p>`}
+      ${kind === "invitation" && html`<p>You are invited to <b>${tenant_name}</b>.</p>`}
       ${kind === "sign_up" && html`<${Field} label="Name of your team" name="name" maxlength="200" required />`}
       <${Field} label="Email" value=${email} autocomplete="username" readonly />
       <${Field} label="New password" name="password" type="password" autocomplete="new-password" required
@@ -47,37 +86,28 @@ export function UseLink() {
   return html`<${Page} title="Choose a password"><${Loaded} from=${load}>${form}<//><//>`;
 }
 
-/** @typedef {{ mode: string, contact: string | null, terms: string | null, mail: boolean }} Offer */
-
 export function SignUp() {
   const [asked, setAsked] = useState(false);
-  const load = useLoad(() => get("/auth/sign-up"));
   /** @param {{ email: string, code?: string }} body */
   const ask = (body) => post("/auth/sign-up", body).then(() => setAsked(true));
   /** @param {Offer} offer */
-  function show({ mode, contact, terms, mail }) {
+  function step({ mode, terms, mail }) {
     if (mode === "off") return html`<p>Sign-up is closed.</p>`;
     const next = mail
       ? "A link is on its way to your address."
       : "The operator will send you a link.";
     if (asked)
-      return html`<${Strip} title="Confirm your address">${next} It works for a day. ${contact}<//>`;
+      return html`<p role="status"><b>Confirm your address.</b> ${next} It works for a day.</p>`;
     return html`
       <${Form} action="Sign up" onSubmit=${ask}>
         <${Field} label="Email" name="email" type="email" autocomplete="email" required />
         ${mode === "code" && html`<${Field} label="Invitation code" name="code" required />`}
-        ${terms && html`<p>${terms}</p><${Field} label="I accept these terms" type="checkbox" required />`}
-        ${contact && html`<p class="quiet">Contact: ${contact}</p>`}
+        ${terms && html`<p class="terms">${terms}</p><${Field} label="I accept these terms" type="checkbox" required />`}
       <//>`;
   }
-  return html`<${Page} title="Sign up"><${Loaded} from=${load}>${show}<//><//>`;
-}
-
-/** A link to the sign-up, while it is open. */
-export function SignUpLink() {
-  /** @type {{ data?: Offer }} */
-  const { data } = useLoad(() => get("/auth/sign-up"));
-  return data && data.mode !== "off" && html`<p><a href="/console/sign-up">Sign up</a></p>`;
+  /** @param {Offer} offer */
+  const show = (offer) => html`${step(offer)}<${Contact} of=${offer} />`;
+  return html`<${Page} title="Sign up"><${Loaded} from=${useOffer()}>${show}<//><//>`;
 }
 
 /** @param {{ apiKey: string }} properties */
@@ -87,10 +117,8 @@ function Welcome({ apiKey }) {
   -H 'Content-Type: application/json' \\
   -d '{"items":[{"queue":"hello","payload":{"n":1}}]}'`;
   return html`
-    <div class="stack">
-      <${Strip} tone="warn" title="Copy the key now">It is shown this once.<//>
-      <${Code} text=${apiKey} />
-      <p>A first push:</p>
-      <${Code} text=${push} />
-    </div>`;
+    <${Strip} tone="warn" title="Copy the key now">It is shown this once. The console makes further keys, also for SQS.<//>
+    <${Code} text=${apiKey} />
+    <p>A first push:</p>
+    <${Code} text=${push} />`;
 }

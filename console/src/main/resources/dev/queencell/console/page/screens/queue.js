@@ -98,6 +98,7 @@ function Found({ queue, queues, query }) {
     current: tab === chosen.tab,
   }));
   const about = [
+    ...(queue.sqs ? ["SQS queue"] : []),
     ...(isWorkQueue(queue) ? [`${queue.delivery} delivery`] : []),
     some(queue.partitions, "partition"),
     some(queue.groups.length, "group"),

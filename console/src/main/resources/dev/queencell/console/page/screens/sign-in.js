@@ -1,6 +1,6 @@
 // @ts-nocheck
-import { Field, Form, html, session, signIn } from "../kit.js";
-import { SignUpLink } from "./link.js";
+import { Field, Form, Strip, address, html, session, signIn } from "../kit.js";
+import { WaysIn } from "./link.js";
 
 const Account = () => html`
   <${Field} label="Email" name="email" inputmode="email" autocomplete="username" required />
@@ -10,20 +10,22 @@ const Token = () => html`
   <${Field} label="Token" name="token" type="password" required pattern=" *[!-~]+ *"
     hint="This broker asks for a JSON Web Token. The browser keeps it until you close the tab." />`;
 
+const FAREWELLS = new Map([
+  ["account", "Your account is deleted."],
+  ["tenant", "The tenant is closed. Its messages, keys and accounts are being deleted."],
+]);
+
 export default function SignIn({ onDone }) {
+  const farewell = FAREWELLS.get(address().query.left);
   return html`
     <main class="sign-in">
       <div class="brand"><img src="/console/icon.svg" alt="" /><h1>Queen Cell</h1></div>
+      ${farewell && html`<${Strip} role="status">${farewell}<//>`}
       <div class="card">
         <${Form} action="Sign in" onSubmit=${(values) => signIn(values).then(onDone)}>
           <${session.atBroker ? Token : Account} />
         <//>
       </div>
-      ${
-        !session.atBroker &&
-        html`
-        <p class="quiet"><a href="/console/forgot">Forgot your password?</a> No account? Ask an admin or the operator for an invitation.</p>`
-      }
-      ${!session.atBroker && html`<${SignUpLink} />`}
+      ${!session.atBroker && html`<${WaysIn} />`}
     </main>`;
 }

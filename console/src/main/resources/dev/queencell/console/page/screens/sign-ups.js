@@ -5,7 +5,10 @@ import {
   Field,
   Form,
   Loaded,
+  Opens,
   Screen,
+  Section,
+  Strip,
   Table,
   get,
   html,
@@ -13,33 +16,39 @@ import {
   openDialog,
   post,
   put,
+  refresh,
   useLoad,
 } from "../kit.js";
 import { showLink } from "../parts/links.js";
 
 /** @typedef {{ id: string, email: string }} Waiting */
+/** @typedef {{ mode: string, plan: string, per_day: number, contact: string, terms: string, waiting: Waiting[] }} Rules */
 
 const MODES = [
   ["off", "Closed"],
-  ["code", "Open with an invitation code"],
-  ["open", "Open to all who confirm their address"],
+  ["code", "With an invitation code"],
+  ["open", "Open to all"],
 ];
 
-/** @param {Record<string, string>} values */
-async function save({ contact, per_day, new_code, ...rest }) {
-  const body = {
-    ...rest,
-    contact: contact || null,
-    per_day: Number(per_day),
-    new_code: Boolean(new_code),
-  };
-  const { code } = await put("/api/cp/sign-up", body);
-  if (code)
-    openDialog(
-      html`<${Dialog} title="The invitation code, shown this once"><${Code} text=${code} /><//>`,
-    );
-  else notify("The rules are saved.");
+/** @param {object} changes */
+async function save(changes) {
+  const { code } = await put("/api/cp/sign-up", changes);
+  refresh();
+  if (!code) return notify("The rules are saved.");
+  openDialog(html`
+    <${Dialog} title="The invitation code">
+      <${Strip} tone="warn" title="Copy the code now">It is shown this once, and works until you replace it.<//>
+      <${Code} text=${code} />
+    <//>`);
 }
+
+/** @param {Record<string, string>} values */
+const saveForm = (values) => save({ ...values, per_day: Number(values.per_day) });
+
+const NewCode = () => html`
+  <${Dialog} title="Replace the invitation code" action="Replace" danger onSubmit=${() => save({ mode: "code", new_code: true })}>
+    <p>The present code stops working. Links that were asked for with it keep working.</p>
+  <//>`;
 
 /** @param {Waiting} row */
 const copy = ({ id, email }) =>
@@ -50,7 +59,7 @@ const copy = ({ id, email }) =>
 
 /** @type {{ title: string, kind?: string, cell: (row: Waiting) => unknown }[]} */
 const COLUMNS = [
-  { title: "Waiting for a link", cell: (row) => row.email },
+  { title: "Email", cell: (row) => row.email },
   {
     title: "Actions",
     kind: "buttons",
@@ -58,24 +67,43 @@ const COLUMNS = [
   },
 ];
 
-/** @param {{ mode: string, plan: string, per_day: number, contact: string, terms: string, waiting: Waiting[] }} rules */
-const show = ({ mode, plan, per_day, contact, terms, waiting }) => html`
-  ${waiting.length > 0 && html`<${Table} label="Requests" columns=${COLUMNS} rows=${waiting} />`}
-  <div class="card">
-    <${Form} action="Save" onSubmit=${save}>
-      <${Field} label="Sign-up" name="mode" options=${MODES} value=${mode} />
-      <${Field} label="Replace the invitation code" name="new_code" type="checkbox" />
-      <${Field} label="Plan" name="plan" value=${plan} required />
-      <${Field} label="Tenants in 24 hours" name="per_day" type="number" min="1" value=${per_day} required />
-      <${Field} label="Contact" name="contact" value=${contact} />
-      <${Field} label="Terms" name="terms" rows="5" maxlength="4096" value=${terms} />
+/** @param {{ waiting: Waiting[] }} rules */
+const Requests = ({ waiting }) => html`
+  <${Section} title="Waiting for a link" about="The cell sends no mail. Send each link to its address, which confirms the address.">
+    <${Table} label="Requests" columns=${COLUMNS} rows=${waiting} />
+  <//>`;
+
+const Unbounded = () => html`
+  <${Strip} tone="warn" title="A cell has no capacity, so it is never full">
+    Only the number of tenants in 24 hours bounds the sign-up.
+  <//>`;
+
+/** @param {[Rules, { mail: boolean }, { plans: { code: string }[] }, { cells: { capacity: number | null }[] }]} answers */
+const show = ([
+  { mode, plan, per_day, contact, terms, waiting },
+  { mail },
+  { plans },
+  { cells },
+]) => html`
+  ${mode !== "off" && cells.some(({ capacity }) => capacity === null) && html`<${Unbounded} />`}
+  ${!mail && waiting.length > 0 && html`<${Requests} waiting=${waiting} />`}
+  <div key="rules" class="card">
+    <${Form} action="Save" onSubmit=${saveForm}
+      buttons=${mode === "code" && html`<${Opens} dialog=${NewCode}>Replace the code<//>`}>
+      <div class="fields">
+        <${Field} label="Sign-up" name="mode" options=${MODES} value=${mode} />
+        <${Field} label="Plan" name="plan" options=${plans.map(({ code }) => code)} value=${plan} />
+        <${Field} label="Tenants in 24 hours" name="per_day" type="number" min="1" max="10000" value=${per_day} required />
+      </div>
+      <${Field} label="Contact" name="contact" maxlength="200" value=${contact} hint="Shown on the page, such as a mail address." />
+      <${Field} label="Terms" name="terms" rows="5" maxlength="4096" value=${terms} hint="Plain text, which a stranger must accept." />
     <//>
   </div>`;
 
+const PATHS = ["/api/cp/sign-up", "/auth/sign-up", "/api/cp/plans", "/api/cp/cells"];
+
 export default function SignUps() {
-  const load = useLoad(() => get("/api/cp/sign-up"));
-  return html`
-    <${Screen} title="Sign-up" about="Strangers make tenants at /console/sign-up, until the cells' capacity is reached.">
-      <${Loaded} from=${load}>${show}<//>
-    <//>`;
+  const load = useLoad(() => Promise.all(PATHS.map((path) => get(path))));
+  const about = html`Strangers make tenants at <a href="/console/sign-up" target="_blank">${location.origin}/console/sign-up</a>`;
+  return html`<${Screen} title="Sign-up" about=${about}><${Loaded} from=${load}>${show}<//><//>`;
 }

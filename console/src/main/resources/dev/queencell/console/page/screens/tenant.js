@@ -23,7 +23,9 @@ import {
   useLoad,
   usePoll,
 } from "../kit.js";
+import { Accounts } from "../parts/accounts.js";
 import { AuditLog } from "../parts/audit.js";
+import { Dormant } from "../parts/cluster-notices.js";
 import { KeyList, MakeKey } from "../parts/keys.js";
 import { Grant, MemberList } from "../parts/members.js";
 import { Move, MoveState } from "../parts/move.js";
@@ -117,7 +119,7 @@ function Invoice({ cluster, query: { month = thisMonth() } }) {
     <//>`;
 }
 
-const TABS = { Limits, Keys, Members, Invoice, Log: null };
+const TABS = { Limits, Keys, Members, Accounts, Invoice, Log: null };
 
 /** Reads how far the purge is; a look never begins one. */
 function Deletion({ path, slug }) {
@@ -191,6 +193,7 @@ export default function Tenant({ query }) {
       ${mayDelete && html`<${Opens} class="destroys" dialog=${Purge} of=${{ path, slug }}>Delete<//>`}`;
     return html`
       <${Screen} title=${name} about=${html`Tenant ${slug} <${Status} of=${status} />`} actions=${actions}>
+        <${Dormant} of=${tenant.dormant} />
         ${status === "deleting" && html`<${Deletion} path=${path} slug=${slug} />`}
         ${cells.length > 1 && cluster && status !== "deleting" && html`<${MoveState} cluster=${cluster} />`}
         <${Clusters} clusters=${clusters} plans=${plans} cells=${cells} chosen=${cluster} />

@@ -13,21 +13,17 @@ import {
   Strip,
   Table,
   Tabs,
-  bytes,
   count,
-  dateTime,
-  del,
   get,
   html,
   link,
-  notify,
   put,
-  refresh,
   useLoad,
   usePoll,
   useRef,
 } from "../kit.js";
 import { AuditLog } from "../parts/audit.js";
+import { OperatorNotices } from "../parts/operator-notices.js";
 import { TERMS, planText, termTitle } from "../parts/plan.js";
 import { ChangePlan, NewPlan } from "../parts/plan-dialog.js";
 import { Create } from "../parts/tenant-dialogs.js";
@@ -36,12 +32,6 @@ import { UsageExport } from "../parts/usage-export.js";
 
 const PAGE_ROWS = 100;
 const SINGLE_MESSAGES = "single_msgs_per_sec";
-const WARNINGS = {
-  cluster_monthly_quota_warning: "is near its monthly quota",
-  cluster_monthly_quota_blocked: "has used up its monthly quota",
-  cluster_storage_quota_warning: "is near its storage quota",
-  cluster_storage_quota_blocked: "has used up its storage quota",
-};
 
 function TenantList({ query }) {
   const { search, idle_days, sort, order, offset } = query;
@@ -110,17 +100,6 @@ function Plans({ plans }) {
     <${Table} label="Plans" columns=${columns} rows=${[SINGLE_MESSAGES, ...TERMS]} id=${String} />`;
 }
 
-function Warning({ message: { id, kind, payload, created_at } }) {
-  const dismiss = () => del(`/api/cp/outbox/${id}`).then(refresh, (error) => notify(error.message));
-  const use = kind.includes("storage")
-    ? `${bytes(payload.retained_bytes)} of ${bytes(payload.max_retained_bytes)}`
-    : `${count(payload.msgs)} of ${count(payload.monthly_msgs_quota)} messages`;
-  return html`
-    <${Strip} tone="warn" title="${payload.slug} ${WARNINGS[kind]}" actions=${html`<button onClick=${dismiss}>Dismiss</button>`}>
-      ${use} on ${dateTime(created_at)}
-    <//>`;
-}
-
 export default function Tenants({ query }) {
   const load = useLoad(async () =>
     Object.assign(
@@ -138,7 +117,7 @@ export default function Tenants({ query }) {
   return html`
     <${Screen} title="Tenants" actions=${actions}>
       <${Loaded} from=${load}>${({ plans, messages }) => html`
-        ${messages.filter(({ kind }) => WARNINGS[kind]).map((message) => html`<${Warning} key=${message.id} message=${message} />`)}
+        <${OperatorNotices} of=${messages} />
         <${Tabs} label="Views" tabs=${tabs} />
         ${!query.tab && html`<${TenantList} query=${query} />`}
         ${query.tab === "plans" && html`<${Plans} plans=${plans} />`}
