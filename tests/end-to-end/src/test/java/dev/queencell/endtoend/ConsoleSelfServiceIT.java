@@ -1,0 +1,303 @@
+package dev.queencell.endtoend;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.icegreen.greenmail.util.GreenMail;
+import com.icegreen.greenmail.util.ServerSetup;
+import com.microsoft.playwright.options.Cookie;
+import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Ports;
+import jakarta.mail.MessagingException;
+import jakarta.mail.internet.MimeMessage;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+
+/**
+ * A stranger joins, stays and leaves without the operator's shell: by mail, and by copied links.
+ */
+class ConsoleSelfServiceIT extends ConsoleFixture {
+  private static final Pattern LINK = Pattern.compile("http://\\S+/console/link#\\w+");
+  private static final String TEAM = "<b>Strängers</b>";
+  private static final String FIRST_PASSWORD = "a chosen password";
+  private static final String SECOND_PASSWORD = "a second password";
+
+  private String stranger;
+  private String colleague;
+  private String slug;
+  private String firstPush;
+  private List<Cookie> strangersSession;
+
+  @Test
+  void withMailTheOperatorOnlyOpensTheSignUpAndExportsTheMonth() throws Exception {
+    int port = Ports.free();
+    var smtp = new GreenMail(new ServerSetup(port, "127.0.0.1", "smtp"));
+    smtp.start();
+    try {
+      cell.processes.restartState(
+          Map.of(
+              "QUEENCELL_SMTP_HOST", "127.0.0.1",
+              "QUEENCELL_SMTP_PORT", Integer.toString(port),
+              "QUEENCELL_SMTP_TLS", "none",
+              "QUEENCELL_MAIL_FROM", "Queen Cell <cell@example.test>",
+              "QUEEN_PROXY_PUBLIC_URL", cell.processes.proxyUrl().toString()));
+      openSignUp("open");
+      askToSignUp(null);
+      sees("A link is on its way");
+      look("sign-up-asked");
+      confirmAndPush(linkIn(mail(smtp, stranger, "Confirm your address")));
+
+      invite();
+      sees("A link is on its way to " + colleague);
+      var former = join(linkIn(mail(smtp, colleague, "You are invited to " + TEAM)));
+      follow("Forgot your password?");
+      field("Email").fill(colleague);
+      look("forgot");
+      press("Mail a link");
+      sees("Check your mail");
+      reset(linkIn(mail(smtp, colleague, "Reset your password")), former);
+
+      nearTheQuota();
+      assertTrue(mail(smtp, stranger, slug + " is near its monthly quota").contains("4 of its 5"));
+      closeAndExport();
+    } finally {
+      smtp.stop();
+      cell.processes.restartState(Map.of());
+    }
+  }
+
+  @Test
+  void withoutMailOperatorAndAdminCopyTheLinks() throws Exception {
+    openSignUp("code");
+    var replaced = shown("sign-up-code");
+    press("Replace the code");
+    confirm("Replace");
+    var code = shown("sign-up-code");
+    assertNotEquals(replaced, code);
+    askToSignUp(code);
+    sees("The operator will send you a link");
+    open(OPERATOR, "sign-ups");
+    assertThat(row(stranger)).isVisible();
+    look("sign-ups");
+    pressIn(stranger, "Show link");
+    confirmAndPush(shown("link-shown"));
+
+    invite();
+    var invitation = shown("invitation-shown");
+    assertThat(row(colleague).first()).containsText("Withdraw");
+    look("invited");
+    var former = join(invitation);
+    follow("Forgot your password?");
+    sees("Ask an admin of your team");
+    look("forgot-without-mail");
+
+    showMembersToTheStranger();
+    pressIn(colleague, "Reset password");
+    confirm("Make link");
+    reset(shown("reset-shown"), former);
+
+    nearTheQuota();
+    press("Delete account");
+    field("Your password").fill(SECOND_PASSWORD);
+    look("leave");
+    press("Delete for good");
+    sees("Your account is deleted");
+    closeAndExport();
+  }
+
+  private void openSignUp(String mode) {
+    stranger = "stranger@%s.example".formatted(cluster.slug());
+    colleague = "colleague@%s.example".formatted(cluster.slug());
+    cell.control("PUT", "/plans/trial", Map.of("like", "free", "monthly_msgs_quota", 5));
+    cell.control("PUT", "/sign-up", Map.of("mode", "off", "contact", "former"));
+    assertEquals(
+        "",
+        cell.control("PUT", "/sign-up", Map.of("mode", "off", "contact", ""))
+            .get("contact")
+            .asString());
+    // Polls that are under way find a session ended, or the tenant shut.
+    List.of(401, 403).forEach(this::expectRefusal);
+    open(OPERATOR, "sign-ups");
+    field("Sign-up").selectOption(mode);
+    field("Plan").selectOption("trial");
+    field("Contact").fill("help@example.test");
+    field("Terms").fill("Be <b>kind</b>.\nNo warranty.");
+    page.waitForResponse("**/api/cp/sign-up", () -> press("Save"));
+  }
+
+  private void askToSignUp(String code) {
+    openBrowser();
+    page.navigate(cell.processes.proxyUrl() + "/console");
+    follow("Sign up");
+    sees("Be <b>kind</b>.");
+    sees("help@example.test");
+    field("I accept these terms").check();
+    field("Email").fill(stranger);
+    if (code != null) {
+      field("Invitation code").fill(code);
+    }
+    look("sign-up");
+    press("Sign up");
+  }
+
+  /** Ends in the new tenant's console. */
+  private void confirmAndPush(String link) throws Exception {
+    openBrowser();
+    page.navigate(link);
+    field("Name of your team").fill(TEAM);
+    field("New password").fill(FIRST_PASSWORD);
+    look("confirm");
+    press("Join");
+    sees("A first push");
+    look("welcome");
+    firstPush = front().locator("pre").last().textContent();
+    push();
+    follow("Go to the console");
+    assertThat(row("hello")).isVisible();
+    slug = page.locator("aside .brand small").textContent();
+
+    strangersSession = page.context().cookies();
+    var cookie = cookieOf(strangersSession);
+    for (var path : List.of("/api/v1/resources/queues", "/api/console/members", "/api/cp/usage")) {
+      var foreign =
+          cell.request(path).header("Cookie", cookie).header("x-queen-act-cluster", cluster.slug());
+      assertEquals(4, cell.send(foreign).statusCode() / 100, path);
+    }
+  }
+
+  private void push() throws Exception {
+    var curl = new ProcessBuilder("sh", "-c", firstPush).start();
+    var pushed = new String(curl.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertTrue(curl.waitFor() == 0 && pushed.contains("queued"), pushed);
+  }
+
+  private void invite() {
+    follow("Members");
+    press("Add member");
+    field("Email").fill(colleague);
+    confirm("Save");
+  }
+
+  /** Answers the colleague's session, and ends at the sign-in page of another browser. */
+  private List<Cookie> join(String link) {
+    openBrowser();
+    page.navigate(link);
+    sees("You are invited to " + TEAM);
+    field("New password").fill(FIRST_PASSWORD);
+    look("join");
+    press("Join");
+    assertThat(page.locator("aside footer")).containsText(colleague);
+    var session = page.context().cookies();
+
+    expectRefusal(404);
+    openBrowser();
+    page.navigate(link);
+    sees("This link does not work");
+    look("link-used");
+    follow("Go to the console");
+    sees("No account?");
+    look("sign-in-open");
+    return session;
+  }
+
+  /** Ends in the colleague's console. */
+  private void reset(String link, List<Cookie> former) {
+    openBrowser();
+    page.navigate(link);
+    field("New password").fill(SECOND_PASSWORD);
+    press("Save password");
+    assertThat(row("hello")).isVisible();
+    var ended = cell.request("/auth/me").header("Cookie", cookieOf(former));
+    assertEquals(401, cell.send(ended).statusCode());
+  }
+
+  private void nearTheQuota() throws Exception {
+    for (int i = 0; i < 3; i++) {
+      push();
+    }
+    var overview =
+        cell.request("/api/console/overview")
+            .header("Cookie", cookieOf(page.context().cookies()))
+            .header("x-queen-act-cluster", slug);
+    Await.value(
+        "the pushes are metered",
+        Duration.ofMinutes(1),
+        () -> cell.send(overview).body(),
+        body -> body.contains("\"used\":4"));
+    page.reload();
+    sees("Messages a month: 4 of 5");
+    look("quota");
+  }
+
+  private void closeAndExport() throws IOException {
+    showMembersToTheStranger();
+    press("Close the tenant");
+    field("Type %s to confirm".formatted(slug)).fill(slug);
+    field("Your password").fill(FIRST_PASSWORD);
+    look("close-tenant");
+    press("Close for good");
+    sees("The tenant is closed");
+    look("closed");
+    Await.until(
+        "the tenant is gone",
+        () -> cell.control("GET", "/tenants?search=" + slug, Map.of()).get("tenants").isEmpty());
+
+    open(OPERATOR, "tenants");
+    press("Export month");
+    look("export-month");
+    var csv = Files.readString(page.waitForDownload(() -> confirm("Export")).path());
+    assertTrue(csv.lines().anyMatch(line -> line.contains(slug) && line.contains(",trial,")), csv);
+  }
+
+  private static String cookieOf(List<Cookie> session) {
+    return "queen_session=" + session.getFirst().value;
+  }
+
+  private void showMembersToTheStranger() {
+    openBrowser();
+    page.context().addCookies(strangersSession);
+    page.navigate(cell.processes.proxyUrl() + "/console/members");
+  }
+
+  /** Takes the link or code of the open dialog, and closes the dialog. */
+  private String shown(String picture) {
+    var text = page.locator("dialog pre").textContent();
+    look(picture);
+    press("Close");
+    return text;
+  }
+
+  /** Waits for a mail, and answers its text. */
+  private static String mail(GreenMail smtp, String to, String subject) throws Exception {
+    var mails =
+        Await.value(
+            "the mail '%s' reaches %s".formatted(subject, to),
+            Duration.ofMinutes(1),
+            () ->
+                smtp.findReceivedMessages(
+                        user -> user.getEmail().equals(to), mail -> hasSubject(mail, subject))
+                    .toList(),
+            found -> !found.isEmpty());
+    return mails.getFirst().getContent().toString();
+  }
+
+  private static boolean hasSubject(MimeMessage mail, String subject) {
+    try {
+      return mail.getSubject().equals(subject);
+    } catch (MessagingException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  private static String linkIn(String mail) {
+    return LINK.matcher(mail).results().findFirst().orElseThrow().group();
+  }
+}
