@@ -1,3 +1,7 @@
--- By primary key. What else there is of a partition goes in the background.
-WITH gone AS (DELETE FROM queen.partitions WHERE id = ANY (?) RETURNING id)
+-- Reads the primary key backwards to each row's newest version. What else there is of a partition goes in the background.
+WITH gone AS (
+  DELETE FROM queen.partitions p
+  USING unnest(?::bigint[]) AS n (id)
+  WHERE p.ctid = (SELECT ctid FROM queen.partitions WHERE id = n.id ORDER BY generation DESC LIMIT 1)
+  RETURNING p.id)
 INSERT INTO queen.reclaims (partition_id) SELECT id FROM gone
