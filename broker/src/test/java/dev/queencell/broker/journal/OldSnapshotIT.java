@@ -34,7 +34,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * While another session holds a snapshot, PostgreSQL keeps every version of a row. The blocks that
- * a commit reads must not grow with them. {@code -Dcommits=150000} makes a measurement of it.
+ * a commit reads must not grow with them. {@code -Dcommits=150000} makes a measurement of it, and
+ * {@code -Dload} selects loads by a regular expression.
  */
 class OldSnapshotIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
@@ -87,28 +88,32 @@ class OldSnapshotIT {
 
   static Stream<Load> loads() {
     return Stream.of(
-        new Load("a cursor", "cursors", 1, (commit, n) -> commit.cursor(cursor(1, n))),
-        new Load("twenty cursors", "cursors", 20, OldSnapshotIT::twentyCursors),
-        new Load("a cursor with a rate", "cursors", 1, OldSnapshotIT::rate),
-        new Load("a renewed message", "open_messages", 1, OldSnapshotIT::renewal),
-        new Load("a partition", "partitions", 1, OldSnapshotIT::checkpoint),
-        new Load("a counter", "entries", 1, (commit, n) -> entry(commit, "c", n == 1 ? 1 : 0)),
-        new Load("a lock", "entries", 0, (commit, n) -> entry(commit, "l", n % 2 * 2 - 1)),
-        new Load(
-            "the namespace of a lock",
-            "entry_spaces",
-            0,
-            (commit, n) -> entry(commit, "n", n % 2 * 2 - 1)),
-        new Load(
-            "a namespace that grows", "entry_spaces", 1, (commit, n) -> entry(commit, "g", n, 1)),
-        new Load(
-            "the mark of entries",
-            "entry_marks",
-            1,
-            (commit, n) -> entry(commit, "m", n == 1 ? 1 : 0)),
-        new Load("the sum of traces", "trace_sums", 1, OldSnapshotIT::trace),
-        new Load("a replay job", "replay_jobs", 1, (commit, _) -> commit.replayJobs.add(JOB)),
-        new Load("the safe time", "safe_time", 1, OldSnapshotIT::safeTime));
+            new Load("a cursor", "cursors", 1, (commit, n) -> commit.cursor(cursor(1, n))),
+            new Load("twenty cursors", "cursors", 20, OldSnapshotIT::twentyCursors),
+            new Load("a cursor with a rate", "cursors", 1, OldSnapshotIT::rate),
+            new Load("a renewed message", "open_messages", 1, OldSnapshotIT::renewal),
+            new Load("a partition", "partitions", 1, OldSnapshotIT::checkpoint),
+            new Load("a counter", "entries", 1, (commit, n) -> entry(commit, "c", n == 1 ? 1 : 0)),
+            new Load("a lock", "entries", 0, (commit, n) -> entry(commit, "l", n % 2 * 2 - 1)),
+            new Load(
+                "the namespace of a lock",
+                "entry_spaces",
+                0,
+                (commit, n) -> entry(commit, "n", n % 2 * 2 - 1)),
+            new Load(
+                "a namespace that grows",
+                "entry_spaces",
+                1,
+                (commit, n) -> entry(commit, "g", n, 1)),
+            new Load(
+                "the mark of entries",
+                "entry_marks",
+                1,
+                (commit, n) -> entry(commit, "m", n == 1 ? 1 : 0)),
+            new Load("the sum of traces", "trace_sums", 1, OldSnapshotIT::trace),
+            new Load("a replay job", "replay_jobs", 1, (commit, _) -> commit.replayJobs.add(JOB)),
+            new Load("the safe time", "safe_time", 1, OldSnapshotIT::safeTime))
+        .filter(load -> load.name.matches(System.getProperty("load", ".*")));
   }
 
   @ParameterizedTest

@@ -25,6 +25,9 @@ class StaleStatisticsIT {
   private static final Pattern WHOLE_TABLE =
       Pattern.compile("Seq Scan|Index (Only )?Scan .*\n(?! *Index Cond)");
 
+  /** A name in the schema that is not called as a function. */
+  private static final Pattern TABLE = Pattern.compile("queen\\.\\w++(?!\\()");
+
   @BeforeAll
   static void migrate() throws SQLException {
     new Database(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()).migrate();
@@ -35,7 +38,9 @@ class StaleStatisticsIT {
       strings = {
         "journal/update_cursors",
         "journal/checkpoint_partitions",
+        "journal/delete_partitions",
         "journal/write_entries",
+        "journal/write_entry_spaces",
         "journal/open_messages",
         "retention/retention_sweep",
         "retention/reclaim_cursors",
@@ -54,7 +59,7 @@ class StaleStatisticsIT {
       statement.execute(
           "SET enable_hashjoin = off; SET enable_mergejoin = off; SET enable_seqscan = off;"
               + " SET plan_cache_mode = force_generic_plan");
-      for (var table : Pattern.compile("queen\\.\\w+").matcher(text).results().toList()) {
+      for (var table : TABLE.matcher(text).results().toList()) {
         statement.execute("ANALYZE " + table.group());
       }
       for (var sql : text.split(";", -1)) {
