@@ -29,8 +29,9 @@ final class TableCompaction implements CompactionTask {
    *
    * @param content the column that may be large
    * @param inlineBytesMax a larger value lies in the TOAST file
+   * @param columns the list of those that can be written
    */
-  record Table(String name, String content, int inlineBytesMax) {}
+  record Table(String name, String content, int inlineBytesMax, String columns) {}
 
   private record Shape(long pages, long toastBytes, long toastLiveBytes, long toastDeadBytes) {
     long toastGapBytes() {
@@ -89,7 +90,7 @@ final class TableCompaction implements CompactionTask {
   }
 
   private void move(Connection session) throws SQLException {
-    var tx = new Tx(session, SQL).onTables(table.name(), table.content());
+    var tx = new Tx(session, SQL).onTables(table.name(), table.content(), table.columns());
     long fromPage = Math.max(0, endPage - STEP_PAGES);
     int inline = table.inlineBytesMax();
     int bytesMin = hasGaps ? 0 : inline + 1;

@@ -1,7 +1,9 @@
 -- name: tables
 -- The tables of tenants' data that are large enough to give something back, the largest first.
 SELECT c.relname AS name, a.attname AS content,
-  CASE WHEN a.attstorage = 'e' THEN 8000 ELSE 1900 END AS inline_bytes_max
+  CASE WHEN a.attstorage = 'e' THEN 8000 ELSE 1900 END AS inline_bytes_max,
+  (SELECT string_agg(quote_ident(attname), ', ') FROM pg_attribute
+   WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped AND attgenerated = '') AS columns
 FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid
 WHERE c.relnamespace = 'queen'::regnamespace AND c.relkind = 'r'
   AND (regexp_replace(c.relname, '_\d+$', ''), a.attname) IN (
@@ -39,7 +41,8 @@ LOCK queen.%1$s IN EXCLUSIVE MODE;
 WITH sized AS (
   SELECT ctid, coalesce(pg_column_size(%2$s), 0) AS bytes
   FROM queen.%1$s
-  WHERE ctid >= format('(%%s,0)', ?1)::tid AND ctid < format('(%%s,0)', ?2)::tid AND age(xmin) > age(?3::bigint::text::xid8::xid)
+  WHERE ctid >= format('(%%s,0)', ?1::bigint)::tid AND ctid < format('(%%s,0)', ?2::bigint)::tid
+    AND age(xmin) > age(?3::bigint::text::xid8::xid)
 ), picked AS (
   SELECT ctid, bytes FROM (
     SELECT ctid, bytes, sum(bytes) OVER (ORDER BY ctid DESC) - bytes AS before FROM sized WHERE bytes >= ?4
@@ -48,9 +51,9 @@ WITH sized AS (
 ), gone AS (
   DELETE FROM queen.%1$s WHERE ctid = ANY (ARRAY(SELECT ctid FROM picked)) RETURNING *
 ), moved AS (
-  INSERT INTO queen.%1$s SELECT * FROM gone RETURNING ctid
+  INSERT INTO queen.%1$s (%3$s) SELECT %3$s FROM gone RETURNING ctid
 )
 SELECT coalesce(sum(bytes), 0)::bigint AS bytes,
   coalesce(sum(bytes) FILTER (WHERE bytes > ?6), 0)::bigint AS toast_bytes,
-  NOT EXISTS (SELECT FROM moved WHERE ctid >= format('(%%s,0)', ?1)::tid) AS lower
+  NOT EXISTS (SELECT FROM moved WHERE ctid >= format('(%%s,0)', ?1::bigint)::tid) AS lower
 FROM picked;
