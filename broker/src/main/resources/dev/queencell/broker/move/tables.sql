@@ -33,5 +33,5 @@ SELECT count(*) FROM (SELECT FROM queen.%s t WHERE %s LIMIT 1) one;
 
 -- name: delete_rows
 -- A bounded number, so that the writer never waits long for a row. A ctid is unique only within one partition, so
--- the condition is checked again.
-DELETE FROM queen.%1$s t WHERE ctid = ANY (ARRAY(SELECT ctid FROM queen.%1$s t WHERE %2$s LIMIT 5000)) AND %2$s;
+-- the condition is checked again; IS TRUE keeps the planner from reading all rows of the tenant for that.
+DELETE FROM queen.%1$s t WHERE ctid = ANY (ARRAY(SELECT ctid FROM queen.%1$s t WHERE %2$s LIMIT 5000)) AND (%2$s) IS TRUE;

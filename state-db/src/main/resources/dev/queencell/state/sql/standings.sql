@@ -14,8 +14,6 @@ WITH recent AS (
   FROM queen_proxy.refusal_minutes
   WHERE minute >= date_trunc('minute', now()) - interval '1 minute'
   GROUP BY cluster_id
-), active AS (
-  SELECT cluster_id, max(last_active_at) AS at FROM queen_proxy.usage_months GROUP BY cluster_id
 ), standings AS (
   SELECT t.slug AS tenant, t.name AS tenant_name, t.status AS tenant_status,
          c.slug AS cluster, c.status, p.code AS plan_code, l.slug AS cell, s.retained_bytes,
@@ -36,7 +34,9 @@ WITH recent AS (
   LEFT JOIN queen_proxy.storage_states s ON s.cluster_id = c.id
   LEFT JOIN queen_proxy.usage_months m
     ON m.cluster_id = c.id AND m.month = date_trunc('month', now() AT TIME ZONE 'UTC')::date
-  LEFT JOIN active a ON a.cluster_id = c.id
+  LEFT JOIN LATERAL (
+    SELECT last_active_at AS at FROM queen_proxy.usage_months
+    WHERE cluster_id = c.id AND last_active_at IS NOT NULL ORDER BY month DESC LIMIT 1) a ON true
   LEFT JOIN recent r ON r.cluster_id = c.id
   LEFT JOIN refused f ON f.cluster_id = c.id
   LEFT JOIN unnest(?1::uuid[], ?2::bigint[], ?3::bigint[], ?4::bigint[])

@@ -35,8 +35,9 @@ SELECT id AS tenant_id, slug, name, status,
        to_char(active.at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS last_activity_at
 FROM queen_proxy.tenants t
 CROSS JOIN LATERAL (
-  SELECT max(m.last_active_at) AS at
-  FROM queen_proxy.clusters c JOIN queen_proxy.usage_months m ON m.cluster_id = c.id
+  SELECT max((SELECT last_active_at FROM queen_proxy.usage_months
+              WHERE cluster_id = c.id AND last_active_at IS NOT NULL ORDER BY month DESC LIMIT 1)) AS at
+  FROM queen_proxy.clusters c
   WHERE c.tenant_id = t.id
 ) AS active
 WHERE slug > ?1 AND (?3::text IS NULL OR strpos(lower(slug || ' ' || name), lower(?3)) > 0)

@@ -75,7 +75,7 @@ SELECT c.id, c.slug, c.tenant_id, p.monthly_msgs_quota, coalesce(c.limit_overrid
 FROM queen_proxy.usage_months m
 JOIN queen_proxy.clusters c ON c.id = m.cluster_id
 JOIN queen_proxy.plans p ON p.id = c.plan_id
-WHERE m.cluster_id = ANY (?::uuid[])
+WHERE m.cluster_id = ANY (?1::uuid[]) AND c.id = ANY (?1::uuid[])
   AND m.month = date_trunc('month', now() AT TIME ZONE 'UTC')::date
   AND (m.blocked OR p.monthly_msgs_quota IS NOT NULL OR c.limit_overrides -> 'monthly_msgs_quota' IS NOT NULL)
 ORDER BY m.cluster_id
