@@ -82,7 +82,7 @@ called_with() {
   broker_gets QUEEN_KV_TRUSTED_PROXY true
   # The program and its arguments come last, in order.
   tail -n 8 "$FAKES/systemd-run.calls" | diff - <(printf '%s\n' -- /opt/jdk/bin/java -Xmx512m -XX:ActiveProcessorCount=2 \
-    "-Djava.io.tmpdir=$HOME_FOLDER/run/tmp" "-XX:ErrorFile=$HOME_FOLDER/run/broker-crash.log" -jar "$HOME_FOLDER/lib/broker.jar" '' | tail -n 8)
+    "-Djava.io.tmpdir=$HOME_FOLDER/run/broker.tmp" "-XX:ErrorFile=$HOME_FOLDER/run/broker-crash.log" -jar "$HOME_FOLDER/lib/broker.jar" '' | tail -n 8)
 }
 
 @test "a failing unit is started again, a stopped one has its deadline" {
@@ -103,9 +103,10 @@ since_boot() { awk -v plus="$1" '{printf "%d", $1 + plus}' /proc/uptime; }
 @test "after each failure in a row a unit waits twice as long, up to 30 s, as without systemd" {
   # While it sleeps, what status reads of the wait.
   fake sleep <<<"cat '$HOME_FOLDER/run/broker.wait' >>'$FOLDER/waits'"
+  mkdir -p "$HOME_FOLDER/run/broker.tmp/left"
   run backoff
   exits 0
-  [[ -z $output && ! -e $FAKES/sleep.calls ]]
+  [[ -z $output && ! -e $FAKES/sleep.calls && -z $(ls -A "$HOME_FOLDER/run/broker.tmp") ]]
   for _ in {1..12}; do backoff >>"$FOLDER/log"; done
   # Of the first 200 ms nothing is left.
   diff <(grep . "$FAKES/sleep.calls") <(printf '%s\n' 0.200 0.600 1.400 3.000 6.200 12.600 25.400 29.800 29.800 29.800 29.800)

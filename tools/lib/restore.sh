@@ -137,7 +137,7 @@ check_restored() {
   add_settings broker
   said=$(
     pass_environment "${UNIT_ENV[@]}"
-    as_account "${WITH_ENVIRONMENT[@]}" "$JAVA" "${CELL_JVM[@]}" --enable-native-access=ALL-UNNAMED "-Djava.io.tmpdir=$QUEENCELL_HOME/run/tmp" \
+    as_account "${WITH_ENVIRONMENT[@]}" "$JAVA" "${CELL_JVM[@]}" --enable-native-access=ALL-UNNAMED "-Djava.io.tmpdir=$QUEENCELL_HOME/run/broker.tmp" \
       -cp "$QUEENCELL_HOME/lib/broker.jar" dev.queencell.broker.RestoreCheck "$sealed" 2>&1 9>&-
   ) || die "$said"
   STEP_NOTE="$tenants tenants, ${said##*$'\n'}"

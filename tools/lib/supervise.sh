@@ -14,6 +14,7 @@
 #   NAME.restarts     how often it was started again
 #   NAME.exit         how it ended last
 #   NAME.wait         while it waits to be started again: for how many milliseconds in all
+#   NAME.tmp/         the process's temporary files, if it has the folder; emptied before each start
 #
 # A status of 0 is a wish to end, as for systemd's Restart=on-failure; any other status is a failure.
 # The process gets the supervisor's standard input. A listening socket there stays open between starts.
@@ -91,6 +92,8 @@ record restarts 0
 rm -f -- "$run_dir/$name".{exit,wait}
 
 until $stopping; do
+  # A killed service leaves its unpacked native libraries behind.
+  rm -rf -- "$run_dir/$name.tmp"/*
   began_s=$EPOCHSECONDS
   "$@" <&0 &
   child=$!

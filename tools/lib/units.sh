@@ -90,7 +90,7 @@ add_database() {
 }
 
 build_java_unit() {
-  local name=$1 jar=$QUEENCELL_HOME/lib/${1/%state/state-db}.jar logs
+  local name=$1 jar=$QUEENCELL_HOME/lib/${1/%state/state-db}.jar tmp=$QUEENCELL_HOME/run/$1.tmp logs
   logs=$(unit_log "$1")
   local -a flags=()
   case $name in
@@ -131,8 +131,8 @@ build_java_unit() {
   if [[ $name != state ]]; then UNIT_ENV+=("QUEENCELL_WARM_UP_MS=${QUEENCELL_WARM_UP_MS:-$WARM_UP_MS_DEFAULT}"); fi
   if [[ -r $QUEENCELL_HOME/conf/$name.jvm ]]; then mapfile -t flags <"$QUEENCELL_HOME/conf/$name.jvm"; fi
   # Native libraries are unpacked there, and /tmp may be closed to programs.
-  if [[ ! -d $QUEENCELL_HOME/run/tmp ]]; then mkdir -- "$QUEENCELL_HOME/run/tmp" && own "$QUEENCELL_HOME/run/tmp"; fi
-  flags+=("-Djava.io.tmpdir=$QUEENCELL_HOME/run/tmp" "-XX:ErrorFile=$QUEENCELL_HOME/run/$name-crash.log")
+  if [[ ! -d $tmp ]]; then mkdir -- "$tmp" && own "$tmp"; fi
+  flags+=("-Djava.io.tmpdir=$tmp" "-XX:ErrorFile=$QUEENCELL_HOME/run/$name-crash.log")
   if [[ ${QUEENCELL_AOT:-1} != 0 ]] && has_aot_cache "$name"; then flags+=("${AOT_FLAGS[@]}" "-XX:AOTCache=${jar%.jar}.aot"); fi
   UNIT_ARGV=("$QUEENCELL_JDK/bin/java" "${flags[@]}" -jar "$jar")
 }

@@ -142,7 +142,7 @@ bring_up() {
   begin_upgrade
   mark_unfinished_up
   FRESH=1
-  # A killed service leaves its unpacked native libraries behind.
+  # Each start of a service empties its own temporary folder; a home may also have one that all shared.
   rm -rf -- "$QUEENCELL_HOME/run/tmp"
   forget_replaced_databases
   step 'check ports and disk' check_room
