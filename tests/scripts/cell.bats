@@ -176,11 +176,13 @@ teardown() {
 
 @test "a killed process comes back by itself and the restart is counted" {
   broker=$(pid_of broker)
+  touch "$CELL_HOME/run/"{broker,proxy}.tmp/left
   kill -KILL "$broker" 2>/dev/null || skip 'this user may not kill it'
   eventually 60 pid_changed broker "$broker"
   eventually 60 all_well
   run kit status --json
   has '"restarts" : 1'
+  [[ ! -e $CELL_HOME/run/broker.tmp/left && -e $CELL_HOME/run/proxy.tmp/left ]]
 }
 
 @test "a client that connects while the proxy is stopped or killed is answered by the next proxy" {
@@ -411,6 +413,21 @@ begin_point() {
   nothing_runs "$OWN_HOME"
   run own status
   exits 4
+}
+
+@test "the manual names the bound of every file in the home" {
+  # The names in the first column of its table, where NAME is a process, and a folder stands for all in it.
+  mapfile -t listed < <(sed -n '/^## Files/,$p' "$ROOT/docs/bounds.md" | grep '^|' | cut -d'|' -f2 | grep -o '`[^`]*`' |
+    tr -d '`' | sed 's/NAME/@(pg|statepg|state|broker|proxy)/; s|/$|/*|')
+  files=$(find "$CELL_HOME" ! -type d -printf '%P\n' 2>/dev/null || true)
+  [[ $files == *log/broker.log* ]]
+  pattern="@($(IFS='|' && printf '%s' "${listed[*]}"))"
+  unlisted=$(while read -r file; do
+    # shellcheck disable=SC2053 # a pattern is meant
+    [[ $file == $pattern ]] || printf '%s\n' "$file"
+  done <<<"$files")
+  printf 'not in docs/bounds.md: %s\n' "$unlisted"
+  [[ -z $unlisted ]]
 }
 
 @test "down ends everything, keeps the data, and a second down has nothing to do" {
