@@ -19,7 +19,9 @@ BEGIN
   FOREACH tier IN ARRAY ARRAY['queue_minutes', 'queue_hours', 'queue_days'] LOOP
     EXECUTE format('CREATE TABLE %s (LIKE queue_minutes_0 INCLUDING DEFAULTS, PRIMARY KEY (queue_id, minute, slot))'
       ' PARTITION BY LIST (slot)', tier);
-    EXECUTE format('CREATE INDEX %1$s_minute ON %1$s (minute)', tier);
+    -- Only a statement that names this expression gets the index on time. In a slot without statistics the planner
+    -- would take a plain index for one queue's minutes too, and read all queues' rows for each queue.
+    EXECUTE format('CREATE INDEX %1$s_minute ON %1$s ((minute + 0))', tier);
   END LOOP;
 
   ALTER TABLE queue_minutes ATTACH PARTITION queue_minutes_0 FOR VALUES IN (0);

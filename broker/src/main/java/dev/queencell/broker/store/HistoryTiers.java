@@ -11,7 +11,12 @@ import java.util.List;
  */
 public final class HistoryTiers {
   private static final Statements SQL = Statements.beside(HistoryTiers.class);
+
+  /** The queues' indexes on time are on this expression, which keeps readers to the primary key. */
   private static final Tier.Column MINUTE =
+      new Tier.Column("minute + 0", Tier.Type.MINUTES_SINCE_EPOCH);
+
+  private static final Tier.Column CELL_MINUTE =
       new Tier.Column("minute", Tier.Type.MINUTES_SINCE_EPOCH);
 
   /** Spans of more than a day have buckets of an hour or more, and need no minutes. */
@@ -34,7 +39,7 @@ public final class HistoryTiers {
 
   /** One row a minute however many tenants there are, so these need not get coarser. */
   private static final Tier CELL_MINUTES =
-      Tier.ring("queen.cell_minutes", MINUTE, Duration.ofDays(90), Duration.ofDays(23));
+      Tier.ring("queen.cell_minutes", CELL_MINUTE, Duration.ofDays(90), Duration.ofDays(23));
 
   /** The finest first. */
   public static final List<Tier> ALL = List.of(MINUTES, HOURS, DAYS, CELL_MINUTES);

@@ -14,10 +14,10 @@ CROSS JOIN LATERAL (
   SELECT * FROM queen.queue_minutes WHERE queue_id = q.id AND minute >= ?3 AND minute < ?4
   UNION ALL
   SELECT * FROM queen.queue_hours WHERE queue_id = q.id AND minute > ?3 - 60 AND minute < ?4
-    AND (SELECT max(minute) FROM queen.queue_hours WHERE minute < ?4) > ?3 - 60
+    AND (SELECT max(minute + 0) FROM queen.queue_hours WHERE minute + 0 < ?4) > ?3 - 60
   UNION ALL
   SELECT * FROM queen.queue_days WHERE queue_id = q.id AND minute > ?3 - 1440 AND minute < ?4
-    AND (SELECT max(minute) FROM queen.queue_days WHERE minute < ?4) > ?3 - 1440
+    AND (SELECT max(minute + 0) FROM queen.queue_days WHERE minute + 0 < ?4) > ?3 - 1440
 ) m
 WHERE (?5::uuid IS NULL OR q.tenant = ?5::uuid)
   AND (?6::text IS NULL OR q.name = ?6::text)

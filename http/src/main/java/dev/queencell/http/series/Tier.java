@@ -54,7 +54,7 @@ public record Tier(
     UTC_DATE
   }
 
-  /** A column with a time. */
+  /** A column with a time, or the expression by which that column is indexed. */
   public record Column(String name, Type type) {
     Object valueOf(Instant time) {
       return switch (type) {
