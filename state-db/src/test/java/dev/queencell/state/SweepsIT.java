@@ -92,7 +92,12 @@ class SweepsIT extends FrontFixture {
         SELECT id, current_date - age AS day FROM clusters, unnest('{4000,3900,3000}'::int[]) AS age WHERE slug = 'acme';
         INSERT INTO usage_months (cluster_id, month) SELECT id, date_trunc('month', day) FROM ages;
         INSERT INTO storage_days SELECT id, day, 0, 5, 5, day FROM ages;
-        INSERT INTO operations (at, actor, action) SELECT day, 'control_plane', 'plan_assigned' FROM ages""");
+        INSERT INTO operations (at, actor, action) SELECT day, 'control_plane', 'plan_assigned' FROM ages;
+        INSERT INTO usage_days (cluster_id, day, op_class) SELECT id, day, 'read' FROM ages""");
+    pass(0);
+    assertEquals(3, state.count("SELECT count(*) FROM queen_proxy.usage_months"), "days need them");
+    assertEquals(3, state.count("SELECT count(*) FROM queen_proxy.storage_days"));
+    state.execute("DELETE FROM queen_proxy.usage_days WHERE day < current_date - 3660");
     pass(0);
     assertEquals(1, state.count("SELECT count(*) FROM queen_proxy.usage_months"));
     assertEquals(2, state.count("SELECT count(*) FROM queen_proxy.storage_days"));

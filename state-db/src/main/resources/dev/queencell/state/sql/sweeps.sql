@@ -60,17 +60,20 @@ WHERE id = ANY (ARRAY(
   ORDER BY at LIMIT ?));
 
 -- name: plan_changes
--- operations_at
+-- operations_at. Like the next two sweeps, keeps what the oldest day of usage needs, which no jump of the clock expires.
 DELETE FROM queen_proxy.operations
 WHERE id = ANY (ARRAY(
-  SELECT id FROM queen_proxy.operations WHERE at < now() - make_interval(days => ?)
+  SELECT id FROM queen_proxy.operations
+  WHERE at < least(now() - make_interval(days => ?), (SELECT min(day) FROM queen_proxy.usage_days))
   ORDER BY at LIMIT ?));
 
 -- name: months
 -- usage_months_month. A month counts from its end.
 DELETE FROM queen_proxy.usage_months
 WHERE ctid = ANY (ARRAY(
-  SELECT ctid FROM queen_proxy.usage_months WHERE month < current_date - 31 - ?::int ORDER BY month LIMIT ?));
+  SELECT ctid FROM queen_proxy.usage_months
+  WHERE month < least(current_date - ?::int, (SELECT min(day) FROM queen_proxy.usage_days)) - 31
+  ORDER BY month LIMIT ?));
 
 -- name: storage_days
 -- storage_days_day, then the primary key. A row holds until the cluster's next one, so it stays while it tells the
@@ -78,10 +81,10 @@ WHERE ctid = ANY (ARRAY(
 DELETE FROM queen_proxy.storage_days
 WHERE ctid = ANY (ARRAY(
   SELECT ctid FROM queen_proxy.storage_days s
-  WHERE day < current_date - ?1::int
+  WHERE day < least(current_date - ?1::int, (SELECT min(day) FROM queen_proxy.usage_days))
     AND (last_bytes = 0
          OR (SELECT min(day) FROM queen_proxy.storage_days WHERE cluster_id = s.cluster_id AND day > s.day)
-            < current_date - ?1::int)
+            < least(current_date - ?1::int, (SELECT min(day) FROM queen_proxy.usage_days)))
   ORDER BY day LIMIT ?2));
 
 -- name: accounts
