@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Climbs a ladder over the number of tenants, one measured point each, and says how many fit into the
-# cell and what one costs. `measure.jar capacity` decides which point comes next and what the points
-# say together; this script runs the points.
+# cell for a year and what one costs. `measure.jar capacity` decides which point comes next and what the
+# points say together; this script runs the points.
 # shellcheck source=/dev/null # checked on its own
 source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh"
 
@@ -15,12 +15,14 @@ Usage: tools/capacity.sh [OPTIONS] [-- LOADER-OPTIONS…]
 
 Measures more and more tenants of one plan, with limits enforced, until a step fails; then tries
 numbers between. A step passes when every message is delivered, no request is shed, refused or fails,
-and p99 holds for all messages and for the worst tenants. Ends with one sentence, a table of what a
-tenant costs, and report.html. The tenants that it makes stay in the cell.
+and p99 holds for all messages and for the worst tenants. Ends with one sentence on how many fit for
+a year, by CPU, memory and disk, with a table of what a tenant costs, and with report.html. The
+tenants that it makes stay in the cell.
 
   --plan CODE         the tenants' plan, which gives their loads        (default free)
   --p99-ms MS         how late messages may be at p99                   (default 250)
   --price AMOUNT      what the cell costs a month
+  --disk GIB          the disk to plan for     (default: what is free for the cell's own PostgreSQL)
   --target WHAT       proxy, broker or both                             (default proxy)
   --mix SHARES        percentages of the tenants            (default idle=90,active=9,limit=1)
                       silent: no connection; idle: a consumer waits; active: sends at 60% of
@@ -50,7 +52,8 @@ begin() {
 provision_all() { step "read the plan $OPT_PLAN" read_setting; }
 
 read_setting() {
-  local -a bounds=(--proxy-admin-url "http://127.0.0.1:$QUEENCELL_PORT_PROXY_ADMIN")
+  local -a bounds=(--proxy-admin-url "http://127.0.0.1:$QUEENCELL_PORT_PROXY_ADMIN" --cell-mem "$QUEENCELL_PLANNED_MEM")
+  add_given bounds disk
   "$QUEENCELL_ROOT/tools/tenant.sh" --home "$POINT_HOME" --json plans >"$WORK/plans.json" || die "the cell's plans can't be read"
   if [[ $QUEENCELL_PG_MODE != external ]]; then bounds+=(--disk-of "$POINT_HOME/pg"); fi
   STEP_NOTE=$(measure_jar capacity setting --out "$OUT" --plans "$WORK/plans.json" "${bounds[@]}" 2>"$WORK/error") ||
@@ -67,7 +70,7 @@ measure_next() {
   step "${!#}" measure_point "${!#}" 1 "${TENANT_LOAD[@]}" -tenants-file "$POINT_HOME/$TENANTS_FILE" "${AFTER[@]}" "${@:2:$#-2}"
 }
 
-series_options ladder 'plan= p99-ms= price= target= mix= tenant-rate= tenants= from= to= factor= step= refine= --' "$@"
+series_options ladder 'plan= p99-ms= price= disk= target= mix= tenant-rate= tenants= from= to= factor= step= refine= --' "$@"
 refuse_loader_options 'mode|tenants|tenants-file|active-tenants|active-fraction|busy-tenants|busy-rate'
 : "${OPT_PLAN:=free}"
 if [[ ! $OPT_PLAN =~ ^[a-z0-9][a-z0-9-]{0,34}$ ]]; then wrong_use "--plan is '$OPT_PLAN'; it takes the code of a plan, see tools/tenant.sh plans"; fi
@@ -76,6 +79,7 @@ case ${OPT_TARGET:=proxy} in
   both) TARGETS=proxy,broker ;;
   *) wrong_use "--target is '$OPT_TARGET'; it takes proxy, broker or both" ;;
 esac
+if [[ -n $OPT_DISK ]]; then check_decimal --disk "$OPT_DISK"; fi
 if [[ -n $OPT_REFINE ]]; then check_whole --refine "$OPT_REFINE" 0 10; fi
 if [[ -n $OPT_TENANTS ]]; then
   if [[ -n $OPT_FROM$OPT_TO$OPT_FACTOR$OPT_STEP ]]; then wrong_use '--tenants goes without --from, --to, --step and --factor'; fi

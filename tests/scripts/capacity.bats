@@ -28,10 +28,10 @@ teardown_file() { own down --purge >/dev/null 2>&1 || true; }
 
 @test "a ladder of one step ends in a sentence, a table of costs and a report" {
   run "$ROOT/tools/capacity.sh" --home "$OWN_HOME" --no-build --out "$FOLDER/capacity" --force --tenants 12 \
-    --mix silent=25,idle=25,active=50 --seconds 2 --warmup 0 --drain 60 --p99-ms 60000 --price 6 3>&-
+    --mix silent=25,idle=25,active=50 --seconds 2 --warmup 0 --drain 60 --p99-ms 60000 --price 6 --disk 500 3>&-
   exits 0
-  has '12 tenants of the plan free fit through the proxy, 6 of them sending'
-  jq -e '.connectionsMax > 100' "$FOLDER/capacity/capacity-setting.json"
+  has '12 tenants of the plan free fit for a year through the proxy, 6 of them sending'
+  jq -e '.connectionsMax > 100 and .retentionSeconds == 86400 and .freeDiskBytes > 5e11' "$FOLDER/capacity/capacity-setting.json"
   has 'An average tenant costs 0.5 a month.'
   [[ $(jq '.tenants | length' "$FOLDER/capacity/proxy-12.json") == 9 ]]
   grep -q 'data-figure="capacity-1"' "$FOLDER/capacity/report.html"

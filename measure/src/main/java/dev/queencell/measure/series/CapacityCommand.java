@@ -3,6 +3,8 @@ package dev.queencell.measure.series;
 import dev.queencell.cell.api.Api;
 import dev.queencell.cell.output.Csv;
 import dev.queencell.cell.output.Json;
+import dev.queencell.cell.plan.Budget;
+import dev.queencell.cell.plan.CellPlan;
 import dev.queencell.measure.file.JsonFile;
 import dev.queencell.measure.file.Numbers;
 import dev.queencell.measure.point.Point;
@@ -19,6 +21,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -34,6 +37,7 @@ public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
   private static final String SETTING_FILE = "capacity-setting.json";
   private static final String ALONE = "cost-alone";
   private static final String IDLE = "cost-idle";
+  private static final long GIB = 1L << 30;
   private static final double TENANTS_MAX = 100_000;
   private static final Duration METRICS_DEADLINE = Duration.ofSeconds(30);
   private static final Pattern CONNECTIONS_MAX =
@@ -102,15 +106,27 @@ public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
       @Option(names = "--out", required = true) Path out,
       @Option(names = "--plans", required = true) Path plans,
       @Option(names = "--disk-of", description = "A folder on the database's disk.") Path disk,
+      @Option(names = "--disk", description = "The disk's GiB, instead.") Double diskGib,
+      @Option(names = "--cell-mem", defaultValue = "0") double cellMemoryGib,
       @Option(names = "--connections-max") Long given,
       @Option(names = "--proxy-admin-url", description = "Tells --connections-max.")
           String proxyAdminUrl)
       throws IOException, InterruptedException {
     var connectionsMax = proxyAdminUrl == null ? given : connectionsMax(proxyAdminUrl);
     var plan = folder(out).plan(CapacityPlan.class);
-    var freeBytes = disk == null ? null : Long.valueOf(Files.getFileStore(disk).getUsableSpace());
+    Long freeBytes = null;
+    long sizeBytes = Long.MAX_VALUE;
+    if (diskGib != null) {
+      sizeBytes = (long) (diskGib * GIB);
+      freeBytes = sizeBytes;
+    } else if (disk != null) {
+      sizeBytes = Files.getFileStore(disk).getTotalSpace();
+      freeBytes = Files.getFileStore(disk).getUsableSpace();
+    }
+    long reservedBytes = reservedBytes(sizeBytes, cellMemoryGib);
     try {
-      var setting = CapacitySetting.of(plan, JsonFile.read(plans), freeBytes, connectionsMax);
+      var setting =
+          CapacitySetting.of(plan, JsonFile.read(plans), freeBytes, reservedBytes, connectionsMax);
       JsonFile.write(out.resolve(SETTING_FILE), setting);
       print(
           "an active tenant sends %s/s, one at its limit %s/s%n"
@@ -118,6 +134,17 @@ public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
     } catch (IllegalArgumentException e) {
       throw new ParameterException(spec.commandLine(), e.getMessage(), e);
     }
+  }
+
+  /** The WAL of both servers, and the free space at which the broker begins to refuse pushes. */
+  private static long reservedBytes(long diskBytes, double cellMemoryGib) {
+    var plan = CellPlan.of(Budget.of(0, cellMemoryGib, Budget.Host.here()));
+    long walMib =
+        Stream.of("pg", "statepg")
+            .map(unit -> plan.serverSettings(unit).get("max_wal_size"))
+            .mapToLong(size -> Long.parseLong(size.replace("MB", "")))
+            .sum();
+    return (walMib << 20) + Math.min(diskBytes / 8, 2 * GIB);
   }
 
   /** The most connections that the proxy takes; null when its metrics don't tell. */
@@ -195,7 +222,9 @@ public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
     write(folder, plan);
     var ladders = ladders(folder, plan);
     print(CapacityText.render(CapacityText.steps(ladders)) + "\n");
-    ladders.forEach(ladder -> print(ladder.answer() + "\n"));
+    for (var ladder : ladders) {
+      print(new CapacityAnswer(ladder, costs(folder, plan, ladder)).text() + "\n");
+    }
     var costs = costs(folder, plan, ladders.getFirst());
     if (costs.isPresent()) {
       print("\n" + CapacityText.render(CapacityText.costs(costs.get())) + "\n");
@@ -212,12 +241,13 @@ public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
     var answers = findings.putArray("answers");
     var steps = new ArrayList<Map<String, Object>>();
     for (var ladder : ladders) {
+      var answer = new CapacityAnswer(ladder, costs(folder, plan, ladder));
       answers
           .addObject()
           .put("target", ladder.target())
-          .put("tenants", ladder.fit().map(TenantLadder.Step::tenants).orElse(null))
-          .put("limitedBy", ladder.limit().map(TenantLadder.Step::cause).orElse(null))
-          .put("text", ladder.answer());
+          .put("tenants", answer.tenants().orElse(null))
+          .put("limitedBy", answer.limitedBy().orElse(null))
+          .put("text", answer.text());
       ladder.steps().forEach(step -> steps.add(row(ladder.target(), step)));
     }
     findings.putPOJO("steps", steps).putPOJO("stepTable", CapacityText.steps(ladders));

@@ -9,8 +9,9 @@ import tools.jackson.databind.JsonNode;
  *
  * @param activePerSec messages that an active tenant sends
  * @param limitPerSec messages that a tenant at its plan's limit sends
- * @param retentionSeconds how long the tenants' plan lets messages stay
+ * @param retentionSeconds how long a new queue of the tenants' plan keeps completed messages
  * @param retainedBytesMax how much the plan lets one tenant store
+ * @param reservedDiskBytes of the free disk, for WAL and the room above the first water mark
  * @param connectionsMax how many connections the proxy accepts
  */
 record CapacitySetting(
@@ -19,6 +20,7 @@ record CapacitySetting(
     Long retentionSeconds,
     Long retainedBytesMax,
     Long freeDiskBytes,
+    Long reservedDiskBytes,
     Long connectionsMax) {
   /** A single message takes a push, a pop and an acknowledgement. */
   private static final double REQUESTS_PER_MESSAGE = 3;
@@ -38,7 +40,11 @@ record CapacitySetting(
    * @throws IllegalArgumentException when the plan is not there, or gives no rate
    */
   static CapacitySetting of(
-      CapacityPlan plan, JsonNode plans, Long freeDiskBytes, Long connectionsMax) {
+      CapacityPlan plan,
+      JsonNode plans,
+      Long freeDiskBytes,
+      long reservedDiskBytes,
+      Long connectionsMax) {
     var limits = find(plan.tenantPlan(), plans);
     double carried =
         Math.min(
@@ -57,9 +63,10 @@ record CapacitySetting(
     return new CapacitySetting(
         active,
         Double.isInfinite(carried) ? active : Math.floor(carried * 100) / 100,
-        bound(limits.path("max_retention_seconds")),
+        retentionSeconds(limits),
         bound(limits.path("max_retained_bytes")),
         freeDiskBytes,
+        reservedDiskBytes,
         connectionsMax);
   }
 
@@ -77,6 +84,15 @@ record CapacitySetting(
       codes.add(plan.path("code").asString(""));
     }
     throw new IllegalArgumentException("--plan is '%s'; the cell has %s".formatted(code, codes));
+  }
+
+  /** Without a default, queues keep their messages for ever, whatever the longest retention is. */
+  private static Long retentionSeconds(JsonNode limits) {
+    long seconds = limits.path("default_retention_seconds").asLong(0);
+    var longest = bound(limits.path("max_retention_seconds"));
+    return seconds == 0
+        ? null
+        : Long.valueOf(longest == null ? seconds : Math.min(seconds, longest));
   }
 
   private static Long bound(JsonNode limit) {

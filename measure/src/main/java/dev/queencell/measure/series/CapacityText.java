@@ -12,6 +12,7 @@ final class CapacityText {
   /** The part of the tenants that fit which a cell should be given, to leave room for bursts. */
   private static final double CAPACITY_SHARE = 0.8;
 
+  private static final double HOUR_SECONDS = 3_600;
   private static final List<String> SIZES = List.of("B", "KiB", "MiB", "GiB", "TiB");
 
   private CapacityText() {}
@@ -62,13 +63,16 @@ final class CapacityText {
   /** The costs; the first row is the heading. */
   static List<List<String>> costs(TenantCosts costs) {
     var rows = new ArrayList<List<String>>();
-    rows.add(List.of("cost of", "millicores", "memory", "disk", "price a month"));
+    rows.add(
+        List.of(
+            "cost of", "millicores", "memory", "disk a day", "disk after a year", "price a month"));
     for (var cost : costs.rows()) {
       rows.add(
           List.of(
               cost.of(),
               digits(cost.cores() * 1000),
               size(cost.memoryBytes()),
+              size(cost.diskBytesPerDay()),
               size(cost.diskBytes()),
               digits(cost.price())));
     }
@@ -78,23 +82,38 @@ final class CapacityText {
 
   /** What follows from the costs, a sentence each. */
   static List<String> advice(TenantCosts costs) {
-    int tenants = costs.counts().tenants();
+    int tenants = costs.tenants();
+    var setting = costs.setting();
     var lines = new ArrayList<String>();
     lines.add(
-        "An active tenant sends %s/s, and one at its limit %s/s; the disk is for messages that are kept as long as the plan allows."
+        "An active tenant sends %s/s, and one at its limit %s/s; their queues keep completed messages %s."
             .formatted(
-                Rates.plain(costs.setting().activePerSec()),
-                Rates.plain(costs.setting().limitPerSec())));
+                Rates.plain(setting.activePerSec()),
+                Rates.plain(setting.limitPerSec()),
+                setting.retentionSeconds() == null
+                    ? "for ever, since the plan has no default retention"
+                    : "for %s h"
+                        .formatted(Rates.plain(setting.retentionSeconds() / HOUR_SECONDS))));
+    double daysToQuota = costs.diskOf(setting.activePerSec()).daysToQuota();
+    if (Double.isFinite(daysToQuota)) {
+      lines.add(
+          "An active tenant fills its storage quota in %s days, and is refused from then on."
+              .formatted(digits(daysToQuota)));
+    }
+    lines.add(
+        "With %,d tenants the cell needs %s of disk in its first year."
+            .formatted(tenants, size(costs.diskBytesAfterYear())));
     if (costs.plan().price() != null) {
       lines.add(
           "An average tenant costs %s a month.".formatted(digits(costs.plan().price() / tenants)));
     }
     costs
-        .firstBound()
+        .nextBound()
+        .filter(_ -> !costs.isBoundByDisk())
         .ifPresent(
             bound ->
                 lines.add(
-                    "The first other bound is %s, at about %,d tenants."
+                    "With more CPU, the next bound would be %s, at about %,d tenants."
                         .formatted(bound.name(), bound.tenants())));
     lines.add(
         "Give the cell a fifth less than fits: tools/tenant.sh cell NAME URL --capacity %d"
@@ -104,8 +123,7 @@ final class CapacityText {
 
   /** The number of clusters with which the cell should count as full. */
   static long capacity(TenantCosts costs) {
-    long bound = costs.firstBound().map(TenantCosts.Bound::tenants).orElse(Long.MAX_VALUE);
-    return (long) (Math.min(costs.counts().tenants(), bound) * CAPACITY_SHARE);
+    return (long) (costs.tenants() * CAPACITY_SHARE);
   }
 
   static String render(List<List<String>> rows) {
@@ -114,7 +132,7 @@ final class CapacityText {
     return table.render();
   }
 
-  private static String size(double bytes) {
+  static String size(double bytes) {
     int unit = 0;
     double value = bytes;
     for (; value >= 1024 && unit < SIZES.size() - 1; unit++) {

@@ -3,6 +3,7 @@ package dev.queencell.measure.series;
 import dev.queencell.measure.point.Point;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
@@ -27,11 +28,21 @@ record TenantCosts(
   /**
    * A row of the table of costs.
    *
-   * @param price for a month: the cell's price, shared out by CPU at the highest step that passed
+   * @param diskBytes the most in the first year
+   * @param price for a month: the cell's price, shared out by CPU among the tenants that fit
    */
-  record Cost(String of, double cores, double memoryBytes, double diskBytes, double price) {}
+  record Cost(
+      String of,
+      double cores,
+      double memoryBytes,
+      double diskBytesPerDay,
+      double diskBytes,
+      double price) {}
 
-  /** A bound other than CPU, and the number of tenants at which the mix reaches it. */
+  /**
+   * A bound that the ladder does not measure, and the number of tenants at which the mix reaches
+   * it.
+   */
   record Bound(String name, long tenants) {}
 
   /** A resource's use, split into its fixed part and what each further tenant adds. */
@@ -39,60 +50,110 @@ record TenantCosts(
 
   List<Cost> rows() {
     var cpu = split(Metric.CELL_CORES::of);
-    var memory = split(point -> point.number("memoryBytes"));
-    var disk = split(point -> point.number("databaseBytesMax"));
-    double used =
-        cpu.fixed + cpu.connected * counts.connected() + cpu.messages * activeEquivalents();
+    var memory = memory();
+    double ofTenants = cpu.connected * counts.connected() + cpu.messages * activeEquivalents();
+    double used = cpu.fixed + ofTenants * tenants() / counts.tenants();
     double perCore = plan.price() == null ? Double.NaN : plan.price() / used;
     double activeCores = cpu.connected + cpu.messages;
+    var idleDisk = diskOf(0);
+    var activeDisk = diskOf(setting.activePerSec());
     return List.of(
-        new Cost("the cell itself", cpu.fixed, memory.fixed, disk.fixed, cpu.fixed * perCore),
+        new Cost(
+            "the cell itself", cpu.fixed, memory.fixed, 0, cellDiskBytes(), cpu.fixed * perCore),
         new Cost(
             "an idle tenant",
             cpu.connected,
             memory.connected,
-            disk.connected,
+            idleDisk.bytesPerDay(),
+            idleDisk.bytesAfterYear(),
             cpu.connected * perCore),
         new Cost(
             "an active tenant",
             activeCores,
             memory.connected + memory.messages,
-            disk.connected + retainedBytes(disk, setting.activePerSec()),
+            activeDisk.bytesPerDay(),
+            activeDisk.bytesAfterYear(),
             activeCores * perCore));
   }
 
-  /** The first bound that more tenants of the same mix would reach, given CPU enough. */
-  Optional<Bound> firstBound() {
-    var disk = split(point -> point.number("databaseBytesMax"));
-    double diskBytes =
-        disk.connected * counts.connected()
-            + retainedBytes(disk, setting.activePerSec()) * counts.active()
-            + retainedBytes(disk, setting.limitPerSec()) * counts.limit();
-    // A producing tenant has a connection for its pushes beside the one of its consumer.
-    int connections = counts.connected() + counts.producing();
-    var byDisk = bound("the free disk", setting.freeDiskBytes(), diskBytes);
-    var byConnections = bound("the proxy's connections", setting.connectionsMax(), connections);
-    return Stream.concat(byDisk.stream(), byConnections.stream())
+  /**
+   * How many tenants fit for a year. The step that passed has shown CPU, memory and connections to
+   * be enough, and those do not grow with time, so only the disk can make it fewer.
+   */
+  int tenants() {
+    return (int) Math.min(counts.tenants(), byDisk().map(Bound::tenants).orElse(Long.MAX_VALUE));
+  }
+
+  boolean isBoundByDisk() {
+    return tenants() < counts.tenants();
+  }
+
+  /** The disk that the cell and the tenants that fit take in their first year. */
+  double diskBytesAfterYear() {
+    return cellDiskBytes() + tenantsDiskBytes() * tenants() / counts.tenants();
+  }
+
+  /** The first bound that more tenants than the step's would reach, given CPU enough. */
+  Optional<Bound> nextBound() {
+    var memory = memory();
+    double capBytes = full.number("capMemoryBytes");
+    double tenantsBytes =
+        memory.connected * counts.connected() + memory.messages * activeEquivalents();
+    var byMemory =
+        bound("the memory", capBytes > 0 ? capBytes - memory.fixed : Double.NaN, tenantsBytes);
+    return Stream.of(byDisk(), byMemory, byConnections())
+        .flatMap(Optional::stream)
+        .filter(bound -> bound.tenants() > counts.tenants())
         .min(Comparator.comparingLong(Bound::tenants));
   }
 
-  private Optional<Bound> bound(String name, Long available, double used) {
-    return available == null || !(used > 0)
-        ? Optional.empty()
-        : Optional.of(new Bound(name, (long) (available / used * counts.tenants())));
+  /** A producing tenant has a connection for its pushes beside the one of its consumer. */
+  Optional<Bound> byConnections() {
+    return bound(
+        "the proxy's connections",
+        known(setting.connectionsMax()),
+        counts.connected() + counts.producing());
   }
 
-  /** What a tenant stores that keeps its messages as long as its plan allows; a month at most. */
-  private double retainedBytes(Split disk, double messagesPerSec) {
+  private Optional<Bound> byDisk() {
+    return bound("the disk", known(setting.freeDiskBytes()) - cellDiskBytes(), tenantsDiskBytes());
+  }
+
+  private Optional<Bound> bound(String name, double available, double used) {
+    return Double.isNaN(available) || !(used > 0)
+        ? Optional.empty()
+        : Optional.of(new Bound(name, (long) Math.max(0, available / used * counts.tenants())));
+  }
+
+  private static double known(Long bound) {
+    return bound == null ? Double.NaN : bound;
+  }
+
+  private double cellDiskBytes() {
+    return disk().fixed + Objects.requireNonNullElse(setting.reservedDiskBytes(), 0L);
+  }
+
+  private double tenantsDiskBytes() {
+    return diskOf(0).bytesAfterYear() * counts.idle()
+        + diskOf(setting.activePerSec()).bytesAfterYear() * counts.active()
+        + diskOf(setting.limitPerSec()).bytesAfterYear() * counts.limit();
+  }
+
+  /** The disk of a connected tenant that sends so many messages. */
+  TenantDisk diskOf(double messagesPerSec) {
+    var disk = disk();
     double sentSeconds = plan.seconds() + plan.warmupSeconds() / 2.0;
     double bytesPerSec = disk.messages / sentSeconds * messagesPerSec / setting.activePerSec();
-    long monthSeconds = 30L * 86_400;
-    long keptSeconds =
-        setting.retentionSeconds() == null
-            ? monthSeconds
-            : Math.min(monthSeconds, setting.retentionSeconds());
-    double bytes = bytesPerSec * keptSeconds;
-    return setting.retainedBytesMax() == null ? bytes : Math.min(bytes, setting.retainedBytesMax());
+    return new TenantDisk(
+        setting, disk.connected, messagesPerSec > 0, bytesPerSec * TenantDisk.DAY_SECONDS);
+  }
+
+  private Split memory() {
+    return split(point -> point.number("memoryBytes"));
+  }
+
+  private Split disk() {
+    return split(point -> point.number("databaseBytesMax"));
   }
 
   private Split split(ToDoubleFunction<Point> use) {

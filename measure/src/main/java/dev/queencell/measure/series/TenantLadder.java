@@ -16,6 +16,8 @@ import java.util.stream.IntStream;
  * @param steps ascending by their tenants
  */
 record TenantLadder(CapacityPlan plan, String target, List<Step> steps) {
+  static final String CPU_CAP = "the CPU cap";
+
   private static final int TENANTS_MIN = 10;
   private static final double NARROW_ENOUGH = 1.04;
   private static final double MUCH_THROTTLED = 0.2;
@@ -70,6 +72,10 @@ record TenantLadder(CapacityPlan plan, String target, List<Step> steps) {
 
     /** What a step that failed ran into. */
     String cause() {
+      // Under a load that breaks nothing, a process ends only for lack of memory.
+      if (point.value("restarts").valueStream().anyMatch(count -> count.asInt(0) > 0)) {
+        return "the memory";
+      }
       if (!point.isVerified()) {
         return "the verdict";
       }
@@ -78,7 +84,7 @@ record TenantLadder(CapacityPlan plan, String target, List<Step> steps) {
       }
       if (Metric.THROTTLED.of(point) >= MUCH_THROTTLED
           || Metric.CELL_CORES.of(point) >= CAP_USED * point.number("capCpus")) {
-        return "the CPU cap";
+        return CPU_CAP;
       }
       if (point.number("failedRequests") > 0) {
         return "failed requests";
@@ -127,33 +133,5 @@ record TenantLadder(CapacityPlan plan, String target, List<Step> steps) {
         .map(Step::tenants)
         .filter(count -> !plan.tenantCounts().contains(count) && !halved.contains(count))
         .count();
-  }
-
-  /** The answer in one sentence. */
-  String answer() {
-    var way = target.equals("proxy") ? "through the proxy" : "straight at the broker";
-    var why =
-        limit()
-            .map(
-                step ->
-                    "limited by %s (at %,d: %s)"
-                        .formatted(step.cause(), step.tenants(), step.failure()))
-            .orElse("and no more were tried");
-    if (steps.isEmpty()) {
-      return "No step was measured %s.".formatted(way);
-    }
-    if (fit().isEmpty()) {
-      return "No step passed %s, %s.".formatted(way, why);
-    }
-    var fit = fit().get();
-    return "%,d tenants of the plan %s fit %s%s, %,d of them sending, at a p99 of %s ms, %s."
-        .formatted(
-            fit.tenants(),
-            plan.tenantPlan(),
-            way,
-            next().isEmpty() ? "" : " so far",
-            plan.mix().of(fit.tenants()).producing(),
-            Numbers.rounded(Metric.P99.of(fit.point()), 0),
-            why);
   }
 }

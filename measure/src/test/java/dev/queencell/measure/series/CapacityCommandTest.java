@@ -1,9 +1,11 @@
 package dev.queencell.measure.series;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.measure.file.JsonFile;
 import dev.queencell.measure.page.Page;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -26,11 +28,15 @@ class CapacityCommandTest {
   private static final String PLANS =
       """
       {"plans":[{"code":"free","max_req_per_sec":5,"max_msgs_per_sec":20,
-                 "max_retention_seconds":1000,"max_retained_bytes":1073741824},
+                 "max_retention_seconds":604800,"default_retention_seconds":86400,
+                 "max_retained_bytes":1073741824},
+                {"code":"old","max_req_per_sec":5,"max_retention_seconds":604800,
+                 "max_retained_bytes":1073741824},
                 {"code":"bench","max_req_per_sec":null,"max_msgs_per_sec":null}]}
       """;
 
   @TempDir private Path folder;
+  private List<String> disk = List.of("--disk=500");
 
   @Test
   void theLadderEndsInOneSentenceAndWhatATenantCosts() throws IOException {
@@ -49,17 +55,63 @@ class CapacityCommandTest {
 
     var shown = run("show").replaceAll(" +", " ");
     var answer =
-        "2,000 tenants of the plan free fit through the proxy, 200 of them sending, at a p99 of 20"
+        "2,000 tenants of the plan free fit for a year through the proxy, 200 of them sending, at a p99 of 20"
             + " ms, limited by the CPU cap (at 4,000: p99 900 ms).";
     assertTrue(shown.contains(answer), shown);
-    assertTrue(shown.contains("the cell itself 20 500 MiB 10 MiB 0.5"), shown);
-    assertTrue(shown.contains("an idle tenant 0.01 10 KiB 1 KiB 0.00025"), shown);
-    assertTrue(shown.contains("an active tenant 1 110 KiB 2 MiB 0.025"), shown);
+    assertTrue(shown.contains("the cell itself 20 500 MiB 0 B 3.3 GiB 0.5"), shown);
+    assertTrue(shown.contains("an idle tenant 0.01 10 KiB 510 KiB 1 MiB 0.00025"), shown);
+    assertTrue(shown.contains("an active tenant 1 110 KiB 170 MiB 220 MiB 0.025"), shown);
+    assertTrue(shown.contains("With 2,000 tenants the cell needs 48 GiB of disk"), shown);
     assertTrue(shown.contains("the proxy's connections, at about 5,000 tenants"), shown);
     assertTrue(shown.contains("--capacity 1600"), shown);
     var html = new Page("t", Instant.EPOCH, Measured.read(List.of(folder))).html();
     assertTrue(html.indexOf(answer) > 0 && html.indexOf(answer) < html.indexOf("<h1"));
     assertTrue(html.contains("data-figure=\"capacity-1\""));
+  }
+
+  @Test
+  void aDiskThatFillsWithinAYearGivesTheAnswerAndAllAdvice() throws IOException {
+    disk = List.of("--disk=25");
+    var shown = climb("free", Points.late(400, 900));
+    assertTrue(
+        shown.contains(
+            "967 tenants of the plan free fit for a year through the proxy, 97 of them sending, at"
+                + " a p99 of at most 20 ms, limited by the disk (25 GiB)."),
+        shown);
+    assertTrue(shown.contains("With 967 tenants the cell needs 25 GiB"), shown);
+    assertTrue(shown.contains("An average tenant costs 0.0062"), shown);
+    assertTrue(shown.contains("--capacity 773"), shown);
+    assertFalse(shown.substring(shown.indexOf("967 tenants")).contains("2,000"), shown);
+    var answer = JsonFile.read(folder.resolve("capacity.json")).at("/answers/0");
+    assertEquals(967, answer.get("tenants").intValue());
+    assertEquals("the disk", answer.get("limitedBy").stringValue());
+  }
+
+  @Test
+  void aPlanWithoutADefaultRetentionFillsItsQuotaAndAnUnknownDiskIsAskedFor() throws IOException {
+    disk = List.of();
+    var ended = Points.late(400, 900);
+    ended.putObject("restarts").put("broker", 1).putNull("pg");
+    var shown = climb("old", ended);
+    assertTrue(
+        shown.contains("by the memory (at 4,000: p99 900 ms), given a disk of 210 GiB."), shown);
+    assertTrue(shown.contains("fills its storage quota in 5.9 days"), shown);
+  }
+
+  /** A ladder on which 2,000 tenants pass and 4,000 fail; returns what it shows. */
+  private String climb(String plan, ObjectNode failing) throws IOException {
+    begin(
+        "--plan=" + plan,
+        "--tenants=1001,2000,4000",
+        "--refine=0",
+        "--price=6",
+        "--mix=idle=90,active=10");
+    measure("cost-alone", point(0.02, 500, 10));
+    measure("cost-idle", point(0.03, 510, 11));
+    measure("proxy-1001", point(0.1, 520, 12));
+    measure("proxy-2000", point(0.24, 540, 16));
+    measure("proxy-4000", failing);
+    return run("show").replaceAll(" +", " ");
   }
 
   @Test
@@ -82,7 +134,7 @@ class CapacityCommandTest {
   void aPlanWithoutARateNeedsOneAndAnUnknownPlanIsNamed() throws IOException {
     assertTrue(begin("--plan=bench").contains("give --tenant-rate"));
     Files.delete(folder.resolve("capacity.json"));
-    assertTrue(begin("--plan=gold").contains("the cell has free, bench"));
+    assertTrue(begin("--plan=gold").contains("the cell has free, old, bench"));
   }
 
   @Test
@@ -128,7 +180,10 @@ class CapacityCommandTest {
     all.addAll(List.of(options));
     assertEquals("", run("begin", all.toArray(String[]::new)));
     var plans = Files.writeString(folder.resolve("plans.txt"), PLANS);
-    return run("setting", "--plans=" + plans, "--connections-max=5500");
+    var bounds =
+        new ArrayList<>(List.of("--plans=" + plans, "--connections-max=5500", "--cell-mem=2"));
+    bounds.addAll(disk);
+    return run("setting", bounds.toArray(String[]::new));
   }
 
   private String run(String command, String... options) {
