@@ -199,12 +199,12 @@ class ConsoleAccountIT extends ConsoleFixture {
     field("Code").fill("sleepy");
     field("Idle days until a warning").fill("30");
     field("Days from warning to removal").fill("14");
-    field("Default retention of completed messages in seconds").fill("7200");
+    field("New queues' retention of completed messages in seconds").fill("7200");
     look("plan-dormancy");
     confirm("Create");
     assertThat(row("Idle days until a warning").locator("[data-title=sleepy]")).hasText("30");
     assertThat(row("Idle days until a warning").locator("[data-title=free]")).hasText("never");
-    assertThat(row("Default retention").locator("[data-title=sleepy]")).hasText("2 h");
+    assertThat(row("retention of completed").locator("[data-title=sleepy]")).hasText("2 h");
 
     var admin = "admin@idle.example";
     cell.control(
