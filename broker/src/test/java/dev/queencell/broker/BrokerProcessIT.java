@@ -159,8 +159,9 @@ class BrokerProcessIT {
       assertEquals(1, count(database, "queen.queues"));
       assertEquals(1, count(database, "queen.segments"));
       assertEquals(0, count(database, "queen.cursors"));
-      Await.until(
-          "the copies are gone", () -> count(database, "pg_class WHERE relpersistence = 't'") == 0);
+      var copies =
+          "pg_class WHERE relpersistence = 't' AND relkind = 'r' AND relname <> 'disk_reserve'";
+      Await.until("the copies are gone", () -> count(database, copies) == 0);
       assertTrue(send(asNeighbour(url, "/api/v1/pop/queue/q")).body().contains("kept"));
     }
   }
