@@ -140,7 +140,7 @@ public final class CursorView {
    * Whether the next message is a job of a work queue that is not due yet, has failed at most once,
    * or is in flight for the first or second time.
    */
-  boolean isRoutine() {
+  private boolean isRoutine() {
     if (group.options.leasesSpans()) {
       return false;
     }

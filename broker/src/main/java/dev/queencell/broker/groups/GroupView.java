@@ -79,25 +79,31 @@ public final class GroupView {
     return cursors.stream().anyMatch(cursor -> cursor.consumed) ? "Stable" : "Dead";
   }
 
-  /**
-   * The cursor with the oldest message. Routine jobs without an alarm come last, so that a long job
-   * hides no other partition's trouble.
-   */
-  private Optional<CursorView> head() {
-    Comparator<CursorView> quietLast =
-        Comparator.comparing(cursor -> cursor.isRoutine() && cursor.alarm() == null);
-    return lagging()
-        .min(quietLast.thenComparing(cursor -> cursor.dueAt == null ? Instant.MAX : cursor.dueAt));
+  /** The cursor with the oldest message among some. */
+  private static Optional<CursorView> oldest(Stream<CursorView> cursors) {
+    return cursors.min(
+        Comparator.comparing(cursor -> cursor.dueAt == null ? Instant.MAX : cursor.dueAt));
   }
 
-  /** The word for the head's {@link CursorView#alarm}. */
+  private Optional<CursorView> alarming() {
+    return oldest(lagging().filter(cursor -> cursor.alarm() != null));
+  }
+
+  /** The word for the {@link CursorView#alarm} of the oldest cursor that has one. */
   public Optional<String> alarm() {
-    return head().map(CursorView::alarm).map(CursorView.Alarm::word);
+    return alarming().map(cursor -> cursor.alarm().word());
+  }
+
+  /** The facts of the row that belong to one cursor. */
+  private Document facts(CursorView cursor) {
+    return Document.of("reason", cursor.reason().word())
+        .put("lastError", failed(cursor).map(CursorView::lastError))
+        .put("head", cursor.delivery());
   }
 
   /** The group's row in the list, with the reason why it stands still and the facts behind that. */
   Document document(boolean cellPaused) {
-    var head = head();
+    var head = oldest(lagging());
     boolean paused = cellPaused || options.paused().pops();
     var subscription = Optional.ofNullable(state.subscription());
     var pausedBy = cellPaused ? "cell" : "queue";
@@ -119,6 +125,7 @@ public final class GroupView {
             "reason",
             paused ? "paused" : head.map(cursor -> cursor.reason().word()).orElse("caught_up"))
         .put("alarm", paused ? head.map(_ -> CursorView.Alarm.PAUSED.word()) : alarm())
+        .put("alarmAt", alarming().filter(one -> !paused && one != head.get()).map(this::facts))
         .put("pausedBy", paused ? pausedBy : null)
         .put("waitingConsumers", state.waiting())
         .put("lastPopAt", state.lastPopAt())

@@ -70,6 +70,23 @@ class StandstillIT {
   }
 
   @Test
+  void aLongJobStaysTheHeadBesideAnotherPartitionsAlarm() {
+    client.configure("q", "{\"delivery\":\"ordered\",\"retryDelay\":0}");
+    client.push("q", "p", "long");
+    client.pop("q", "");
+    assertTrue(group("leased").get("alarmAt").isNull());
+    client.push("q", "bad", "poison");
+    for (int i = 0; i < 2; i++) {
+      client.ack(client.pop("q", "wait=true").getFirst(), "failed");
+    }
+
+    var group = group("leased");
+    assertEquals("p", group.at("/head/partition").stringValue());
+    assertEquals("failing", group.get("alarm").stringValue());
+    assertEquals("bad", group.at("/alarmAt/head/partition").stringValue());
+  }
+
+  @Test
   void theReasonFollowsTheOldestMessage() {
     client.configure("q", "{\"retryDelay\":600000}");
     client.push("q", "p", "a");

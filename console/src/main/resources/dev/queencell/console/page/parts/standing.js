@@ -154,9 +154,13 @@ const WITHOUT_QUEUE = {
   advice: "Compare the queue's name in the consumer and in the producer.",
 };
 
+/** A group's row with the facts of the partition that raises its alarm. */
+const atAlarm = (row) => ({ ...row, ...row.alarmAt });
+
 /** { tone, word, why, advice } for a row of /consumer-groups, and its queue if that exists. */
-export function standingOf(group, queue) {
+export function standingOf(row, queue) {
   if (!queue) return WITHOUT_QUEUE;
+  const group = atAlarm(row);
   const byReason = BY_REASON[group.reason] ?? consuming;
   const isJob = isWorkQueue(group) && ["leased", "retrying", "delayed"].includes(group.reason);
   if (!isJob || group.alarm === "failing") return byReason(group, queue);
@@ -177,7 +181,8 @@ function LastError({ error: { message, partition, offset }, head }) {
     <pre class="error-text" aria-label="Last error">${!isOfHead && `${partition} #${offset}: `}${message}</pre>`;
 }
 
-export function Why({ group }) {
+export function Why({ group: row }) {
+  const group = atAlarm(row);
   const { why, advice, showsHead, isStuck } = group.standing;
   const { partition, offset } = group.head ?? {};
   const place = { queue: group.queueName, partition };
