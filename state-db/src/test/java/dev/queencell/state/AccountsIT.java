@@ -87,6 +87,10 @@ class AccountsIT extends FrontFixture {
       statuses.add(front("POST", "/auth/link", body.toString()).statusCode());
     }
     assertEquals(List.of(409, 200), statuses);
+    var ofSignUp =
+        "SELECT count(*) FROM queen_proxy.operations WHERE target LIKE 'acme-%%' AND actor = '%s'";
+    assertEquals(1, state.count(ofSignUp.formatted("system")));
+    assertEquals(0, state.count(ofSignUp.formatted("control_plane")));
     assertEquals(429, signUp("next@new.test", code).statusCode());
     state.client().put("/api/cp/sign-up", "{\"mode\": \"open\", \"per_day\": 9}");
     state.execute("UPDATE queen_proxy.cells SET capacity_slots = 3");

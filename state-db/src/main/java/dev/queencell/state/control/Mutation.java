@@ -27,6 +27,7 @@ public final class Mutation extends Tx {
   private final UUID consoleUser;
   private final List<Object[]> changes = new ArrayList<>();
   private boolean changesKnown;
+  private String actorWithoutSession = "control_plane";
 
   /**
    * @param operator who calls the control plane with a session, or null
@@ -52,6 +53,11 @@ public final class Mutation extends Tx {
       }
       auditUser(consoleUser, target, "console_" + action, meta);
     }
+  }
+
+  /** Has the further audit rows name the cell, where no holder of the admin token has asked. */
+  public void actAsCell() {
+    actorWithoutSession = "system";
   }
 
   /** Notes in one statement that the control plane's caller did the same to each cluster. */
@@ -167,7 +173,7 @@ public final class Mutation extends Tx {
   }
 
   private String actor() {
-    return operator == null ? "control_plane" : "user";
+    return operator == null ? actorWithoutSession : "user";
   }
 
   private void forget(String kind, UUID clusterId, String clusterSlug, String keyHash, String jti) {

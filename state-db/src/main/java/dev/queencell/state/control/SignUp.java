@@ -73,6 +73,7 @@ public final class SignUp {
     }
     var slug = slug(name);
     var wanted = new Clusters.Creation(slug, name, slug, plan, null);
+    tx.actAsCell();
     var made = Provisioning.bootstrap(tx, wanted, link.email(), hash, "default");
     if (!made.created().tenant()) {
       throw Refusal.conflict("the chosen slug is taken; try again");

@@ -50,6 +50,7 @@ public final class Leaving {
 
   /** Shuts a tenant out and begins its purge, at whose end the tenant's rows are deleted. */
   static void remove(Mutation tx, Tenants.Tenant tenant) throws SQLException {
+    tx.actAsCell();
     Tenants.setStatus(tx, tenant.slug(), "deleting");
     Deletion.purge(tx, tenant.slug());
     tx.change("leaving/close", tenant.tenantId());
@@ -59,6 +60,7 @@ public final class Leaving {
   static void removeIfClosed(Mutation tx, UUID tenantId) throws SQLException {
     var slug = tx.one("leaving/lock_closed", String.class, tenantId);
     if (slug.isPresent() && Deletion.progress(tx, slug.get()).done()) {
+      tx.actAsCell();
       Deletion.delete(tx, slug.get(), false);
     }
   }
