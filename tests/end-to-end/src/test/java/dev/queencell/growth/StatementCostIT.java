@@ -93,11 +93,13 @@ class StatementCostIT {
       execute(filler, Resources.text("/dev/queencell/growth/rows.sql"));
       cases(filler).forEach(one -> costs.put(one, new ArrayList<>()));
       execute(session, "SET queen.tenant = '00000007-0000-0000-0000-000000000000'");
-      execute(session, "SET random_page_cost = 1.1");
+      execute(session, "SET random_page_cost = 1.1; SET queencell.announces = 'on'");
       var meter = new Meter(session, sources);
       for (var step : STEPS) {
         execute(filler, step + "; CALL summarize()");
-        execute(filler, "VACUUM ANALYZE " + String.join(", ", Schemas.tables(filler)));
+        execute(
+            filler,
+            "VACUUM (ANALYZE, INDEX_CLEANUP on) " + String.join(", ", Schemas.tables(filler)));
         for (var one : List.copyOf(costs.keySet())) {
           try {
             costs.get(one).add(meter.measure(one));

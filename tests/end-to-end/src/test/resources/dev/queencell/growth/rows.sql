@@ -24,6 +24,10 @@ $$;
 
 SET queencell.announces = 'on';
 
+-- ANALYZE reads all rows and no random sample, so every run gets the same plans.
+ALTER TABLE queen.segments ALTER codec SET STATISTICS 100;
+ALTER TABLE queen.transaction_hashes ALTER bucket SET STATISTICS 100;
+
 CREATE FUNCTION id(tenant integer, item integer DEFAULT 7) RETURNS uuid LANGUAGE sql IMMUTABLE
 RETURN (lpad(to_hex(tenant), 8, '0') || lpad(to_hex(item - 7), 24, '0'))::uuid;
 
@@ -50,7 +54,9 @@ INSERT INTO queen.group_reclaims VALUES (30001, 7);
 INSERT INTO queen.segments VALUES (7, 1000, 1, 0, 7, 1000, ''), (7, 1001, 1, 0, 6, 1000001, '');
 INSERT INTO queen_proxy.plans (id, code, cell_class, max_retained_bytes, monthly_msgs_quota) VALUES (id(7), '7', 'shared', 7, 7);
 UPDATE queen_proxy.plans SET max_idle_days = 7;
-INSERT INTO queen_proxy.cells (id, slug, base_url) VALUES (id(7), '7', '7');
+INSERT INTO queen_proxy.cells (id, slug, base_url, capacity_slots) VALUES (id(7), '7', '7', 10000);
+-- What the migrations have announced would expire while the test runs.
+DELETE FROM queen_proxy.changes;
 INSERT INTO queen_proxy.changes (kind, at) VALUES ('all', now() - interval '1 day');
 
 CREATE PROCEDURE add_tenants(first integer, last integer) LANGUAGE plpgsql AS $$
