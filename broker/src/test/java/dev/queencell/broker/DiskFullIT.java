@@ -48,7 +48,7 @@ class DiskFullIT {
   private OwnerEngine engine;
   private ApiFixture api;
   private DocumentedClient large;
-  private DocumentedClient small;
+  private DocumentedClient neighbour;
 
   @BeforeEach
   void open(@TempDir Path spool) throws Exception {
@@ -56,7 +56,7 @@ class DiskFullIT {
     engine = ApiFixture.engineOn(DATABASE, new SkippingHost());
     api = new ApiFixture(engine, new GatesFixture(engine, spool));
     large = new DocumentedClient(api);
-    small = new DocumentedClient(api);
+    neighbour = new DocumentedClient(api);
   }
 
   @AfterEach
@@ -117,7 +117,7 @@ class DiskFullIT {
   @Test
   void theFirstMarkStopsTheLargestHolderAndTheSecondStopsEverybody() {
     push(large, 8, 200_000);
-    small.post("push", PUSH);
+    neighbour.post("push", PUSH);
     long epoch = sql(EPOCH);
     leaveFree(100 * MIB);
     assertEquals(Reserve.BYTES, engine.disk().reserve.heldBytes());
@@ -125,7 +125,7 @@ class DiskFullIT {
 
     leaveFree(8 * MIB);
     assertEquals(REFUSED, large.refusal("push", PUSH));
-    small.post("push", PUSH);
+    neighbour.post("push", PUSH);
     assertEquals("nearly full", api.get("/health").json().get("disk").asString());
     large.awaitMetric("queencell_database_disk_marks", 1);
     large.awaitMetric("queencell_database_disk_refusals_total", 1);
@@ -134,7 +134,8 @@ class DiskFullIT {
     assertEquals(0, engine.disk().reserve.heldBytes());
     assertTrue(sql("SELECT pg_database_size(current_database())") < Reserve.BYTES);
     watch.look();
-    assertEquals(REFUSED, small.refusal("push", PUSH), "the released reserve is not for growth");
+    assertEquals(
+        REFUSED, neighbour.refusal("push", PUSH), "the released reserve is not for growth");
 
     leaveFree(100 * MIB);
     large.post("push", PUSH);
@@ -144,11 +145,11 @@ class DiskFullIT {
 
   @Test
   void aFullDiskRefusesAllThatGrowsAndNothingElse() {
-    var wire = new WireClient(api, small.tenant());
+    var wire = new WireClient(api, neighbour.tenant());
     wire.push("q", "p", "a", "b", "c");
-    small.post("kv", "[{'op':'put','ns':'n','key':'k','value':1,'forever':true}]");
+    neighbour.post("kv", "[{'op':'put','ns':'n','key':'k','value':1,'forever':true}]");
     var query =
-        small.post("/streams/v1/queries", "{'name':'s','source_queue':'q','config_hash':'1'}");
+        neighbour.post("/streams/v1/queries", "{'name':'s','source_queue':'q','config_hash':'1'}");
     leaveFree(0);
 
     var first = wire.pop("q", "batch=2").getFirst();
@@ -160,23 +161,23 @@ class DiskFullIT {
         "{'query_id':%s,'partition_id':'%s','state_ops':[{'type':'upsert','key':'k','value':{}}]}"
             .formatted(query.get("query_id"), first.partitionId());
     assertEquals(
-        REFUSED, small.refusal("transaction", "{'operations':[%s,%s]}".formatted(ack, output)));
+        REFUSED, neighbour.refusal("transaction", "{'operations':[%s,%s]}".formatted(ack, output)));
     assertEquals(
         REFUSED,
-        small.refusal("kv", "[{'op':'incr','ns':'n','key':'i','delta':1,'forever':true}]"));
-    assertEquals(507, small.send("PUT", "kv/n/other", "{'value':1,'forever':true}").status());
-    assertEquals(REFUSED, small.refusal("timers", timer));
-    assertEquals(REFUSED, small.refusal("traces", "{" + place + ",'data':{}}"));
-    assertEquals(REFUSED, small.refusal("/streams/v1/cycle", cycle));
+        neighbour.refusal("kv", "[{'op':'incr','ns':'n','key':'i','delta':1,'forever':true}]"));
+    assertEquals(507, neighbour.send("PUT", "kv/n/other", "{'value':1,'forever':true}").status());
+    assertEquals(REFUSED, neighbour.refusal("timers", timer));
+    assertEquals(REFUSED, neighbour.refusal("traces", "{" + place + ",'data':{}}"));
+    assertEquals(REFUSED, neighbour.refusal("/streams/v1/cycle", cycle));
     api.post("/api/v1/system/maintenance", "{\"enabled\":true}");
-    assertEquals(REFUSED, small.refusal("push", PUSH), "nor does the spool grow");
+    assertEquals(REFUSED, neighbour.refusal("push", PUSH), "nor does the spool grow");
 
     assertTrue(
-        small.post("transaction", "{'operations':[" + ack + "]}").get("success").asBoolean());
-    small.post("locks", "[{'op':'acquire','name':'l','ttlSeconds':60}]");
-    small.post("configure", "{'queue':'q','options':{'completedRetentionSeconds':1}}");
-    small.delete("kv/n/k");
-    small.delete("resources/queues/q");
+        neighbour.post("transaction", "{'operations':[" + ack + "]}").get("success").asBoolean());
+    neighbour.post("locks", "[{'op':'acquire','name':'l','ttlSeconds':60}]");
+    neighbour.post("configure", "{'queue':'q','options':{'completedRetentionSeconds':1}}");
+    neighbour.delete("kv/n/k");
+    neighbour.delete("resources/queues/q");
   }
 
   @Test
@@ -207,10 +208,10 @@ class DiskFullIT {
       String kind, int partitions, int chars, int rounds, String options, boolean reordered) {
     var kept = new ArrayList<String>();
     large.post("configure", "{'queue':'q','options':" + options + "}");
-    small.post("configure", "{'queue':'q','options':" + options + "}");
+    neighbour.post("configure", "{'queue':'q','options':" + options + "}");
     for (int i = 0; i < rounds; i++) {
       push(large, 3 * partitions, chars);
-      kept.addAll(push(small, partitions, chars));
+      kept.addAll(push(neighbour, partitions, chars));
     }
     if (reordered) {
       reverseRowsButNotTheirValues();
@@ -223,13 +224,13 @@ class DiskFullIT {
     Await.value("the files shrink", () -> sql(SEGMENT_BYTES), bytes -> bytes < before * 0.45);
     watch.look();
     assertEquals(0, engine.disk().marksPassed());
-    kept.addAll(push(small, 1, 40));
+    kept.addAll(push(neighbour, 1, 40));
     engine.close();
     api.close();
     engine.disk().reserve.close();
     engine = ApiFixture.engineOn(DATABASE);
     api = new ApiFixture(engine, true);
-    assertEquals(kept.stream().sorted().toList(), drain(small));
+    assertEquals(kept.stream().sorted().toList(), drain(neighbour));
   }
 
   /** An update that leaves its page gives a row a new place, and leaves its value where it is. */
@@ -260,7 +261,7 @@ class DiskFullIT {
         CREATE TRIGGER no_space BEFORE INSERT ON queen.segments FOR EACH ROW EXECUTE FUNCTION no_space()""");
 
     var sent = push(large, 1, 40);
-    assertEquals(REFUSED, small.refusal("push", PUSH));
+    assertEquals(REFUSED, neighbour.refusal("push", PUSH));
     assertEquals(sent, drain(large));
 
     sql("DROP FUNCTION no_space CASCADE");
@@ -270,7 +271,7 @@ class DiskFullIT {
           watch.look();
           return engine.disk().marksPassed() == 0;
         });
-    small.post("push", PUSH);
+    neighbour.post("push", PUSH);
     assertEquals(epoch, sql(EPOCH));
   }
 }

@@ -32,6 +32,7 @@ class PlanTermsIT {
   private static ApiFixture api;
 
   private final UUID tenant = UUID.randomUUID();
+  private final WireClient neighbour = new WireClient(api, UUID.randomUUID());
 
   @BeforeAll
   static void open() {
@@ -109,7 +110,6 @@ class PlanTermsIT {
     client().ack(client().pop("older", "batch=1").getFirst(), "dlq");
     post(600, "dlq/replay", "{'queue':'older','toQueue':'replayed'}");
     push(0, "later", "p");
-    var neighbour = new WireClient(api, UUID.randomUUID());
 
     for (var queue : new String[] {"pushed", "awaited", "configured", "joined", "replayed"}) {
       assertEquals("true 600", retention(queue), queue);
