@@ -182,6 +182,9 @@ class PlanLimitIT extends EdgeFixture {
         403, configure(tenant, "{\"queue\":\"q\",\"completedRetentionSeconds\":\"1e9\"}").status());
     assertEquals(200, configure(tenant, "{\"queue\":\"q\",\"retentionSeconds\":0}").status());
     assertEquals(200, configure(tenant, "{\"queue\":\"q\",\"retentionSeconds\":100}").status());
+    var window = "{\"queue\":\"q\",\"options\":{\"dedupWindowSeconds\":%d}}";
+    assertEquals(200, configure(tenant, window.formatted(604_800)).status());
+    assertRefused(403, "quota_exceeded", configure(tenant, window.formatted(604_801)));
   }
 
   private EdgeClient.Answer configure(TenantState.Tenant tenant, String body) {

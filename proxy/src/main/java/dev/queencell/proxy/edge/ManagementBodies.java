@@ -10,18 +10,23 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The management bodies with limits on what they say: {@code /configure} may not keep messages
- * beyond the plan's ceiling, and it and a dead-letter replay may create a queue. What is no JSON
- * object passes: the broker says its own 400.
+ * The management bodies with limits on what they say: {@code /configure} may not keep messages or
+ * their ids beyond the plan's ceiling, and it and a dead-letter replay may create a queue. What is
+ * no JSON object passes: the broker says its own 400.
  */
 record ManagementBodies(Allowance quota) {
   private static final String PARTITION_DEFAULT = "Default";
+  private static final String WINDOW = "dedupWindowSeconds";
   private static final List<String> RETENTION_OPTIONS =
-      List.of("retentionSeconds", "completedRetentionSeconds");
+      List.of("retentionSeconds", "completedRetentionSeconds", WINDOW);
+
+  /** Libraries send a window by default, so every plan allows one of a week. */
+  private static final long WINDOW_CEILING_SECONDS_MIN = 7 * 86_400;
 
   void configure(byte[] bytes) {
     var body =
-        Members.of(bytes, "queue", "options", "retentionSeconds", "completedRetentionSeconds");
+        Members.of(
+            bytes, "queue", "options", "retentionSeconds", "completedRetentionSeconds", WINDOW);
     long ceiling = quota.cluster().limits().retentionSeconds();
     if (ceiling != ClusterLimits.UNLIMITED) {
       checkRetention(body, "", ceiling);
@@ -62,8 +67,9 @@ record ManagementBodies(Allowance quota) {
     }
   }
 
-  private void checkRetention(Members options, String prefix, long ceiling) {
+  private void checkRetention(Members options, String prefix, long ofPlan) {
     for (var name : RETENTION_OPTIONS) {
+      long ceiling = name.equals(WINDOW) ? Math.max(ofPlan, WINDOW_CEILING_SECONDS_MIN) : ofPlan;
       var wanted = options.number(name);
       if (wanted != null && wanted.compareTo(BigDecimal.valueOf(ceiling)) > 0) {
         quota.deny(
