@@ -28,6 +28,7 @@ class AuditBoundsIT extends FrontFixture {
     var ann = session("ann@acme.test");
     addActs(1_000, "25 hours");
     addActs(1_999, "23 hours");
+    front("POST", "/auth/logout", "{}", "Authorization", "Bearer " + session("vic@acme.test"));
     var key = json(console("POST", "/keys", KEY, ann)).get("id").stringValue();
 
     assertEquals(429, console("POST", "/keys", KEY, ann).statusCode());

@@ -33,7 +33,7 @@ class SweepsIT extends FrontFixture {
     assertEquals(1, state.count("SELECT count(*) FROM queen_proxy.queues"));
     assertEquals("outbox moves deleted_clusters", filledAfter(89));
     assertEquals("deleted_clusters", filledAfter(2));
-    assertEquals("deleted_clusters", filledAfter(638));
+    assertEquals("deleted_clusters", filledAfter(3_568));
     assertEquals("", filledAfter(2));
   }
 

@@ -86,10 +86,10 @@ public final class Mutation extends Tx {
   }
 
   /**
-   * Notes what a person may always do, unless the tenant's people have used up their day's rows.
+   * Notes what a person may always do, unless the tenant's people have used up half of their day's rows. So no viewer can use up the admins' rows.
    */
   public void auditUserIfRoom(UUID userId, Target target, String action) throws SQLException {
-    if (hasAuditRoom(target)) {
+    if (actsOfPeople(target) < ACTS_OF_PEOPLE_PER_DAY_MAX / 2) {
       auditUser(userId, target, action, Json.object());
     }
   }
@@ -100,7 +100,7 @@ public final class Mutation extends Tx {
    * @throws HttpProblem 429
    */
   public void requireAuditRoom(Target target) throws SQLException {
-    if (!hasAuditRoom(target)) {
+    if (actsOfPeople(target) >= ACTS_OF_PEOPLE_PER_DAY_MAX) {
       throw new HttpProblem(
           429,
           "the people of a tenant may make %d changes in 24 hours; calls with a key do not count"
@@ -168,8 +168,8 @@ public final class Mutation extends Tx {
     return changesKnown;
   }
 
-  private boolean hasAuditRoom(Target target) throws SQLException {
-    return number("ledger/acts_of_people", target.tenantId()) < ACTS_OF_PEOPLE_PER_DAY_MAX;
+  private long actsOfPeople(Target target) throws SQLException {
+    return number("ledger/acts_of_people", target.tenantId());
   }
 
   private String actor() {

@@ -28,7 +28,7 @@ public record Sweeps(Ledger ledger) {
           new Sweep("sweeps/notices", 90),
           new Sweep("sweeps/keys", 90),
           new Sweep("sweeps/moves", 90),
-          new Sweep("sweeps/deleted_clusters", 730),
+          new Sweep("sweeps/deleted_clusters", INVOICE_DAYS),
           new Sweep("sweeps/audit", 730),
           new Sweep("sweeps/plan_changes", INVOICE_DAYS),
           new Sweep("sweeps/months", INVOICE_DAYS),

@@ -45,10 +45,11 @@ WHERE ctid = ANY (ARRAY(
   ORDER BY deleted_at LIMIT ? FOR UPDATE SKIP LOCKED));
 
 -- name: deleted_clusters
--- deleted_clusters_deleted
+-- deleted_clusters_deleted. The export finds a deleted cluster only here, so its row stays as long as any day of its usage.
 DELETE FROM queen_proxy.deleted_clusters
 WHERE id = ANY (ARRAY(
-  SELECT id FROM queen_proxy.deleted_clusters WHERE deleted_at < now() - make_interval(days => ?)
+  SELECT id FROM queen_proxy.deleted_clusters
+  WHERE deleted_at < least(now() - make_interval(days => ?), (SELECT min(day) FROM queen_proxy.usage_days))
   ORDER BY deleted_at LIMIT ?));
 
 -- name: audit
