@@ -16,6 +16,7 @@ import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -45,6 +46,7 @@ class DiskFullIT {
       "SELECT sum(pg_table_size(relid)) FROM pg_partition_tree('queen.segments')";
 
   private final Random random = new Random(1);
+  private final SkippingHost host = new SkippingHost();
   private OwnerEngine engine;
   private ApiFixture api;
   private DocumentedClient large;
@@ -53,7 +55,7 @@ class DiskFullIT {
   @BeforeEach
   void open(@TempDir Path spool) throws Exception {
     DATABASE.reset();
-    engine = ApiFixture.engineOn(DATABASE, new SkippingHost());
+    engine = ApiFixture.engineOn(DATABASE, host);
     api = new ApiFixture(engine, new GatesFixture(engine, spool));
     large = new DocumentedClient(api);
     neighbour = new DocumentedClient(api);
@@ -61,7 +63,7 @@ class DiskFullIT {
 
   @AfterEach
   void close() {
-    engine.disk().reserve.close();
+    engine.disk().close();
     engine.close();
     api.close();
   }
@@ -227,10 +229,20 @@ class DiskFullIT {
     kept.addAll(push(neighbour, 1, 40));
     engine.close();
     api.close();
-    engine.disk().reserve.close();
+    engine.disk().close();
     engine = ApiFixture.engineOn(DATABASE);
     api = new ApiFixture(engine, true);
     assertEquals(kept.stream().sorted().toList(), drain(neighbour));
+  }
+
+  @Test
+  void aCleanUpThatFailsHoldsUpNoDeletion() {
+    push(large, 1, 40);
+    sql("ALTER TABLE queen.dead_letter_sums RENAME TO out_of_reach");
+    host.skip(engine, Duration.ofMinutes(2));
+
+    large.delete("resources/queues/q");
+    Await.until("the rows are gone", () -> sql("SELECT count(*) FROM queen.segments") == 0);
   }
 
   /** An update that leaves its page gives a row a new place, and leaves its value where it is. */

@@ -100,19 +100,22 @@ final class PostgresJournal implements Journal {
     commit.changedCursors.sort(KEY_ORDER);
     watch.beforeSend(commit);
     disk.write(() -> send(commit));
-    commitUnderWay = 0;
     generations.committed(commit.entries);
     watch.afterCommit(commit);
   }
 
   private void send(Commit commit) throws SQLException {
     commitUnderWay = ++commits;
-    if (commit.isPlain()
-        && commit.segments.size() <= COMPOUND_ROWS_MAX
-        && commit.segmentBytes <= COMPOUND_BYTES_MAX) {
-      writeCompound(commit);
-    } else {
-      writeTransaction(commit);
+    try {
+      if (commit.isPlain()
+          && commit.segments.size() <= COMPOUND_ROWS_MAX
+          && commit.segmentBytes <= COMPOUND_BYTES_MAX) {
+        writeCompound(commit);
+      } else {
+        writeTransaction(commit);
+      }
+    } finally {
+      commitUnderWay = 0;
     }
   }
 

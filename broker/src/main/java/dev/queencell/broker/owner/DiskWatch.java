@@ -55,7 +55,7 @@ public final class DiskWatch implements AutoCloseable {
   }
 
   private void run() {
-    try (var _ = disk.reserve) {
+    try (var _ = disk) {
       do {
         look();
       } while (!closing.await(INTERVAL_MS, TimeUnit.MILLISECONDS));
@@ -68,7 +68,7 @@ public final class DiskWatch implements AutoCloseable {
   public void look() {
     try {
       if (engine.role() == Role.STANDBY) {
-        disk.reserve.close();
+        disk.close();
         return;
       }
       measure();
@@ -91,8 +91,7 @@ public final class DiskWatch implements AutoCloseable {
     if (size == 0) {
       return;
     }
-    long free =
-        folder == null ? Math.max(0, size - disk.reserve.databaseBytes()) : folder.getUsableSpace();
+    long free = folder == null ? Math.max(0, size - disk.databaseBytes()) : folder.getUsableSpace();
     // A released reserve is no room for growth.
     long room = free + disk.reserve.heldBytes() - Reserve.BYTES;
     var marks = WaterMarks.of(size);
@@ -116,10 +115,10 @@ public final class DiskWatch implements AutoCloseable {
 
   private void tendReserve() throws SQLException {
     if (disk.reserve.heldBytes() > 0) {
-      disk.holdReserve();
+      disk.reserve.tend();
     } else if (--looksUntilFill < 0 && disk.level().marksPassed() < 2) {
       looksUntilFill = LOOKS_BETWEEN_FILLS;
-      disk.holdReserve();
+      disk.fillReserve();
     }
   }
 

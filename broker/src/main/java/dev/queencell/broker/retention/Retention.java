@@ -99,25 +99,42 @@ public final class Retention implements Runnable {
     try {
       long waitMs = config.intervalMs();
       while (!term.awaitEnd(waitMs)) {
-        waitMs = config.intervalMs();
-        try {
-          if (connection.isClosed()) {
-            connection = enter(term);
-          }
-          cycle(connection);
-          waitMs = writer.hasOrphanedRows() || tracesDue || compaction.isUnderWay() ? 0 : waitMs;
-        } catch (SQLException | EngineUnavailableException e) {
-          if (e instanceof SQLException failure) {
-            disk.notice(failure);
-          }
-          if (!term.isOver()) {
-            LOG.warn("retention is held up: {}", e.getMessage());
-            LOG.debug("cause", e);
-          }
-        }
+        // A stage that fails for lack of disk must not keep the others from freeing some.
+        boolean done = attempt(this::cycle);
+        done &= attempt(this::reclaim);
+        done &= attempt(this::compact);
+        boolean more = writer.hasOrphanedRows() || tracesDue || compaction.isUnderWay();
+        waitMs = done && more ? 0 : config.intervalMs();
       }
     } catch (OwnershipLostException | InterruptedException e) {
       // The next term has a retention of its own.
+    }
+  }
+
+  private interface Stage {
+    void run(Connection session) throws SQLException, InterruptedException;
+  }
+
+  /** False when the stage has failed, or the term is over. */
+  private boolean attempt(Stage stage) throws InterruptedException {
+    if (term.isOver()) {
+      return false;
+    }
+    try {
+      if (connection.isClosed()) {
+        connection = enter(term);
+      }
+      stage.run(connection);
+      return true;
+    } catch (SQLException | EngineUnavailableException e) {
+      if (e instanceof SQLException failure) {
+        disk.notice(failure);
+      }
+      if (!term.isOver()) {
+        LOG.warn("retention is held up: {}", e.getMessage());
+        LOG.debug("cause", e);
+      }
+      return false;
     }
   }
 
@@ -142,6 +159,9 @@ public final class Retention implements Runnable {
     }
     slots.tend(session);
     pruner.tick(writer.historyMinute());
+  }
+
+  private void reclaim(Connection session) throws SQLException, InterruptedException {
     if (writer.takeOrphanedRows()) {
       boolean left = true;
       try {
@@ -153,6 +173,9 @@ public final class Retention implements Runnable {
         }
       }
     }
+  }
+
+  private void compact(Connection session) throws SQLException, InterruptedException {
     if (disk.marksPassed() > 0 || compaction.isUnderWay()) {
       inSteps(() -> compaction.step(session));
     }

@@ -175,7 +175,9 @@ final class Slots {
 
   /** Whether nothing in a slot is wanted; moves on what has outlived it. */
   private boolean isDead(Tx tx, Ring ring, Closed slot, long age) throws SQLException {
-    boolean overdue = age > (ring.longestLifeSeconds() + ring.periodSeconds) * MICROS;
+    // Moving a row takes its size once more, until the slot is truncated.
+    boolean overdue =
+        age > (ring.longestLifeSeconds() + ring.periodSeconds) * MICROS && !term.isDiskShort();
     int moved = 0;
     while (true) {
       var holdings = scan(tx, slot.number, slot.wantedFrom, SCAN_PARTITIONS_MAX);

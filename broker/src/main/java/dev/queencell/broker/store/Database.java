@@ -45,7 +45,7 @@ public final class Database {
   public Database(DatabaseAddress address) {
     this.address = address;
     this.primary = new Primary(address, SCHEMA, DRIVER_SETTINGS);
-    this.disk = new Disk(new Reserve(primary));
+    this.disk = new Disk(primary);
   }
 
   public Database(String jdbcUrl, String user, String password) {

@@ -1,5 +1,6 @@
 package dev.queencell.broker.store;
 
+import dev.queencell.http.sql.Primary;
 import java.sql.SQLException;
 import java.util.Set;
 import java.util.UUID;
@@ -11,7 +12,7 @@ import org.slf4j.LoggerFactory;
  * The database's disk as the broker knows it: how full it is, and whose data may still grow. It
  * outlives terms. Thread-safe.
  */
-public final class Disk {
+public final class Disk implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Disk.class);
   private static final String DISK_FULL = "53100";
   private static final String INSUFFICIENT_PRIVILEGE = "42501";
@@ -26,6 +27,7 @@ public final class Disk {
   /** Requests that were refused for the disk. */
   public final LongAdder refusals = new LongAdder();
 
+  private final DiskSession session;
   private volatile Level level = Level.UNKNOWN;
   private volatile boolean exhausted;
 
@@ -45,8 +47,9 @@ public final class Disk {
     void run() throws SQLException;
   }
 
-  Disk(Reserve reserve) {
-    this.reserve = reserve;
+  Disk(Primary primary) {
+    this.reserve = new Reserve(new DiskSession(primary, "reserve"));
+    this.session = new DiskSession(primary, "disk");
   }
 
   public Level level() {
@@ -87,16 +90,18 @@ public final class Disk {
     if (!exhausted) {
       LOG.warn("PostgreSQL has found its disk full: {}", failure.getMessage());
     }
-    exhausted = true;
-    reserve.release();
+    synchronized (reserve) {
+      exhausted = true;
+      reserve.release();
+    }
     return true;
   }
 
-  /** Holds the reserve. That there is room for it ends a "disk full" of PostgreSQL. */
-  public void holdReserve() throws SQLException {
+  /** Fills the reserve. That there is room for it ends a "disk full" of PostgreSQL. */
+  public void fillReserve() throws SQLException {
     synchronized (reserve) {
       try {
-        reserve.hold();
+        reserve.fill();
         exhausted = false;
       } catch (SQLException e) {
         // A role that may hold no reserve has only the next commit to find out.
@@ -106,10 +111,34 @@ public final class Disk {
     }
   }
 
-  /** Where space is scarce, keeps the WAL since the last checkpoint to a quarter of that space. */
-  public void limitWal() throws SQLException {
-    if (exhausted || (level.sizeBytes() > 0 && level.freeBytes() < SCARCE_BYTES)) {
-      reserve.limitWal(Math.max(CHECKPOINT_BYTES_MIN, exhausted ? 0 : level.freeBytes() / 4));
+  /** The size of the database's files, the reserve included. */
+  public long databaseBytes() throws SQLException {
+    return session.call(tx -> tx.number("disk/database_bytes"));
+  }
+
+  /**
+   * Where space is scarce, has PostgreSQL reuse its WAL files once the new WAL takes a quarter of
+   * that space. A failure stops nobody.
+   */
+  public void limitWal() {
+    if (!exhausted && (level.sizeBytes() == 0 || level.freeBytes() >= SCARCE_BYTES)) {
+      return;
     }
+    long bytesMax = Math.max(CHECKPOINT_BYTES_MIN, exhausted ? 0 : level.freeBytes() / 4);
+    try {
+      if (session.call(tx -> tx.one("disk/wal_since_checkpoint", Long.class)).orElse(0L)
+          > bytesMax) {
+        session.call(tx -> tx.change("disk/checkpoint"));
+      }
+    } catch (SQLException e) {
+      LOG.debug("no checkpoint now: {}", e.getMessage());
+    }
+  }
+
+  /** Ends the sessions, and with them the reserve. Later calls open others. */
+  @Override
+  public void close() {
+    reserve.close();
+    session.close();
   }
 }
