@@ -100,14 +100,18 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
   }
 
   /**
-   * The id of the cluster of a request's key; null without a live key. May ask the tenant state.
+   * The id of the cluster of a refused request's key; null without a live key. The key counts as
+   * used, so that a blocked tenant is not taken for dormant. May ask the tenant state.
    */
   String clusterOfKey(Exchange exchange) {
     var hash = exchange.credential.keyHash();
     try {
-      return hash == null
-          ? null
-          : directory.keyByHash(hash, true).map(KeyView::clusterId).orElse(null);
+      var key = hash == null ? null : directory.keyByHash(hash, true).orElse(null);
+      if (key == null) {
+        return null;
+      }
+      usedKeys.note(key.id());
+      return key.clusterId();
     } catch (StateAwayException e) {
       return null;
     }
@@ -178,6 +182,7 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
             .keyByHash(exchange.credential.keyHash(), mayAsk)
             .filter(sqs::isSignedBy)
             .orElseThrow(SqsErrors::unknownPair);
+    usedKeys.note(key.id());
     var principal = new Principal(key, null);
     var cluster = clusterOf(principal, mayAsk);
     var host = HostName.whole(exchange.headers.get("Host"));
@@ -201,7 +206,6 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
     }
     exchange.callerName = key.encodedName();
     exchange.keyId = key.id();
-    usedKeys.note(key.id());
     return cluster;
   }
 

@@ -86,7 +86,8 @@ public final class Mutation extends Tx {
   }
 
   /**
-   * Notes what a person may always do, unless the tenant's people have used up half of their day's rows. So no viewer can use up the admins' rows.
+   * Notes what a person may always do, unless the tenant's people have used up half of their day's
+   * rows. So no viewer can use up the admins' rows.
    */
   public void auditUserIfRoom(UUID userId, Target target, String action) throws SQLException {
     if (actsOfPeople(target) < ACTS_OF_PEOPLE_PER_DAY_MAX / 2) {

@@ -33,7 +33,7 @@ CROSS JOIN LATERAL (
     SELECT greatest(c.created_at,
                     (SELECT max(last_active_at) FROM queen_proxy.usage_months WHERE cluster_id = c.id),
                     (SELECT max(last_used_at) FROM queen_proxy.api_keys WHERE cluster_id = c.id)) AS active_at,
-           c.status IN ('active', 'push_blocked') AND c.broker_tenant_uuid <> ?2 AS served,
+           c.status = 'active' AND c.broker_tenant_uuid <> ?2 AS served,
            CASE WHEN (c.limit_overrides -> 'max_idle_days')::text ~ '^(null|[1-9][0-9]*)$'
                 THEN (c.limit_overrides ->> 'max_idle_days')::numeric ELSE p.max_idle_days END AS idle_days,
            CASE WHEN (c.limit_overrides -> 'max_dormant_days')::text ~ '^(null|[7-9]|[1-9][0-9]+)$'
