@@ -94,6 +94,8 @@ class SecretsIT {
     refuse(presigned.signed(client(), pair));
     refuse(presigned.signed(client(), new SqsRequest.Pair(pair.secret(), pair.id())));
     refuse(presigned.host(other.slug() + ".queen.test").signed(client(), pair));
+    // A revocation returns when the proxy has applied it, and with it the new tenants' changes.
+    bench.state.revoke(other);
     bench.state.process().pause();
     assertEquals(201, call("POST", "/api/v1/push", tenant).body("{}").send().status());
     Await.until("there is a snapshot", () -> Files.exists(folder.resolve("directory.snapshot")));
