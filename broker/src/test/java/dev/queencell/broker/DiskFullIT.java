@@ -136,6 +136,7 @@ class DiskFullIT {
     assertEquals(0, engine.disk().reserve.heldBytes());
     assertTrue(sql("SELECT pg_database_size(current_database())") < Reserve.BYTES);
     watch.look();
+    assertTrue(engine.disk().level().freeBytes() < 2 * MIB);
     assertEquals(
         REFUSED, neighbour.refusal("push", PUSH), "the released reserve is not for growth");
 

@@ -96,7 +96,8 @@ public final class DiskWatch implements AutoCloseable {
     long room = free + disk.reserve.heldBytes() - Reserve.BYTES;
     var marks = WaterMarks.of(size);
     int passed = marks.passed(room, disk.level().marksPassed());
-    disk.measured(new Level(free, size, passed, passed == 1 ? refused(marks, room) : Set.of()));
+    disk.measured(
+        new Level(Math.max(0, room), size, passed, passed == 1 ? refused(marks, room) : Set.of()));
     if (passed == 2) {
       disk.reserve.release();
     }

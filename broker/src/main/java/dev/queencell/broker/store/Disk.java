@@ -34,6 +34,7 @@ public final class Disk implements AutoCloseable {
   /**
    * One measurement.
    *
+   * @param freeBytes beside the reserve, whether that is held or not
    * @param sizeBytes 0 when the disk can't be measured
    * @param marksPassed 0, 1 or 2 of the {@link WaterMarks}
    * @param refused the tenants that may not grow between the marks
