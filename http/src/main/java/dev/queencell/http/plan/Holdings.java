@@ -73,7 +73,10 @@ public record Holdings(
     var largest = new StringJoiner(", ", "; the largest queues: ", "").setEmptyValue("");
     queues.forEach(queue -> add(largest, "'" + queue.name() + "'", queue.bytes()));
     var advice = "; a queue's completedRetentionSeconds removes its completed messages";
-    return kinds.toString() + largest + (completedBytes > 0 ? advice : "");
+    return kinds.toString()
+        + largest
+        + (backlogBytes > completedBytes ? "; a purge removes a queue's backlog" : "")
+        + (completedBytes > 0 ? advice : "");
   }
 
   private static void add(StringJoiner words, String what, long bytes) {
