@@ -119,7 +119,7 @@ class QuotaCountsIT {
     cell.reload();
     Await.until("the expired id has gone", () -> cell.count("queen.former_partitions") == 1);
     assertEquals(1, cell.count("queen.former_partitions WHERE expires_at > now()"));
-    assertEquals(1_000, cell.count("queen.entry_marks"));
+    Await.until("the oldest marks have gone", () -> cell.count("queen.entry_marks") == 1_000);
     assertEquals(1, cell.count("queen.entry_marks WHERE epoch = -1"));
   }
 
