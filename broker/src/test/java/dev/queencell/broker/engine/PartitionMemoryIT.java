@@ -10,6 +10,8 @@ import dev.queencell.http.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryType;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -95,6 +97,8 @@ class PartitionMemoryIT {
       cell.neighbour.pop("open", PopRequest.QUEUE_MODE);
       // The first pop places the cursors.
       popOne(cell).get(60, TimeUnit.SECONDS);
+      // The checkpoint of so many partitions takes megabytes, which must fall into no weighing.
+      Await.until("the checkpoint is written", PartitionMemoryIT::isCheckpointed);
       long before = usedAfterCollection();
       for (int left = messages - 1; left > 0; ) {
         var pops = Stream.generate(() -> popOne(cell)).limit(Math.min(left, 500)).toList();
@@ -108,6 +112,18 @@ class PartitionMemoryIT {
       assertTrue(
           perMessage >= BYTES_MIN && perMessage <= Limits.OPEN_MESSAGE_BYTES,
           perMessage + " bytes");
+    }
+  }
+
+  private static boolean isCheckpointed() {
+    var sql =
+        "SELECT FROM queen.partitions p JOIN queen.queues q ON q.id = p.queue_id WHERE q.name = 'open' AND p.next_offset = 0";
+    try (var session = DATABASE.connect();
+        var statement = session.createStatement();
+        var rows = statement.executeQuery(sql)) {
+      return !rows.next();
+    } catch (SQLException e) {
+      throw new IllegalStateException(e);
     }
   }
 
@@ -159,9 +175,21 @@ class PartitionMemoryIT {
     awaitFinishedCallsForgotten();
     var memory = ManagementFactory.getMemoryMXBean();
     // The serial collector leaves some of what is dead where it lies, except every fourth time.
+    long used = Long.MAX_VALUE;
     for (int i = 0; i < 4; i++) {
       memory.gc();
+      used = Math.min(used, afterLastCollection());
     }
-    return memory.getHeapMemoryUsage().getUsed();
+    return used;
+  }
+
+  /**
+   * The heap's present use would also count the allocation buffers that threads have taken since.
+   */
+  private static long afterLastCollection() {
+    return ManagementFactory.getMemoryPoolMXBeans().stream()
+        .filter(pool -> pool.getType() == MemoryType.HEAP)
+        .mapToLong(pool -> pool.getCollectionUsage().getUsed())
+        .sum();
   }
 }
