@@ -6,7 +6,7 @@ WHERE jti = ANY (ARRAY(
   ORDER BY expires_at LIMIT ?));
 
 -- name: links
--- links_expiry. No link expires before its day of counting is over.
+-- links_expiry. The daily limits on links count these rows, and no link expires within its first day.
 DELETE FROM queen_proxy.links
 WHERE id = ANY (ARRAY(
   SELECT id FROM queen_proxy.links WHERE expires_at < now() - make_interval(days => ?)
@@ -38,7 +38,7 @@ WHERE id = ANY (ARRAY(
   ORDER BY next_attempt_at LIMIT ?));
 
 -- name: queues
--- queues_deleted. A row that an inventory holds may be that of a queue which is back.
+-- queues_deleted. Skips locked rows: an inventory may be noting that the queue exists again.
 DELETE FROM queen_proxy.queues
 WHERE ctid = ANY (ARRAY(
   SELECT ctid FROM queen_proxy.queues WHERE deleted_at < now() - make_interval(days => ?)
