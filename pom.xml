@@ -18,7 +18,9 @@
   </licenses>
 
   <modules>
+    <module>platform</module>
     <module>http</module>
+    <module>api</module>
     <module>cell</module>
     <module>tests/support</module>
     <module>client</module>
@@ -114,7 +116,17 @@
     <dependencies>
       <dependency>
         <groupId>dev.queencell</groupId>
+        <artifactId>platform</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.queencell</groupId>
         <artifactId>http</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.queencell</groupId>
+        <artifactId>api</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

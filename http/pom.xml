@@ -9,62 +9,16 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>http</artifactId>
-  <name>Queen Cell: what every service process is made of</name>
+  <name>Queen Cell: the HTTP server and the link</name>
 
   <dependencies>
+    <dependency>
+      <groupId>dev.queencell</groupId>
+      <artifactId>platform</artifactId>
+    </dependency>
     <dependency>
       <groupId>io.javalin</groupId>
       <artifactId>javalin</artifactId>
     </dependency>
-    <dependency>
-      <groupId>tools.jackson.core</groupId>
-      <artifactId>jackson-databind</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.slf4j</groupId>
-      <artifactId>slf4j-api</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>ch.qos.logback</groupId>
-      <artifactId>logback-classic</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.postgresql</groupId>
-      <artifactId>postgresql</artifactId>
-      <!-- The proxy has no database. -->
-      <optional>true</optional>
-    </dependency>
   </dependencies>
-
-  <build>
-    <resources>
-      <resource>
-        <directory>src/main/resources</directory>
-        <filtering>true</filtering>
-      </resource>
-    </resources>
-    <plugins>
-      <plugin>
-        <groupId>io.github.git-commit-id</groupId>
-        <artifactId>git-commit-id-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <goals>
-              <goal>revision</goal>
-            </goals>
-            <phase>initialize</phase>
-          </execution>
-        </executions>
-        <configuration>
-          <!-- A source archive without git history still builds; its commit reads "unknown". -->
-          <failOnNoGitDirectory>false</failOnNoGitDirectory>
-          <failOnUnableToExtractRepoInfo>false</failOnUnableToExtractRepoInfo>
-          <commitIdGenerationMode>flat</commitIdGenerationMode>
-          <includeOnlyProperties>
-            <property>^git\.(commit\.id|dirty)$</property>
-          </includeOnlyProperties>
-        </configuration>
-      </plugin>
-    </plugins>
-  </build>
 </project>

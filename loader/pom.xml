@@ -22,7 +22,7 @@
     </dependency>
     <dependency>
       <groupId>dev.queencell</groupId>
-      <artifactId>http</artifactId>
+      <artifactId>api</artifactId>
     </dependency>
     <dependency>
       <!-- For its readers of cell.env and of the kernel's files. -->

@@ -18,7 +18,7 @@
   <dependencies>
     <dependency>
       <groupId>dev.queencell</groupId>
-      <artifactId>http</artifactId>
+      <artifactId>api</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.queencell</groupId>

@@ -1,5 +1,5 @@
 <configuration>
-  <appender name="out" class="dev.queencell.http.process.RepeatedMessages">
+  <appender name="out" class="dev.queencell.platform.process.RepeatedMessages">
     <encoder>
       <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSS} %-5level %logger{0} %msg%n</pattern>
     </encoder>

@@ -3,7 +3,7 @@ package dev.queencell.broker;
 import dev.queencell.broker.auth.Algorithms;
 import dev.queencell.broker.auth.AuthConfig;
 import dev.queencell.broker.auth.Role;
-import dev.queencell.http.Settings;
+import dev.queencell.platform.Settings;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Arrays;

@@ -1,5 +1,6 @@
 package dev.queencell.broker;
 
+import dev.queencell.api.warmup.WarmUp;
 import dev.queencell.broker.auth.AccessControl;
 import dev.queencell.broker.browse.BrowseRoutes;
 import dev.queencell.broker.deadletters.DeadLetterRoutes;
@@ -63,13 +64,12 @@ import dev.queencell.broker.writer.QueueCalls;
 import dev.queencell.broker.writer.SqsCalls;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.console.ConsolePage;
-import dev.queencell.http.Json;
-import dev.queencell.http.process.BuildIdentity;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.AsyncRoutes;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
-import dev.queencell.http.warmup.WarmUp;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.process.BuildIdentity;
 import io.javalin.config.RoutesConfig;
 import java.nio.channels.ServerSocketChannel;
 import java.util.List;

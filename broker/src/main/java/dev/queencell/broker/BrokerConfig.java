@@ -1,5 +1,6 @@
 package dev.queencell.broker;
 
+import dev.queencell.api.warmup.WarmUp;
 import dev.queencell.broker.auth.AuthConfig;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Limits;
@@ -12,10 +13,9 @@ import dev.queencell.broker.spool.SpoolConfig;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.RetentionConfig;
-import dev.queencell.http.Settings;
 import dev.queencell.http.selector.ClientProbes;
-import dev.queencell.http.sql.DatabaseAddress;
-import dev.queencell.http.warmup.WarmUp;
+import dev.queencell.platform.Settings;
+import dev.queencell.platform.sql.DatabaseAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,5 +1,6 @@
 package dev.queencell.broker;
 
+import dev.queencell.api.warmup.WarmUp;
 import dev.queencell.broker.auth.AccessControl;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.maintenance.DatabaseSwitches;
@@ -9,15 +10,14 @@ import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.spool.OwnerClient;
 import dev.queencell.broker.spool.Pushes;
 import dev.queencell.broker.spool.Spool;
-import dev.queencell.http.Interrupts;
-import dev.queencell.http.Settings;
-import dev.queencell.http.process.BuildIdentity;
-import dev.queencell.http.process.DnsCache;
-import dev.queencell.http.process.LastWords;
-import dev.queencell.http.process.LogBound;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
-import dev.queencell.http.warmup.WarmUp;
+import dev.queencell.platform.Interrupts;
+import dev.queencell.platform.Settings;
+import dev.queencell.platform.process.BuildIdentity;
+import dev.queencell.platform.process.DnsCache;
+import dev.queencell.platform.process.LastWords;
+import dev.queencell.platform.process.LogBound;
 import java.time.Duration;
 import java.util.ArrayDeque;
 

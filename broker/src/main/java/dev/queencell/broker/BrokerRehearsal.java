@@ -1,5 +1,7 @@
 package dev.queencell.broker;
 
+import dev.queencell.api.warmup.SampleTraffic;
+import dev.queencell.api.warmup.WarmUp;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.PaceConfig;
 import dev.queencell.broker.http.ApiRoutes;
@@ -21,8 +23,6 @@ import dev.queencell.broker.writer.Terms;
 import dev.queencell.http.link.AsyncClient;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
-import dev.queencell.http.warmup.SampleTraffic;
-import dev.queencell.http.warmup.WarmUp;
 import io.javalin.config.RoutesConfig;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;

@@ -1,5 +1,6 @@
 package dev.queencell.broker;
 
+import dev.queencell.api.warmup.WarmUp;
 import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.SkippingHost;
@@ -11,13 +12,12 @@ import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.broker.writer.Terms;
 import dev.queencell.broker.writer.WriterCalls;
-import dev.queencell.http.Json;
-import dev.queencell.http.process.BuildIdentity;
-import dev.queencell.http.process.OwnJar;
 import dev.queencell.http.selector.ClientProbes;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
-import dev.queencell.http.warmup.WarmUp;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.process.BuildIdentity;
+import dev.queencell.platform.process.OwnJar;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.IOException;

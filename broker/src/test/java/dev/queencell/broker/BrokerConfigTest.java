@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.Settings;
+import dev.queencell.platform.Settings;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

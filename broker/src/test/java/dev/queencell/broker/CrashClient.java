@@ -3,7 +3,7 @@ package dev.queencell.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;

@@ -4,7 +4,7 @@ import static dev.queencell.broker.CrashClient.pop;
 import static dev.queencell.broker.CrashClient.push;
 
 import dev.queencell.broker.CrashClient.Request;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.util.List;
 import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;

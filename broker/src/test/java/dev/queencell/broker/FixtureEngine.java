@@ -18,7 +18,7 @@ import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.QueueOptions;
-import dev.queencell.http.sql.PrimaryStatus;
+import dev.queencell.platform.sql.PrimaryStatus;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;

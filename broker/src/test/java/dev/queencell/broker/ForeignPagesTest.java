@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.route.RouteTable;
+import dev.queencell.api.route.RouteTable;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;

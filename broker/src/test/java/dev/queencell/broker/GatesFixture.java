@@ -10,7 +10,7 @@ import dev.queencell.broker.spool.OwnerClient;
 import dev.queencell.broker.spool.Pushes;
 import dev.queencell.broker.spool.Spool;
 import dev.queencell.broker.spool.SpoolConfig;
-import dev.queencell.http.Settings;
+import dev.queencell.platform.Settings;
 import dev.queencell.testsupport.Await;
 import java.nio.file.Path;
 import java.util.HashSet;

@@ -1,7 +1,7 @@
 package dev.queencell.broker;
 
 import dev.queencell.broker.journal.CommitHold;
-import dev.queencell.http.Settings;
+import dev.queencell.platform.Settings;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;

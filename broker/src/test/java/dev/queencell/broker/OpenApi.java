@@ -3,7 +3,7 @@ package dev.queencell.broker;
 import com.networknt.schema.InputFormat;
 import com.networknt.schema.SchemaRegistry;
 import com.networknt.schema.SpecificationVersion;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;

@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.route.AccessLevel;
-import dev.queencell.http.route.Route;
-import dev.queencell.http.route.RouteTable;
+import dev.queencell.api.route.AccessLevel;
+import dev.queencell.api.route.Route;
+import dev.queencell.api.route.RouteTable;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.util.List;
 import java.util.Locale;

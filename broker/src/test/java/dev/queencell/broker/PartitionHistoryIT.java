@@ -8,7 +8,7 @@ import dev.queencell.broker.PartitionHistory.Pop;
 import dev.queencell.broker.PartitionHistory.Push;
 import dev.queencell.broker.PartitionHistory.Renewal;
 import dev.queencell.broker.owner.OwnerEngine;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.util.ArrayList;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.cell.queue.QueueMain;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.PrintWriter;
 import java.io.StringWriter;

@@ -3,13 +3,13 @@ package dev.queencell.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.route.AccessLevel;
+import dev.queencell.api.route.RouteTable;
 import dev.queencell.broker.auth.Role;
 import dev.queencell.broker.auth.Tokens;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Neighbour;
 import dev.queencell.broker.owner.OwnerEngine;
-import dev.queencell.http.route.AccessLevel;
-import dev.queencell.http.route.RouteTable;
 import dev.queencell.testsupport.TestDatabase;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.util.ArrayList;

@@ -9,7 +9,7 @@ import dev.queencell.broker.auth.Tokens;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.http.Tenancy;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;

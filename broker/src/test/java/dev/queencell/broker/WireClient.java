@@ -1,6 +1,6 @@
 package dev.queencell.broker;
 
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;

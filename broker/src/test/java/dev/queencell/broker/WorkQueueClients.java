@@ -6,7 +6,7 @@ import dev.queencell.broker.WorkQueueHistory.Ack;
 import dev.queencell.broker.WorkQueueHistory.Delivery;
 import dev.queencell.broker.WorkQueueHistory.Renewal;
 import dev.queencell.broker.WorkQueueHistory.Rules;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.queencell.console;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Json;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Json;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package dev.queencell.console;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.token.Sha256;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.token.Sha256;
 import io.javalin.http.Context;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

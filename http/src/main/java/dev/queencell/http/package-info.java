@@ -1,8 +1,7 @@
 /**
- * Holds the code that all services share. This package has the settings, the JSON codec, the shape
- * of an error and small utilities. Dependencies point one way: {@code server}, {@code link}, {@code
- * selector}, this package.
+ * Moves requests and answers. This package has headers, status codes and a blocking client.
+ * Dependencies point one way: {@code server}, {@code link}, {@code selector}, this package.
  *
- * <p>Features and rules of the broker or the proxy never belong here.
+ * <p>The module knows no route and no plan: those are in the module {@code api}.
  */
 package dev.queencell.http;

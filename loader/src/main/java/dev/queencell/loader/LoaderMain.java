@@ -1,6 +1,5 @@
 package dev.queencell.loader;
 
-import dev.queencell.http.Interrupts;
 import dev.queencell.loader.app.AppMode;
 import dev.queencell.loader.cloud.CloudMode;
 import dev.queencell.loader.cloud.WorkMode;
@@ -14,6 +13,7 @@ import dev.queencell.loader.provision.ProvisionMode;
 import dev.queencell.loader.run.Interruption;
 import dev.queencell.loader.run.Invocation;
 import dev.queencell.loader.throughput.ThroughputMode;
+import dev.queencell.platform.Interrupts;
 import java.io.PrintStream;
 import java.util.Arrays;
 import java.util.LinkedHashMap;

@@ -3,11 +3,11 @@ package dev.queencell.loader;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.Json;
 import dev.queencell.loader.app.AppMode;
 import dev.queencell.loader.fixture.ModeRun;
 import dev.queencell.loader.pipeline.CmMode;
 import dev.queencell.loader.run.Interruption;
+import dev.queencell.platform.Json;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.ByteArrayOutputStream;

@@ -1,6 +1,6 @@
 package dev.queencell.proxy;
 
-import dev.queencell.http.process.Descriptors;
+import dev.queencell.platform.process.Descriptors;
 
 /**
  * How many connections and waiting pops fit into a proxy. Both follow from its heap, which the

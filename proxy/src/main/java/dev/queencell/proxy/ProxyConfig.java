@@ -1,8 +1,8 @@
 package dev.queencell.proxy;
 
-import dev.queencell.http.Settings;
+import dev.queencell.api.warmup.WarmUp;
 import dev.queencell.http.server.Listener;
-import dev.queencell.http.warmup.WarmUp;
+import dev.queencell.platform.Settings;
 import dev.queencell.proxy.directory.Directory;
 import dev.queencell.proxy.edge.EdgePolicy;
 import dev.queencell.proxy.edge.TrustedProxies;

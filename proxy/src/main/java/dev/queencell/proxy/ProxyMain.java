@@ -1,17 +1,17 @@
 package dev.queencell.proxy;
 
 import com.github.benmanes.caffeine.cache.Ticker;
-import dev.queencell.http.Settings;
+import dev.queencell.api.warmup.WarmUp;
 import dev.queencell.http.link.AsyncClient;
-import dev.queencell.http.process.BuildIdentity;
-import dev.queencell.http.process.DnsCache;
-import dev.queencell.http.process.LastWords;
-import dev.queencell.http.process.LogBound;
 import dev.queencell.http.server.EarlyAcceptor;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
 import dev.queencell.http.server.Tls;
-import dev.queencell.http.warmup.WarmUp;
+import dev.queencell.platform.Settings;
+import dev.queencell.platform.process.BuildIdentity;
+import dev.queencell.platform.process.DnsCache;
+import dev.queencell.platform.process.LastWords;
+import dev.queencell.platform.process.LogBound;
 import dev.queencell.proxy.directory.ChangeFollower;
 import dev.queencell.proxy.directory.Directory;
 import dev.queencell.proxy.directory.QuotaUse;

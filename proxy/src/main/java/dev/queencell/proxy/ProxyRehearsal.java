@@ -1,11 +1,11 @@
 package dev.queencell.proxy;
 
 import com.github.benmanes.caffeine.cache.Ticker;
+import dev.queencell.api.warmup.SampleTraffic;
+import dev.queencell.api.warmup.WarmUp;
 import dev.queencell.http.link.AsyncClient;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
-import dev.queencell.http.warmup.SampleTraffic;
-import dev.queencell.http.warmup.WarmUp;
 import dev.queencell.proxy.directory.Directory;
 import dev.queencell.proxy.directory.StateClient;
 import dev.queencell.proxy.directory.UsedKeys;

@@ -1,9 +1,9 @@
 package dev.queencell.proxy;
 
+import dev.queencell.api.warmup.SampleTraffic;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.AsyncRoutes;
 import dev.queencell.http.selector.MessageCount;
-import dev.queencell.http.warmup.SampleTraffic;
 import io.javalin.config.RoutesConfig;
 import java.nio.charset.StandardCharsets;
 import java.util.Collections;

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import dev.queencell.proxy.EdgeClient.Answer;
 import dev.queencell.proxy.TenantState.Tenant;
 import dev.queencell.testsupport.Await;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.Settings;
+import dev.queencell.platform.Settings;
 import dev.queencell.testsupport.Await;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,6 +1,6 @@
 package dev.queencell.proxy;
 
-import dev.queencell.http.Settings;
+import dev.queencell.platform.Settings;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;

@@ -1,6 +1,6 @@
 package dev.queencell.proxy;
 
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;

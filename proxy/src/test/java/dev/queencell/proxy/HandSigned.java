@@ -2,7 +2,7 @@ package dev.queencell.proxy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.queencell.http.token.Sha256;
+import dev.queencell.platform.token.Sha256;
 import dev.queencell.proxy.SqsRequest.Pair;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -2,8 +2,8 @@ package dev.queencell.proxy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.queencell.http.route.Route;
-import dev.queencell.http.route.RouteClass;
+import dev.queencell.api.route.Route;
+import dev.queencell.api.route.RouteClass;
 import dev.queencell.proxy.IsolationCases.Line;
 import dev.queencell.proxy.IsolationCases.Things;
 import java.util.ArrayList;

@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Json;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.MessageCount;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Ports;
 import io.javalin.http.Context;

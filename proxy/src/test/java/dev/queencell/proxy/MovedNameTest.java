@@ -3,7 +3,7 @@ package dev.queencell.proxy;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.theClass;
 
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import dev.queencell.http.process.DnsCache;
+import dev.queencell.platform.process.DnsCache;
 import org.junit.jupiter.api.Test;
 
 /** A JVM reads the life of its DNS cache once, so no running proxy of a test can show it. */

@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.Json;
-import dev.queencell.http.route.Repeat;
-import dev.queencell.http.route.Route;
-import dev.queencell.http.route.RouteTable;
-import dev.queencell.http.sqs.SqsAction;
-import dev.queencell.http.sqs.SqsProtocol;
+import dev.queencell.api.route.Repeat;
+import dev.queencell.api.route.Route;
+import dev.queencell.api.route.RouteTable;
+import dev.queencell.api.sqs.SqsAction;
+import dev.queencell.api.sqs.SqsProtocol;
+import dev.queencell.platform.Json;
 import dev.queencell.proxy.IsolationCases.Line;
 import dev.queencell.proxy.IsolationCases.Things;
 import dev.queencell.testsupport.Await;

@@ -1,13 +1,13 @@
 package dev.queencell.proxy;
 
-import static dev.queencell.http.sqs.SqsError.ACCESS_DENIED;
-import static dev.queencell.http.sqs.SqsError.BATCH_REQUEST_TOO_LONG;
-import static dev.queencell.http.sqs.SqsError.INVALID_ATTRIBUTE_VALUE;
-import static dev.queencell.http.sqs.SqsError.INVALID_CLIENT_TOKEN_ID;
-import static dev.queencell.http.sqs.SqsError.INVALID_PARAMETER_VALUE;
-import static dev.queencell.http.sqs.SqsError.OVER_LIMIT;
-import static dev.queencell.http.sqs.SqsError.QUEUE_DOES_NOT_EXIST;
-import static dev.queencell.http.sqs.SqsError.REQUEST_THROTTLED;
+import static dev.queencell.api.sqs.SqsError.ACCESS_DENIED;
+import static dev.queencell.api.sqs.SqsError.BATCH_REQUEST_TOO_LONG;
+import static dev.queencell.api.sqs.SqsError.INVALID_ATTRIBUTE_VALUE;
+import static dev.queencell.api.sqs.SqsError.INVALID_CLIENT_TOKEN_ID;
+import static dev.queencell.api.sqs.SqsError.INVALID_PARAMETER_VALUE;
+import static dev.queencell.api.sqs.SqsError.OVER_LIMIT;
+import static dev.queencell.api.sqs.SqsError.QUEUE_DOES_NOT_EXIST;
+import static dev.queencell.api.sqs.SqsError.REQUEST_THROTTLED;
 import static dev.queencell.proxy.SqsRequest.assertError;
 import static dev.queencell.proxy.SqsRequest.assertNoMessages;
 import static dev.queencell.proxy.SqsRequest.assertServed;

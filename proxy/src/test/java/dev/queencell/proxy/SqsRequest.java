@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.sqs.SqsError;
-import dev.queencell.http.sqs.SqsProtocol;
+import dev.queencell.api.sqs.SqsError;
+import dev.queencell.api.sqs.SqsProtocol;
 import java.net.URI;
 import java.time.Clock;
 import java.time.Duration;

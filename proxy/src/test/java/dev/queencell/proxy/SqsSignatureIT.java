@@ -1,14 +1,14 @@
 package dev.queencell.proxy;
 
-import static dev.queencell.http.sqs.SqsError.ACCESS_DENIED;
-import static dev.queencell.http.sqs.SqsError.INCOMPLETE_SIGNATURE;
-import static dev.queencell.http.sqs.SqsError.INVALID_ACTION;
-import static dev.queencell.http.sqs.SqsError.INVALID_CLIENT_TOKEN_ID;
-import static dev.queencell.http.sqs.SqsError.MISSING_AUTHENTICATION_TOKEN;
-import static dev.queencell.http.sqs.SqsError.REQUEST_EXPIRED;
-import static dev.queencell.http.sqs.SqsError.SERVICE_UNAVAILABLE;
-import static dev.queencell.http.sqs.SqsError.SIGNATURE_DOES_NOT_MATCH;
-import static dev.queencell.http.sqs.SqsError.UNSUPPORTED_OPERATION;
+import static dev.queencell.api.sqs.SqsError.ACCESS_DENIED;
+import static dev.queencell.api.sqs.SqsError.INCOMPLETE_SIGNATURE;
+import static dev.queencell.api.sqs.SqsError.INVALID_ACTION;
+import static dev.queencell.api.sqs.SqsError.INVALID_CLIENT_TOKEN_ID;
+import static dev.queencell.api.sqs.SqsError.MISSING_AUTHENTICATION_TOKEN;
+import static dev.queencell.api.sqs.SqsError.REQUEST_EXPIRED;
+import static dev.queencell.api.sqs.SqsError.SERVICE_UNAVAILABLE;
+import static dev.queencell.api.sqs.SqsError.SIGNATURE_DOES_NOT_MATCH;
+import static dev.queencell.api.sqs.SqsError.UNSUPPORTED_OPERATION;
 import static dev.queencell.proxy.SqsRequest.assertError;
 import static dev.queencell.proxy.SqsRequest.assertNoMessages;
 import static dev.queencell.proxy.SqsRequest.assertServed;
@@ -21,8 +21,8 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.sqs.SqsAction;
-import dev.queencell.http.sqs.SqsProtocol;
+import dev.queencell.api.sqs.SqsAction;
+import dev.queencell.api.sqs.SqsProtocol;
 import dev.queencell.proxy.SqsRequest.Pair;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Ports;

@@ -1,7 +1,7 @@
 package dev.queencell.proxy;
 
-import dev.queencell.http.Json;
-import dev.queencell.http.Settings;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.Settings;
 import dev.queencell.state.StateMain;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.TestDatabase;

@@ -1,6 +1,6 @@
 package dev.queencell.state;
 
-import dev.queencell.http.Settings;
+import dev.queencell.platform.Settings;
 import dev.queencell.state.session.SessionTokens;
 import dev.queencell.state.session.Sessions;
 import dev.queencell.state.session.SigningKey;

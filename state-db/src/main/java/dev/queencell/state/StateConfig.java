@@ -1,7 +1,7 @@
 package dev.queencell.state;
 
-import dev.queencell.http.Settings;
-import dev.queencell.http.sql.DatabaseAddress;
+import dev.queencell.platform.Settings;
+import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.state.control.Links;
 import dev.queencell.state.control.SqsPairs;
 import dev.queencell.state.http.StateApi;

@@ -1,12 +1,12 @@
 package dev.queencell.state;
 
-import dev.queencell.http.Housekeeping;
-import dev.queencell.http.Interrupts;
-import dev.queencell.http.Settings;
-import dev.queencell.http.process.DnsCache;
-import dev.queencell.http.process.LastWords;
-import dev.queencell.http.process.LogBound;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.platform.Housekeeping;
+import dev.queencell.platform.Interrupts;
+import dev.queencell.platform.Settings;
+import dev.queencell.platform.process.DnsCache;
+import dev.queencell.platform.process.LastWords;
+import dev.queencell.platform.process.LogBound;
 import dev.queencell.state.control.KeyRotation;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.edge.ChangeFeed;

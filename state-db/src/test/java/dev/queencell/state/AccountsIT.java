@@ -2,7 +2,7 @@ package dev.queencell.state;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.net.http.HttpResponse;
 import java.util.ArrayList;
 import java.util.List;

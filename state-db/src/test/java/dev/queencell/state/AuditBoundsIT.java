@@ -3,7 +3,7 @@ package dev.queencell.state;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import dev.queencell.state.purge.Sweeps;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Test;

@@ -1,6 +1,6 @@
 package dev.queencell.state;
 
-import dev.queencell.http.Settings;
+import dev.queencell.platform.Settings;
 import dev.queencell.testsupport.LoggedErrors;
 import dev.queencell.testsupport.TestDatabase;
 import java.nio.charset.StandardCharsets;

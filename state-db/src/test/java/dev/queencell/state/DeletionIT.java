@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import dev.queencell.http.Json;
-import dev.queencell.http.token.Sha256;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.token.Sha256;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.LoggedErrors;
 import dev.queencell.testsupport.TestDatabase;

@@ -2,8 +2,8 @@ package dev.queencell.state;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.queencell.http.Json;
-import dev.queencell.http.token.Sha256;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.token.Sha256;
 import dev.queencell.testsupport.LoggedErrors;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;

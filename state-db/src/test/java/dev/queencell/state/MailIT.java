@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.icegreen.greenmail.util.GreenMail;
 import com.icegreen.greenmail.util.ServerSetup;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import dev.queencell.state.purge.Dormancy;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Ports;

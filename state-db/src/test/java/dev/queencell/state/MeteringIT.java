@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.sql.DatabaseAddress;
-import dev.queencell.http.sql.Statements;
+import dev.queencell.platform.sql.DatabaseAddress;
+import dev.queencell.platform.sql.Statements;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.store.Database;
 import dev.queencell.state.usage.MonthlyQuotas;

@@ -3,7 +3,7 @@ package dev.queencell.state;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import dev.queencell.http.sql.DatabaseAddress;
+import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.state.store.Database;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.PostgresServer;

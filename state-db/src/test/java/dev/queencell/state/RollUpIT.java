@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.sql.DatabaseAddress;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.state.store.Database;
 import dev.queencell.state.usage.RollUp;
 import dev.queencell.testsupport.LoggedErrors;

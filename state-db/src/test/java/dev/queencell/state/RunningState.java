@@ -1,7 +1,7 @@
 package dev.queencell.state;
 
-import dev.queencell.http.Json;
-import dev.queencell.http.Settings;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.Settings;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.store.Database;
 import dev.queencell.testsupport.Ports;

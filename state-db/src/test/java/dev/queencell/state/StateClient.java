@@ -1,6 +1,6 @@
 package dev.queencell.state;
 
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;

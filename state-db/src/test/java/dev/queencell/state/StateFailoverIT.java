@@ -3,7 +3,7 @@ package dev.queencell.state;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.Settings;
+import dev.queencell.platform.Settings;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.ServerPair;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package dev.queencell.state;
 
-import dev.queencell.http.sql.DatabaseAddress;
+import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.state.store.Database;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;

@@ -3,8 +3,8 @@ package dev.queencell.state;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import dev.queencell.http.Json;
-import dev.queencell.http.token.Sha256;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.token.Sha256;
 import dev.queencell.state.purge.Sweeps;
 import java.util.ArrayList;
 import java.util.List;

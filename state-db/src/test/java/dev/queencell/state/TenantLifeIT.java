@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.Json;
-import dev.queencell.http.token.Sha256;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.token.Sha256;
 import dev.queencell.state.control.KeyTextTest;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.LoggedErrors;

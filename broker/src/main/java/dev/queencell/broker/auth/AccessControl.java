@@ -1,8 +1,8 @@
 package dev.queencell.broker.auth;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.route.AccessLevel;
-import dev.queencell.http.route.RouteTable;
+import dev.queencell.api.route.AccessLevel;
+import dev.queencell.api.route.RouteTable;
+import dev.queencell.platform.HttpProblem;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;

@@ -1,8 +1,8 @@
 package dev.queencell.broker.auth;
 
 import dev.queencell.http.BlockingClient;
-import dev.queencell.http.Json;
-import dev.queencell.http.token.Jwk;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.token.Jwk;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpRequest;

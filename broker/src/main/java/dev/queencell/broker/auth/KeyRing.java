@@ -1,7 +1,7 @@
 package dev.queencell.broker.auth;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.token.Pem;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.token.Pem;
 import java.nio.charset.StandardCharsets;
 import java.security.Key;
 import java.security.PublicKey;

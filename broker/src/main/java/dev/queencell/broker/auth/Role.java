@@ -1,6 +1,6 @@
 package dev.queencell.broker.auth;
 
-import dev.queencell.http.route.AccessLevel;
+import dev.queencell.api.route.AccessLevel;
 
 /** A role that a token gives its bearer. */
 public enum Role {

@@ -1,9 +1,9 @@
 package dev.queencell.broker.auth;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.route.AccessLevel;
-import dev.queencell.http.token.Sha256;
-import dev.queencell.http.token.SignedToken;
+import dev.queencell.api.route.AccessLevel;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.token.Sha256;
+import dev.queencell.platform.token.SignedToken;
 import java.security.Key;
 import java.time.InstantSource;
 import java.util.Map;

@@ -4,7 +4,7 @@ import dev.queencell.broker.engine.PartitionState;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.http.Window;
 import dev.queencell.broker.writer.WriterCalls;
-import dev.queencell.http.sql.Statements;
+import dev.queencell.platform.sql.Statements;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayDeque;

@@ -1,7 +1,7 @@
 package dev.queencell.broker.crypto;
 
 import dev.queencell.broker.store.Slice;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;

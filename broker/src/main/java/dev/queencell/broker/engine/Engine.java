@@ -2,7 +2,7 @@ package dev.queencell.broker.engine;
 
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Disk;
-import dev.queencell.http.sql.PrimaryStatus;
+import dev.queencell.platform.sql.PrimaryStatus;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;

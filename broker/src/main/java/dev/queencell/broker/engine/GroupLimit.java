@@ -1,6 +1,6 @@
 package dev.queencell.broker.engine;
 
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 
 /** The most named groups that a tenant may have. A proxy names it with each request. */
 public final class GroupLimit {

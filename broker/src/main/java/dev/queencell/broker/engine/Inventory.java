@@ -1,6 +1,6 @@
 package dev.queencell.broker.engine;
 
-import dev.queencell.http.plan.Holdings;
+import dev.queencell.api.plan.Holdings;
 import java.util.List;
 import java.util.UUID;
 

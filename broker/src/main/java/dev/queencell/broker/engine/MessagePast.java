@@ -1,7 +1,7 @@
 package dev.queencell.broker.engine;
 
 import dev.queencell.broker.store.Slice;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.util.List;
 import java.util.UUID;
 import java.util.regex.Pattern;

@@ -1,6 +1,6 @@
 package dev.queencell.broker.engine;
 
-import dev.queencell.http.plan.PlanHeaders;
+import dev.queencell.api.plan.PlanHeaders;
 import java.util.function.UnaryOperator;
 
 /**

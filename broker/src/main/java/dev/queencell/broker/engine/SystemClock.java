@@ -1,6 +1,6 @@
 package dev.queencell.broker.engine;
 
-import dev.queencell.http.Waits;
+import dev.queencell.platform.Waits;
 import java.time.Instant;
 
 /** The clock of the operating system, with one thread that polls all waits. */

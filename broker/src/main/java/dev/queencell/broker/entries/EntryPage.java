@@ -1,7 +1,7 @@
 package dev.queencell.broker.entries;
 
 import dev.queencell.broker.store.Entry;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.util.List;
 import java.util.function.Function;
 import tools.jackson.databind.node.ObjectNode;

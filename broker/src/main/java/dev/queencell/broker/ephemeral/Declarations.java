@@ -2,9 +2,9 @@ package dev.queencell.broker.ephemeral;
 
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
-import dev.queencell.http.Json;
-import dev.queencell.http.sql.Statements;
-import dev.queencell.http.sql.Tx;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.sql.Statements;
+import dev.queencell.platform.sql.Tx;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.UUID;

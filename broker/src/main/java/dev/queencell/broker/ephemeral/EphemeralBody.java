@@ -6,7 +6,7 @@ import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.MissingFeatures;
 import dev.queencell.broker.http.Names;
 import dev.queencell.broker.json.JsonOut;
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 import java.util.List;
 import java.util.stream.Stream;
 

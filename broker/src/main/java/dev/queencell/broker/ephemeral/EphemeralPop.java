@@ -5,7 +5,7 @@ import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.ephemeral.EphemeralQueue.Popped;
 import dev.queencell.broker.http.MissingFeatures;
 import dev.queencell.broker.http.Query;
-import dev.queencell.http.Interrupts;
+import dev.queencell.platform.Interrupts;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Semaphore;

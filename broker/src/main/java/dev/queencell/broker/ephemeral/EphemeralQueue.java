@@ -1,7 +1,7 @@
 package dev.queencell.broker.ephemeral;
 
 import dev.queencell.broker.ephemeral.Subscription.Delivery;
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;

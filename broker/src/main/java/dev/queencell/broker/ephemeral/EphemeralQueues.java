@@ -1,7 +1,7 @@
 package dev.queencell.broker.ephemeral;
 
 import dev.queencell.broker.ephemeral.EphemeralQueue.Drop;
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;

@@ -3,7 +3,7 @@ package dev.queencell.broker.ephemeral;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.json.Utf8;
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 import java.util.List;
 import java.util.Objects;
 

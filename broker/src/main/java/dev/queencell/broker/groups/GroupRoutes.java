@@ -9,7 +9,7 @@ import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.maintenance.Maintenance;
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 import java.util.List;
 import java.util.Locale;
 import tools.jackson.databind.node.ObjectNode;

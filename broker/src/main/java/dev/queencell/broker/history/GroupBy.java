@@ -1,7 +1,7 @@
 package dev.queencell.broker.history;
 
 import dev.queencell.broker.http.Query;
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;

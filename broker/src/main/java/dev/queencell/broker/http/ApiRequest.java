@@ -1,14 +1,14 @@
 package dev.queencell.broker.http;
 
+import dev.queencell.api.route.Feature;
+import dev.queencell.api.route.RouteClass;
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.share.TenantShares.Share;
-import dev.queencell.http.Json;
-import dev.queencell.http.route.Feature;
-import dev.queencell.http.route.RouteClass;
+import dev.queencell.platform.Json;
 import io.javalin.http.Context;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,9 +1,9 @@
 package dev.queencell.broker.http;
 
-import dev.queencell.http.HttpProblem;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.AsyncRoutes;
 import dev.queencell.http.server.BrowserHeaders;
+import dev.queencell.platform.HttpProblem;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.util.Locale;

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonValue;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.LinkedHashMap;

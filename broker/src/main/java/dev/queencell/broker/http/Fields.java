@@ -1,14 +1,14 @@
 package dev.queencell.broker.http;
 
+import dev.queencell.api.json.JsonScan.Kind;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.json.MessageHeaders;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Json;
 import dev.queencell.http.TraceContext;
-import dev.queencell.http.json.JsonScan.Kind;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Json;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

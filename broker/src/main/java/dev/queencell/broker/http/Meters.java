@@ -1,6 +1,6 @@
 package dev.queencell.broker.http;
 
-import dev.queencell.http.process.BudgetUse;
+import dev.queencell.platform.process.BudgetUse;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;

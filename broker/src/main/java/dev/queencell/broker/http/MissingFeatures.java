@@ -1,7 +1,7 @@
 package dev.queencell.broker.http;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.route.Route;
+import dev.queencell.api.route.Route;
+import dev.queencell.platform.HttpProblem;
 import java.util.List;
 import java.util.regex.Pattern;
 import tools.jackson.databind.JsonNode;

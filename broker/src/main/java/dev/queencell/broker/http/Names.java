@@ -3,7 +3,7 @@ package dev.queencell.broker.http;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.json.Utf8;
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 
 /**
  * Checks the names of queues, partitions and groups. One rule wherever one comes into being: it

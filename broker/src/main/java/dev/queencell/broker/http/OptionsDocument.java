@@ -2,7 +2,7 @@ package dev.queencell.broker.http;
 
 import dev.queencell.broker.store.OptionTable;
 import dev.queencell.broker.store.QueueOptions;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import tools.jackson.databind.node.ObjectNode;
 
 /** The options of a queue as answers show them. */

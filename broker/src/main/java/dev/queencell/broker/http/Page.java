@@ -1,6 +1,6 @@
 package dev.queencell.broker.http;
 
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 
 /** The part of a list that a query asks for with {@code limit} and {@code offset}. */
 public record Page(int limit, int offset) {

@@ -2,7 +2,7 @@ package dev.queencell.broker.http;
 
 import dev.queencell.broker.engine.Scope;
 import dev.queencell.broker.json.Utf8;
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 import io.javalin.http.Context;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;

@@ -1,7 +1,7 @@
 package dev.queencell.broker.http;
 
 import dev.queencell.broker.engine.Engine;
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 import io.javalin.http.Context;
 import java.util.UUID;
 

@@ -2,10 +2,10 @@ package dev.queencell.broker.http;
 
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineUnavailableException;
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.HttpProblem.Done;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.HttpProblem.Done;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import io.javalin.http.HttpResponseException;

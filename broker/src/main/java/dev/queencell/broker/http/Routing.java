@@ -1,7 +1,7 @@
 package dev.queencell.broker.http;
 
-import dev.queencell.http.route.Route;
-import dev.queencell.http.route.RouteTable;
+import dev.queencell.api.route.Route;
+import dev.queencell.api.route.RouteTable;
 import dev.queencell.http.server.HttpServer;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;

@@ -1,8 +1,8 @@
 package dev.queencell.broker.http;
 
 import dev.queencell.broker.engine.PlanTerms;
-import dev.queencell.http.HttpProblem;
 import dev.queencell.http.selector.AsyncExchange;
+import dev.queencell.platform.HttpProblem;
 import io.javalin.http.Context;
 import java.util.UUID;
 import java.util.function.BiConsumer;

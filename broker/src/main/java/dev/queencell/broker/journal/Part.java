@@ -4,7 +4,7 @@ import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.HashRow;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
-import dev.queencell.http.sql.Tx;
+import dev.queencell.platform.sql.Tx;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -7,7 +7,7 @@ import dev.queencell.broker.store.Rows.DeadLetterRow;
 import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Rows.TraceRow;
-import dev.queencell.http.sql.Tx;
+import dev.queencell.platform.sql.Tx;
 import java.sql.SQLException;
 
 /**

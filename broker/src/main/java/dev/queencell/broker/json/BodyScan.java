@@ -1,7 +1,7 @@
 package dev.queencell.broker.json;
 
+import dev.queencell.api.json.JsonScan;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.http.json.JsonScan;
 
 /**
  * A {@link JsonScan} for values that are stored: the body must be well-formed UTF-8, and values

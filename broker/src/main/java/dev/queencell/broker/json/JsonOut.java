@@ -1,7 +1,7 @@
 package dev.queencell.broker.json;
 
+import dev.queencell.api.json.JsonGrammar;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.http.json.JsonGrammar;
 import dev.queencell.http.selector.MessageCount;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;

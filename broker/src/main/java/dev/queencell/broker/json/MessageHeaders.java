@@ -1,8 +1,8 @@
 package dev.queencell.broker.json;
 
+import dev.queencell.api.json.JsonScan.Kind;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.http.TraceContext;
-import dev.queencell.http.json.JsonScan.Kind;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Set;

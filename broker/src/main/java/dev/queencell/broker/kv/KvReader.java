@@ -15,7 +15,7 @@ import dev.queencell.broker.kv.KvOperation.Put;
 import dev.queencell.broker.kv.KvOperation.Scan;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 import java.math.BigDecimal;
 import java.util.HashSet;
 import java.util.List;

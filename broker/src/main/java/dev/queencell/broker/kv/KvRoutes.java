@@ -9,7 +9,7 @@ import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.Meters;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.maintenance.Switches;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;

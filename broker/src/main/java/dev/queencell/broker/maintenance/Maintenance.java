@@ -1,8 +1,8 @@
 package dev.queencell.broker.maintenance;
 
 import dev.queencell.broker.maintenance.Switches.Kind;
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Interrupts;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Interrupts;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Set;

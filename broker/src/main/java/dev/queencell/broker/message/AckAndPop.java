@@ -1,5 +1,6 @@
 package dev.queencell.broker.message;
 
+import dev.queencell.api.route.Route;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.Answers;
@@ -11,8 +12,7 @@ import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.message.Pops.Pop;
 import dev.queencell.broker.share.TenantShares.Share;
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.route.Route;
+import dev.queencell.platform.HttpProblem;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;

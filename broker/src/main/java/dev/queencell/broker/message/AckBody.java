@@ -4,7 +4,7 @@ import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.json.BodyScan;
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 import java.util.List;
 
 /**

@@ -1,5 +1,7 @@
 package dev.queencell.broker.message;
 
+import dev.queencell.api.route.Route;
+import dev.queencell.api.route.RouteTable;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.http.AccessGate;
@@ -15,8 +17,6 @@ import dev.queencell.broker.message.Pops.Pop;
 import dev.queencell.broker.share.PushLines.Place;
 import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.http.TraceContext;
-import dev.queencell.http.route.Route;
-import dev.queencell.http.route.RouteTable;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.AsyncRoutes;
 import java.util.concurrent.CompletableFuture;

@@ -1,5 +1,6 @@
 package dev.queencell.broker.message;
 
+import dev.queencell.api.json.JsonScan.Kind;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.Limits;
@@ -13,9 +14,8 @@ import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.json.MessageHeaders;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.http.HttpProblem;
 import dev.queencell.http.TraceContext;
-import dev.queencell.http.json.JsonScan.Kind;
+import dev.queencell.platform.HttpProblem;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;

@@ -1,6 +1,6 @@
 package dev.queencell.broker.message;
 
-import static dev.queencell.http.HttpProblem.Done.UNKNOWN;
+import static dev.queencell.platform.HttpProblem.Done.UNKNOWN;
 
 import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.Engine;
@@ -9,9 +9,9 @@ import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.spool.Pushes;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.http.HttpProblem;
 import dev.queencell.http.TraceContext;
 import dev.queencell.http.selector.MessageCount;
+import dev.queencell.platform.HttpProblem;
 import java.util.HashMap;
 import java.util.List;
 import java.util.UUID;

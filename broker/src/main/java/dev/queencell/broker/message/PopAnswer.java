@@ -4,7 +4,7 @@ import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.store.Frames;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 
 /**
  * Writes the answer of a pop from the frames of its segments. What all messages of a claim share is

@@ -10,7 +10,7 @@ import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.store.Caller;
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 import java.util.Locale;
 import java.util.UUID;
 

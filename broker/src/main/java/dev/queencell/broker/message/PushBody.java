@@ -1,11 +1,11 @@
 package dev.queencell.broker.message;
 
+import dev.queencell.api.json.BinaryPush;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.http.HttpProblem;
 import dev.queencell.http.TraceContext;
-import dev.queencell.http.json.BinaryPush;
+import dev.queencell.platform.HttpProblem;
 import java.util.List;
 
 /** Reads the body of a push. Everything is checked before anything is returned. */

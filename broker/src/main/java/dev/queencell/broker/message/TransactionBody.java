@@ -1,5 +1,6 @@
 package dev.queencell.broker.message;
 
+import dev.queencell.api.json.JsonScan.Kind;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.Transactions.Operation;
 import dev.queencell.broker.http.Fields;
@@ -7,9 +8,8 @@ import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.kv.KvBatch;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.timers.TimerBatch;
-import dev.queencell.http.HttpProblem;
 import dev.queencell.http.TraceContext;
-import dev.queencell.http.json.JsonScan.Kind;
+import dev.queencell.platform.HttpProblem;
 import java.util.ArrayList;
 import java.util.List;
 

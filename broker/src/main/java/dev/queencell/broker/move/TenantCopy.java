@@ -3,7 +3,7 @@ package dev.queencell.broker.move;
 import static dev.queencell.broker.move.TenantTable.SQL;
 
 import dev.queencell.broker.writer.MoveCalls;
-import dev.queencell.http.sql.Tx;
+import dev.queencell.platform.sql.Tx;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;

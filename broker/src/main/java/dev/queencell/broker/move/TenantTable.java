@@ -1,9 +1,9 @@
 package dev.queencell.broker.move;
 
 import dev.queencell.broker.store.Ring;
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.sql.Statements;
-import dev.queencell.http.sql.Tx;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.sql.Statements;
+import dev.queencell.platform.sql.Tx;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Set;

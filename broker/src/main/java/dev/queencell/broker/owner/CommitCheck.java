@@ -3,8 +3,8 @@ package dev.queencell.broker.owner;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.FencedSession;
 import dev.queencell.broker.writer.Term;
-import dev.queencell.http.sql.Statements;
-import dev.queencell.http.sql.Tx;
+import dev.queencell.platform.sql.Statements;
+import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;
 import java.sql.SQLException;
 

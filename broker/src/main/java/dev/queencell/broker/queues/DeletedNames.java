@@ -1,7 +1,7 @@
 package dev.queencell.broker.queues;
 
 import dev.queencell.broker.writer.WriterCalls;
-import dev.queencell.http.sql.Statements;
+import dev.queencell.platform.sql.Statements;
 import java.util.UUID;
 
 /**

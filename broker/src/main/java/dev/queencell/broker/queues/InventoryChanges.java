@@ -3,7 +3,7 @@ package dev.queencell.broker.queues;
 import dev.queencell.broker.writer.QueueCalls;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
-import dev.queencell.http.Numbers;
+import dev.queencell.platform.Numbers;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,5 +1,6 @@
 package dev.queencell.broker.queues;
 
+import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.Inventory;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
@@ -11,8 +12,7 @@ import dev.queencell.broker.http.Uuids;
 import dev.queencell.broker.writer.GroupCalls;
 import dev.queencell.broker.writer.QueueCalls;
 import dev.queencell.broker.writer.WriterCalls;
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.plan.PlanHeaders;
+import dev.queencell.platform.HttpProblem;
 import java.util.HashMap;
 import java.util.List;
 import java.util.UUID;

@@ -2,8 +2,8 @@ package dev.queencell.broker.retention;
 
 import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.retention.TableCompaction.Table;
-import dev.queencell.http.sql.Statements;
-import dev.queencell.http.sql.Tx;
+import dev.queencell.platform.sql.Statements;
+import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayDeque;

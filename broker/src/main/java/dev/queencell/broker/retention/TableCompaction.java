@@ -1,8 +1,8 @@
 package dev.queencell.broker.retention;
 
 import dev.queencell.broker.store.Database;
-import dev.queencell.http.sql.Statements;
-import dev.queencell.http.sql.Tx;
+import dev.queencell.platform.sql.Statements;
+import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;
 import java.sql.SQLException;
 

@@ -4,7 +4,7 @@ import dev.queencell.broker.engine.OptionRefusedException;
 import dev.queencell.broker.store.OptionTable;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.SqsOptions;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 

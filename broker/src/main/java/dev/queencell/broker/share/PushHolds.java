@@ -1,6 +1,6 @@
 package dev.queencell.broker.share;
 
-import dev.queencell.http.process.BudgetUse;
+import dev.queencell.platform.process.BudgetUse;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.queencell.broker.share;
 
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 import java.util.UUID;
 import java.util.function.LongSupplier;
 

@@ -1,8 +1,8 @@
 package dev.queencell.broker.share;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Interrupts;
-import dev.queencell.http.process.BudgetUse;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Interrupts;
+import dev.queencell.platform.process.BudgetUse;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

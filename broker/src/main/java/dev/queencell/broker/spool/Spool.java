@@ -2,7 +2,7 @@ package dev.queencell.broker.spool;
 
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.PushItem;
-import dev.queencell.http.Interrupts;
+import dev.queencell.platform.Interrupts;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

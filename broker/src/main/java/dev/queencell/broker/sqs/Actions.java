@@ -1,15 +1,15 @@
 package dev.queencell.broker.sqs;
 
-import static dev.queencell.http.sqs.SqsError.INVALID_ACTION;
-import static dev.queencell.http.sqs.SqsError.UNSUPPORTED_OPERATION;
+import static dev.queencell.api.sqs.SqsError.INVALID_ACTION;
+import static dev.queencell.api.sqs.SqsError.UNSUPPORTED_OPERATION;
 
+import dev.queencell.api.sqs.SqsAction;
+import dev.queencell.api.sqs.SqsProtocol;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.writer.SqsCalls;
-import dev.queencell.http.sqs.SqsAction;
-import dev.queencell.http.sqs.SqsProtocol;
 import java.util.function.Consumer;
 
 /**

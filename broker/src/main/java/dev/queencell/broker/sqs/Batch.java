@@ -1,12 +1,12 @@
 package dev.queencell.broker.sqs;
 
-import static dev.queencell.http.sqs.SqsError.BATCH_ENTRY_IDS_NOT_DISTINCT;
-import static dev.queencell.http.sqs.SqsError.EMPTY_BATCH_REQUEST;
-import static dev.queencell.http.sqs.SqsError.INVALID_BATCH_ENTRY_ID;
-import static dev.queencell.http.sqs.SqsError.TOO_MANY_ENTRIES_IN_BATCH_REQUEST;
+import static dev.queencell.api.sqs.SqsError.BATCH_ENTRY_IDS_NOT_DISTINCT;
+import static dev.queencell.api.sqs.SqsError.EMPTY_BATCH_REQUEST;
+import static dev.queencell.api.sqs.SqsError.INVALID_BATCH_ENTRY_ID;
+import static dev.queencell.api.sqs.SqsError.TOO_MANY_ENTRIES_IN_BATCH_REQUEST;
 
-import dev.queencell.http.sqs.SqsAction;
-import dev.queencell.http.sqs.SqsException;
+import dev.queencell.api.sqs.SqsAction;
+import dev.queencell.api.sqs.SqsException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

@@ -1,16 +1,16 @@
 package dev.queencell.broker.sqs;
 
-import static dev.queencell.http.sqs.SqsError.QUEUE_DOES_NOT_EXIST;
+import static dev.queencell.api.sqs.SqsError.QUEUE_DOES_NOT_EXIST;
 
+import dev.queencell.api.sqs.SqsAction;
+import dev.queencell.api.sqs.SqsError;
+import dev.queencell.api.sqs.SqsException;
+import dev.queencell.api.sqs.SqsHeaders;
+import dev.queencell.api.sqs.SqsProtocol;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.share.TenantShares.Share;
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.sqs.SqsAction;
-import dev.queencell.http.sqs.SqsError;
-import dev.queencell.http.sqs.SqsException;
-import dev.queencell.http.sqs.SqsHeaders;
-import dev.queencell.http.sqs.SqsProtocol;
+import dev.queencell.platform.HttpProblem;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;

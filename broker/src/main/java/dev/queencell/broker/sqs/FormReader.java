@@ -1,10 +1,10 @@
 package dev.queencell.broker.sqs;
 
-import static dev.queencell.http.sqs.SqsError.INVALID_PARAMETER_VALUE;
+import static dev.queencell.api.sqs.SqsError.INVALID_PARAMETER_VALUE;
 
+import dev.queencell.api.sqs.SqsProtocol;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.http.sqs.SqsProtocol;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 

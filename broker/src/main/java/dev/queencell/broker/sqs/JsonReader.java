@@ -1,11 +1,11 @@
 package dev.queencell.broker.sqs;
 
-import static dev.queencell.http.sqs.SqsError.INVALID_PARAMETER_VALUE;
+import static dev.queencell.api.sqs.SqsError.INVALID_PARAMETER_VALUE;
 
+import dev.queencell.api.sqs.SqsProtocol;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.sqs.SqsProtocol;
+import dev.queencell.platform.HttpProblem;
 import java.util.Objects;
 
 /**

@@ -1,9 +1,9 @@
 package dev.queencell.broker.sqs;
 
-import static dev.queencell.http.sqs.SqsError.INVALID_PARAMETER_VALUE;
+import static dev.queencell.api.sqs.SqsError.INVALID_PARAMETER_VALUE;
 
+import dev.queencell.api.sqs.SqsException;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.http.sqs.SqsException;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;

@@ -1,15 +1,15 @@
 package dev.queencell.broker.sqs;
 
-import static dev.queencell.http.sqs.SqsError.INVALID_PARAMETER_VALUE;
-import static dev.queencell.http.sqs.SqsError.RESOURCE_NOT_FOUND;
+import static dev.queencell.api.sqs.SqsError.INVALID_PARAMETER_VALUE;
+import static dev.queencell.api.sqs.SqsError.RESOURCE_NOT_FOUND;
 
+import dev.queencell.api.sqs.SqsException;
+import dev.queencell.api.sqs.SqsHeaders;
 import dev.queencell.broker.engine.SqsCommands.Change;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.store.SqsOptions.MoveStatus;
 import dev.queencell.broker.store.SqsOptions.MoveTask;
 import dev.queencell.broker.writer.SqsCalls;
-import dev.queencell.http.sqs.SqsException;
-import dev.queencell.http.sqs.SqsHeaders;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.UUID;

@@ -1,11 +1,11 @@
 package dev.queencell.broker.sqs;
 
-import static dev.queencell.http.sqs.SqsError.INVALID_PARAMETER_VALUE;
-import static dev.queencell.http.sqs.SqsError.MISSING_PARAMETER;
+import static dev.queencell.api.sqs.SqsError.INVALID_PARAMETER_VALUE;
+import static dev.queencell.api.sqs.SqsError.MISSING_PARAMETER;
 
+import dev.queencell.api.sqs.SqsException;
+import dev.queencell.api.sqs.SqsProtocol;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.http.sqs.SqsException;
-import dev.queencell.http.sqs.SqsProtocol;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;

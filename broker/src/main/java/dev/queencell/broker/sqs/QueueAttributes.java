@@ -1,9 +1,11 @@
 package dev.queencell.broker.sqs;
 
-import static dev.queencell.http.sqs.SqsError.INVALID_ATTRIBUTE_NAME;
-import static dev.queencell.http.sqs.SqsError.INVALID_ATTRIBUTE_VALUE;
-import static dev.queencell.http.sqs.SqsError.INVALID_PARAMETER_VALUE;
+import static dev.queencell.api.sqs.SqsError.INVALID_ATTRIBUTE_NAME;
+import static dev.queencell.api.sqs.SqsError.INVALID_ATTRIBUTE_VALUE;
+import static dev.queencell.api.sqs.SqsError.INVALID_PARAMETER_VALUE;
 
+import dev.queencell.api.sqs.SqsException;
+import dev.queencell.api.sqs.SqsHeaders;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.SqsCommands;
@@ -12,9 +14,7 @@ import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.store.SqsOptions;
 import dev.queencell.broker.store.SqsOptions.Redrive;
 import dev.queencell.broker.writer.SqsCalls;
-import dev.queencell.http.Json;
-import dev.queencell.http.sqs.SqsException;
-import dev.queencell.http.sqs.SqsHeaders;
+import dev.queencell.platform.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.EnumMap;
 import java.util.HashMap;

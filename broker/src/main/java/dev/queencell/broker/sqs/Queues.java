@@ -1,18 +1,18 @@
 package dev.queencell.broker.sqs;
 
-import static dev.queencell.http.sqs.SqsError.INVALID_PARAMETER_VALUE;
-import static dev.queencell.http.sqs.SqsError.OVER_LIMIT;
-import static dev.queencell.http.sqs.SqsError.PURGE_QUEUE_IN_PROGRESS;
-import static dev.queencell.http.sqs.SqsError.QUEUE_DELETED_RECENTLY;
-import static dev.queencell.http.sqs.SqsError.QUEUE_NAME_EXISTS;
-import static dev.queencell.http.sqs.SqsError.REQUEST_THROTTLED;
+import static dev.queencell.api.sqs.SqsError.INVALID_PARAMETER_VALUE;
+import static dev.queencell.api.sqs.SqsError.OVER_LIMIT;
+import static dev.queencell.api.sqs.SqsError.PURGE_QUEUE_IN_PROGRESS;
+import static dev.queencell.api.sqs.SqsError.QUEUE_DELETED_RECENTLY;
+import static dev.queencell.api.sqs.SqsError.QUEUE_NAME_EXISTS;
+import static dev.queencell.api.sqs.SqsError.REQUEST_THROTTLED;
 
+import dev.queencell.api.sqs.SqsHeaders;
 import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.SqsCommands;
 import dev.queencell.broker.engine.SqsCommands.Change;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.writer.SqsCalls;
-import dev.queencell.http.sqs.SqsHeaders;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.HashMap;

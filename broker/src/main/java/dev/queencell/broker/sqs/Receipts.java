@@ -1,14 +1,14 @@
 package dev.queencell.broker.sqs;
 
-import static dev.queencell.http.sqs.SqsError.INVALID_PARAMETER_VALUE;
-import static dev.queencell.http.sqs.SqsError.RECEIPT_HANDLE_IS_INVALID;
+import static dev.queencell.api.sqs.SqsError.INVALID_PARAMETER_VALUE;
+import static dev.queencell.api.sqs.SqsError.RECEIPT_HANDLE_IS_INVALID;
 
+import dev.queencell.api.sqs.SqsException;
 import dev.queencell.broker.engine.HandleOutcome;
 import dev.queencell.broker.engine.Received.Handle;
 import dev.queencell.broker.engine.Received.Hiding;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.writer.SqsCalls;
-import dev.queencell.http.sqs.SqsException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;

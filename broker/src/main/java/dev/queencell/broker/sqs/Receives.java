@@ -1,7 +1,8 @@
 package dev.queencell.broker.sqs;
 
-import static dev.queencell.http.sqs.SqsError.INVALID_PARAMETER_VALUE;
+import static dev.queencell.api.sqs.SqsError.INVALID_PARAMETER_VALUE;
 
+import dev.queencell.api.sqs.SqsHeaders;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.MessageTerms;
@@ -16,9 +17,8 @@ import dev.queencell.broker.http.Uuids;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.broker.writer.SqsCalls;
-import dev.queencell.http.Waits;
 import dev.queencell.http.selector.ClientWatch;
-import dev.queencell.http.sqs.SqsHeaders;
+import dev.queencell.platform.Waits;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.UUID;

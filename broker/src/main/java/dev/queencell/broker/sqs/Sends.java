@@ -1,12 +1,15 @@
 package dev.queencell.broker.sqs;
 
-import static dev.queencell.http.sqs.SqsError.BATCH_REQUEST_TOO_LONG;
-import static dev.queencell.http.sqs.SqsError.INVALID_MESSAGE_CONTENTS;
-import static dev.queencell.http.sqs.SqsError.INVALID_PARAMETER_VALUE;
-import static dev.queencell.http.sqs.SqsError.MISSING_PARAMETER;
-import static dev.queencell.http.sqs.SqsError.OVER_LIMIT;
-import static dev.queencell.http.sqs.SqsError.SERVICE_UNAVAILABLE;
+import static dev.queencell.api.sqs.SqsError.BATCH_REQUEST_TOO_LONG;
+import static dev.queencell.api.sqs.SqsError.INVALID_MESSAGE_CONTENTS;
+import static dev.queencell.api.sqs.SqsError.INVALID_PARAMETER_VALUE;
+import static dev.queencell.api.sqs.SqsError.MISSING_PARAMETER;
+import static dev.queencell.api.sqs.SqsError.OVER_LIMIT;
+import static dev.queencell.api.sqs.SqsError.SERVICE_UNAVAILABLE;
 
+import dev.queencell.api.sqs.SqsError;
+import dev.queencell.api.sqs.SqsException;
+import dev.queencell.api.sqs.SqsHeaders;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.SqsCommands.Obstacle;
 import dev.queencell.broker.engine.SqsCommands.Send;
@@ -15,9 +18,6 @@ import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.SqsCalls;
-import dev.queencell.http.sqs.SqsError;
-import dev.queencell.http.sqs.SqsException;
-import dev.queencell.http.sqs.SqsHeaders;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

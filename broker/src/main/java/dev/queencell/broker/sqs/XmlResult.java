@@ -1,8 +1,8 @@
 package dev.queencell.broker.sqs;
 
+import dev.queencell.api.sqs.SqsAction;
+import dev.queencell.api.sqs.SqsProtocol;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.http.sqs.SqsAction;
-import dev.queencell.http.sqs.SqsProtocol;
 import java.io.BufferedWriter;
 import java.io.ByteArrayOutputStream;
 import java.io.OutputStreamWriter;

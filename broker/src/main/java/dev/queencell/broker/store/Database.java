@@ -1,8 +1,8 @@
 package dev.queencell.broker.store;
 
-import dev.queencell.http.sql.DatabaseAddress;
-import dev.queencell.http.sql.NewerSchemaException;
-import dev.queencell.http.sql.Primary;
+import dev.queencell.platform.sql.DatabaseAddress;
+import dev.queencell.platform.sql.NewerSchemaException;
+import dev.queencell.platform.sql.Primary;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;

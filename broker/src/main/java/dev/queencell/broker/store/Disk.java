@@ -1,6 +1,6 @@
 package dev.queencell.broker.store;
 
-import dev.queencell.http.sql.Primary;
+import dev.queencell.platform.sql.Primary;
 import java.sql.SQLException;
 import java.util.Set;
 import java.util.UUID;

@@ -1,8 +1,8 @@
 package dev.queencell.broker.store;
 
-import dev.queencell.http.sql.Primary;
-import dev.queencell.http.sql.Statements;
-import dev.queencell.http.sql.Tx;
+import dev.queencell.platform.sql.Primary;
+import dev.queencell.platform.sql.Statements;
+import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;
 import java.sql.SQLException;
 

@@ -1,7 +1,7 @@
 package dev.queencell.broker.store;
 
-import dev.queencell.http.series.Tier;
-import dev.queencell.http.sql.Statements;
+import dev.queencell.platform.series.Tier;
+import dev.queencell.platform.sql.Statements;
 import java.time.Duration;
 import java.util.List;
 

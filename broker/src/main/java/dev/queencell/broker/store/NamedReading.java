@@ -1,6 +1,6 @@
 package dev.queencell.broker.store;
 
-import dev.queencell.http.sql.Tx;
+import dev.queencell.platform.sql.Tx;
 import java.sql.SQLException;
 
 /** A read by named statements. */

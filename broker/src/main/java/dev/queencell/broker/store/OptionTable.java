@@ -1,6 +1,6 @@
 package dev.queencell.broker.store;
 
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
 import java.util.Arrays;

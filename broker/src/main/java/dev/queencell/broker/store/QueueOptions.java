@@ -1,6 +1,6 @@
 package dev.queencell.broker.store;
 
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 
 /**
  * The options of a queue, and the one table of them: a component with {@link Option} is parsed,

@@ -2,7 +2,7 @@ package dev.queencell.broker.store;
 
 import dev.queencell.broker.share.Payer;
 import dev.queencell.broker.share.Shares;
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayDeque;

@@ -8,7 +8,7 @@ import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.Rider;
 import dev.queencell.broker.writer.RiderContext;
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;

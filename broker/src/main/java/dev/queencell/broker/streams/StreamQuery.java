@@ -3,7 +3,7 @@ package dev.queencell.broker.streams;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.writer.RiderContext;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 

@@ -1,5 +1,6 @@
 package dev.queencell.broker.streams;
 
+import dev.queencell.api.route.KnownInputs;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.entries.EntryStore;
 import dev.queencell.broker.entries.Range;
@@ -20,9 +21,8 @@ import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.writer.LogCalls;
 import dev.queencell.broker.writer.WriterCalls;
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Json;
-import dev.queencell.http.route.KnownInputs;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Json;
 import io.javalin.http.Handler;
 import java.util.Comparator;
 import java.util.concurrent.atomic.LongAdder;

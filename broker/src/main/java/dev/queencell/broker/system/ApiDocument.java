@@ -1,7 +1,7 @@
 package dev.queencell.broker.system;
 
-import dev.queencell.http.Resources;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.platform.Resources;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.io.IOException;

@@ -7,7 +7,7 @@ import dev.queencell.broker.engine.Metering.TenantCounts;
 import dev.queencell.broker.http.Meters;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.store.QueueCounts;
-import dev.queencell.http.SeriesText;
+import dev.queencell.platform.SeriesText;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;

@@ -1,14 +1,14 @@
 package dev.queencell.broker.system;
 
+import dev.queencell.api.json.JsonGrammar;
+import dev.queencell.api.warmup.WarmUp;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.http.Answer;
 import dev.queencell.broker.http.ApiConfig;
 import dev.queencell.broker.http.Query;
-import dev.queencell.http.Json;
-import dev.queencell.http.json.JsonGrammar;
-import dev.queencell.http.process.BuildIdentity;
-import dev.queencell.http.warmup.WarmUp;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.process.BuildIdentity;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.io.IOException;

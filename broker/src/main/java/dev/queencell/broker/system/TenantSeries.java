@@ -3,7 +3,7 @@ package dev.queencell.broker.system;
 import dev.queencell.broker.engine.Metering.QueueMinute;
 import dev.queencell.broker.engine.Metering.TenantCounts;
 import dev.queencell.broker.store.QueueCount;
-import dev.queencell.http.SeriesText;
+import dev.queencell.platform.SeriesText;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;

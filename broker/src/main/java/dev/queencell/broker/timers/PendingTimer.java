@@ -6,7 +6,7 @@ import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.util.Base64;
 import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;

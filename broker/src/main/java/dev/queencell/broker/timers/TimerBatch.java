@@ -10,7 +10,7 @@ import dev.queencell.broker.timers.TimerOperation.Cancel;
 import dev.queencell.broker.timers.TimerOperation.Schedule;
 import dev.queencell.broker.writer.Rider;
 import dev.queencell.broker.writer.RiderContext;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -16,7 +16,7 @@ import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.Rider;
 import dev.queencell.broker.writer.RiderContext;
 import dev.queencell.broker.writer.WriterCalls;
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;

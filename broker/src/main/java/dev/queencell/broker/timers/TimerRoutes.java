@@ -15,7 +15,7 @@ import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.store.EntryKey;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.util.List;
 import java.util.Objects;
 import java.util.regex.Pattern;

@@ -1,12 +1,12 @@
 package dev.queencell.broker.traces;
 
+import dev.queencell.api.json.JsonScan.Kind;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.http.Names;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.json.JsonScan.Kind;
+import dev.queencell.platform.HttpProblem;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -9,7 +9,7 @@ import dev.queencell.broker.http.StoredPage;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 
 /** {@code /api/v1/traces}: clients' notes on their messages. */
 public record TraceRoutes(Traces traces, Tenancy tenancy) {

@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.share.TenantShares;
-import dev.queencell.http.process.BudgetUse;
+import dev.queencell.platform.process.BudgetUse;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -4,7 +4,7 @@ import dev.queencell.broker.engine.GroupLimit;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.rule.DeliveryOptions;
 import dev.queencell.broker.store.QueueCount;
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;

@@ -7,7 +7,7 @@ import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PopTicket;
 import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.share.TenantShares.Share;
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;

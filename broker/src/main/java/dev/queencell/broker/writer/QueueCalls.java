@@ -2,10 +2,10 @@ package dev.queencell.broker.writer;
 
 import static java.util.stream.Collectors.toMap;
 
+import dev.queencell.api.plan.Holdings;
 import dev.queencell.broker.engine.Inventory;
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.store.EntryKey;
-import dev.queencell.http.plan.Holdings;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collection;

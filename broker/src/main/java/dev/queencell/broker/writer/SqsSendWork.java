@@ -10,7 +10,7 @@ import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;

@@ -14,7 +14,7 @@ import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.FencedSession;
 import dev.queencell.broker.store.Ring;
 import dev.queencell.broker.store.Rows.HighestIds;
-import dev.queencell.http.process.BudgetUse;
+import dev.queencell.platform.process.BudgetUse;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashMap;

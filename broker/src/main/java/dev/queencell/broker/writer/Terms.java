@@ -5,7 +5,7 @@ import dev.queencell.broker.engine.Engine.Role;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PlanTerms;
-import dev.queencell.http.process.BudgetUse;
+import dev.queencell.platform.process.BudgetUse;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -2,7 +2,7 @@ package dev.queencell.broker.auth;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.queencell.http.route.AccessLevel;
+import dev.queencell.api.route.AccessLevel;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.GatesFixture;
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Json;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Json;
 import java.security.KeyPair;
 import java.time.Duration;
 import java.time.Instant;

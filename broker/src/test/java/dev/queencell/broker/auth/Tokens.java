@@ -1,7 +1,7 @@
 package dev.queencell.broker.auth;
 
 import dev.queencell.broker.GatesFixture;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;

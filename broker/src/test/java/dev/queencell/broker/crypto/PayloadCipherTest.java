@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.util.Base64;
 import java.util.List;
 import java.util.Random;

@@ -3,7 +3,7 @@ package dev.queencell.broker.deadletters;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.broker.BrokerDatabase;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.Ports;

@@ -4,7 +4,7 @@ import static dev.queencell.broker.engine.EngineFixture.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.broker.BrokerDatabase;
-import dev.queencell.http.sql.Statements;
+import dev.queencell.platform.sql.Statements;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;
 import java.util.List;

@@ -8,7 +8,7 @@ import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.rule.DedupWindow;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.Simulation;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

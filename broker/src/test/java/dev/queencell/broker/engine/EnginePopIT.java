@@ -11,7 +11,7 @@ import dev.queencell.broker.engine.EngineFixture.Got;
 import dev.queencell.broker.engine.PopRequest.Width;
 import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;

@@ -17,7 +17,7 @@ import dev.queencell.broker.store.OwnershipLostException;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.EngineConfig;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.DriverManager;

@@ -13,7 +13,7 @@ import dev.queencell.broker.engine.EngineFixture.Got;
 import dev.queencell.broker.retention.Reclaimer;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.RetentionConfig;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;

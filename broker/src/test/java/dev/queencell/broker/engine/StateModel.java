@@ -15,7 +15,7 @@ import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.timers.TimerBatch;
 import dev.queencell.broker.timers.TimerFiring;
 import dev.queencell.broker.writer.TransactionCalls;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import java.util.HashMap;
 import java.util.HashSet;

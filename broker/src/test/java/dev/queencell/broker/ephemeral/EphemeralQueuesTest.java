@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 import java.util.Collections;
 import java.util.List;
 import java.util.UUID;

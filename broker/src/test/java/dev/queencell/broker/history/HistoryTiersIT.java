@@ -13,7 +13,7 @@ import dev.queencell.broker.engine.SkippingHost;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.HistoryTiers;
 import dev.queencell.broker.store.QueueCount;
-import dev.queencell.http.series.Ageing;
+import dev.queencell.platform.series.Ageing;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;

@@ -3,8 +3,8 @@ package dev.queencell.broker.json;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.json.JsonGrammar;
+import dev.queencell.api.json.JsonGrammar;
+import dev.queencell.platform.HttpProblem;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;

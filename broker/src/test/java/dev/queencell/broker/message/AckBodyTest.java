@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckStatus;
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;

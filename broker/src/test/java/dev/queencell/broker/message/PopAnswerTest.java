@@ -14,7 +14,7 @@ import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.message.PopAnswer.Chosen;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

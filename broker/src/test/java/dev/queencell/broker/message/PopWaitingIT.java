@@ -4,7 +4,7 @@ import static dev.queencell.broker.WireClient.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.broker.WireClient.Message;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import java.util.ArrayList;
 import java.util.List;

@@ -8,11 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.json.JsonGrammar;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.json.JsonTexts;
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.json.JsonGrammar;
+import dev.queencell.platform.HttpProblem;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;

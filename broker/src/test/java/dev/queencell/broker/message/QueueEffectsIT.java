@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import java.util.ArrayList;
 import java.util.List;

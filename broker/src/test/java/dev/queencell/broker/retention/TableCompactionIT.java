@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.BrokerDatabase;
-import dev.queencell.http.sql.Statements;
-import dev.queencell.http.sql.Tx;
+import dev.queencell.platform.sql.Statements;
+import dev.queencell.platform.sql.Tx;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;
 import java.sql.Statement;

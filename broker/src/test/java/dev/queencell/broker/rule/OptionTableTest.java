@@ -9,7 +9,7 @@ import dev.queencell.broker.engine.OptionRefusedException;
 import dev.queencell.broker.http.OptionsDocument;
 import dev.queencell.broker.store.OptionTable;
 import dev.queencell.broker.store.QueueOptions;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 import dev.queencell.testsupport.Await;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;

@@ -3,7 +3,7 @@ package dev.queencell.broker.share;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 import dev.queencell.testsupport.Await;
 import java.util.List;
 import java.util.UUID;

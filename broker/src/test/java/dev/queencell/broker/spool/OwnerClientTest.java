@@ -7,7 +7,7 @@ import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.PushOutcome.Cause;
 import dev.queencell.broker.message.PushAnswer;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

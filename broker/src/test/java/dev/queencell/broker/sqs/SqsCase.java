@@ -2,8 +2,8 @@ package dev.queencell.broker.sqs;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.queencell.api.sqs.SqsProtocol;
 import dev.queencell.broker.BrokerDatabase;
-import dev.queencell.http.sqs.SqsProtocol;
 import dev.queencell.testsupport.TestDatabase;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;

@@ -3,9 +3,9 @@ package dev.queencell.broker.sqs;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 
+import dev.queencell.api.sqs.SqsProtocol;
 import dev.queencell.broker.ApiFixture;
-import dev.queencell.http.Json;
-import dev.queencell.http.sqs.SqsProtocol;
+import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.io.StringReader;
 import java.net.URLEncoder;

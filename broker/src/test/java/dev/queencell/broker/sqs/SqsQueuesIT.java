@@ -8,12 +8,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.sqs.SqsHeaders;
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.GatesFixture;
 import dev.queencell.broker.auth.Tokens;
 import dev.queencell.broker.crypto.PayloadCipher;
-import dev.queencell.http.Json;
-import dev.queencell.http.sqs.SqsHeaders;
+import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.util.List;

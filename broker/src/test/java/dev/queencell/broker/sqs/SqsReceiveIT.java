@@ -9,12 +9,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.sqs.SqsHeaders;
+import dev.queencell.api.sqs.SqsProtocol;
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.FixtureEngine;
 import dev.queencell.broker.GatesFixture;
 import dev.queencell.broker.engine.Engine;
-import dev.queencell.http.sqs.SqsHeaders;
-import dev.queencell.http.sqs.SqsProtocol;
 import dev.queencell.testsupport.Await;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -9,9 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.sqs.SqsHeaders;
 import dev.queencell.broker.store.Disk;
-import dev.queencell.http.Json;
-import dev.queencell.http.sqs.SqsHeaders;
+import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import java.math.BigInteger;
 import java.util.List;

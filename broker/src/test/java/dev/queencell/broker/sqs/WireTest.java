@@ -7,13 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.sqs.SqsAction;
+import dev.queencell.api.sqs.SqsError;
+import dev.queencell.api.sqs.SqsException;
 import dev.queencell.broker.http.Names;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.http.Json;
-import dev.queencell.http.sqs.SqsAction;
-import dev.queencell.http.sqs.SqsError;
-import dev.queencell.http.sqs.SqsException;
+import dev.queencell.platform.Json;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;

@@ -3,7 +3,7 @@ package dev.queencell.broker.store;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.queencell.broker.BrokerDatabase;
-import dev.queencell.http.Resources;
+import dev.queencell.platform.Resources;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;
 import java.sql.Statement;

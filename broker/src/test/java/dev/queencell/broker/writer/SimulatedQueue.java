@@ -17,7 +17,7 @@ import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;

@@ -1,10 +1,10 @@
 package dev.queencell.http.link;
 
-import dev.queencell.http.HttpProblem;
 import dev.queencell.http.link.LinkEnd.Kind;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.ClientWatch;
 import dev.queencell.http.selector.MessageCount;
+import dev.queencell.platform.HttpProblem;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package dev.queencell.http.selector;
 
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.concurrent.Executor;

@@ -1,6 +1,6 @@
 package dev.queencell.http.selector;
 
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 import java.util.function.Predicate;
 
 /**

@@ -1,6 +1,6 @@
 package dev.queencell.http.selector;
 
-import dev.queencell.http.Settings;
+import dev.queencell.platform.Settings;
 
 /**
  * How the kernel probes a client that stays silent, and when it takes it for gone: one whose

@@ -1,7 +1,7 @@
 package dev.queencell.http.server;
 
 import dev.queencell.http.Headers;
-import dev.queencell.http.token.Sha256;
+import dev.queencell.platform.token.Sha256;
 import org.eclipse.jetty.server.Request;
 
 /**

@@ -1,11 +1,11 @@
 package dev.queencell.http.server;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.HttpProblem.Done;
 import dev.queencell.http.link.LinkServer;
-import dev.queencell.http.process.BudgetUse;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.AsyncRoutes;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.HttpProblem.Done;
+import dev.queencell.platform.process.BudgetUse;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;

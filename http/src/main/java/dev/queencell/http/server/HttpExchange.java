@@ -1,11 +1,11 @@
 package dev.queencell.http.server;
 
 import dev.queencell.http.Headers;
-import dev.queencell.http.HttpProblem;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.ClientWatch;
 import dev.queencell.http.selector.SelectorThread;
 import dev.queencell.http.selector.WatchedEndPoint;
+import dev.queencell.platform.HttpProblem;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,14 +1,14 @@
 package dev.queencell.http.server;
 
 import dev.queencell.http.Headers;
-import dev.queencell.http.HttpProblem;
 import dev.queencell.http.link.AsyncClient;
 import dev.queencell.http.link.LinkServer;
-import dev.queencell.http.process.BudgetUse;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.AsyncRoutes;
 import dev.queencell.http.selector.SelectorTurn;
 import dev.queencell.http.selector.WatchedConnector;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.process.BudgetUse;
 import io.javalin.Javalin;
 import io.javalin.compression.CompressionStrategy;
 import io.javalin.config.RoutesConfig;

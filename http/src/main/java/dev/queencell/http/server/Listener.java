@@ -1,9 +1,9 @@
 package dev.queencell.http.server;
 
 import dev.queencell.http.link.AsyncClient;
-import dev.queencell.http.process.Descriptors;
 import dev.queencell.http.selector.ClientProbes;
 import dev.queencell.http.selector.WatchedConnector;
+import dev.queencell.platform.process.Descriptors;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;

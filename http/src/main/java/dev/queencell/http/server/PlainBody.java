@@ -1,7 +1,7 @@
 package dev.queencell.http.server;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.token.Sha256;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.token.Sha256;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;

@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.HttpProblem;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
+import dev.queencell.platform.HttpProblem;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -4,11 +4,11 @@ import static java.util.stream.Collectors.joining;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.HttpProblem;
 import dev.queencell.http.RawClient;
 import dev.queencell.http.server.HttpExchange;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
+import dev.queencell.platform.HttpProblem;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.HttpProblem;
 import dev.queencell.http.RawClient;
+import dev.queencell.platform.HttpProblem;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;

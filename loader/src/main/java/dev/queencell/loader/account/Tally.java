@@ -1,6 +1,6 @@
 package dev.queencell.loader.account;
 
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.concurrent.atomic.LongAdder;

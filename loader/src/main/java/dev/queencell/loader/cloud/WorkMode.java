@@ -2,7 +2,6 @@ package dev.queencell.loader.cloud;
 
 import dev.queencell.client.DeliveryMode;
 import dev.queencell.client.QueenException;
-import dev.queencell.http.Json;
 import dev.queencell.loader.account.Leases;
 import dev.queencell.loader.account.Ledger;
 import dev.queencell.loader.measure.Template;
@@ -17,6 +16,7 @@ import dev.queencell.loader.run.PacedLoad;
 import dev.queencell.loader.run.RunFrame;
 import dev.queencell.loader.run.RunOptions;
 import dev.queencell.loader.run.SetupException;
+import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Locale;

@@ -1,10 +1,10 @@
 package dev.queencell.loader.fault;
 
-import dev.queencell.http.Json;
 import dev.queencell.loader.account.Column;
 import dev.queencell.loader.account.Ledger;
 import dev.queencell.loader.account.Tally;
 import dev.queencell.loader.payload.Stamp;
+import dev.queencell.platform.Json;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;

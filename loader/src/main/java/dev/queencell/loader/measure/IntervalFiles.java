@@ -1,7 +1,7 @@
 package dev.queencell.loader.measure;
 
-import dev.queencell.http.Json;
 import dev.queencell.loader.account.Tally;
+import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;

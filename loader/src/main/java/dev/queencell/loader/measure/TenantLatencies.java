@@ -1,6 +1,6 @@
 package dev.queencell.loader.measure;
 
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.HdrHistogram.PackedHistogram;

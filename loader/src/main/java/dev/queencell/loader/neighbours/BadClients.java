@@ -3,7 +3,7 @@ package dev.queencell.loader.neighbours;
 import static dev.queencell.loader.neighbours.Bodies.KIB;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.queencell.http.Interrupts;
+import dev.queencell.platform.Interrupts;
 import java.util.List;
 import java.util.function.IntFunction;
 

@@ -2,7 +2,7 @@ package dev.queencell.loader.neighbours;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetSocketAddress;

@@ -3,7 +3,7 @@ package dev.queencell.loader.neighbours;
 import static dev.queencell.loader.neighbours.Bodies.KIB;
 import static dev.queencell.loader.neighbours.Bodies.MIB;
 
-import dev.queencell.http.Interrupts;
+import dev.queencell.platform.Interrupts;
 import java.util.List;
 
 /** The neighbours whose few requests make the cell read much. */

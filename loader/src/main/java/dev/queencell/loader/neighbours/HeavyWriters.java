@@ -3,8 +3,8 @@ package dev.queencell.loader.neighbours;
 import static dev.queencell.loader.neighbours.Bodies.KIB;
 import static dev.queencell.loader.neighbours.Bodies.MIB;
 
-import dev.queencell.http.Interrupts;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Interrupts;
+import dev.queencell.platform.Json;
 import java.util.List;
 
 /** The neighbours that store, move or delete much. */

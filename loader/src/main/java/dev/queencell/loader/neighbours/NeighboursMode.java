@@ -1,7 +1,5 @@
 package dev.queencell.loader.neighbours;
 
-import dev.queencell.http.Interrupts;
-import dev.queencell.http.Json;
 import dev.queencell.loader.measure.Reason;
 import dev.queencell.loader.measure.WholeFile;
 import dev.queencell.loader.options.BadOptionException;
@@ -13,6 +11,8 @@ import dev.queencell.loader.options.Options;
 import dev.queencell.loader.provision.ProvisionMode;
 import dev.queencell.loader.run.Invocation;
 import dev.queencell.loader.run.RunOptions;
+import dev.queencell.platform.Interrupts;
+import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;

@@ -2,7 +2,7 @@ package dev.queencell.loader.neighbours;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.queencell.http.Interrupts;
+import dev.queencell.platform.Interrupts;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Set;

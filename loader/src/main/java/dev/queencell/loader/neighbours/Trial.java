@@ -1,6 +1,6 @@
 package dev.queencell.loader.neighbours;
 
-import dev.queencell.http.Interrupts;
+import dev.queencell.platform.Interrupts;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;

@@ -1,7 +1,7 @@
 package dev.queencell.loader.neighbours;
 
-import dev.queencell.http.Interrupts;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Interrupts;
+import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.net.URI;
 import java.util.List;

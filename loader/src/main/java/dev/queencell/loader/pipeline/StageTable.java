@@ -1,9 +1,9 @@
 package dev.queencell.loader.pipeline;
 
-import dev.queencell.http.Json;
 import dev.queencell.loader.account.StageAccount;
 import dev.queencell.loader.account.Verdict;
 import dev.queencell.loader.measure.Template;
+import dev.queencell.platform.Json;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -2,7 +2,6 @@ package dev.queencell.loader.provision;
 
 import dev.queencell.client.QueenException;
 import dev.queencell.client.QueenTransport;
-import dev.queencell.http.TextFile;
 import dev.queencell.loader.measure.Reason;
 import dev.queencell.loader.options.BadOptionException;
 import dev.queencell.loader.options.Exit;
@@ -10,6 +9,7 @@ import dev.queencell.loader.options.Home;
 import dev.queencell.loader.options.Option;
 import dev.queencell.loader.options.OptionSet;
 import dev.queencell.loader.options.Options;
+import dev.queencell.platform.TextFile;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.URI;

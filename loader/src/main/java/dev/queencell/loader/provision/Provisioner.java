@@ -3,7 +3,7 @@ package dev.queencell.loader.provision;
 import dev.queencell.client.ControlPlane;
 import dev.queencell.client.ControlPlane.Tenant;
 import dev.queencell.client.QueenStatusException;
-import dev.queencell.http.token.Sha256;
+import dev.queencell.platform.token.Sha256;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package dev.queencell.loader.provision;
 
-import dev.queencell.http.Json;
 import dev.queencell.loader.measure.WholeFile;
+import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

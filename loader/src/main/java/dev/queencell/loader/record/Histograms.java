@@ -1,7 +1,7 @@
 package dev.queencell.loader.record;
 
-import dev.queencell.http.Json;
 import dev.queencell.loader.measure.Series;
+import dev.queencell.platform.Json;
 import java.nio.ByteBuffer;
 import java.util.Base64;
 import java.util.function.Function;

@@ -1,8 +1,8 @@
 package dev.queencell.loader.record;
 
 import dev.queencell.cell.kernel.KernelFile;
-import dev.queencell.http.Json;
 import dev.queencell.loader.measure.Window;
+import dev.queencell.platform.Json;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;

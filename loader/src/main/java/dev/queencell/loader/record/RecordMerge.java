@@ -1,9 +1,9 @@
 package dev.queencell.loader.record;
 
-import dev.queencell.http.Json;
 import dev.queencell.loader.account.Ledger;
 import dev.queencell.loader.account.Verdict;
 import dev.queencell.loader.measure.Template;
+import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

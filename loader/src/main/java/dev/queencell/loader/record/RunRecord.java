@@ -1,6 +1,5 @@
 package dev.queencell.loader.record;
 
-import dev.queencell.http.Json;
 import dev.queencell.loader.account.Column;
 import dev.queencell.loader.account.TenantTotals;
 import dev.queencell.loader.account.Verdict;
@@ -8,6 +7,7 @@ import dev.queencell.loader.measure.Counter;
 import dev.queencell.loader.measure.Health;
 import dev.queencell.loader.measure.Meter;
 import dev.queencell.loader.measure.Series;
+import dev.queencell.platform.Json;
 import java.util.List;
 import tools.jackson.databind.node.ObjectNode;
 

@@ -2,8 +2,8 @@ package dev.queencell.loader.run;
 
 import dev.queencell.client.QueenException;
 import dev.queencell.client.QueenStatusException;
-import dev.queencell.http.Interrupts;
 import dev.queencell.loader.account.Backlog;
+import dev.queencell.platform.Interrupts;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

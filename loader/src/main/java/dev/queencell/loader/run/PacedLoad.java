@@ -1,11 +1,11 @@
 package dev.queencell.loader.run;
 
-import dev.queencell.http.process.Descriptors;
 import dev.queencell.loader.account.Column;
 import dev.queencell.loader.measure.Counter;
 import dev.queencell.loader.pace.Aim;
 import dev.queencell.loader.pace.Pacer;
 import dev.queencell.loader.pace.Schedule;
+import dev.queencell.platform.process.Descriptors;
 
 /**
  * Sends what the schedule says is due: one thread and one attempt per push. {@link #offer} runs on

@@ -5,10 +5,10 @@ import dev.queencell.client.PushResult;
 import dev.queencell.client.PushStatus;
 import dev.queencell.client.QueenClient;
 import dev.queencell.client.QueenException;
-import dev.queencell.http.Interrupts;
 import dev.queencell.loader.measure.Counter;
 import dev.queencell.loader.payload.PayloadWriter;
 import dev.queencell.loader.payload.Stamp;
+import dev.queencell.platform.Interrupts;
 import java.util.Locale;
 
 /**

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.Json;
 import dev.queencell.loader.fixture.FixtureFaults;
 import dev.queencell.loader.fixture.FixtureServer;
 import dev.queencell.loader.options.BadOptionException;
@@ -13,6 +12,7 @@ import dev.queencell.loader.provision.BenchTenant;
 import dev.queencell.loader.provision.TenantsFile;
 import dev.queencell.loader.run.Interruption;
 import dev.queencell.loader.run.Invocation;
+import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.client.QueenException;
 import dev.queencell.client.QueenTransport;
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Json;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.loader.options.Home;
 import dev.queencell.loader.options.Options;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Json;
 import io.javalin.http.Context;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

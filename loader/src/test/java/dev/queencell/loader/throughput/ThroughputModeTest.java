@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.Interrupts;
 import dev.queencell.loader.fixture.FixtureFaults;
 import dev.queencell.loader.fixture.FixtureServer;
 import dev.queencell.loader.fixture.ModeRun;
 import dev.queencell.loader.options.BadOptionException;
+import dev.queencell.platform.Interrupts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.queencell.proxy.body;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Interrupts;
-import dev.queencell.http.process.BudgetUse;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Interrupts;
+import dev.queencell.platform.process.BudgetUse;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.SocketTimeoutException;

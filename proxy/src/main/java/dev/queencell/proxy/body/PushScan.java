@@ -1,9 +1,9 @@
 package dev.queencell.proxy.body;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.json.BinaryPush;
-import dev.queencell.http.json.JsonScan;
-import dev.queencell.http.json.JsonScan.Kind;
+import dev.queencell.api.json.BinaryPush;
+import dev.queencell.api.json.JsonScan;
+import dev.queencell.api.json.JsonScan.Kind;
+import dev.queencell.platform.HttpProblem;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.queencell.proxy.directory;
 
-import dev.queencell.http.Interrupts;
-import dev.queencell.http.sql.DatabaseAges;
+import dev.queencell.platform.Interrupts;
+import dev.queencell.platform.sql.DatabaseAges;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.UUID;

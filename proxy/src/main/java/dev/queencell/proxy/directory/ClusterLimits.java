@@ -1,6 +1,6 @@
 package dev.queencell.proxy.directory;
 
-import dev.queencell.http.plan.PlanLimit;
+import dev.queencell.api.plan.PlanLimit;
 import java.util.Arrays;
 import tools.jackson.databind.JsonNode;
 

@@ -1,7 +1,7 @@
 package dev.queencell.proxy.directory;
 
-import dev.queencell.http.plan.PlanHeaders;
-import dev.queencell.http.route.Feature;
+import dev.queencell.api.plan.PlanHeaders;
+import dev.queencell.api.route.Feature;
 import dev.queencell.proxy.upstream.CellBrokers;
 import java.util.EnumSet;
 import java.util.List;

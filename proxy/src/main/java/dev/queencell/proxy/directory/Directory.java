@@ -3,7 +3,7 @@ package dev.queencell.proxy.directory;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Ticker;
-import dev.queencell.http.process.BudgetUse;
+import dev.queencell.platform.process.BudgetUse;
 import dev.queencell.proxy.upstream.Batcher;
 import java.util.List;
 import java.util.Map;

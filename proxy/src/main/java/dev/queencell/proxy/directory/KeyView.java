@@ -1,6 +1,6 @@
 package dev.queencell.proxy.directory;
 
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import dev.queencell.proxy.route.Scope;
 import java.net.URLDecoder;
 import java.net.URLEncoder;

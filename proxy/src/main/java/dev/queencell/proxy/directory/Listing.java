@@ -1,6 +1,6 @@
 package dev.queencell.proxy.directory;
 
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;

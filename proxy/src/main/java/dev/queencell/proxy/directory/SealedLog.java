@@ -1,6 +1,6 @@
 package dev.queencell.proxy.directory;
 
-import dev.queencell.http.token.Sha256;
+import dev.queencell.platform.token.Sha256;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;

@@ -1,7 +1,7 @@
 package dev.queencell.proxy.directory;
 
-import dev.queencell.http.Json;
-import dev.queencell.http.token.Sha256;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.token.Sha256;
 import tools.jackson.databind.node.ObjectNode;
 
 /**

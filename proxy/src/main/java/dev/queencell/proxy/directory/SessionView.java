@@ -1,6 +1,6 @@
 package dev.queencell.proxy.directory;
 
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.route.Scope;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;

@@ -1,7 +1,7 @@
 package dev.queencell.proxy.directory;
 
-import dev.queencell.http.Json;
-import dev.queencell.http.sql.DatabaseAges;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.sql.DatabaseAges;
 import dev.queencell.proxy.upstream.HttpCalls;
 import java.io.IOException;
 import java.net.URI;

@@ -1,8 +1,8 @@
 package dev.queencell.proxy.directory;
 
-import dev.queencell.http.Housekeeping;
-import dev.queencell.http.Interrupts;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Housekeeping;
+import dev.queencell.platform.Interrupts;
+import dev.queencell.platform.Json;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Gatherers;

@@ -1,8 +1,8 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.route.Route;
-import dev.queencell.http.route.RouteTable;
+import dev.queencell.api.route.Route;
+import dev.queencell.api.route.RouteTable;
+import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.limit.Allowance.Purpose;
 import dev.queencell.proxy.limit.Denial;
 

@@ -1,13 +1,13 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Interrupts;
-import dev.queencell.http.plan.PlanLimit;
-import dev.queencell.http.route.Operation;
-import dev.queencell.http.route.Route;
-import dev.queencell.http.route.RouteClass;
+import dev.queencell.api.plan.PlanLimit;
+import dev.queencell.api.route.Operation;
+import dev.queencell.api.route.Route;
+import dev.queencell.api.route.RouteClass;
 import dev.queencell.http.server.HttpExchange;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Interrupts;
 import dev.queencell.proxy.body.BodyMemory;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;

@@ -1,15 +1,15 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.api.plan.PlanHeaders;
+import dev.queencell.api.plan.PlanLimit;
+import dev.queencell.api.route.Operation;
+import dev.queencell.api.route.Repeat;
+import dev.queencell.api.route.Route;
+import dev.queencell.api.sqs.SqsHeaders;
 import dev.queencell.http.Status;
 import dev.queencell.http.link.AnswerReceiver;
 import dev.queencell.http.link.Call;
 import dev.queencell.http.link.Upload;
-import dev.queencell.http.plan.PlanHeaders;
-import dev.queencell.http.plan.PlanLimit;
-import dev.queencell.http.route.Operation;
-import dev.queencell.http.route.Repeat;
-import dev.queencell.http.route.Route;
-import dev.queencell.http.sqs.SqsHeaders;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.upstream.BrokerAddress;
 import dev.queencell.proxy.upstream.CellBrokers;

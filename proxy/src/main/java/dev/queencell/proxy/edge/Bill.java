@@ -1,9 +1,9 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.api.route.Operation;
+import dev.queencell.api.route.Route;
 import dev.queencell.http.Headers;
-import dev.queencell.http.Numbers;
-import dev.queencell.http.route.Operation;
-import dev.queencell.http.route.Route;
+import dev.queencell.platform.Numbers;
 import dev.queencell.proxy.body.AnswerCount;
 import dev.queencell.proxy.meter.UsageClass;
 import java.nio.ByteBuffer;

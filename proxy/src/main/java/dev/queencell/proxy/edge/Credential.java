@@ -2,7 +2,7 @@ package dev.queencell.proxy.edge;
 
 import dev.queencell.http.Headers;
 import dev.queencell.http.server.BrowserHeaders;
-import dev.queencell.http.token.Sha256;
+import dev.queencell.platform.token.Sha256;
 import dev.queencell.proxy.route.RouteClassifier;
 
 /**

@@ -1,10 +1,10 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.http.link.AsyncClient;
-import dev.queencell.http.plan.PlanLimit;
-import dev.queencell.http.process.BudgetUse;
 import dev.queencell.http.server.ConnectionShares;
 import dev.queencell.http.server.HttpExchange;
+import dev.queencell.platform.process.BudgetUse;
 import dev.queencell.proxy.body.BodyMemory;
 import dev.queencell.proxy.directory.ChangeFollower;
 import dev.queencell.proxy.directory.ClusterLimits;

@@ -1,16 +1,16 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.api.sqs.SqsProtocol;
 import dev.queencell.console.ConsolePage;
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Interrupts;
-import dev.queencell.http.Json;
 import dev.queencell.http.selector.AsyncRoutes;
 import dev.queencell.http.selector.ClientProbes;
 import dev.queencell.http.server.HttpExchange;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
 import dev.queencell.http.server.Tls;
-import dev.queencell.http.sqs.SqsProtocol;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Interrupts;
+import dev.queencell.platform.Json;
 import dev.queencell.proxy.limit.Visitors;
 import dev.queencell.proxy.route.RouteClassifier;
 import io.javalin.http.Context;

@@ -1,11 +1,11 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.api.route.Route;
+import dev.queencell.api.route.RouteClass;
 import dev.queencell.http.Headers;
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.route.Route;
-import dev.queencell.http.route.RouteClass;
 import dev.queencell.http.server.HttpExchange;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.body.BodyMemory;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.limit.Allowance;

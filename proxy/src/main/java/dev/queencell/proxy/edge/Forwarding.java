@@ -1,13 +1,13 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.api.route.Operation;
 import dev.queencell.http.Headers;
-import dev.queencell.http.HttpProblem;
 import dev.queencell.http.Status;
 import dev.queencell.http.link.AnswerReceiver;
 import dev.queencell.http.link.Call;
-import dev.queencell.http.route.Operation;
 import dev.queencell.http.selector.ClientWatch;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.limit.Denial;
 import dev.queencell.proxy.upstream.WaitingRoom;
 import java.nio.ByteBuffer;

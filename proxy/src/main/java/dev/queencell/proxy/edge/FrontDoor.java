@@ -1,9 +1,9 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.http.Headers;
-import dev.queencell.http.HttpProblem;
 import dev.queencell.http.server.BrowserHeaders;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.directory.StateClient;
 import io.javalin.http.Context;

@@ -1,11 +1,11 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.api.route.Feature;
+import dev.queencell.api.route.Route;
+import dev.queencell.api.route.RouteClass;
+import dev.queencell.api.sqs.SqsAction;
 import dev.queencell.http.Headers;
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.route.Feature;
-import dev.queencell.http.route.Route;
-import dev.queencell.http.route.RouteClass;
-import dev.queencell.http.sqs.SqsAction;
+import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.directory.ClusterStatus;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.directory.Directory;

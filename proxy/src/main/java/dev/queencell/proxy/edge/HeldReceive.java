@@ -1,10 +1,10 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.HttpProblem;
+import dev.queencell.api.sqs.SqsAction;
+import dev.queencell.api.sqs.SqsHeaders;
+import dev.queencell.api.sqs.SqsProtocol;
 import dev.queencell.http.Status;
-import dev.queencell.http.sqs.SqsAction;
-import dev.queencell.http.sqs.SqsHeaders;
-import dev.queencell.http.sqs.SqsProtocol;
+import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.sqs.SqsCall;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;

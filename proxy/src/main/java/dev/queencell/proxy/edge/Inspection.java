@@ -1,10 +1,10 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.HttpProblem;
+import dev.queencell.api.json.Members;
+import dev.queencell.api.route.Feature;
+import dev.queencell.api.route.Operation;
 import dev.queencell.http.TraceContext;
-import dev.queencell.http.json.Members;
-import dev.queencell.http.route.Feature;
-import dev.queencell.http.route.Operation;
+import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.body.PushScan;
 import dev.queencell.proxy.limit.Messages;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.json.Members;
+import dev.queencell.api.json.Members;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.limit.Allowance;
 import dev.queencell.proxy.limit.Denial;

@@ -1,8 +1,8 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.api.route.Operation;
 import dev.queencell.http.Headers;
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.route.Operation;
+import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.body.AnswerCount;
 import dev.queencell.proxy.body.DeliveryCount;
 import dev.queencell.proxy.body.MemberCount;

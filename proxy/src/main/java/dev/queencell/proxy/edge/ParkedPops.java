@@ -1,7 +1,7 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Interrupts;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Interrupts;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;

@@ -1,7 +1,7 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.Numbers;
-import dev.queencell.http.json.Members;
+import dev.queencell.api.json.Members;
+import dev.queencell.platform.Numbers;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;

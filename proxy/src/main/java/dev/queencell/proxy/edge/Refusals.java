@@ -1,6 +1,6 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.limit.Denial;
 import dev.queencell.proxy.meter.UsageClass;
 import java.time.YearMonth;

@@ -1,8 +1,8 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.http.Headers;
-import dev.queencell.http.HttpProblem;
 import dev.queencell.http.server.HttpExchange;
+import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.body.DeliveryCount;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicBoolean;

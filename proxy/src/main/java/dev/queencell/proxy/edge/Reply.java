@@ -1,10 +1,10 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.HttpProblem;
+import dev.queencell.api.route.Operation;
+import dev.queencell.api.sqs.SqsException;
 import dev.queencell.http.Status;
-import dev.queencell.http.route.Operation;
 import dev.queencell.http.server.HttpExchange;
-import dev.queencell.http.sqs.SqsException;
+import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.limit.Denial;
 import dev.queencell.proxy.meter.UsageClass;
 import dev.queencell.proxy.route.RouteClassifier;

@@ -1,8 +1,8 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.Json;
-import dev.queencell.http.route.Operation;
-import dev.queencell.http.route.RouteClass;
+import dev.queencell.api.route.Operation;
+import dev.queencell.api.route.RouteClass;
+import dev.queencell.platform.Json;
 import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.directory.StateClient;
 import java.nio.charset.StandardCharsets;

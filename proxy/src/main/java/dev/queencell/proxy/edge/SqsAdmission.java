@@ -1,13 +1,13 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.HttpProblem;
+import dev.queencell.api.sqs.AccessKeyId;
+import dev.queencell.api.sqs.SqsException;
+import dev.queencell.api.sqs.SqsHeaders;
+import dev.queencell.api.sqs.SqsProtocol;
 import dev.queencell.http.server.AsSent;
 import dev.queencell.http.server.HttpExchange;
 import dev.queencell.http.server.HttpServer;
-import dev.queencell.http.sqs.AccessKeyId;
-import dev.queencell.http.sqs.SqsException;
-import dev.queencell.http.sqs.SqsHeaders;
-import dev.queencell.http.sqs.SqsProtocol;
+import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.body.BodyMemory;
 import dev.queencell.proxy.directory.KeyView;
 import dev.queencell.proxy.directory.NotRememberedException;

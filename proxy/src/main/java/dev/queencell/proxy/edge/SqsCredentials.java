@@ -1,8 +1,8 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Json;
-import dev.queencell.http.sqs.AccessKeyId;
+import dev.queencell.api.sqs.AccessKeyId;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Json;
 import dev.queencell.proxy.directory.Directory;
 import dev.queencell.proxy.directory.StateAwayException;
 import java.util.UUID;

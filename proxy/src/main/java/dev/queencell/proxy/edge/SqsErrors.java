@@ -1,9 +1,9 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.sqs.SqsAction;
-import dev.queencell.http.sqs.SqsError;
-import dev.queencell.http.sqs.SqsException;
+import dev.queencell.api.sqs.SqsAction;
+import dev.queencell.api.sqs.SqsError;
+import dev.queencell.api.sqs.SqsException;
+import dev.queencell.platform.HttpProblem;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.Map;

@@ -1,12 +1,12 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.http.route.AccessLevel;
-import dev.queencell.http.route.Feature;
-import dev.queencell.http.route.Operation;
-import dev.queencell.http.route.Route;
-import dev.queencell.http.route.RouteClass;
-import dev.queencell.http.sqs.SqsAction;
-import dev.queencell.http.sqs.SqsProtocol;
+import dev.queencell.api.route.AccessLevel;
+import dev.queencell.api.route.Feature;
+import dev.queencell.api.route.Operation;
+import dev.queencell.api.route.Route;
+import dev.queencell.api.route.RouteClass;
+import dev.queencell.api.sqs.SqsAction;
+import dev.queencell.api.sqs.SqsProtocol;
 import java.util.EnumMap;
 import java.util.Map;
 

@@ -1,15 +1,15 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.api.plan.PlanLimit;
+import dev.queencell.api.sqs.SqsAction;
+import dev.queencell.api.sqs.SqsException;
+import dev.queencell.api.sqs.SqsHeaders;
+import dev.queencell.api.sqs.SqsProtocol;
 import dev.queencell.http.Headers;
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Numbers;
 import dev.queencell.http.Status;
-import dev.queencell.http.plan.PlanLimit;
 import dev.queencell.http.server.HttpExchange;
-import dev.queencell.http.sqs.SqsAction;
-import dev.queencell.http.sqs.SqsException;
-import dev.queencell.http.sqs.SqsHeaders;
-import dev.queencell.http.sqs.SqsProtocol;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Numbers;
 import dev.queencell.proxy.body.AnswerCount;
 import dev.queencell.proxy.directory.KeyView;
 import dev.queencell.proxy.limit.Messages;

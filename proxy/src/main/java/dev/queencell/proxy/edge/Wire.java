@@ -1,7 +1,7 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.http.Headers;
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.body.AnswerCount;
 import dev.queencell.proxy.upstream.RequestBytes;
 

@@ -2,8 +2,8 @@ package dev.queencell.proxy.inventory;
 
 import static java.util.stream.Collectors.toSet;
 
-import dev.queencell.http.Json;
-import dev.queencell.http.plan.Holdings;
+import dev.queencell.api.plan.Holdings;
+import dev.queencell.platform.Json;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.limit.Inventory;
 import dev.queencell.proxy.limit.StorageUse;

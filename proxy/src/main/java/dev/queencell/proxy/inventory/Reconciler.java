@@ -1,7 +1,7 @@
 package dev.queencell.proxy.inventory;
 
-import dev.queencell.http.Housekeeping;
-import dev.queencell.http.Interrupts;
+import dev.queencell.platform.Housekeeping;
+import dev.queencell.platform.Interrupts;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterStatus;
 import dev.queencell.proxy.directory.ClusterView;

@@ -1,6 +1,6 @@
 package dev.queencell.proxy.inventory;
 
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.directory.StateClient;

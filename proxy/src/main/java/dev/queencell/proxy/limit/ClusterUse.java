@@ -1,8 +1,8 @@
 package dev.queencell.proxy.limit;
 
-import dev.queencell.http.Interrupts;
-import dev.queencell.http.plan.Holdings;
-import dev.queencell.http.plan.PlanLimit;
+import dev.queencell.api.plan.Holdings;
+import dev.queencell.api.plan.PlanLimit;
+import dev.queencell.platform.Interrupts;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
 import java.util.UUID;

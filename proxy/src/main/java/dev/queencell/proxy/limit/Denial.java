@@ -1,6 +1,6 @@
 package dev.queencell.proxy.limit;
 
-import dev.queencell.http.plan.Holdings;
+import dev.queencell.api.plan.Holdings;
 import java.io.Serial;
 import java.util.Locale;
 

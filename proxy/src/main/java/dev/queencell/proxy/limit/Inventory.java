@@ -1,6 +1,6 @@
 package dev.queencell.proxy.limit;
 
-import dev.queencell.http.plan.Holdings;
+import dev.queencell.api.plan.Holdings;
 import dev.queencell.proxy.directory.ClusterView;
 import java.util.Map;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package dev.queencell.proxy.limit;
 
-import dev.queencell.http.route.Feature;
+import dev.queencell.api.route.Feature;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
 import java.util.Deque;

@@ -1,6 +1,6 @@
 package dev.queencell.proxy.limit;
 
-import dev.queencell.http.Interrupts;
+import dev.queencell.platform.Interrupts;
 import io.github.bucket4j.TimeMeter;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;

@@ -1,8 +1,8 @@
 package dev.queencell.proxy.limit;
 
-import dev.queencell.http.Housekeeping;
-import dev.queencell.http.Interrupts;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Housekeeping;
+import dev.queencell.platform.Interrupts;
+import dev.queencell.platform.Json;
 import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.directory.StateClient;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package dev.queencell.proxy.meter;
 
-import dev.queencell.http.Interrupts;
-import dev.queencell.http.process.BudgetUse;
+import dev.queencell.platform.Interrupts;
+import dev.queencell.platform.process.BudgetUse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;

@@ -1,6 +1,6 @@
 package dev.queencell.proxy.meter;
 
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.UUID;

@@ -1,10 +1,10 @@
 package dev.queencell.proxy.metrics;
 
-import dev.queencell.http.Json;
-import dev.queencell.http.process.BuildIdentity;
+import dev.queencell.api.warmup.WarmUp;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Tls;
-import dev.queencell.http.warmup.WarmUp;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.process.BuildIdentity;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

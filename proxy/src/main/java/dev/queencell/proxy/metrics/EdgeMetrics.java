@@ -1,9 +1,9 @@
 package dev.queencell.proxy.metrics;
 
-import dev.queencell.http.SeriesText;
-import dev.queencell.http.process.BudgetUse;
-import dev.queencell.http.process.JvmAllocation;
-import dev.queencell.http.sql.DatabaseAges;
+import dev.queencell.platform.SeriesText;
+import dev.queencell.platform.process.BudgetUse;
+import dev.queencell.platform.process.JvmAllocation;
+import dev.queencell.platform.sql.DatabaseAges;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;

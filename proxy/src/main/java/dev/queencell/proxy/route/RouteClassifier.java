@@ -1,11 +1,11 @@
 package dev.queencell.proxy.route;
 
-import dev.queencell.http.route.AccessLevel;
-import dev.queencell.http.route.Operation;
-import dev.queencell.http.route.Repeat;
-import dev.queencell.http.route.Route;
-import dev.queencell.http.route.RouteClass;
-import dev.queencell.http.route.RouteTable;
+import dev.queencell.api.route.AccessLevel;
+import dev.queencell.api.route.Operation;
+import dev.queencell.api.route.Repeat;
+import dev.queencell.api.route.Route;
+import dev.queencell.api.route.RouteClass;
+import dev.queencell.api.route.RouteTable;
 import java.util.List;
 import java.util.Set;
 

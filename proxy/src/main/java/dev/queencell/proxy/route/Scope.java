@@ -1,6 +1,6 @@
 package dev.queencell.proxy.route;
 
-import dev.queencell.http.route.RouteClass;
+import dev.queencell.api.route.RouteClass;
 import java.util.Locale;
 import java.util.Set;
 

@@ -1,7 +1,7 @@
 package dev.queencell.proxy.sqs;
 
-import dev.queencell.http.sqs.SqsError;
-import dev.queencell.http.sqs.SqsException;
+import dev.queencell.api.sqs.SqsError;
+import dev.queencell.api.sqs.SqsException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 

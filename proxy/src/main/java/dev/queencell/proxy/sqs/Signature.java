@@ -1,12 +1,12 @@
 package dev.queencell.proxy.sqs;
 
+import dev.queencell.api.sqs.SqsError;
+import dev.queencell.api.sqs.SqsException;
+import dev.queencell.api.sqs.SqsHeaders;
 import dev.queencell.http.Headers;
-import dev.queencell.http.Numbers;
 import dev.queencell.http.server.AsSent;
-import dev.queencell.http.sqs.SqsError;
-import dev.queencell.http.sqs.SqsException;
-import dev.queencell.http.sqs.SqsHeaders;
-import dev.queencell.http.token.Sha256;
+import dev.queencell.platform.Numbers;
+import dev.queencell.platform.token.Sha256;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.time.DateTimeException;

@@ -2,8 +2,8 @@ package dev.queencell.proxy.sqs;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import dev.queencell.http.sqs.SqsError;
-import dev.queencell.http.sqs.SqsException;
+import dev.queencell.api.sqs.SqsError;
+import dev.queencell.api.sqs.SqsException;
 import java.util.HexFormat;
 
 /**

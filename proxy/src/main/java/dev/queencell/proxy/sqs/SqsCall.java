@@ -1,10 +1,10 @@
 package dev.queencell.proxy.sqs;
 
-import dev.queencell.http.Numbers;
-import dev.queencell.http.json.Members;
-import dev.queencell.http.sqs.SqsAction;
-import dev.queencell.http.sqs.SqsError;
-import dev.queencell.http.sqs.SqsException;
+import dev.queencell.api.json.Members;
+import dev.queencell.api.sqs.SqsAction;
+import dev.queencell.api.sqs.SqsError;
+import dev.queencell.api.sqs.SqsException;
+import dev.queencell.platform.Numbers;
 import java.util.List;
 import java.util.StringJoiner;
 

@@ -1,6 +1,6 @@
 package dev.queencell.proxy.upstream;
 
-import dev.queencell.http.Interrupts;
+import dev.queencell.platform.Interrupts;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.queencell.proxy.upstream;
 
-import dev.queencell.http.Interrupts;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Interrupts;
+import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;

@@ -1,6 +1,6 @@
 package dev.queencell.proxy.upstream;
 
-import dev.queencell.http.process.BudgetUse;
+import dev.queencell.platform.process.BudgetUse;
 import java.util.HashMap;
 import java.util.Map;
 

@@ -1,7 +1,7 @@
 package dev.queencell.proxy.upstream;
 
-import dev.queencell.http.Interrupts;
-import dev.queencell.http.process.BudgetUse;
+import dev.queencell.platform.Interrupts;
+import dev.queencell.platform.process.BudgetUse;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Map;

@@ -2,7 +2,7 @@ package dev.queencell.broker.streams;
 
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.http.Fields;
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 import java.util.List;
 import java.util.UUID;
 

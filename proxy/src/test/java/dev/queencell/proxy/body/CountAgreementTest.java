@@ -12,7 +12,7 @@ import dev.queencell.broker.kv.ParsedKeys;
 import dev.queencell.broker.message.ParsedPushes;
 import dev.queencell.broker.streams.ParsedCycle;
 import dev.queencell.broker.timers.ParsedTimers;
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.body.PushScan.Pair;
 import dev.queencell.proxy.body.PushScan.Shape;
 import java.util.List;

@@ -2,7 +2,7 @@ package dev.queencell.proxy.body;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import net.jqwik.api.ForAll;

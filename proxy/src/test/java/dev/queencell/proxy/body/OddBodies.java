@@ -2,7 +2,7 @@ package dev.queencell.proxy.body;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.queencell.http.json.JsonGrammar;
+import dev.queencell.api.json.JsonGrammar;
 import dev.queencell.proxy.body.PushScan.Shape;
 import java.util.ArrayList;
 import java.util.Collections;

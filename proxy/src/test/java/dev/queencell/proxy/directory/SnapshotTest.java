@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.github.benmanes.caffeine.cache.Ticker;
-import dev.queencell.http.Json;
-import dev.queencell.http.token.Sha256;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.token.Sha256;
 import dev.queencell.testsupport.Await;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -6,7 +6,7 @@ import static dev.queencell.proxy.limit.QueueRegistry.Verdict.TOO_MANY_QUEUES;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.route.Feature;
+import dev.queencell.api.route.Feature;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.testsupport.Await;

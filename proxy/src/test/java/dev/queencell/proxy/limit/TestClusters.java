@@ -1,7 +1,7 @@
 package dev.queencell.proxy.limit;
 
-import dev.queencell.http.plan.PlanLimit;
-import dev.queencell.http.route.Feature;
+import dev.queencell.api.plan.PlanLimit;
+import dev.queencell.api.route.Feature;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterStatus;
 import dev.queencell.proxy.directory.ClusterView;

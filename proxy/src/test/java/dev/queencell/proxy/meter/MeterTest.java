@@ -3,7 +3,7 @@ package dev.queencell.proxy.meter;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

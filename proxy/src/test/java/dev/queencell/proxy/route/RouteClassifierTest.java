@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.route.Operation;
-import dev.queencell.http.route.RouteClass;
+import dev.queencell.api.route.Operation;
+import dev.queencell.api.route.RouteClass;
 import java.util.EnumSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;

@@ -3,8 +3,8 @@ package dev.queencell.proxy.route;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.route.RouteClass;
-import dev.queencell.http.route.RouteTable;
+import dev.queencell.api.route.RouteClass;
+import dev.queencell.api.route.RouteTable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.sqs.SqsAction;
+import dev.queencell.api.sqs.SqsAction;
 import java.net.URLEncoder;
 import java.util.List;
 import net.jqwik.api.Arbitraries;

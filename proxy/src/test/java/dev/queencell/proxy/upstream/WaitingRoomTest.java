@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.Json;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,7 +1,7 @@
 package dev.queencell.state.broker;
 
 import dev.queencell.http.BlockingClient;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import dev.queencell.state.control.Refusal;
 import java.io.IOException;
 import java.io.InterruptedIOException;

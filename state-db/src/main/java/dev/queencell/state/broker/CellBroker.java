@@ -1,7 +1,7 @@
 package dev.queencell.state.broker;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Json;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Json;
 import dev.queencell.state.broker.BrokerNamespace.Answer;
 import dev.queencell.state.control.Cells;
 import dev.queencell.state.control.Clusters;

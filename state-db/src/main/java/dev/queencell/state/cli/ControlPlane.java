@@ -1,7 +1,7 @@
 package dev.queencell.state.cli;
 
 import dev.queencell.http.BlockingClient;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.net.http.HttpRequest.BodyPublishers;

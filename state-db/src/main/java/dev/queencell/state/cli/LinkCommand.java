@@ -1,6 +1,6 @@
 package dev.queencell.state.cli;
 
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;

@@ -2,7 +2,7 @@ package dev.queencell.state.cli;
 
 import static dev.queencell.state.cli.ControlPlane.part;
 
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;

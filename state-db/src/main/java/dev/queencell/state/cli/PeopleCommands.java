@@ -2,8 +2,8 @@ package dev.queencell.state.cli;
 
 import static dev.queencell.state.cli.ControlPlane.part;
 
-import dev.queencell.http.Json;
-import dev.queencell.http.TextFile;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.stream.Collectors;

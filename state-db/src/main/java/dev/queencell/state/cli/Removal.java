@@ -1,6 +1,6 @@
 package dev.queencell.state.cli;
 
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;

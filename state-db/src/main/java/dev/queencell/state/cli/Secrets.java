@@ -1,6 +1,6 @@
 package dev.queencell.state.cli;
 
-import dev.queencell.http.TextFile;
+import dev.queencell.platform.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
 

@@ -1,6 +1,6 @@
 package dev.queencell.state.cli;
 
-import dev.queencell.http.Numbers;
+import dev.queencell.platform.Numbers;
 import java.io.PrintStream;
 import picocli.CommandLine;
 import picocli.CommandLine.TypeConversionException;

@@ -1,6 +1,6 @@
 package dev.queencell.state.control;
 
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,9 +1,9 @@
 package dev.queencell.state.control;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Json;
-import dev.queencell.http.sql.Tx;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.sql.Tx;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.queencell.state.control;
 
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import java.sql.SQLException;
 import java.util.UUID;
 
@@ -24,8 +24,8 @@ public final class FirstOperator {
    * operator's rights does not get them back.
    *
    * @param cell slug or id; null means the only cell
-   * @throws dev.queencell.http.HttpProblem 409 when another tenant has the address or the cluster's
-   *     slug
+   * @throws dev.queencell.platform.HttpProblem 409 when another tenant has the address or the
+   *     cluster's slug
    */
   public static Made<UUID> ensure(Ledger ledger, String email, String password, String cell) {
     var known = ledger.read(tx -> tx.one("sessions/login", Users.Login.class, email));

@@ -1,7 +1,7 @@
 package dev.queencell.state.control;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Json;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Json;
 import java.sql.SQLException;
 import java.util.UUID;
 

@@ -1,6 +1,6 @@
 package dev.queencell.state.control;
 
-import dev.queencell.http.token.Sha256;
+import dev.queencell.platform.token.Sha256;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;

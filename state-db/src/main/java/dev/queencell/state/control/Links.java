@@ -1,9 +1,9 @@
 package dev.queencell.state.control;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Json;
-import dev.queencell.http.sql.Tx;
-import dev.queencell.http.token.Sha256;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.sql.Tx;
+import dev.queencell.platform.token.Sha256;
 import java.security.SecureRandom;
 import java.sql.SQLException;
 import java.util.HexFormat;

@@ -1,8 +1,8 @@
 package dev.queencell.state.control;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Json;
-import dev.queencell.http.sql.Tx;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.sql.Tx;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Objects;

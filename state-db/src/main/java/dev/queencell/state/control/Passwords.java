@@ -1,7 +1,7 @@
 package dev.queencell.state.control;
 
-import dev.queencell.http.Json;
-import dev.queencell.http.sql.Tx;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.sql.Tx;
 import java.sql.SQLException;
 
 /** Replaces passwords. A new password ends every session that an earlier password opened. */
@@ -13,7 +13,7 @@ public final class Passwords {
    *
    * @param bySession whether an operator's session asks, which may not set an operator's password
    * @return whether the password was another before
-   * @throws dev.queencell.http.HttpProblem 404 without such an account, 403
+   * @throws dev.queencell.platform.HttpProblem 404 without such an account, 403
    */
   public static boolean set(Ledger ledger, String email, String password, boolean bySession) {
     // Refuses before the comparison, which would let a session test guesses.
@@ -37,7 +37,7 @@ public final class Passwords {
    *
    * @param checked the password that the person has proved to know
    * @return the new password's {@code password_at_ms}
-   * @throws dev.queencell.http.HttpProblem 409 when the password was replaced since the check
+   * @throws dev.queencell.platform.HttpProblem 409 when the password was replaced since the check
    */
   public static long change(Mutation tx, String email, Users.Login checked, String hash)
       throws SQLException {

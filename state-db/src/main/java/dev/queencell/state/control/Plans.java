@@ -1,8 +1,8 @@
 package dev.queencell.state.control;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Json;
-import dev.queencell.http.plan.PlanLimit;
+import dev.queencell.api.plan.PlanLimit;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Json;
 import dev.queencell.state.policy.Features;
 import java.sql.SQLException;
 import tools.jackson.databind.node.ObjectNode;

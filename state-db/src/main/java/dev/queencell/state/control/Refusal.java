@@ -1,6 +1,6 @@
 package dev.queencell.state.control;
 
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 
 /** The control plane's refusals, each with its status and code. */
 public final class Refusal {

@@ -1,7 +1,7 @@
 package dev.queencell.state.control;
 
-import dev.queencell.http.sqs.AccessKeyId;
-import dev.queencell.http.token.Sha256;
+import dev.queencell.api.sqs.AccessKeyId;
+import dev.queencell.platform.token.Sha256;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;

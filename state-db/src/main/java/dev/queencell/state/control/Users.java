@@ -1,10 +1,10 @@
 package dev.queencell.state.control;
 
 import at.favre.lib.crypto.bcrypt.BCrypt;
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Interrupts;
-import dev.queencell.http.Json;
-import dev.queencell.http.sql.Tx;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Interrupts;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.sql.Tx;
 import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
 import java.util.UUID;

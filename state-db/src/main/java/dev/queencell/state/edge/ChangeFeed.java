@@ -1,7 +1,7 @@
 package dev.queencell.state.edge;
 
-import dev.queencell.http.Interrupts;
-import dev.queencell.http.sql.Tx;
+import dev.queencell.platform.Interrupts;
+import dev.queencell.platform.sql.Tx;
 import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.control.SqsPairs;

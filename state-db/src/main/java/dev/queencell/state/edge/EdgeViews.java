@@ -1,9 +1,9 @@
 package dev.queencell.state.edge;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Json;
-import dev.queencell.http.plan.PlanLimit;
-import dev.queencell.http.sql.Tx;
+import dev.queencell.api.plan.PlanLimit;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.sql.Tx;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.policy.EffectiveLimits;
 import dev.queencell.state.policy.EffectiveStatus;

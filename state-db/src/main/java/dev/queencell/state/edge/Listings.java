@@ -1,7 +1,7 @@
 package dev.queencell.state.edge;
 
-import dev.queencell.http.Json;
-import dev.queencell.http.sql.Tx;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.sql.Tx;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package dev.queencell.state.http;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Json;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Json;
 import dev.queencell.state.broker.BrokerNamespace;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Made;

@@ -2,7 +2,7 @@ package dev.queencell.state.http;
 
 import static dev.queencell.state.http.Answers.json;
 
-import dev.queencell.http.sql.Tx;
+import dev.queencell.platform.sql.Tx;
 import dev.queencell.state.control.Ledger;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;

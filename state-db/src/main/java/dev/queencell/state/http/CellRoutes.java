@@ -3,7 +3,7 @@ package dev.queencell.state.http;
 import static dev.queencell.state.control.Ledger.ROWS_MAX;
 import static dev.queencell.state.http.Answers.json;
 
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import dev.queencell.state.control.Cells;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.move.Moves;

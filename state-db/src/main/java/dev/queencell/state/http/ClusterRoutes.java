@@ -4,9 +4,9 @@ import static dev.queencell.state.http.Answers.json;
 import static dev.queencell.state.http.Answers.ok;
 import static dev.queencell.state.http.Answers.tree;
 
-import dev.queencell.http.Json;
 import dev.queencell.http.server.HttpServer;
-import dev.queencell.http.sql.Tx;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.sql.Tx;
 import dev.queencell.state.broker.CellBroker;
 import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.Clusters.Cluster;

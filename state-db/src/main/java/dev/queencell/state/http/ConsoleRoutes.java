@@ -2,10 +2,10 @@ package dev.queencell.state.http;
 
 import static dev.queencell.state.http.Answers.json;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Json;
-import dev.queencell.http.sql.Tx;
-import dev.queencell.http.token.Sha256;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.sql.Tx;
+import dev.queencell.platform.token.Sha256;
 import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.KeyRotation;
 import dev.queencell.state.control.Keys;

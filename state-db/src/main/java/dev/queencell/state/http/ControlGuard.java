@@ -1,6 +1,6 @@
 package dev.queencell.state.http;
 
-import dev.queencell.http.HttpProblem;
+import dev.queencell.platform.HttpProblem;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.session.Sessions;
 import io.javalin.http.Context;

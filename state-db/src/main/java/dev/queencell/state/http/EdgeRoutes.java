@@ -2,8 +2,8 @@ package dev.queencell.state.http;
 
 import static dev.queencell.state.http.Answers.json;
 
-import dev.queencell.http.Numbers;
-import dev.queencell.http.plan.Holdings;
+import dev.queencell.api.plan.Holdings;
+import dev.queencell.platform.Numbers;
 import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Refusal;

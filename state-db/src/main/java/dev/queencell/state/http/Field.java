@@ -1,9 +1,9 @@
 package dev.queencell.state.http;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Json;
-import dev.queencell.http.Numbers;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.Numbers;
 import dev.queencell.state.control.Ids;
 import dev.queencell.state.control.Refusal;
 import io.javalin.http.Context;

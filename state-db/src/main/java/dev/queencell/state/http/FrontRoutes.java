@@ -2,9 +2,9 @@ package dev.queencell.state.http;
 
 import static dev.queencell.state.http.Answers.json;
 
-import dev.queencell.http.Json;
-import dev.queencell.http.Resources;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.Resources;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.session.SessionTokens;

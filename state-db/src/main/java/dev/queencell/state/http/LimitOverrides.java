@@ -1,8 +1,8 @@
 package dev.queencell.state.http;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.plan.PlanLimit;
+import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.platform.HttpProblem;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.policy.Features;
 import io.javalin.http.Context;

@@ -2,7 +2,7 @@ package dev.queencell.state.http;
 
 import static dev.queencell.state.http.Answers.json;
 
-import dev.queencell.http.plan.PlanLimit;
+import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Plans;
 import dev.queencell.state.usage.MonthlyQuotas;

@@ -2,7 +2,7 @@ package dev.queencell.state.http;
 
 import static dev.queencell.state.http.Answers.json;
 
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Links;
 import dev.queencell.state.control.Refusal;

@@ -2,7 +2,7 @@ package dev.queencell.state.http;
 
 import static dev.queencell.state.http.Answers.json;
 
-import dev.queencell.http.Numbers;
+import dev.queencell.platform.Numbers;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.watch.Backlogs;
 import dev.queencell.state.watch.Backlogs.Sample;

@@ -1,9 +1,9 @@
 package dev.queencell.state.http;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Json;
-import dev.queencell.http.process.BuildIdentity;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.process.BuildIdentity;
 import dev.queencell.state.broker.CellBroker;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Links;

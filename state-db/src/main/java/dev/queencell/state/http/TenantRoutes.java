@@ -4,7 +4,7 @@ import static dev.queencell.state.http.Answers.json;
 import static dev.queencell.state.http.Answers.ok;
 import static dev.queencell.state.http.Answers.tree;
 
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import dev.queencell.state.control.BootstrapBatch;
 import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.Keys;

@@ -1,7 +1,7 @@
 package dev.queencell.state.http;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.token.Sha256;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.token.Sha256;
 import dev.queencell.state.control.Refusal;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;

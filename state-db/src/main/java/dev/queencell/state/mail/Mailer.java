@@ -1,6 +1,6 @@
 package dev.queencell.state.mail;
 
-import dev.queencell.http.sql.Tx;
+import dev.queencell.platform.sql.Tx;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Links;
 import jakarta.mail.MessagingException;

@@ -1,6 +1,6 @@
 package dev.queencell.state.mail;
 
-import dev.queencell.http.Settings;
+import dev.queencell.platform.Settings;
 import jakarta.mail.Message;
 import jakarta.mail.MessagingException;
 import jakarta.mail.Session;

@@ -1,8 +1,8 @@
 package dev.queencell.state.move;
 
 import dev.queencell.http.BlockingClient;
-import dev.queencell.http.Interrupts;
-import dev.queencell.http.Json;
+import dev.queencell.platform.Interrupts;
+import dev.queencell.platform.Json;
 import dev.queencell.state.control.Cells;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,6 +1,6 @@
 package dev.queencell.state.move;
 
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import dev.queencell.state.control.Cells;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Mutation;

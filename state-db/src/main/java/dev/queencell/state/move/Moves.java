@@ -1,7 +1,7 @@
 package dev.queencell.state.move;
 
-import dev.queencell.http.Json;
-import dev.queencell.http.sql.Tx;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.sql.Tx;
 import dev.queencell.state.control.Cells;
 import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.Mutation;

@@ -1,6 +1,6 @@
 package dev.queencell.state.policy;
 
-import dev.queencell.http.plan.PlanLimit;
+import dev.queencell.api.plan.PlanLimit;
 import java.util.EnumMap;
 import java.util.Map;
 import tools.jackson.databind.JsonNode;

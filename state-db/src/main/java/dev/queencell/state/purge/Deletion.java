@@ -1,9 +1,9 @@
 package dev.queencell.state.purge;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Json;
-import dev.queencell.http.sql.Tx;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.sql.Tx;
 import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Tenants.Tenant;

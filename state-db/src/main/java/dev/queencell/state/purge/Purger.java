@@ -1,6 +1,6 @@
 package dev.queencell.state.purge;
 
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import dev.queencell.state.broker.BrokerNamespace;
 import dev.queencell.state.broker.CellBroker;
 import dev.queencell.state.control.ClusterRow;

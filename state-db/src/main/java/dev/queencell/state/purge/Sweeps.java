@@ -1,6 +1,6 @@
 package dev.queencell.state.purge;
 
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Target;

@@ -1,7 +1,7 @@
 package dev.queencell.state.quota;
 
-import dev.queencell.http.plan.PlanLimit;
-import dev.queencell.http.sql.Tx;
+import dev.queencell.api.plan.PlanLimit;
+import dev.queencell.platform.sql.Tx;
 import dev.queencell.state.policy.EffectiveLimits;
 import java.sql.SQLException;
 import java.util.Comparator;

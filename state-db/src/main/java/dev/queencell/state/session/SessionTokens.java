@@ -1,8 +1,8 @@
 package dev.queencell.state.session;
 
-import dev.queencell.http.Json;
-import dev.queencell.http.token.Jwk;
-import dev.queencell.http.token.SignedToken;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.token.Jwk;
+import dev.queencell.platform.token.SignedToken;
 import java.security.PublicKey;
 import java.time.Duration;
 import java.time.Instant;

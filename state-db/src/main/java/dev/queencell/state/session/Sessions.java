@@ -1,7 +1,7 @@
 package dev.queencell.state.session;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.sql.Tx;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.sql.Tx;
 import dev.queencell.state.control.Ids;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Passwords;

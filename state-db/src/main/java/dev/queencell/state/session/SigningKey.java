@@ -1,6 +1,6 @@
 package dev.queencell.state.session;
 
-import dev.queencell.http.token.Pem;
+import dev.queencell.platform.token.Pem;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.Key;

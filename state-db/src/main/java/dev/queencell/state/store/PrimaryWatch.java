@@ -1,10 +1,10 @@
 package dev.queencell.state.store;
 
-import dev.queencell.http.Interrupts;
-import dev.queencell.http.sql.Commits;
-import dev.queencell.http.sql.Primary;
-import dev.queencell.http.sql.Statements;
-import dev.queencell.http.sql.Tx;
+import dev.queencell.platform.Interrupts;
+import dev.queencell.platform.sql.Commits;
+import dev.queencell.platform.sql.Primary;
+import dev.queencell.platform.sql.Statements;
+import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.concurrent.CountDownLatch;

@@ -1,8 +1,8 @@
 package dev.queencell.state.usage;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.sql.Tx;
-import dev.queencell.http.token.Sha256;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.sql.Tx;
+import dev.queencell.platform.token.Sha256;
 import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Refusal;
 import java.sql.SQLException;

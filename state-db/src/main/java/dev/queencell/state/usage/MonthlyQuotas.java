@@ -1,7 +1,7 @@
 package dev.queencell.state.usage;
 
-import dev.queencell.http.Json;
-import dev.queencell.http.plan.PlanLimit;
+import dev.queencell.api.plan.PlanLimit;
+import dev.queencell.platform.Json;
 import dev.queencell.state.control.ClusterRow;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Mutation;

@@ -1,6 +1,6 @@
 package dev.queencell.state.usage;
 
-import dev.queencell.http.series.Tier;
+import dev.queencell.platform.series.Tier;
 import dev.queencell.state.store.Database;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,8 +1,8 @@
 package dev.queencell.state.usage;
 
-import dev.queencell.http.Json;
-import dev.queencell.http.plan.Holdings;
-import dev.queencell.http.plan.PlanLimit;
+import dev.queencell.api.plan.Holdings;
+import dev.queencell.api.plan.PlanLimit;
+import dev.queencell.platform.Json;
 import dev.queencell.state.control.ClusterRow;
 import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Target;

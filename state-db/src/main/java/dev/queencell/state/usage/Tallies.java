@@ -1,7 +1,7 @@
 package dev.queencell.state.usage;
 
-import dev.queencell.http.Json;
-import dev.queencell.http.sql.Tx;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.sql.Tx;
 import dev.queencell.state.usage.Metering.Sample;
 import java.sql.SQLException;
 import java.time.YearMonth;

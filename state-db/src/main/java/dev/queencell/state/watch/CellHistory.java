@@ -1,7 +1,7 @@
 package dev.queencell.state.watch;
 
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Json;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Json;
 import dev.queencell.state.broker.CellBroker;
 import dev.queencell.state.control.Ledger;
 import java.io.IOException;

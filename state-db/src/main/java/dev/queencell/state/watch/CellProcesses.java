@@ -1,8 +1,8 @@
 package dev.queencell.state.watch;
 
 import dev.queencell.http.BlockingClient;
-import dev.queencell.http.HttpProblem;
-import dev.queencell.http.Json;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Json;
 import dev.queencell.state.control.Cells;
 import dev.queencell.state.control.Ledger;
 import java.io.File;

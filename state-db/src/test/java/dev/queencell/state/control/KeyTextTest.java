@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.token.Sha256;
+import dev.queencell.platform.token.Sha256;
 import java.nio.ByteBuffer;
 import java.util.Base64;
 import java.util.regex.Pattern;

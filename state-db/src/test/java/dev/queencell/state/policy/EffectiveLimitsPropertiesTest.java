@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import dev.queencell.http.Json;
-import dev.queencell.http.plan.PlanLimit;
+import dev.queencell.api.plan.PlanLimit;
+import dev.queencell.platform.Json;
 import java.util.EnumMap;
 import java.util.Map;
 import net.jqwik.api.Arbitraries;

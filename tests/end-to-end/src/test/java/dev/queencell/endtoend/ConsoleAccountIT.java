@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.options.AriaRole;
-import dev.queencell.http.token.Sha256;
+import dev.queencell.platform.token.Sha256;
 import dev.queencell.testsupport.Await;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.sql.SQLException;

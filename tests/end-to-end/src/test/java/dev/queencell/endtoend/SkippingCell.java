@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.broker.store.HistoryTiers;
 import dev.queencell.broker.store.QueueCount;
-import dev.queencell.http.Json;
-import dev.queencell.http.Settings;
-import dev.queencell.http.series.Ageing;
-import dev.queencell.http.sql.DatabaseAddress;
-import dev.queencell.http.sql.Statements;
-import dev.queencell.http.sql.Tx;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.Settings;
+import dev.queencell.platform.series.Ageing;
+import dev.queencell.platform.sql.DatabaseAddress;
+import dev.queencell.platform.sql.Statements;
+import dev.queencell.platform.sql.Tx;
 import dev.queencell.state.StateMain;
 import dev.queencell.state.store.Database;
 import dev.queencell.state.usage.RollUp;

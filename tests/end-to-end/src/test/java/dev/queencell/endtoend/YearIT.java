@@ -3,7 +3,7 @@ package dev.queencell.endtoend;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.http.Json;
+import dev.queencell.platform.Json;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;
 import java.time.Duration;

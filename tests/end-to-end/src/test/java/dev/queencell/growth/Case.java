@@ -1,6 +1,6 @@
 package dev.queencell.growth;
 
-import dev.queencell.http.Resources;
+import dev.queencell.platform.Resources;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

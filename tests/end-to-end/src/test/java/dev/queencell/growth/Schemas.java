@@ -1,6 +1,6 @@
 package dev.queencell.growth;
 
-import dev.queencell.http.sql.DatabaseAddress;
+import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.Connection;
 import java.sql.SQLException;

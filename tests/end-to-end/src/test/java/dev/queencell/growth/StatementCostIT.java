@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.growth.Case.Growth;
 import dev.queencell.growth.Meter.Cost;
-import dev.queencell.http.Resources;
+import dev.queencell.platform.Resources;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.IOException;
 import java.sql.Connection;

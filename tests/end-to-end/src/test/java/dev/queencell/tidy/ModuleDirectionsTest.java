@@ -1,6 +1,8 @@
 package dev.queencell.tidy;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static java.util.Map.entry;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -21,32 +23,26 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Which module may know which, over the classes of all of them. The services meet by HTTP only;
- * what they have in common is {@code http} and {@code console}, which know none of them.
+ * what they have in common is {@code platform}, {@code http}, {@code api} and {@code console},
+ * which know none of them.
  */
 class ModuleDirectionsTest {
   private static final String ROOT = "dev.queencell.";
 
   /** Each module's package with those of other modules that it may use. */
   private static final Map<String, List<String>> ALLOWED =
-      Map.of(
-          "http",
-          List.of(),
-          "cell",
-          List.of(),
-          "client",
-          List.of(),
-          "console",
-          List.of("http"),
-          "broker",
-          List.of("http", "console"),
-          "state",
-          List.of("http"),
-          "proxy",
-          List.of("http", "console"),
-          "loader",
-          List.of("cell", "client", "http"),
-          "measure",
-          List.of("cell"));
+      Map.ofEntries(
+          entry("platform", List.of()),
+          entry("http", List.of("platform")),
+          entry("api", List.of("platform", "http")),
+          entry("cell", List.of()),
+          entry("client", List.of()),
+          entry("console", List.of("platform", "http")),
+          entry("broker", List.of("platform", "http", "api", "console")),
+          entry("state", List.of("platform", "http", "api")),
+          entry("proxy", List.of("platform", "http", "api", "console")),
+          entry("loader", List.of("platform", "http", "api", "cell", "client")),
+          entry("measure", List.of("cell")));
 
   /** Files that know each other, directly or over others. */
   private static final int CIRCLE_FILES_MAX = 12;
@@ -73,6 +69,12 @@ class ModuleDirectionsTest {
                               || others.stream().anyMatch(other -> isIn(other).test(target))))
               .check(own);
         });
+  }
+
+  @Test
+  void noPackagesOfTheCommonModulesFormACycle() {
+    var common = CLASSES.that(isIn("platform").or(isIn("http")).or(isIn("api")));
+    slices().matching("dev.queencell.(**)").should().beFreeOfCycles().check(common);
   }
 
   private static DescribedPredicate<JavaClass> isIn(String module) {

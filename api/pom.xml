@@ -1,0 +1,20 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>dev.queencell</groupId>
+    <artifactId>queen-cell</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+  </parent>
+  <artifactId>api</artifactId>
+  <name>Queen Cell: the API as the services agree on it</name>
+
+  <dependencies>
+    <dependency>
+      <groupId>dev.queencell</groupId>
+      <artifactId>http</artifactId>
+    </dependency>
+  </dependencies>
+</project>

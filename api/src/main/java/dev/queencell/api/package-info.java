@@ -1,0 +1,5 @@
+/**
+ * Describes once what the services must agree on: the routes, the actions of SQS, the limits of a
+ * plan, and how a request body is read. The module serves no request and enforces no limit.
+ */
+package dev.queencell.api;

@@ -1,0 +1,90 @@
+package dev.queencell.api.plan;
+
+import dev.queencell.platform.Json;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.StringJoiner;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * What holds the bytes that count towards a tenant's storage quota. The broker measures it, the
+ * proxy words it in refusals, and the tenant state stores and shows it.
+ *
+ * @param completedBytes of messages that every group has completed
+ * @param backlogBytes of all other messages
+ * @param stateBytes of keys, the state of streams, and the deduplication ids of SQS
+ * @param queues the {@value #QUEUES_MAX} that hold the most, largest first
+ */
+public record Holdings(
+    long completedBytes,
+    long backlogBytes,
+    long deadLetterBytes,
+    long stateBytes,
+    long timerBytes,
+    long traceBytes,
+    List<Queue> queues) {
+  public static final int QUEUES_MAX = 5;
+
+  private static final List<String> UNITS = List.of("bytes", "KiB", "MiB", "GiB", "TiB");
+
+  /** What one queue holds. */
+  public record Queue(String name, long completedBytes, long backlogBytes, long deadLetterBytes) {
+    long bytes() {
+      return completedBytes + backlogBytes + deadLetterBytes;
+    }
+  }
+
+  /** Keeps the largest queues only. */
+  public Holdings {
+    queues =
+        queues.stream()
+            .filter(queue -> queue.bytes() > 0)
+            .sorted(Comparator.comparingLong(Queue::bytes).reversed().thenComparing(Queue::name))
+            .limit(QUEUES_MAX)
+            .toList();
+  }
+
+  /** Reads what {@link #toJson} wrote; null for anything else, as from an earlier release. */
+  public static Holdings of(JsonNode json) {
+    try {
+      return json != null && json.isObject()
+          ? Json.snakeCase().treeToValue(json, Holdings.class)
+          : null;
+    } catch (JacksonException e) {
+      return null;
+    }
+  }
+
+  public JsonNode toJson() {
+    return Json.snakeCase().valueToTree(this);
+  }
+
+  /** For people: the kinds that hold anything, then the queues. Empty when nothing is held. */
+  public String inWords() {
+    var kinds = new StringJoiner(", ");
+    add(kinds, "completed messages", completedBytes);
+    add(kinds, "backlog", backlogBytes);
+    add(kinds, "dead letters", deadLetterBytes);
+    add(kinds, "state", stateBytes);
+    add(kinds, "timers", timerBytes);
+    add(kinds, "traces", traceBytes);
+    var largest = new StringJoiner(", ", "; the largest queues: ", "").setEmptyValue("");
+    queues.forEach(queue -> add(largest, "'" + queue.name() + "'", queue.bytes()));
+    var advice = "; a queue's completedRetentionSeconds removes its completed messages";
+    return kinds.toString()
+        + largest
+        + (backlogBytes > completedBytes ? "; a purge removes a queue's backlog" : "")
+        + (completedBytes > 0 ? advice : "");
+  }
+
+  private static void add(StringJoiner words, String what, long bytes) {
+    if (bytes > 0) {
+      int unit =
+          Math.min(UNITS.size() - 1, (Long.SIZE - 1 - Long.numberOfLeadingZeros(bytes)) / 10);
+      var size = String.format(Locale.ROOT, "%.1f", bytes / Math.pow(1024, unit));
+      words.add(what + " " + size.replace(".0", "") + " " + UNITS.get(unit));
+    }
+  }
+}

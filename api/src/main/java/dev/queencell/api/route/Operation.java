@@ -1,0 +1,44 @@
+package dev.queencell.api.route;
+
+/** What a route does, where the proxy must know that to count, limit or repeat its requests. */
+public enum Operation {
+  PUSH,
+  TRANSACTION,
+  POP,
+  FETCH,
+  ACK,
+  RENEWAL,
+  CONFIGURE,
+  QUEUE_DELETE,
+  DLQ_REPLAY,
+  DLQ_REPLAY_JOB,
+  DLQ_RETRY,
+  STREAMS_CYCLE,
+  TRACES_WRITE,
+  KV_BATCH,
+  KV_PUT,
+  TIMERS_BATCH,
+  EPHEMERAL_PUSH,
+  EPHEMERAL_POP,
+  /** An action on one message or lease, which the audit trail also holds when a key makes it. */
+  INTERVENTION,
+  EPHEMERAL_ACK,
+  /** The proxy only forwards it. */
+  NONE;
+
+  /**
+   * True for operations that a push block stops whatever their bodies say. Transactions, cycles and
+   * batches of state may grow nothing, so their bodies decide.
+   */
+  public boolean alwaysGrows() {
+    return switch (this) {
+      case PUSH, DLQ_REPLAY, DLQ_REPLAY_JOB, DLQ_RETRY, EPHEMERAL_PUSH, KV_PUT -> true;
+      default -> false;
+    };
+  }
+
+  /** True for the operations of most requests: these need no thread and can go over a link. */
+  public boolean isFrequent() {
+    return this == PUSH || this == POP || this == ACK || this == RENEWAL;
+  }
+}

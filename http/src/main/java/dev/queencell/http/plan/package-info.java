@@ -1,2 +1,0 @@
-/** The table of the limits of a plan, which tenant state and proxy both read. Enforces nothing. */
-package dev.queencell.http.plan;

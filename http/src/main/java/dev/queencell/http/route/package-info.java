@@ -1,5 +1,0 @@
-/**
- * Describes each route of the broker's API once, for the broker and the proxy: the resource {@code
- * routes.txt} is the table, and {@code RouteTable} finds its rows. Serves no request itself.
- */
-package dev.queencell.http.route;

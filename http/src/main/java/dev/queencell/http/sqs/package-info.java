@@ -1,6 +1,0 @@
-/**
- * Describes the wire of Amazon SQS once, for the broker and the proxy: its two protocols, the table
- * of actions, the errors, and the headers between the two services. Parses no parameters and serves
- * no request itself.
- */
-package dev.queencell.http.sqs;

@@ -1,2 +1,0 @@
-/** Makes the JVM compile the message path before the first client arrives. */
-package dev.queencell.http.warmup;

@@ -1,0 +1,75 @@
+package dev.queencell.platform;
+
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Periodic work, one round at a time, on a virtual thread of its own. A round that fails is logged
+ * and comes again. Thread-safe.
+ */
+public final class Housekeeping implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Housekeeping.class);
+
+  private final ScheduledExecutorService executor;
+
+  public Housekeeping(String threadName) {
+    var threads = Thread.ofVirtual().name(threadName).factory();
+    executor = Executors.newSingleThreadScheduledExecutor(threads);
+  }
+
+  /** Schedules rounds with a pause between them; a failure is logged as "can't WHAT now". */
+  public Housekeeping every(String what, long firstAfterMs, long pauseMs, Runnable work) {
+    // A round never throws, so that the future has nothing to tell.
+    Runnable round = () -> round(what, work);
+    var _ = executor.scheduleWithFixedDelay(round, firstAfterMs, pauseMs, TimeUnit.MILLISECONDS);
+    return this;
+  }
+
+  /**
+   * Rounds that come when they are asked for. The returned call never waits; all calls before a
+   * round begins share that round.
+   */
+  public Runnable onDemand(String what, Runnable work) {
+    var asked = new AtomicBoolean();
+    Runnable round =
+        () -> {
+          asked.set(false);
+          round(what, work);
+        };
+    return () -> {
+      if (!asked.getAndSet(true)) {
+        executor.execute(round);
+      }
+    };
+  }
+
+  /** Gives a running round some time to end, then interrupts the round. */
+  public void close(long waitMs) {
+    executor.shutdown();
+    Interrupts.await(() -> executor.awaitTermination(waitMs, TimeUnit.MILLISECONDS));
+    close();
+  }
+
+  /** Interrupts a running round, and does not wait for its end. */
+  @Override
+  public void close() {
+    executor.shutdownNow();
+  }
+
+  private void round(String what, Runnable work) {
+    try {
+      work.run();
+    } catch (Error e) {
+      // The executor would end these rounds for good, and tell nobody.
+      LOG.error("can't {} now", what, e);
+    } catch (RuntimeException e) {
+      if (!executor.isShutdown()) {
+        LOG.warn("can't {} now: {}", what, e.getMessage());
+      }
+    }
+  }
+}

@@ -1,0 +1,79 @@
+package dev.queencell.platform.process;
+
+import dev.queencell.platform.Interrupts;
+import dev.queencell.platform.Settings;
+import java.io.IOException;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.channels.WritableByteChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * Keeps log files within a bound while their writers run: of this process, and of others that can't
+ * do so themselves. The writers keep their files open and append, so a file that is full is copied
+ * into its neighbour {@code FILE.1}, over what that held, and emptied. What is written in the
+ * instant between the two is lost.
+ *
+ * @param files each with its neighbour in place, since a service may not write into their folder
+ * @param bytesMax of a file and of its neighbour each; what comes within one interval may exceed it
+ */
+public record LogBound(List<Path> files, long bytesMax) {
+  private static final long INTERVAL_MS = 5_000;
+  private static final long MIB = 1L << 20;
+  private static final long BYTES_MAX = 32 * MIB;
+
+  /** Watches the files that the environment names until the process ends; none is none. */
+  public static void keep(Settings settings) {
+    var files = settings.text("QUEENCELL_LOG_FILES", "");
+    var bound =
+        new LogBound(
+            Arrays.stream(files.split(":")).filter(file -> !file.isBlank()).map(Path::of).toList(),
+            settings.number("QUEENCELL_LOG_BYTES", BYTES_MAX, MIB, Long.MAX_VALUE));
+    if (!bound.files.isEmpty()) {
+      // On a virtual thread a copy would hold up the requests that share its carrier.
+      Thread.ofPlatform().name("log-bound").daemon().start(bound::watch);
+    }
+  }
+
+  private void watch() {
+    do {
+      apply();
+    } while (Interrupts.sleep(INTERVAL_MS));
+  }
+
+  /** Looks at every file once. */
+  void apply() {
+    for (var file : files) {
+      try {
+        if (Files.exists(file) && Files.size(file) > bytesMax) {
+          turnOver(file);
+        }
+      } catch (IOException | RuntimeException e) {
+        // A log that can't be read or emptied is the one place where this could be told.
+      }
+    }
+  }
+
+  private void turnOver(Path file) throws IOException {
+    try (var log = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+      var neighbour = file.resolveSibling(file.getFileName() + ".1");
+      try (var older = Channels.newChannel(Files.newOutputStream(neighbour))) {
+        copyEnd(log, older);
+      } finally {
+        // Also where nothing could be copied: a full disk helps nobody.
+        log.truncate(0);
+      }
+    }
+  }
+
+  private void copyEnd(FileChannel log, WritableByteChannel older) throws IOException {
+    long from = Math.max(0, log.size() - bytesMax);
+    for (long copied = 1; copied > 0; from += copied) {
+      copied = log.transferTo(from, Long.MAX_VALUE, older);
+    }
+  }
+}

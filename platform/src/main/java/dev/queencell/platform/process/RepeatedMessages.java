@@ -1,0 +1,86 @@
+package dev.queencell.platform.process;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.LoggingEvent;
+import ch.qos.logback.classic.spi.ThrowableProxy;
+import ch.qos.logback.core.ConsoleAppender;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * Makes complaints that repeat rarer in the log: the same text of the same logger, whatever its
+ * values, comes after one second, two, four and so on, at last every ten minutes, and says how many
+ * like it were left out. After ten quiet minutes it is new again. The appender in each service's
+ * {@code logback.xml}: a turbo filter would be asked in each of Jetty's many {@code isDebugEnabled}
+ * calls. Thread-safe.
+ */
+public final class RepeatedMessages extends ConsoleAppender<ILoggingEvent> {
+  private static final long PAUSE_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
+  private static final long PAUSE_NANOS_MAX = TimeUnit.MINUTES.toNanos(10);
+
+  /** Texts that are made up of values are many; they are forgotten together. */
+  private static final int TEXTS_MAX = 1_000;
+
+  private final LongSupplier nanoTime;
+
+  /** Guarded by this. */
+  private final Map<Text, Repeats> texts = new HashMap<>();
+
+  private record Text(String logger, String format) {}
+
+  private record Repeats(long shownNanos, long pauseNanos, long leftOut) {}
+
+  /** As logback makes it. */
+  public RepeatedMessages() {
+    this(System::nanoTime);
+  }
+
+  RepeatedMessages(LongSupplier nanoTime) {
+    this.nanoTime = nanoTime;
+  }
+
+  @Override
+  protected void append(ILoggingEvent event) {
+    boolean isComplaint = event.getLevel().isGreaterOrEqual(Level.WARN);
+    long leftOut = isComplaint ? leftOut(new Text(event.getLoggerName(), event.getMessage())) : 0;
+    if (leftOut >= 0) {
+      super.append(leftOut == 0 ? event : withLeftOut(event, leftOut));
+    }
+  }
+
+  private static ILoggingEvent withLeftOut(ILoggingEvent event, long leftOut) {
+    var longer = new LoggingEvent();
+    longer.setInstant(event.getInstant());
+    longer.setLevel(event.getLevel());
+    longer.setLoggerName(event.getLoggerName());
+    longer.setMDCPropertyMap(Map.of());
+    longer.setMessage(
+        "%s (%d more like it were left out)".formatted(event.getFormattedMessage(), leftOut));
+    if (event.getThrowableProxy() instanceof ThrowableProxy cause) {
+      longer.setThrowableProxy(cause);
+    }
+    return longer;
+  }
+
+  /** How many were left out since the last one that was shown; below 0: this one is too. */
+  private synchronized long leftOut(Text text) {
+    long now = nanoTime.getAsLong();
+    var repeats = texts.get(text);
+    if (repeats == null || now - repeats.shownNanos >= 2 * PAUSE_NANOS_MAX) {
+      if (texts.size() >= TEXTS_MAX) {
+        texts.clear();
+      }
+      texts.put(text, new Repeats(now, PAUSE_NANOS_MIN, 0));
+      return 0;
+    }
+    if (now - repeats.shownNanos < repeats.pauseNanos) {
+      texts.put(text, new Repeats(repeats.shownNanos, repeats.pauseNanos, repeats.leftOut + 1));
+      return -1;
+    }
+    texts.put(text, new Repeats(now, Math.min(2 * repeats.pauseNanos, PAUSE_NANOS_MAX), 0));
+    return repeats.leftOut;
+  }
+}

@@ -1,0 +1,108 @@
+package dev.queencell.platform.sql;
+
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.ToLongFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads a server's {@link DatabaseAges} every few seconds.
+ *
+ * <p>PostgreSQL shows every role which transactions are open, but not when those of other roles
+ * began, and it keeps no time for the snapshots of replicas. So the watch also notes when it first
+ * saw each holder, and counts from the earlier of the two times. Thread-safe.
+ */
+final class AgeWatch {
+  private static final Logger LOG = LoggerFactory.getLogger(AgeWatch.class);
+  private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+  private Map<String, Long> firstSeenNanos = Map.of();
+  private long nextNanos = System.nanoTime();
+  private boolean warned;
+  private volatile DatabaseAges ages = DatabaseAges.NONE;
+
+  /** A row of the statement {@code primary/ages}, which describes the columns. */
+  private record Holder(String kind, String identity, String name, long amount, long seconds) {
+    static Holder of(ResultSet row) throws SQLException {
+      return new Holder(
+          row.getString(1), row.getString(2), row.getString(3), row.getLong(4), row.getLong(5));
+    }
+
+    Holder heldForAtLeast(long seenSeconds) {
+      return new Holder(kind, identity, name, amount, Math.max(seconds, seenSeconds));
+    }
+  }
+
+  /** The last reading. */
+  DatabaseAges ages() {
+    return ages;
+  }
+
+  /**
+   * Takes a reading when one is due, on a session in auto-commit. A server that withholds its
+   * statistics is served all the same.
+   *
+   * @throws SQLException when the session is lost
+   */
+  synchronized void readIfDue(Tx tx) throws SQLException {
+    long nowNanos = System.nanoTime();
+    if (nowNanos - nextNanos < 0) {
+      return;
+    }
+    nextNanos = nowNanos + INTERVAL_NANOS;
+    try {
+      ages = largest(timed(tx.list("primary/ages", Holder::of), nowNanos));
+    } catch (SQLException e) {
+      if (Primary.isLost(e)) {
+        throw e;
+      }
+      if (!warned) {
+        LOG.warn("can't read the ages of snapshots and replication slots: {}", e.getMessage());
+      }
+      warned = true;
+      ages = DatabaseAges.NONE;
+    }
+  }
+
+  private List<Holder> timed(List<Holder> holders, long nowNanos) {
+    var seen = new HashMap<String, Long>();
+    var timed = new ArrayList<Holder>();
+    for (var holder : holders) {
+      long sinceNanos = nowNanos;
+      if (holder.identity != null) {
+        sinceNanos = firstSeenNanos.getOrDefault(holder.identity, nowNanos);
+        seen.put(holder.identity, sinceNanos);
+      }
+      timed.add(holder.heldForAtLeast(TimeUnit.NANOSECONDS.toSeconds(nowNanos - sinceNanos)));
+    }
+    firstSeenNanos = seen;
+    return timed;
+  }
+
+  private static DatabaseAges largest(List<Holder> holders) {
+    var oldestSnapshot = largest(holders, "snapshot", Holder::seconds);
+    var fullestSlot = largest(holders, "slot", Holder::amount);
+    return new DatabaseAges(
+        oldestSnapshot.seconds,
+        largest(holders, "snapshot", Holder::amount).amount,
+        oldestSnapshot.name,
+        largest(holders, "slot", Holder::seconds).seconds,
+        fullestSlot.amount,
+        fullestSlot.name,
+        largest(holders, "ids", Holder::amount).amount);
+  }
+
+  private static Holder largest(List<Holder> holders, String kind, ToLongFunction<Holder> by) {
+    return holders.stream()
+        .filter(holder -> holder.kind.equals(kind))
+        .max(Comparator.comparingLong(by).thenComparingLong(Holder::amount))
+        .orElse(new Holder(kind, null, "", 0, 0));
+  }
+}

@@ -1,0 +1,92 @@
+package dev.queencell.platform.token;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.platform.Json;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
+import javax.crypto.spec.SecretKeySpec;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.node.ObjectNode;
+
+class SignedTokenTest {
+  private static final ObjectNode CLAIMS = Json.object().put("sub", "ann");
+  private static final SecretKeySpec SECRET =
+      new SecretKeySpec("short".getBytes(StandardCharsets.UTF_8), "any");
+
+  @ParameterizedTest
+  @ValueSource(strings = {"HS256", "HS384", "HS512"})
+  void aSecretSignsAndVerifies(String algorithm) {
+    var token = SignedToken.read(SignedToken.sign(algorithm, SECRET, CLAIMS)).orElseThrow();
+    assertEquals(algorithm, token.algorithm());
+    assertNull(token.keyId());
+    assertEquals(Optional.of(CLAIMS), token.claims(SECRET));
+    assertEquals(Optional.empty(), token.claims(new SecretKeySpec(new byte[] {1}, "any")));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"RS256", "RS384", "RS512", "EdDSA"})
+  void aPairSignsAndVerifies(String algorithm) throws GeneralSecurityException {
+    var kind = algorithm.equals("EdDSA") ? "Ed25519" : "RSA";
+    var pair = KeyPairGenerator.getInstance(kind).generateKeyPair();
+    var token =
+        SignedToken.read(SignedToken.sign(algorithm, pair.getPrivate(), CLAIMS)).orElseThrow();
+    assertEquals(Optional.of(CLAIMS), token.claims(pair.getPublic()));
+    assertEquals(Optional.empty(), token.claims(SECRET));
+    checkPem(pair, kind);
+  }
+
+  private static void checkPem(KeyPair pair, String kind) {
+    var bare = Base64.getMimeEncoder().encodeToString(pair.getPublic().getEncoded());
+    var pem = "-----BEGIN PUBLIC KEY-----\n" + bare + "\n-----END PUBLIC KEY-----\n";
+    for (var text : List.of(bare, pem, "a note\n" + pem, pem.replace("\n", "\\n"))) {
+      assertEquals(Optional.of(pair.getPublic()), Pem.publicKey(text, kind), text);
+    }
+    assertTrue(Pem.publicKey("no pem", kind).isEmpty());
+    assertTrue(Pem.privateKey(pem, kind).isEmpty());
+  }
+
+  @Test
+  void whatWasChangedOrIsNoTokenShowsNoClaims() {
+    var good = SignedToken.sign("HS256", SECRET, CLAIMS);
+    var parts = good.split("\\.", -1);
+    var admin = base64("{\"sub\":\"root\"}");
+    for (var bad :
+        List.of(
+            parts[0] + "." + admin + "." + parts[2],
+            parts[0] + "." + parts[1] + ".",
+            good + "*",
+            base64("{\"alg\":\"none\"}") + "." + parts[1] + ".",
+            base64("{\"alg\":\"HS999\"}") + "." + parts[1] + "." + parts[2])) {
+      assertTrue(SignedToken.read(bad).orElseThrow().claims(SECRET).isEmpty(), bad);
+    }
+    for (var none :
+        List.of(
+            "",
+            "a.b",
+            good + ".x",
+            "*." + parts[1] + "." + parts[2],
+            base64("[]") + "." + parts[1] + "." + parts[2],
+            base64("{}") + "." + parts[1] + "." + parts[2],
+            base64("{\"alg\":7}") + "." + parts[1] + "." + parts[2],
+            base64("{\"alg\":\"HS256\",\"crit\":[\"x\"]}") + "." + parts[1] + "." + parts[2])) {
+      assertFalse(SignedToken.read(none).isPresent(), none);
+    }
+  }
+
+  private static String base64(String text) {
+    return Base64.getUrlEncoder()
+        .withoutPadding()
+        .encodeToString(text.getBytes(StandardCharsets.UTF_8));
+  }
+}
