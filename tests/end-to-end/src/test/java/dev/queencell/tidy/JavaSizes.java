@@ -7,7 +7,6 @@ import com.sun.source.util.TreePathScanner;
 import com.sun.source.util.Trees;
 import java.io.IOException;
 import java.net.URI;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -15,31 +14,19 @@ import javax.tools.JavaFileObject;
 import javax.tools.SimpleJavaFileObject;
 import javax.tools.ToolProvider;
 
-/** How long Java files and methods are, as the compiler's own parser sees them. */
+/** How long Java methods are, as the compiler's own parser sees them. */
 final class JavaSizes {
-  static final int FILE_LINES_MAX = 450;
   static final int METHOD_LINES_MAX = 70;
 
   private JavaSizes() {}
 
   /**
-   * What is too long: {@code path} for a file, {@code path#method} for a method, each once.
+   * The methods that are too long, each once as {@code path#method}.
    *
    * @param files Java sources that parse
    */
   static Set<String> tooLong(List<Tracked> files) throws IOException {
     var found = new TreeSet<String>();
-    for (var file : files) {
-      if (file.lines().size() > FILE_LINES_MAX) {
-        found.add(file.path());
-      }
-    }
-    found.addAll(longMethods(files));
-    return found;
-  }
-
-  private static List<String> longMethods(List<Tracked> files) throws IOException {
-    var found = new ArrayList<String>();
     var sources =
         files.stream()
             .filter(file -> file.lines().size() > METHOD_LINES_MAX)

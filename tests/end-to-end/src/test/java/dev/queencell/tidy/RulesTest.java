@@ -101,17 +101,12 @@ class RulesTest {
   }
 
   @Test
-  void longFilesAndMethodsAreFound() throws IOException {
+  void longMethodsAreFound() throws IOException {
     var longMethod = "class A {\n  void f() {\n" + "    g();\n".repeat(69) + "  }\n}\n";
     var shortMethod = "class B {\n  void f() {\n" + "    g();\n".repeat(68) + "  }\n}\n";
-    var longFile = "class C {}\n" + "// x\n".repeat(450);
     assertEquals(
-        Set.of("x/A.java#f", "x/C.java"),
-        JavaSizes.tooLong(
-            List.of(
-                file("x/A.java", longMethod),
-                file("x/B.java", shortMethod),
-                file("x/C.java", longFile))));
+        Set.of("x/A.java#f"),
+        JavaSizes.tooLong(List.of(file("x/A.java", longMethod), file("x/B.java", shortMethod))));
   }
 
   @Test

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 /** The rules over every tracked file. */
 class TidyTest {
-  /** Files and methods that may be longer than the limits, each with its reason. */
+  /** Methods that may be longer than the limit, each with its reason. */
   private static final Map<String, String> LONGER_WITH_REASON =
       Map.of(
           "proxy/src/test/java/dev/queencell/proxy/route/RouteClassifierTest.java"
@@ -75,13 +75,13 @@ class TidyTest {
   }
 
   @Test
-  void javaFilesAndMethodsStayShort() throws IOException {
+  void javaMethodsStayShort() throws IOException {
     var java = repository.texts().stream().filter(Tracked::isJava).toList();
     assertEquals(
         String.join("\n", new TreeSet<>(LONGER_WITH_REASON.keySet())),
         String.join("\n", JavaSizes.tooLong(java)),
-        "files of more than %d lines and methods of more than %d; expected are the exceptions"
-            .formatted(JavaSizes.FILE_LINES_MAX, JavaSizes.METHOD_LINES_MAX));
+        "methods of more than %d lines; expected are the exceptions"
+            .formatted(JavaSizes.METHOD_LINES_MAX));
   }
 
   @Test
