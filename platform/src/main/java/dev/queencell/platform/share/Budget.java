@@ -1,0 +1,110 @@
+package dev.queencell.platform.share;
+
+import dev.queencell.platform.process.BudgetUse;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * An amount that tenants share, such as bytes of heap. A tenant may hold as much as stays free, so
+ * one tenant alone gets half, the next one half of the rest, and a newcomer always finds some. What
+ * a tenant may still take under this rule is its <em>room</em>.
+ *
+ * <p>Allocates only when a tenant that holds nothing takes something. The owner guards a budget
+ * with its own lock or thread; {@link #free} and {@link #use} may be called by any thread.
+ *
+ * @param <K> names a tenant
+ */
+public final class Budget<K> {
+  private final long capacity;
+  private final Map<K, Account> accounts = new HashMap<>();
+  private volatile long used;
+
+  private static final class Account {
+    long held;
+  }
+
+  public Budget(long capacity) {
+    this.capacity = capacity;
+  }
+
+  /** How much more a tenant may take; negative when the tenant holds more than is free. */
+  public long room(K tenant) {
+    return (free() - held(tenant)) / 2;
+  }
+
+  /**
+   * Whether an amount fits a tenant's room. A tenant that holds nothing may take all that is free.
+   */
+  public boolean allows(K tenant, long amount) {
+    long held = held(tenant);
+    return amount <= (held == 0 ? free() : room(tenant));
+  }
+
+  /** Takes an amount if the budget {@link #allows} it. */
+  public boolean tryTake(K tenant, long amount) {
+    boolean allowed = allows(tenant, amount);
+    if (allowed) {
+      take(tenant, amount);
+    }
+    return allowed;
+  }
+
+  /** Takes an amount whatever the room, for what is in use already. May overdraw the budget. */
+  public void take(K tenant, long amount) {
+    if (amount < 0) {
+      throw new IllegalArgumentException("tenant " + tenant + " takes " + amount);
+    }
+    if (amount > 0) {
+      count(accounts.computeIfAbsent(tenant, _ -> new Account()), amount);
+    }
+  }
+
+  /**
+   * Gives back an amount that a tenant took.
+   *
+   * @throws IllegalStateException when the tenant holds less; the budget is then unchanged
+   */
+  public void giveBack(K tenant, long amount) {
+    if (amount == 0) {
+      return;
+    }
+    var account = accounts.get(tenant);
+    if (account == null || amount < 0 || amount > account.held) {
+      throw new IllegalStateException(
+          "tenant " + tenant + " gives back " + amount + " but holds " + held(tenant));
+    }
+    count(account, -amount);
+    if (account.held == 0) {
+      accounts.remove(tenant);
+    }
+  }
+
+  @SuppressWarnings("NonAtomicVolatileUpdate") // The owner lets one thread at a time change it.
+  private void count(Account account, long change) {
+    account.held += change;
+    used += change;
+  }
+
+  public long held(K tenant) {
+    var account = accounts.get(tenant);
+    return account == null ? 0 : account.held;
+  }
+
+  /** The number of tenants that hold something. */
+  public int holders() {
+    return accounts.size();
+  }
+
+  public long capacity() {
+    return capacity;
+  }
+
+  /** What nobody holds; negative while the budget is overdrawn. */
+  public long free() {
+    return capacity - used;
+  }
+
+  public BudgetUse use() {
+    return new BudgetUse(used, capacity);
+  }
+}

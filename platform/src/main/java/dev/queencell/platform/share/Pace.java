@@ -1,0 +1,87 @@
+package dev.queencell.platform.share;
+
+/**
+ * A rate with a burst: a token bucket that starts full and may go into debt. A caller that refuses
+ * what is over the rate uses {@link #tryTake}. A caller that slows its user down uses {@link #take}
+ * and waits for {@link #waitNanos}.
+ *
+ * <p>Every call passes the time, from one clock like {@link System#nanoTime}. The time may be an
+ * earlier one, so that work can be charged from its start. Never allocates. Thread-safe.
+ */
+public final class Pace {
+  /** The balance counts billionths of a unit, which keeps whole rates and amounts exact. */
+  private static final double SCALE = 1e9;
+
+  private double perSecond;
+  private double burst;
+  private double balance;
+  private long balanceAtNanos;
+
+  /**
+   * @param perSecond units that come in each second; with 0 a debt is never paid
+   * @param burst the most units that a rest saves up
+   */
+  public Pace(double perSecond, double burst, long nanoTime) {
+    this.perSecond = perSecond;
+    this.burst = burst;
+    set(burst * SCALE, nanoTime);
+  }
+
+  /** Takes units if all of them are there. */
+  public synchronized boolean tryTake(long units, long nanoTime) {
+    boolean granted = balance(nanoTime) >= units * SCALE;
+    if (granted) {
+      take(units, nanoTime);
+    }
+    return granted;
+  }
+
+  /** Takes units, into debt if need be. A negative number gives units back. */
+  public synchronized void take(long units, long nanoTime) {
+    set(balance(nanoTime) - units * SCALE, nanoTime);
+  }
+
+  /** The units that are there, with their fraction; negative in debt. */
+  public synchronized double available(long nanoTime) {
+    return balance(nanoTime) / SCALE;
+  }
+
+  /** How long until the debt is paid; 0 without debt. */
+  public long waitNanos(long nanoTime) {
+    return waitNanos(0, nanoTime);
+  }
+
+  /** How long until so many units have come in, as if the burst had room for them. */
+  public synchronized long waitNanos(long units, long nanoTime) {
+    double missing = units * SCALE - balance(nanoTime);
+    return missing <= 0 ? 0 : (long) Math.ceil(missing / perSecond);
+  }
+
+  /** Forgives the debt that would take longer to pay, so that a flood is soon forgotten. */
+  public synchronized void limitWait(long waitNanosMax, long nanoTime) {
+    if (balance(nanoTime) < -waitNanosMax * perSecond) {
+      set(-waitNanosMax * perSecond, nanoTime);
+    }
+  }
+
+  /** Drops savings and debt: the bucket is empty at this time, which may lie ahead. */
+  public synchronized void emptyAt(long nanoTime) {
+    set(0, nanoTime);
+  }
+
+  /** Changes rate and burst. The units that are there or owed stay, up to the new burst. */
+  public synchronized void change(double newPerSecond, double newBurst, long nanoTime) {
+    set(balance(nanoTime), nanoTime);
+    perSecond = newPerSecond;
+    burst = newBurst;
+  }
+
+  private double balance(long nanoTime) {
+    return Math.min(burst * SCALE, balance + (nanoTime - balanceAtNanos) * perSecond);
+  }
+
+  private void set(double newBalance, long nanoTime) {
+    balance = newBalance;
+    balanceAtNanos = nanoTime;
+  }
+}
