@@ -17,7 +17,7 @@ class EngineModelTest {
           var simulation =
               new Simulation(seed, ModelHistory.CACHE_BYTES, dedupBytes, config -> config);
           try (var cell = EngineFixture.on(simulation)) {
-            new ModelHistory(cell, seed).run(100);
+            return new ModelHistory(cell, seed).run(100);
           }
         });
   }
@@ -32,7 +32,7 @@ class EngineModelTest {
           long cacheBytes = seed % 2 == 0 ? 1 << 20 : 100;
           try (var cell =
               EngineFixture.on(new Simulation(seed, cacheBytes, 1 << 20, config -> config))) {
-            new MessageModelHistory(cell, seed, delivery).run();
+            return new MessageModelHistory(cell, seed, delivery).run();
           }
         });
   }

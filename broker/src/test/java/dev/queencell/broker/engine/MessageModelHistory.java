@@ -61,7 +61,8 @@ final class MessageModelHistory {
     nowMs++;
   }
 
-  void run() {
+  /** Returns the steps with their answers. */
+  List<String> run() {
     cell.neighbour.push(QUEUE, PARTITION);
     configure();
     push();
@@ -75,6 +76,7 @@ final class MessageModelHistory {
     expect(
         model.deadLetters.stream().sorted().toList(),
         letters.map(row -> new String(row.transactionId(), UTF_8)).sorted().toList());
+    return steps;
   }
 
   private void step(int percent) {
@@ -171,9 +173,7 @@ final class MessageModelHistory {
                   tickets.add(cell.engine.pop(request));
                   return tickets.getLast().result();
                 }));
-    steps.add(
-        "pop %d for %d s, autoAck %b: %s"
-            .formatted(batch, seconds, autoAck, EngineFixture.texts(got)));
+    steps.add("pop %d for %d s, autoAck %b: %s".formatted(batch, seconds, autoAck, got));
     var offer = model.offer(batch, autoAck, options, nowMs);
     expect(
         offer.stream().map(message -> message.text + " #" + (message.deliveries + 1)).toList(),
@@ -204,6 +204,7 @@ final class MessageModelHistory {
     steps.add("ack %s %s, lease '%s'".formatted(got.text(), status, lease));
     var items = List.of(EngineFixture.item(got, status, lease));
     var outcome = commits.answer(() -> cell.engine.startAck(TENANT, GROUP, items)).getFirst();
+    steps.add(outcome.toString());
     expect(
         model.ack((int) got.offset(), lease, status, options, nowMs),
         outcome.success() ? outcome.noop() ? "noop" : "ok" : outcome.error());

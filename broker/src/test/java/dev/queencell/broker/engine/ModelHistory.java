@@ -76,6 +76,7 @@ final class ModelHistory {
   private final ReferenceModel model = new ReferenceModel();
   private final StateModel state;
   private final FailingCommits commits;
+  private final List<Object> answers = new ArrayList<>();
   private String partition;
   private String group;
   private int nextId;
@@ -89,7 +90,8 @@ final class ModelHistory {
     this.commits = new FailingCommits(simulation, random, model::restart);
   }
 
-  void run(int steps) throws Exception {
+  /** Returns the answers to pushes, pops and acknowledgements. */
+  List<Object> run(int steps) throws Exception {
     var drawn = new ArrayList<Step>();
     for (var step : Step.values()) {
       drawn.addAll(
@@ -115,6 +117,7 @@ final class ModelHistory {
       }
     }
     assertEquals(model.deadLetters(), deadLetters());
+    return answers;
   }
 
   private void take(Step step) throws Exception {
@@ -162,6 +165,7 @@ final class ModelHistory {
       expected.add(model.push(where, text) ? Status.QUEUED : Status.DUPLICATE);
     }
     var outcomes = commits.answer(() -> cell.engine.startPush(TENANT, items));
+    outcomes.forEach(outcome -> answers.add(outcome.messageId()));
     assertEquals(expected, outcomes.stream().map(PushOutcome::status).toList());
   }
 
@@ -202,6 +206,7 @@ final class ModelHistory {
   private List<Got> popped(PopRequest pop) {
     var got = EngineFixture.got(commits.answer(() -> cell.engine.pop(pop).result()));
     cell.neighbour.pop(queue, group);
+    answers.add(got);
     return got;
   }
 
@@ -363,6 +368,7 @@ final class ModelHistory {
             .map(o -> o.success() ? o.noop() ? "noop" : "ok" : o.error())
             .toList();
     assertEquals(model.ack(group, partition, lease, ids, statuses), actual);
+    answers.add(actual);
   }
 
   private List<String> deadLetters() throws Exception {

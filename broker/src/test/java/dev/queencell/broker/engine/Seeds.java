@@ -1,35 +1,43 @@
 package dev.queencell.broker.engine;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.lang.management.ManagementFactory;
+import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.zip.CRC32C;
 
 /**
  * Runs random histories, each from a seed of its own. {@code -Dqueencell.seed=N} runs only the
- * history of that seed, and {@code -Dqueencell.histories=N} runs another number of them.
+ * history of that seed, and {@code -Dqueencell.histories=N} runs another number of them, from that
+ * seed on if both are set.
  */
 final class Seeds {
   interface History {
-    void run(long seed) throws Exception;
+    /** Returns the answers that the clients got. */
+    List<?> run(long seed) throws Exception;
   }
 
   private Seeds() {}
 
-  /** Prints the seeds and the speed; a failure names its seed. */
+  /** Prints the seeds, the speed and a digest of all answers; a failure names its seed. */
   static void run(String name, int histories, History history) {
     Long only = Long.getLong("queencell.seed");
     long first = only == null ? ThreadLocalRandom.current().nextLong(1L << 40) : only;
-    int count = only == null ? Integer.getInteger("queencell.histories", histories) : 1;
+    int count = Integer.getInteger("queencell.histories", only == null ? histories : 1);
+    var digest = new CRC32C();
     System.out.printf("%s: seeds %d to %d%n", name, first, first + count - 1);
     var threads = ManagementFactory.getThreadMXBean();
     long cpuNanos = threads.getCurrentThreadCpuTime();
     long startNanos = System.nanoTime();
     for (long seed = first; seed < first + count; seed++) {
       try {
-        history.run(seed);
+        digest.update(history.run(seed).toString().getBytes(UTF_8));
       } catch (Exception | AssertionError e) {
         throw new AssertionError("repeat with -Dqueencell.seed=%d: %s".formatted(seed, e), e);
       }
     }
+    System.out.printf("%s: digest %08x%n", name, digest.getValue());
     System.out.printf(
         "%s: %.0f histories a minute, %.0f a minute of this thread's CPU%n",
         name,

@@ -33,6 +33,7 @@ class SimulationTest {
           var answers = RandomHistory.run(seed, delivery, PlantedFault.NONE);
           assertIterableEquals(answers, RandomHistory.run(seed, delivery, PlantedFault.NONE));
           assertNotEquals(answers, RandomHistory.run(~seed, delivery, PlantedFault.NONE));
+          return answers;
         });
   }
 
