@@ -1,9 +1,9 @@
 package dev.queencell.broker;
 
 import dev.queencell.api.warmup.WarmUp;
-import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.SkippingHost;
+import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.http.ApiConfig;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Database;

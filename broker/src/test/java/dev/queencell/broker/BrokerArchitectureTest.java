@@ -11,8 +11,8 @@ import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.domain.properties.HasModifiers;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
-import dev.queencell.broker.engine.Clock;
-import dev.queencell.broker.engine.Host;
+import dev.queencell.broker.host.Clock;
+import dev.queencell.broker.host.Host;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -37,7 +37,8 @@ class BrokerArchitectureTest {
       List.of("entries", "http", "json", "maintenance", "writer", "engine", "crypto", "store");
 
   /**
-   * Each package with those that it may use; all may use "share", and the root puts them together.
+   * Each package with those that it may use; all may use "share" and "host", and the root puts them
+   * together.
    */
   private static final Map<String, List<String>> MAY_USE =
       new TreeMap<>(
@@ -103,6 +104,7 @@ class BrokerArchitectureTest {
               Map.entry("journal", List.of("store")),
               Map.entry("store", List.of()),
               Map.entry("share", List.of()),
+              Map.entry("host", List.of()),
               Map.entry("crypto", List.of("store")),
               Map.entry("auth", List.of())));
 
@@ -127,7 +129,7 @@ class BrokerArchitectureTest {
         boolean allowed =
             own.isEmpty()
                 || own.equals(other)
-                || other.equals("share")
+                || other.matches("share|host")
                 || MAY_USE.get(own).contains(other);
         if (!allowed) {
           against.add(own + " uses " + (other.isEmpty() ? "the root" : other));

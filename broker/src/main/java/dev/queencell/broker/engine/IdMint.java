@@ -1,5 +1,6 @@
 package dev.queencell.broker.engine;
 
+import dev.queencell.broker.host.Host;
 import java.util.SplittableRandom;
 import java.util.UUID;
 

@@ -1,7 +1,7 @@
 package dev.queencell.broker.history;
 
-import dev.queencell.broker.engine.ProcessUse;
 import dev.queencell.broker.engine.Scope;
+import dev.queencell.broker.host.ProcessUse;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Window;
 import dev.queencell.broker.store.HistoryTiers;

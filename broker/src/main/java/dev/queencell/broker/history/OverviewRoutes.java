@@ -1,9 +1,9 @@
 package dev.queencell.broker.history;
 
 import dev.queencell.broker.engine.Engine;
-import dev.queencell.broker.engine.ProcessUse;
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.engine.Scope;
+import dev.queencell.broker.host.ProcessUse;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;

@@ -1,6 +1,6 @@
 package dev.queencell.broker.retention;
 
-import dev.queencell.broker.engine.Clock;
+import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.retention.TableCompaction.Table;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;

@@ -1,8 +1,8 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.engine.CpuGauge;
 import dev.queencell.broker.engine.Metering;
 import dev.queencell.broker.engine.WorkKind;
+import dev.queencell.broker.host.CpuGauge;
 
 /**
  * Tells whether the cell was full between two readings: its CPU was used up, or its one writer

@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.journal.CommitProbe;
 import dev.queencell.broker.journal.Snapshot;
 import dev.queencell.broker.writer.Ownership.Doubt;

@@ -1,9 +1,9 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.crypto.PayloadCipher;
-import dev.queencell.broker.engine.Clock;
-import dev.queencell.broker.engine.Host;
 import dev.queencell.broker.engine.PaceConfig;
+import dev.queencell.broker.host.Clock;
+import dev.queencell.broker.host.Host;
 import dev.queencell.broker.journal.CommitWatch;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Database;

@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.engine.Clock;
+import dev.queencell.broker.host.Clock;
 
 /**
  * The time of messages: microseconds since the epoch that never go back and never repeat. Starts at

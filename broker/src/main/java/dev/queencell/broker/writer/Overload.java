@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.engine.Clock;
+import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.share.PushHolds;
 import dev.queencell.broker.store.Segment;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.engine.Clock;
+import dev.queencell.broker.host.Clock;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;

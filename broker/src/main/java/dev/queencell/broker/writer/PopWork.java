@@ -1,11 +1,11 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PopTicket;
 import dev.queencell.broker.engine.WorkKind;
+import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.platform.HttpProblem;
 import java.util.List;

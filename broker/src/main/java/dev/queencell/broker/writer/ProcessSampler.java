@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.engine.Clock;
-import dev.queencell.broker.engine.ProcessUse;
+import dev.queencell.broker.host.Clock;
+import dev.queencell.broker.host.ProcessUse;
 import dev.queencell.broker.store.Rows.CellMinuteRow;
 import java.util.function.IntSupplier;
 

@@ -1,11 +1,11 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.engine.History.Counted;
 import dev.queencell.broker.engine.History.Named;
 import dev.queencell.broker.engine.History.Unwritten;
 import dev.queencell.broker.engine.Metering.LastMinute;
 import dev.queencell.broker.engine.Metering.QueueMinute;
+import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.store.QueueCounts;
 import dev.queencell.broker.store.Rows.MinuteRow;

@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.engine.Clock;
+import dev.queencell.broker.host.Clock;
 
 /**
  * How many messages a queue holds that some group has yet to complete, for {@code maxSize}: behind

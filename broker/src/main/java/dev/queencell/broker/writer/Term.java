@@ -1,10 +1,10 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.engine.EngineStats;
 import dev.queencell.broker.engine.EngineUnavailableException;
-import dev.queencell.broker.engine.Host;
 import dev.queencell.broker.engine.TenantTotals;
+import dev.queencell.broker.host.Clock;
+import dev.queencell.broker.host.Host;
 import dev.queencell.broker.journal.CommitWatch;
 import dev.queencell.broker.journal.Journal;
 import dev.queencell.broker.journal.PostgresStorage;

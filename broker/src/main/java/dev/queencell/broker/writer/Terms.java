@@ -1,10 +1,10 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.engine.Engine.Role;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PlanTerms;
+import dev.queencell.broker.host.Clock;
 import dev.queencell.platform.process.BudgetUse;
 import java.util.HashMap;
 import java.util.LinkedHashSet;

@@ -1,9 +1,9 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.journal.Journal;
 import dev.queencell.broker.journal.Storage;

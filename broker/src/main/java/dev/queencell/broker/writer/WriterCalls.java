@@ -3,7 +3,6 @@ package dev.queencell.broker.writer;
 import static dev.queencell.broker.engine.EngineUnavailableException.inDoubt;
 
 import dev.queencell.broker.engine.Answers;
-import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.engine.EngineStats;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.Limits;
@@ -11,6 +10,7 @@ import dev.queencell.broker.engine.Metering;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PlanTerms;
 import dev.queencell.broker.engine.TenantTotals;
+import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Database;

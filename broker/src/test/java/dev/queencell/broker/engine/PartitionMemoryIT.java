@@ -4,6 +4,7 @@ import static dev.queencell.broker.engine.EngineFixture.TENANT;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.BrokerDatabase;
+import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.platform.Json;

@@ -1,5 +1,8 @@
 package dev.queencell.broker.engine;
 
+import dev.queencell.broker.host.Clock;
+import dev.queencell.broker.host.CpuGauge;
+import dev.queencell.broker.host.Host;
 import dev.queencell.platform.Waits;
 import java.time.Duration;
 import java.time.Instant;

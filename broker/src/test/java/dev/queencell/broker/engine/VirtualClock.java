@@ -1,5 +1,6 @@
 package dev.queencell.broker.engine;
 
+import dev.queencell.broker.host.Clock;
 import dev.queencell.platform.Waits;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.engine.Clock;
-import dev.queencell.broker.engine.CpuGauge;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PaceConfig;
 import dev.queencell.broker.engine.WorkKind;
+import dev.queencell.broker.host.Clock;
+import dev.queencell.broker.host.CpuGauge;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.FutureTask;

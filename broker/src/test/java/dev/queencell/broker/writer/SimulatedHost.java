@@ -1,8 +1,8 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.engine.CpuGauge;
-import dev.queencell.broker.engine.Host;
 import dev.queencell.broker.engine.VirtualClock;
+import dev.queencell.broker.host.CpuGauge;
+import dev.queencell.broker.host.Host;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.SplittableRandom;

@@ -3,8 +3,8 @@ package dev.queencell.broker.writer;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.engine.CpuGauge;
 import dev.queencell.broker.engine.VirtualClock;
+import dev.queencell.broker.host.CpuGauge;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.journal.CommitWatch;
 import dev.queencell.broker.journal.FaultyStorage;

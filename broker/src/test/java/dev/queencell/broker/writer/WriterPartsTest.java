@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.engine.Clock;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.engine.PartitionId;
@@ -15,6 +14,7 @@ import dev.queencell.broker.engine.PopResult.Run;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.engine.VirtualClock;
+import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.testsupport.Await;

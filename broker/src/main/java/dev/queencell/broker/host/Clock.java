@@ -1,4 +1,4 @@
-package dev.queencell.broker.engine;
+package dev.queencell.broker.host;
 
 import dev.queencell.platform.Waits;
 import java.time.Instant;

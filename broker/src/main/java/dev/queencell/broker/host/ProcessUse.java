@@ -1,4 +1,4 @@
-package dev.queencell.broker.engine;
+package dev.queencell.broker.host;
 
 import java.io.IOException;
 import java.lang.management.ManagementFactory;

@@ -1,4 +1,4 @@
-package dev.queencell.broker.engine;
+package dev.queencell.broker.host;
 
 import java.nio.file.Path;
 import java.security.SecureRandom;

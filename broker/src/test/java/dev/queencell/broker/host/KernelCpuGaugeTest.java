@@ -1,4 +1,4 @@
-package dev.queencell.broker.engine;
+package dev.queencell.broker.host;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

@@ -1,4 +1,4 @@
-package dev.queencell.broker.engine;
+package dev.queencell.broker.host;
 
 /** Tells whether the cell has CPU to spare. For one thread at a time. */
 @FunctionalInterface
