@@ -31,7 +31,6 @@ import dev.queencell.proxy.metrics.AdminApi;
 import dev.queencell.proxy.metrics.EdgeMetrics;
 import dev.queencell.proxy.upstream.HttpCalls;
 import dev.queencell.proxy.upstream.Owners;
-import io.github.bucket4j.TimeMeter;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -118,7 +117,7 @@ public final class ProxyMain implements AutoCloseable {
     var folder = opened(SpoolFolder.take(config.spoolFolder())).path();
     var snapshot = opened(new Snapshot(folder, config.edgeToken(), directory));
     var shared = config.replicas() == 1 ? null : share(state, config.replicas(), metrics);
-    var cell = new CellUse(TimeMeter.SYSTEM_NANOTIME, shared);
+    var cell = new CellUse(System::nanoTime, shared);
     // With connections of its own: a revocation never queues behind other calls.
     var follower =
         opened(new ChangeFollower(new StateClient(opened(new HttpCalls()), state), directory));

@@ -19,7 +19,6 @@ import dev.queencell.proxy.meter.UsageSink;
 import dev.queencell.proxy.metrics.EdgeMetrics;
 import dev.queencell.proxy.upstream.HttpCalls;
 import dev.queencell.proxy.upstream.Owners;
-import io.github.bucket4j.TimeMeter;
 import java.net.URI;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
@@ -63,7 +62,7 @@ record ProxyRehearsal(ProxyConfig config) implements WarmUp.Rehearsal {
                 state,
                 new Directory(state, config.known(), Ticker.systemTicker()),
                 usedKeys,
-                new CellUse(TimeMeter.SYSTEM_NANOTIME, null),
+                new CellUse(System::nanoTime, null),
                 new AsyncClient(config.links()),
                 owners,
                 new BrokerInventory(calls, owners, true),

@@ -22,7 +22,6 @@ import dev.queencell.proxy.sqs.SigningKeys;
 import dev.queencell.proxy.upstream.Owners;
 import dev.queencell.proxy.upstream.RequestBytes;
 import dev.queencell.proxy.upstream.WaitingRoom;
-import io.github.bucket4j.TimeMeter;
 import java.net.InetAddress;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
@@ -54,7 +53,7 @@ public final class Edge implements ChangeFollower.Listener {
   final ParkedPops parkedPops;
   final WaitingRoom room;
   final ConnectionShares connections;
-  final Visitors visitors = new Visitors(TimeMeter.SYSTEM_NANOTIME);
+  final Visitors visitors = new Visitors(System::nanoTime);
   final LongAdder heldRefusals = new LongAdder();
   final AtomicInteger heldReceives = new AtomicInteger();
   final SigningKeys signingKeys = new SigningKeys();

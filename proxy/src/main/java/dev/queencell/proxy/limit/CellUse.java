@@ -2,13 +2,13 @@ package dev.queencell.proxy.limit;
 
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
-import io.github.bucket4j.TimeMeter;
 import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 /**
  * What all clusters are using now. A cluster that was silent for ten minutes is forgotten once its
@@ -21,7 +21,7 @@ public final class CellUse {
   private static final long IDLE_NS = TimeUnit.MINUTES.toNanos(10);
   private static final long SWEEP_INTERVAL_NS = TimeUnit.MINUTES.toNanos(2);
 
-  final TimeMeter clock;
+  final LongSupplier clock;
   final AtomicInteger parked = new AtomicInteger();
   final AtomicInteger over = new AtomicInteger();
   private final ConcurrentMap<String, ClusterUse> clusters = new ConcurrentHashMap<>();
@@ -33,11 +33,11 @@ public final class CellUse {
   /**
    * @param shared where several proxies share their limits, or null when this one is alone
    */
-  public CellUse(TimeMeter clock, SharedLimits shared) {
+  public CellUse(LongSupplier clock, SharedLimits shared) {
     this.clock = clock;
     this.shared = shared;
-    this.sharedUntilNs = clock.currentTimeNanos();
-    this.lastSweepNs = new AtomicLong(clock.currentTimeNanos());
+    this.sharedUntilNs = clock.getAsLong();
+    this.lastSweepNs = new AtomicLong(clock.getAsLong());
   }
 
   /** The usage of a cluster, with its buckets updated to the current limits. */
@@ -66,7 +66,7 @@ public final class CellUse {
 
   /** True while several clusters have made requests of late. */
   public boolean isShared() {
-    return clock.currentTimeNanos() - sharedUntilNs < 0;
+    return clock.getAsLong() - sharedUntilNs < 0;
   }
 
   /** True when taking a token may have to wait for the tenant state. */
@@ -107,12 +107,12 @@ public final class CellUse {
 
   Limit newLimit(String clusterId, String bucket, Limit.Rate rate) {
     return shared == null
-        ? new TokenBucket(rate, clock)
+        ? new LocalLimit(rate, clock)
         : new SharedLimit(shared, clock, clusterId, bucket, rate);
   }
 
   private void sweepNowAndThen() {
-    long now = clock.currentTimeNanos();
+    long now = clock.getAsLong();
     long last = lastSweepNs.get();
     if (now - last >= SWEEP_INTERVAL_NS && lastSweepNs.compareAndSet(last, now)) {
       clusters.values().removeIf(use -> now - use.lastUsedNs() >= IDLE_NS && use.isAtRest());

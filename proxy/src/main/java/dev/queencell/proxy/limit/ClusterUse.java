@@ -3,6 +3,7 @@ package dev.queencell.proxy.limit;
 import dev.queencell.api.plan.Holdings;
 import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.platform.Interrupts;
+import dev.queencell.platform.share.Pace;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
 import java.util.UUID;
@@ -72,7 +73,7 @@ public final class ClusterUse {
 
   /** Notes a use and brings the buckets to the limits in force. */
   void use(ClusterView current) {
-    lastUsedNs = cell.clock.currentTimeNanos();
+    lastUsedNs = cell.clock.getAsLong();
     cluster = current;
     if (!current.limits().equals(limits)) {
       apply(current.limits());
@@ -174,8 +175,7 @@ public final class ClusterUse {
 
   long promiseBatch(long wanted) {
     var bucket = messages;
-    return credit.promise(
-        wanted, bucket == null ? wanted : bucket.offer(), cell.clock.currentTimeNanos());
+    return credit.promise(wanted, bucket == null ? wanted : bucket.offer(), cell.clock.getAsLong());
   }
 
   void releaseBatch(long batch) {
@@ -185,13 +185,13 @@ public final class ClusterUse {
   /** How long the bytes that the cluster has moved hold back its next request. */
   public long bytesPauseMs() {
     var pace = bytes;
-    return pace == null ? 0 : pace.pauseMs();
+    return pace == null ? 0 : TimeUnit.NANOSECONDS.toMillis(pace.waitNanos(cell.clock.getAsLong()));
   }
 
   void bookBytes(long count) {
     var pace = bytes;
     if (pace != null && count != 0) {
-      pace.book(count);
+      pace.take(count, cell.clock.getAsLong());
     }
   }
 
@@ -207,9 +207,9 @@ public final class ClusterUse {
   /** Counts a request beyond the cluster's limits, and answers its pause in milliseconds. */
   public synchronized long excessPauseMs(long weight) {
     if (excess == null) {
-      excess = new Pace(EXCESS_PER_SECOND, EXCESS_BURST, cell.clock);
+      excess = new Pace(EXCESS_PER_SECOND, EXCESS_BURST, cell.clock.getAsLong());
     }
-    return excess.take(weight, Visitors.PAUSE_MS_MAX);
+    return Visitors.pauseMs(excess, weight, cell.clock.getAsLong());
   }
 
   /** The turns of the cluster's lists and searches; people don't wait behind its programs. */
@@ -347,7 +347,11 @@ public final class ClusterUse {
     if (bytesPerSecond <= 0) {
       bytes = null;
     } else if (limits == null || bytesPerSecond != limits.get(PlanLimit.MAX_BYTES_PER_SEC)) {
-      bytes = new Pace(bytesPerSecond, PlanLimit.defaultBurst(bytesPerSecond), cell.clock);
+      bytes =
+          new Pace(
+              (double) bytesPerSecond,
+              (double) PlanLimit.defaultBurst(bytesPerSecond),
+              cell.clock.getAsLong());
     }
     limits = wanted;
   }

@@ -1,10 +1,11 @@
 package dev.queencell.proxy.limit;
 
 import dev.queencell.platform.Interrupts;
-import io.github.bucket4j.TimeMeter;
+import dev.queencell.platform.share.Pace;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 
 /**
  * A cluster's share of the broker's time for lists and searches. Such a read takes one token like a
@@ -28,22 +29,21 @@ public final class ReadTurns {
 
   private final Semaphore places = new Semaphore(READS_MAX, true);
   private final Pace busy;
-  private final TimeMeter clock;
+  private final LongSupplier clock;
 
-  ReadTurns(TimeMeter clock) {
+  ReadTurns(LongSupplier clock) {
     this.clock = clock;
-    this.busy = new Pace(BUSY_MICROS_PER_SECOND, BUSY_MICROS_BURST, clock);
+    this.busy = new Pace(BUSY_MICROS_PER_SECOND, BUSY_MICROS_BURST, clock.getAsLong());
   }
 
   /** Waits for a turn, which {@link #leave} ends; false when none came in time. */
   public boolean enter(long waitMsMax, BooleanSupplier othersAreActive) {
-    long endNs = clock.currentTimeNanos() + TimeUnit.MILLISECONDS.toNanos(waitMsMax);
+    long endNs = clock.getAsLong() + TimeUnit.MILLISECONDS.toNanos(waitMsMax);
     if (!Interrupts.await(() -> places.tryAcquire(waitMsMax, TimeUnit.MILLISECONDS))) {
       return false;
     }
-    while (busy.pauseMs() > 0 && othersAreActive.getAsBoolean()) {
-      if (clock.currentTimeNanos() - endNs >= 0
-          || !Interrupts.sleep(Math.min(busy.pauseMs(), PAUSE_STEP_MS))) {
+    while (pauseMs() > 0 && othersAreActive.getAsBoolean()) {
+      if (clock.getAsLong() - endNs >= 0 || !Interrupts.sleep(Math.min(pauseMs(), PAUSE_STEP_MS))) {
         places.release();
         return false;
       }
@@ -51,9 +51,14 @@ public final class ReadTurns {
     return true;
   }
 
+  private long pauseMs() {
+    return TimeUnit.NANOSECONDS.toMillis(busy.waitNanos(clock.getAsLong()));
+  }
+
   /** Ends a turn for which the broker took so long. */
   public void leave(long tookNs) {
-    busy.book(Math.min(TimeUnit.NANOSECONDS.toMicros(tookNs), CHARGED_MICROS_MAX));
+    busy.take(
+        Math.min(TimeUnit.NANOSECONDS.toMicros(tookNs), CHARGED_MICROS_MAX), clock.getAsLong());
     places.release();
   }
 }

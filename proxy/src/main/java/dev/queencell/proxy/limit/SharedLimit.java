@@ -1,11 +1,11 @@
 package dev.queencell.proxy.limit;
 
 import dev.queencell.proxy.directory.StateAwayException;
-import io.github.bucket4j.TimeMeter;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongSupplier;
 
 /**
  * One bucket that several proxies share, as this proxy sees it: a reserve of tokens that it was
@@ -27,12 +27,12 @@ final class SharedLimit implements Limit {
   private static final long IDLE_NS = TimeUnit.SECONDS.toNanos(1);
 
   private final SharedLimits shared;
-  private final TimeMeter clock;
+  private final LongSupplier clock;
   private final String clusterId;
   private final String bucket;
   private final ReentrantLock lock = new ReentrantLock();
   private volatile Rate rate;
-  private TokenBucket fallbackBucket;
+  private LocalLimit fallbackBucket;
   private long reserve;
   private long debt;
 
@@ -47,13 +47,13 @@ final class SharedLimit implements Limit {
   private long refusedUntilNs;
   private int refusedSeconds;
 
-  SharedLimit(SharedLimits shared, TimeMeter clock, String clusterId, String bucket, Rate rate) {
+  SharedLimit(SharedLimits shared, LongSupplier clock, String clusterId, String bucket, Rate rate) {
     this.shared = shared;
     this.clock = clock;
     this.clusterId = clusterId;
     this.bucket = bucket;
     this.rate = rate;
-    this.lastTakenNs = clock.currentTimeNanos();
+    this.lastTakenNs = clock.getAsLong();
   }
 
   @Override
@@ -64,7 +64,7 @@ final class SharedLimit implements Limit {
     lock.lock();
     try {
       takeDelivered();
-      long now = clock.currentTimeNanos();
+      long now = clock.getAsLong();
       lastTakenNs = now;
       if (reserve >= tokens) {
         reserve -= tokens;
@@ -164,7 +164,7 @@ final class SharedLimit implements Limit {
     lock.lock();
     try {
       takeDelivered();
-      boolean idle = everything || clock.currentTimeNanos() - lastTakenNs >= IDLE_NS;
+      boolean idle = everything || clock.getAsLong() - lastTakenNs >= IDLE_NS;
       long giveBack = idle ? reserve : 0;
       if (giveBack == 0 && debt == 0) {
         return null;
@@ -197,7 +197,7 @@ final class SharedLimit implements Limit {
       refusedNeed = need;
       long waitNs = TimeUnit.MILLISECONDS.toNanos(grant.retryAfterMs());
       refusedSeconds = Limit.retrySeconds(waitNs);
-      refusedUntilNs = clock.currentTimeNanos() + Math.min(waitNs, REFUSAL_KEPT_NS);
+      refusedUntilNs = clock.getAsLong() + Math.min(waitNs, REFUSAL_KEPT_NS);
       return refusedSeconds;
     }
     refusedSeconds = 0;
@@ -211,7 +211,7 @@ final class SharedLimit implements Limit {
   private int takeFromFallback(long tokens) {
     shared.noteFallback();
     if (fallbackBucket == null) {
-      fallbackBucket = new TokenBucket(shared.share(rate), clock);
+      fallbackBucket = new LocalLimit(shared.share(rate), clock);
     }
     int wait = fallbackBucket.take(tokens);
     if (wait == GRANTED) {

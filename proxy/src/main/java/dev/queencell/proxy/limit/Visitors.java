@@ -2,12 +2,14 @@ package dev.queencell.proxy.limit;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import io.github.bucket4j.TimeMeter;
+import dev.queencell.platform.share.Pace;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.HexFormat;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -41,11 +43,11 @@ public final class Visitors {
 
   private record Address(Pace calls, Pace refusals, Pace signIns, ReentrantLock lookUps) {}
 
-  private final TimeMeter clock;
+  private final LongSupplier clock;
   private final Cache<String, Address> addresses = cache();
   private final Cache<String, Pace> sessions = cache();
 
-  public Visitors(TimeMeter clock) {
+  public Visitors(LongSupplier clock) {
     this.clock = clock;
   }
 
@@ -55,31 +57,32 @@ public final class Visitors {
    * @param sessionHash null without a session
    */
   public long callPauseMs(InetAddress client, String sessionHash) {
-    long ofSession = sessionHash == null ? 0 : session(sessionHash).take(1, PAUSE_MS_MAX);
+    long ofSession = sessionHash == null ? 0 : pauseMs(session(sessionHash), 1, clock.getAsLong());
     // A call that is refused for its session takes nothing from the address's other sessions.
     return ofSession == PAUSE_MS_MAX
         ? ofSession
-        : Math.max(ofSession, address(client).calls.take(1, PAUSE_MS_MAX));
+        : Math.max(ofSession, pauseMs(address(client).calls, 1, clock.getAsLong()));
   }
 
   /** Counts a call of a session if it needs no pause; false, and nothing counted, otherwise. */
   public boolean tryCall(InetAddress client, String sessionHash) {
-    if (session(sessionHash).pauseMs() > 0 || address(client).calls.pauseMs() > 0) {
+    long now = clock.getAsLong();
+    if (session(sessionHash).waitNanos(now) > 0 || address(client).calls.waitNanos(now) > 0) {
       return false;
     }
-    session(sessionHash).book(1);
-    address(client).calls.book(1);
+    session(sessionHash).take(1, now);
+    address(client).calls.take(1, now);
     return true;
   }
 
   /** Counts an attempt to sign in, and answers its pause in milliseconds. */
   public long signInPauseMs(InetAddress client) {
-    return address(client).signIns.take(1, PAUSE_MS_MAX);
+    return pauseMs(address(client).signIns, 1, clock.getAsLong());
   }
 
   /** Counts a refusal with its weight, and answers for how many milliseconds to hold it back. */
   public long refusalPauseMs(InetAddress client, long weight) {
-    return address(client).refusals.take(weight, PAUSE_MS_MAX);
+    return pauseMs(address(client).refusals, weight, clock.getAsLong());
   }
 
   /**
@@ -88,7 +91,7 @@ public final class Visitors {
    */
   public <T> T lookUp(InetAddress client, Supplier<T> question) {
     var address = addresses.getIfPresent(name(client));
-    if (address == null || address.refusals.pauseMs() == 0) {
+    if (address == null || address.refusals.waitNanos(clock.getAsLong()) == 0) {
       return question.get();
     }
     address.lookUps.lock();
@@ -99,8 +102,20 @@ public final class Visitors {
     }
   }
 
+  /**
+   * Takes units and returns their pause. A pause that has reached its bound takes nothing more, so
+   * that a flood is forgiven soon after its end.
+   */
+  static long pauseMs(Pace pace, long units, long nanoTime) {
+    if (pace.waitNanos(nanoTime) < TimeUnit.MILLISECONDS.toNanos(PAUSE_MS_MAX)) {
+      pace.take(units, nanoTime);
+    }
+    return Math.min(TimeUnit.NANOSECONDS.toMillis(pace.waitNanos(nanoTime)), PAUSE_MS_MAX);
+  }
+
   private Pace session(String hash) {
-    return sessions.get(hash, _ -> new Pace(SESSION_CALLS_PER_SECOND, SESSION_CALLS_BURST, clock));
+    return sessions.get(
+        hash, _ -> new Pace(SESSION_CALLS_PER_SECOND, SESSION_CALLS_BURST, clock.getAsLong()));
   }
 
   private Address address(InetAddress client) {
@@ -108,9 +123,9 @@ public final class Visitors {
         name(client),
         _ ->
             new Address(
-                new Pace(ADDRESS_CALLS_PER_SECOND, ADDRESS_CALLS_BURST, clock),
-                new Pace(REFUSALS_PER_SECOND, REFUSALS_BURST, clock),
-                new Pace(SIGN_INS_PER_SECOND, SIGN_INS_BURST, clock),
+                new Pace(ADDRESS_CALLS_PER_SECOND, ADDRESS_CALLS_BURST, clock.getAsLong()),
+                new Pace(REFUSALS_PER_SECOND, REFUSALS_BURST, clock.getAsLong()),
+                new Pace(SIGN_INS_PER_SECOND, SIGN_INS_BURST, clock.getAsLong()),
                 new ReentrantLock(true)));
   }
 

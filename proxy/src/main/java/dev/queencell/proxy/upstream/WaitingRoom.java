@@ -2,9 +2,13 @@ package dev.queencell.proxy.upstream;
 
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.process.BudgetUse;
+import dev.queencell.platform.share.Budget;
+import dev.queencell.platform.share.FairQueue;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
@@ -13,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * that fails again returns, and the probes back off, so that a broker that reports health and still
  * refuses is not flooded.
  *
- * <p>Thread-safe. Bounded by a number of requests and of bytes, see {@link RoomUse}; waiting pops
+ * <p>Thread-safe. Bounded by a number of requests and of bytes, each a {@link Budget}; waiting pops
  * have slots of their own elsewhere and don't count.
  */
 public final class WaitingRoom implements AutoCloseable {
@@ -62,14 +67,18 @@ public final class WaitingRoom implements AutoCloseable {
 
   private static final long STEP_MS = 5;
 
+  /** A request counts for at most an eighth of the bytes, so that one of any size can wait. */
+  private static final int LARGE_REQUESTS = 8;
+
   private final Owners owners;
-  private final RoomUse use;
 
   private final ExecutorService threads =
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("broker-watch").factory());
 
-  /** Guarded by the room's monitor, like {@link #closed}. */
-  private final Map<CellBrokers, FairQueue> queues = new HashMap<>();
+  // The budgets, the queues and closed are guarded by the room's monitor.
+  private final Budget<String> places = new Budget<>(REQUESTS_MAX);
+  private final Budget<String> memory;
+  private final Map<CellBrokers, FairQueue<String, Ticket>> queues = new HashMap<>();
 
   private boolean closed;
 
@@ -85,7 +94,7 @@ public final class WaitingRoom implements AutoCloseable {
    */
   public WaitingRoom(Owners owners, long bytesMax) {
     this.owners = owners;
-    this.use = new RoomUse(REQUESTS_MAX, bytesMax);
+    this.memory = new Budget<>(bytesMax);
   }
 
   /** The handle of a waiting request, which is released, expires or is cancelled exactly once. */
@@ -104,17 +113,9 @@ public final class WaitingRoom implements AutoCloseable {
       }
       waiting.decrementAndGet();
       if (guest.counts) {
-        use.giveBack(guest.tenant, guest.bytes);
+        giveBack(guest);
       }
       return true;
-    }
-
-    Guest guest() {
-      return guest;
-    }
-
-    boolean isOver() {
-      return over.get();
     }
 
     private void call(AtomicLong counter, Runnable callback) {
@@ -133,7 +134,7 @@ public final class WaitingRoom implements AutoCloseable {
 
   /** Lets a request wait; null when there is no room for it. */
   public synchronized Ticket enter(Guest guest) {
-    if (closed || (guest.counts && !use.take(guest.tenant, guest.bytes))) {
+    if (closed || (guest.counts && !take(guest))) {
       refused.incrementAndGet();
       return null;
     }
@@ -142,6 +143,21 @@ public final class WaitingRoom implements AutoCloseable {
     queues.computeIfAbsent(guest.cell, this::startWatch).add(ticket);
     notifyAll();
     return ticket;
+  }
+
+  private boolean take(Guest guest) {
+    return places.allows(guest.tenant, 1)
+        && memory.tryTake(guest.tenant, countedBytes(guest))
+        && places.tryTake(guest.tenant, 1);
+  }
+
+  private synchronized void giveBack(Guest guest) {
+    places.giveBack(guest.tenant, 1);
+    memory.giveBack(guest.tenant, countedBytes(guest));
+  }
+
+  private long countedBytes(Guest guest) {
+    return Math.min(guest.bytes, memory.capacity() / LARGE_REQUESTS);
   }
 
   /** True while nothing answers where the broker should be, so that there is no use in trying. */
@@ -154,18 +170,18 @@ public final class WaitingRoom implements AutoCloseable {
     return waiting.get();
   }
 
-  /** Bytes that they count for, see {@link RoomUse}. */
+  /** The bytes that the waiting requests count for. */
   public long bytes() {
-    return use.bytes().used();
+    return memory.use().used();
   }
 
   /** The places that requests take, waiting pops aside. */
   public BudgetUse requestUse() {
-    return use.requests();
+    return places.use();
   }
 
   public BudgetUse byteUse() {
-    return use.bytes();
+    return memory.use();
   }
 
   /** Requests that were sent after a wait. */
@@ -189,21 +205,21 @@ public final class WaitingRoom implements AutoCloseable {
     var all = new ArrayList<Ticket>();
     synchronized (this) {
       closed = true;
-      queues.values().forEach(queue -> all.addAll(queue.next(true, Integer.MAX_VALUE)));
+      queues.values().forEach(queue -> all.addAll(queue.removeAll(_ -> true)));
     }
     threads.shutdownNow();
     all.forEach(ticket -> ticket.call(gaveUp, ticket.guest.late));
   }
 
   /** Starts one thread for probes and one for deadlines, since a probe can outlast a deadline. */
-  private FairQueue startWatch(CellBrokers cell) {
-    var queue = new FairQueue();
+  private FairQueue<String, Ticket> startWatch(CellBrokers cell) {
+    var queue = new FairQueue<String, Ticket>(ticket -> ticket.guest.tenant);
     threads.execute(() -> watch(cell, queue));
     threads.execute(() -> expireWaiters(cell, queue));
     return queue;
   }
 
-  private void watch(CellBrokers cell, FairQueue queue) {
+  private void watch(CellBrokers cell, FairQueue<String, Ticket> queue) {
     long pauseMs = PROBE_MS_MIN;
     while (Interrupts.await(() -> awaitWaiter(cell, queue)) && Interrupts.sleep(pauseMs)) {
       var state = probe(cell);
@@ -216,10 +232,10 @@ public final class WaitingRoom implements AutoCloseable {
   }
 
   /** Waits until the queue has a request; false when none came and the queue is dropped. */
-  private synchronized boolean awaitWaiter(CellBrokers cell, FairQueue queue)
+  private synchronized boolean awaitWaiter(CellBrokers cell, FairQueue<String, Ticket> queue)
       throws InterruptedException {
     long endNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(LINGER_MS);
-    while (queue.size() == 0) {
+    while (queue.isEmpty()) {
       long leftNs = endNs - System.nanoTime();
       if (leftNs <= 0) {
         queues.remove(cell);
@@ -231,7 +247,7 @@ public final class WaitingRoom implements AutoCloseable {
     return true;
   }
 
-  private synchronized boolean isWatched(CellBrokers cell, FairQueue queue) {
+  private synchronized boolean isWatched(CellBrokers cell, FairQueue<String, Ticket> queue) {
     return queues.get(cell) == queue;
   }
 
@@ -247,11 +263,14 @@ public final class WaitingRoom implements AutoCloseable {
   }
 
   /** Releases the requests that wait now; one that fails again waits for the next probe. */
-  private boolean release(FairQueue queue, boolean serves) {
+  private boolean release(FairQueue<String, Ticket> queue, boolean serves) {
     boolean released = false;
-    int left = queue.size();
+    int left;
+    synchronized (this) {
+      left = queue.size();
+    }
     while (left > 0) {
-      var next = queue.next(serves, Math.min(STEP, left));
+      var next = next(queue, serves, Math.min(STEP, left));
       if (next.isEmpty()) {
         return released;
       }
@@ -263,11 +282,23 @@ public final class WaitingRoom implements AutoCloseable {
     return released;
   }
 
-  private void expireWaiters(CellBrokers cell, FairQueue queue) {
+  /** Pushes overtake requests that need an owner: a broker without a database can spool them. */
+  private synchronized List<Ticket> next(FairQueue<String, Ticket> queue, boolean serves, int max) {
+    return Stream.generate(() -> queue.pollOvertaking(ticket -> serves || !ticket.guest.needsOwner))
+        .limit(max)
+        .takeWhile(Objects::nonNull)
+        .toList();
+  }
+
+  /** Removes the requests that are past their deadline or cancelled. */
+  private synchronized List<Ticket> removeEnded(FairQueue<String, Ticket> queue) {
+    long now = System.nanoTime();
+    return queue.removeAll(ticket -> ticket.over.get() || now - ticket.guest.deadlineNanos >= 0);
+  }
+
+  private void expireWaiters(CellBrokers cell, FairQueue<String, Ticket> queue) {
     while (isWatched(cell, queue) && Interrupts.sleep(EXPIRY_CHECK_MS)) {
-      queue
-          .removeExpired(System.nanoTime())
-          .forEach(ticket -> ticket.call(gaveUp, ticket.guest.late));
+      removeEnded(queue).forEach(ticket -> ticket.call(gaveUp, ticket.guest.late));
     }
   }
 }

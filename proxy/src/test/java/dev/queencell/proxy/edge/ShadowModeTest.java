@@ -17,7 +17,6 @@ import dev.queencell.proxy.limit.Messages;
 import dev.queencell.proxy.metrics.EdgeMetrics;
 import dev.queencell.proxy.upstream.BrokerAddress;
 import dev.queencell.proxy.upstream.CellBrokers;
-import io.github.bucket4j.TimeMeter;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -27,6 +26,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.LongSupplier;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
@@ -58,17 +58,12 @@ class ShadowModeTest {
       };
 
   /** Time that both worlds share. */
-  private static final class Clock implements TimeMeter {
+  private static final class Clock implements LongSupplier {
     long nowNs = 1_000_000_000L;
 
     @Override
-    public long currentTimeNanos() {
+    public long getAsLong() {
       return nowNs;
-    }
-
-    @Override
-    public boolean isWallClockBased() {
-      return false;
     }
   }
 

@@ -1,11 +1,11 @@
 package dev.queencell.proxy.limit;
 
-import io.github.bucket4j.TimeMeter;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 /** Time that passes when told to. */
-final class ManualClock implements TimeMeter {
+final class ManualClock implements LongSupplier {
   private final AtomicLong nowNs = new AtomicLong(1_000_000_000_000L);
 
   void pass(Duration time) {
@@ -13,12 +13,7 @@ final class ManualClock implements TimeMeter {
   }
 
   @Override
-  public long currentTimeNanos() {
+  public long getAsLong() {
     return nowNs.get();
-  }
-
-  @Override
-  public boolean isWallClockBased() {
-    return false;
   }
 }

@@ -198,7 +198,7 @@ class WaitingRoomTest {
 
   @Test
   void theRoomHasABoundAndAClosedOneTakesNobody() {
-    for (var tenant : List.of("a", "a", "a", "a", "a", "b", "b", "b", "c", "d")) {
+    for (var tenant : List.of("a", "a", "a", "a", "a", "b", "b", "c", "d", "f")) {
       assertNotNull(enter(tenant, "in", true, 20_000));
     }
     assertEquals(BYTES_MAX, room.bytes());

@@ -13,12 +13,12 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
-class TokenBucketTest {
+class LocalLimitTest {
   private final ManualClock clock = new ManualClock();
 
   @Test
   void theBurstPassesAtOnceAndTheNextRequestWaits() {
-    var limit = new TokenBucket(new Limit.Rate(5, 25), clock);
+    var limit = new LocalLimit(new Limit.Rate(5, 25), clock);
     for (int i = 0; i < 25; i++) {
       assertEquals(Limit.GRANTED, limit.take(1), "request " + (i + 1));
     }
@@ -27,7 +27,7 @@ class TokenBucketTest {
 
   @Test
   void aRefusalTakesNothing() {
-    var limit = new TokenBucket(new Limit.Rate(5, 25), clock);
+    var limit = new LocalLimit(new Limit.Rate(5, 25), clock);
     limit.take(25);
     for (int i = 0; i < 100; i++) {
       assertEquals(1, limit.take(1));
@@ -39,7 +39,7 @@ class TokenBucketTest {
 
   @Test
   void theWaitIsTheDeficitOverTheRateRoundedUp() {
-    var limit = new TokenBucket(new Limit.Rate(2, 10), clock);
+    var limit = new LocalLimit(new Limit.Rate(2, 10), clock);
     limit.take(10);
     assertEquals(1, limit.take(1));
     assertEquals(1, limit.take(2));
@@ -49,18 +49,18 @@ class TokenBucketTest {
 
   @Test
   void theWaitIsBetweenOneAndSixtySeconds() {
-    var limit = new TokenBucket(new Limit.Rate(1, 1000), clock);
+    var limit = new LocalLimit(new Limit.Rate(1, 1000), clock);
     limit.take(1000);
     assertEquals(60, limit.take(900));
     assertEquals(60, limit.take(5000));
-    var fast = new TokenBucket(new Limit.Rate(1_000_000, 1), clock);
+    var fast = new LocalLimit(new Limit.Rate(1_000_000, 1), clock);
     fast.take(1);
     assertEquals(1, fast.take(1));
   }
 
   @Test
   void whatIsMoreThanTheBurstIsToldTheDeficitToo() {
-    var limit = new TokenBucket(new Limit.Rate(200, 800), clock);
+    var limit = new LocalLimit(new Limit.Rate(200, 800), clock);
     assertEquals(1, limit.take(1000), "200 missing at 200 per second");
     assertEquals(6, limit.take(2000));
     assertEquals(60, limit.take(Long.MAX_VALUE));
@@ -72,7 +72,7 @@ class TokenBucketTest {
 
   @Test
   void whatWasDeliveredMayDriveItBelowZero() {
-    var limit = new TokenBucket(new Limit.Rate(20, 100), clock);
+    var limit = new LocalLimit(new Limit.Rate(20, 100), clock);
     limit.takeRegardless(300);
     assertEquals(11, limit.take(1), "201 missing at 20 per second");
     clock.pass(Duration.ofSeconds(10));
@@ -83,19 +83,19 @@ class TokenBucketTest {
 
   @Test
   void noMessagesAreAlwaysFree() {
-    var limit = new TokenBucket(new Limit.Rate(1, 1), clock);
+    var limit = new LocalLimit(new Limit.Rate(1, 1), clock);
     limit.takeRegardless(50);
     assertEquals(Limit.GRANTED, limit.take(0));
   }
 
   @Test
   void aHigherPlanBringsNoTokensAndALowerOneClamps() {
-    var limit = new TokenBucket(new Limit.Rate(1, 10), clock);
+    var limit = new LocalLimit(new Limit.Rate(1, 10), clock);
     limit.take(8);
     limit.change(new Limit.Rate(1, 1000));
     assertEquals(Limit.GRANTED, limit.take(2));
     assertEquals(1, limit.take(1));
-    var clamped = new TokenBucket(new Limit.Rate(1, 1000), clock);
+    var clamped = new LocalLimit(new Limit.Rate(1, 1000), clock);
     clamped.change(new Limit.Rate(1, 10));
     assertEquals(Limit.GRANTED, clamped.take(10));
     assertEquals(1, clamped.take(1));
@@ -103,7 +103,7 @@ class TokenBucketTest {
 
   @Test
   void aRateOfZeroRefusesEverythingUntilItIsRaised() {
-    var limit = new TokenBucket(new Limit.Rate(0, 10), clock);
+    var limit = new LocalLimit(new Limit.Rate(0, 10), clock);
     assertEquals(60, limit.take(1));
     limit.change(new Limit.Rate(1, 10));
     assertEquals(Limit.GRANTED, limit.take(1));
@@ -113,14 +113,14 @@ class TokenBucketTest {
 
   @Test
   void anAbsurdRateIsNoError() {
-    var limit = new TokenBucket(new Limit.Rate(Long.MAX_VALUE, Long.MAX_VALUE), clock);
+    var limit = new LocalLimit(new Limit.Rate(Long.MAX_VALUE, Long.MAX_VALUE), clock);
     assertEquals(Limit.GRANTED, limit.take(1_000_000));
   }
 
   @Property(tries = 20)
   void aBucketOfSoManyNeverAdmitsOneMoreToSixtyFourThreads(
       @ForAll @IntRange(min = 1, max = 3000) int burst) throws Exception {
-    var limit = new TokenBucket(new Limit.Rate(1, burst), new ManualClock());
+    var limit = new LocalLimit(new Limit.Rate(1, burst), new ManualClock());
     var granted = new AtomicInteger();
     var start = new CountDownLatch(1);
     var threads = new ArrayList<Thread>();
@@ -149,7 +149,7 @@ class TokenBucketTest {
       @ForAll @IntRange(min = 1, max = 500) int burst,
       @ForAll @IntRange(min = 0, max = 500) int taken,
       @ForAll List<@IntRange(min = 1, max = 1000) Integer> laterBursts) {
-    var limit = new TokenBucket(new Limit.Rate(1, burst), new ManualClock());
+    var limit = new LocalLimit(new Limit.Rate(1, burst), new ManualClock());
     limit.takeRegardless(taken);
     long least = (long) burst - taken;
     for (int later : laterBursts) {
@@ -165,7 +165,7 @@ class TokenBucketTest {
       @ForAll @IntRange(min = 1, max = 500) int burst,
       @ForAll @IntRange(min = 1, max = 200) int steps) {
     var time = new ManualClock();
-    var limit = new TokenBucket(new Limit.Rate(perSecond, burst), time);
+    var limit = new LocalLimit(new Limit.Rate(perSecond, burst), time);
     long granted = 0;
     for (int i = 0; i < steps; i++) {
       while (limit.take(1) == Limit.GRANTED) {
