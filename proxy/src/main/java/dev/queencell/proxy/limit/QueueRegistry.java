@@ -83,6 +83,7 @@ public final class QueueRegistry {
   private final ReentrantLock lock = new ReentrantLock();
   private final Map<String, Queue> queues = new HashMap<>();
   private final AtomicBoolean doubted = new AtomicBoolean();
+  private boolean wasAsked;
   private boolean listed;
   private volatile boolean unsettled;
   private boolean hasForgotten;
@@ -98,6 +99,15 @@ public final class QueueRegistry {
     try {
       if (isKnown(queueName, partition, limits)) {
         return Verdict.ADMITTED;
+      }
+      if (!wasAsked && cluster.features().contains(Feature.TIMERS)) {
+        // A first pair mostly exists, and then needs no question about timers.
+        wasAsked = true;
+        inventory.queues(cluster).ifPresent(this::take);
+        if (isKnown(queueName, partition, limits)) {
+          return Verdict.ADMITTED;
+        }
+        listed &= queues.containsKey(queueName);
       }
       // Before the list of queues: a timer that fires in between is then in one of the two.
       var promised = promisedQueues(queueName, cluster, inventory);

@@ -43,7 +43,21 @@ final class UsageFile {
 
   private static final Logger LOG = LoggerFactory.getLogger(UsageFile.class);
 
-  record Key(UUID clusterId, long minute, UsageClass usageClass) {}
+  /** Every request looks a key up, and a record's generated methods take long to compile. */
+  record Key(UUID clusterId, long minute, UsageClass usageClass) {
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Key key
+          && minute == key.minute
+          && usageClass == key.usageClass
+          && clusterId.equals(key.clusterId);
+    }
+
+    @Override
+    public int hashCode() {
+      return clusterId.hashCode() + (int) (31 * minute + usageClass.code());
+    }
+  }
 
   /** "QCUSAGE1". */
   private static final long MAGIC = 0x5143555341474531L;

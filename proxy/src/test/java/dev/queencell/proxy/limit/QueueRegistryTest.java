@@ -57,6 +57,7 @@ class QueueRegistryTest {
 
     @Override
     public Set<String> timerQueues(ClusterView cluster) {
+      questions++;
       return timers;
     }
 
@@ -136,6 +137,14 @@ class QueueRegistryTest {
     assertEquals(QueueRegistry.Verdict.TOO_MANY_EMPTY_PARTITIONS, admit("q", "new", cluster));
     broker.empty.remove("e1");
     Await.until("the next recount finds room", () -> admit("q", "new", cluster) == ADMITTED);
+  }
+
+  @Test
+  void aFirstPushToAQueueThatExistsCostsOnlyTheSharedList() {
+    var limits = TestClusters.capped(2, ClusterLimits.UNLIMITED);
+    broker.has("q1", "p1");
+    assertEquals(ADMITTED, admit("q1", "p1", TestClusters.of("a", limits, Feature.TIMERS)));
+    assertEquals(1, broker.questions);
   }
 
   @Test
