@@ -148,7 +148,8 @@ record ProxyConfig(
         connectionsMax,
         settings.number(
             "QUEENCELL_PROXY_IDLE_TIMEOUT_MS", Listener.IDLE_TIMEOUT_MS_DEFAULT, 1_000, DAY_MS),
-        settings.number("QUEEN_PROXY_UPSTREAM_TIMEOUT_MS", 35_000, 100, HOUR_MS),
+        settings.number(
+            "QUEEN_PROXY_UPSTREAM_TIMEOUT_MS", EdgePolicy.DEADLINE_MS_DEFAULT, 100, HOUR_MS),
         settings.number("QUEEN_PROXY_LONGPOLL_MAX_MS", 90_000, 0, HOUR_MS),
         settings.number("QUEEN_PROXY_LONGPOLL_MARGIN_MS", 10_000, 0, HOUR_MS),
         settings.number("QUEENCELL_PROXY_BROKER_WAIT_MS", 25_000, 0, HOUR_MS),

@@ -74,6 +74,10 @@ public final class BodyMemory {
     private String tenant;
     private long heldBytes;
     private boolean uncounted;
+    private long waitLeftNs = TimeUnit.MILLISECONDS.toNanos(waitMsMax);
+
+    /** Only the time spent reading is the client's; a wait for memory is not. */
+    private long readingNs;
 
     private Share(String tenant) {
       this.tenant = tenant;
@@ -86,6 +90,16 @@ public final class BodyMemory {
      */
     public boolean tryTake(long bytes) {
       return bytes <= UNCOUNTED_BYTES_MAX || grant(this, bytes);
+    }
+
+    /** Lowers the time that all further waits for memory may take together. */
+    public void waitAtMost(long leftMs) {
+      waitLeftNs = Math.min(waitLeftNs, TimeUnit.MILLISECONDS.toNanos(leftMs));
+    }
+
+    /** How long the client took to send the body. */
+    public long readingMs() {
+      return TimeUnit.NANOSECONDS.toMillis(readingNs);
     }
 
     /** Counts what is held for another tenant from now on. */
@@ -148,7 +162,7 @@ public final class BodyMemory {
 
   /** Waits for memory or for the last resort; false when neither came in time. */
   private synchronized boolean await(Share share, long bytes) throws InterruptedException {
-    long endNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(waitMsMax);
+    long endNs = System.nanoTime() + share.waitLeftNs;
     var line = waiting.computeIfAbsent(share.tenant, _ -> new ArrayList<>());
     line.add(share);
     try {
@@ -166,6 +180,7 @@ public final class BodyMemory {
       }
       return true;
     } finally {
+      share.waitLeftNs = endNs - System.nanoTime();
       line.remove(share);
       if (line.isEmpty()) {
         waiting.remove(share.tenant);
@@ -234,20 +249,18 @@ public final class BodyMemory {
     long whole = announced < 0 ? bytesMax + 1 : announced;
     var body = new byte[0];
     int length = 0;
-    // Only the time spent reading is the client's; a wait for memory is not.
-    long readingNs = 0;
     while (length < whole) {
       if (length == body.length) {
         body = grown(body, whole, announced >= 0, share);
       }
       long startedNs = System.nanoTime();
       int read = in.read(body, length, body.length - length);
-      readingNs += System.nanoTime() - startedNs;
+      share.readingNs += System.nanoTime() - startedNs;
       if (read < 0) {
         break;
       }
       length += read;
-      long seconds = TimeUnit.NANOSECONDS.toSeconds(readingNs);
+      long seconds = TimeUnit.NANOSECONDS.toSeconds(share.readingNs);
       if (length < whole && seconds > READ_SECONDS + length / BYTES_PER_SECOND_MIN) {
         throw new SocketTimeoutException("the body comes too slowly");
       }

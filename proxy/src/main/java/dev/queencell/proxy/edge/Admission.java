@@ -202,7 +202,7 @@ final class Admission {
       pause(takeToken(purpose));
     }
     boolean isPaced = purpose != Purpose.SETTLE && !(isPerson && (isRead() || exchange.manages()));
-    long pauseMs = isPaced ? limits.bytesPauseMs() : 0;
+    long pauseMs = isPaced ? limits.bytesPauseMs(exchange.waitLeftMs(edge.policy)) : 0;
     // Counted before the pause, or all large bodies that pause now would go on at the same instant.
     // A body over the bound is refused unread, or is counted when it begins to pass in pieces.
     if (exchange.bodyLength <= bodyBytesMax()) {
@@ -241,7 +241,8 @@ final class Admission {
   private void awaitReadTurn() {
     if (isRead() && edge.enforcement.isOn() && edge.cell.isShared()) {
       var turns = exchange.limits.use().readTurns(exchange.credential.session() != null);
-      if (!turns.enter(READ_TURN_WAIT_MS_MAX, edge.cell::isShared)) {
+      if (!turns.enter(
+          Math.min(READ_TURN_WAIT_MS_MAX, exchange.waitLeftMs(edge.policy)), edge.cell::isShared)) {
         throw Refusals.noTurn();
       }
       exchange.readTurns = turns;
@@ -335,6 +336,7 @@ final class Admission {
         exchange.limits.moved(exchange.bodyLength);
       }
       // A large body that passes in pieces holds a piece, a thread and a connection to the broker.
+      exchange.share.waitAtMost(exchange.waitLeftMs(edge.policy));
       edge.memory.reserve(
           exchange.share,
           exchange.hasSmallBody() ? exchange.bodyLength : Exchange.ONE_PIECE_BYTES_MAX);

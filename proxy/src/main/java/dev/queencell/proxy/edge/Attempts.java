@@ -26,10 +26,6 @@ import java.util.concurrent.TimeUnit;
  * <p>Confined to whoever serves the request.
  */
 final class Attempts {
-  /** Published clients time out after 30 s, so the proxy's own refusal has to come sooner. */
-  private static final long ANSWER_MS_MAX = 29_000;
-
-  private static final long ANSWER_MS_MIN = 1_000;
 
   /** A waiting pop is answered a little before its client's own time is over. */
   private static final long EARLY_MS_MAX = 500;
@@ -205,14 +201,14 @@ final class Attempts {
         .send(exchange.http.selector());
   }
 
-  /** How long the broker may take for the next try. */
+  /** How long the broker may take for the next try: the rest of the request's time. */
   long timeoutMs() {
+    long restMs = exchange.waitLeftMs(policy) + EdgePolicy.ANSWER_MS_MIN;
     if (query.waits()) {
       return (again && sharesItsWait() ? Math.max(0, leftMs(popMs())) : query.timeoutMs(policy))
-          + policy.longPollMarginMs();
+          + Math.min(policy.longPollMarginMs(), restMs);
     }
-    long usualMs = policy.brokerTimeoutMs();
-    return again ? Math.min(usualMs, Math.max(ANSWER_MS_MIN, leftMs(ANSWER_MS_MAX))) : usualMs;
+    return Math.min(policy.brokerTimeoutMs(), restMs);
   }
 
   /**

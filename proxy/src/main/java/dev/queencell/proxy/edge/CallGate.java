@@ -1,15 +1,9 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.platform.process.BudgetUse;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.HashMap;
+import dev.queencell.platform.share.Budget;
+import dev.queencell.platform.share.FairQueue;
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableSet;
-import java.util.Queue;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -26,7 +20,7 @@ import java.util.function.LongSupplier;
  * not keep the consumers from draining it. A full broker holds the answers to pushes, so pushes may
  * keep every permit for seconds; other calls have some permits beyond those.
  *
- * <p>A call waits at most 30 s for its permit, also when the broker hangs and none comes free:
+ * <p>A call waits until its request's deadline, also when the broker hangs and none comes free:
  * while anybody waits, one sweep after the other ends the waits that are late.
  *
  * <p>Thread-safe.
@@ -47,50 +41,23 @@ final class CallGate {
   /** What a byte of a body or an answer costs beside the call's time. */
   private static final long BYTE_COST_NS = 10;
 
-  private static final long WAIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
   private static final long SWEEP_INTERVAL_MS = 100;
 
   private final LongSupplier nanoTime;
   private final Executor afterInterval;
 
-  /** The tenants with a call that runs or waits. */
-  private final Map<String, Line> lines = new HashMap<>();
+  /** Counts each tenant's running calls; {@link #mayRun} decides who gets a permit. */
+  private final Budget<String> permits = new Budget<>(CALLS_MAX);
 
-  /** The tenants with a call that waits, cheapest first. */
-  private final NavigableSet<Line> turns =
-      new TreeSet<>(
-          Comparator.<Line>comparingLong(line -> line.costNs).thenComparing(line -> line.tenant));
-
-  /**
-   * The cost of the tenant that was served last. No tenant starts below it, so idling earns no
-   * credit.
-   */
-  private long floorNs;
-
-  private int running;
+  private final FairQueue<Lane, Waiter> waiting = new FairQueue<>(Waiter::lane);
   private int othersRunning;
-  private int waiting;
   private boolean sweeping;
 
+  /** A tenant's pushes, or its other calls. */
+  private record Lane(String tenant, boolean isPush) {}
+
   /** A call that waits for a permit. */
-  private record Waiter(long sinceNanos, Runnable permitted, Runnable late) {}
-
-  /** One tenant's calls. Its cost changes only while it is out of {@link #turns}. */
-  private static final class Line {
-    final String tenant;
-    final Queue<Waiter> pushes = new ArrayDeque<>(0);
-    final Queue<Waiter> others = new ArrayDeque<>(0);
-    long costNs;
-    int running;
-
-    Line(String tenant) {
-      this.tenant = tenant;
-    }
-
-    boolean waits() {
-      return !pushes.isEmpty() || !others.isEmpty();
-    }
-  }
+  private record Waiter(Lane lane, long deadlineNanos, Runnable permitted, Runnable late) {}
 
   CallGate() {
     this(
@@ -103,26 +70,30 @@ final class CallGate {
     this.afterInterval = afterInterval;
   }
 
+  /** Takes a permit if the call need not wait for it. */
+  synchronized boolean tryEnter(String tenant, boolean isPush) {
+    boolean isFirst = waiting.isEmpty() || !waiting.waits(new Lane(tenant, isPush));
+    if (!isFirst || !mayRun(tenant, isPush)) {
+      return false;
+    }
+    run(tenant, isPush);
+    return true;
+  }
+
   /**
    * Takes a permit at once, or queues the call for one. Doesn't block.
    *
    * @param permitted is called with the permit when it is not given at once, on any thread, quickly
-   * @param late is called instead when the longest wait is over
+   * @param late is called instead after {@code waitMs}
    * @return true when the permit is there, and neither is called
    */
-  synchronized boolean enter(String tenant, boolean isPush, Runnable permitted, Runnable late) {
-    var line = lines.computeIfAbsent(tenant, Line::new);
-    boolean isFirst = isPush ? !line.waits() : line.others.isEmpty();
-    if (isFirst && mayRun(line, isPush)) {
-      count(line, isPush, 1);
+  synchronized boolean enter(
+      String tenant, boolean isPush, long waitMs, Runnable permitted, Runnable late) {
+    if (tryEnter(tenant, isPush)) {
       return true;
     }
-    if (!line.waits()) {
-      line.costNs = Math.max(line.costNs, floorNs);
-      turns.add(line);
-    }
-    (isPush ? line.pushes : line.others).add(new Waiter(nanoTime.getAsLong(), permitted, late));
-    waiting++;
+    long deadlineNanos = nanoTime.getAsLong() + TimeUnit.MILLISECONDS.toNanos(waitMs);
+    waiting.add(new Waiter(new Lane(tenant, isPush), deadlineNanos, permitted, late));
     if (!sweeping) {
       afterInterval.execute(this::sweep);
       sweeping = true;
@@ -134,10 +105,12 @@ final class CallGate {
   void leave(String tenant, boolean isPush, long tookNs, long bytes) {
     Waiter next;
     synchronized (this) {
-      var line = lines.get(tenant);
-      count(line, isPush, -1);
-      // A call is charged only while other calls wait for a permit.
-      charge(line, turns.isEmpty() ? 0 : tookNs + bytes * BYTE_COST_NS);
+      permits.giveBack(tenant, 1);
+      othersRunning -= isPush ? 0 : 1;
+      if (waiting.isEmpty()) {
+        return;
+      }
+      charge(tenant, tookNs + bytes * BYTE_COST_NS);
       next = next();
     }
     // The end of a call that is no push may make room for one call of each kind.
@@ -146,80 +119,60 @@ final class CallGate {
     }
   }
 
-  private boolean mayRun(Line line, boolean isPush) {
-    return (!isPush && othersRunning < OTHER_CALLS_MIN)
-        || running < (line.running < SPARE_THRESHOLD_CALLS ? CALLS_MAX + SPARE_CALLS : CALLS_MAX);
+  private boolean mayRun(String tenant, boolean isPush) {
+    if (isPush && !waiting.isEmpty() && waiting.waits(new Lane(tenant, false))) {
+      return false;
+    }
+    return permits.free() > 0
+        || (!isPush && othersRunning < OTHER_CALLS_MIN)
+        || (permits.free() > -SPARE_CALLS && permits.held(tenant) < SPARE_THRESHOLD_CALLS);
   }
 
-  private void count(Line line, boolean isPush, int calls) {
-    running += calls;
-    line.running += calls;
-    othersRunning += isPush ? 0 : calls;
+  private void run(String tenant, boolean isPush) {
+    permits.take(tenant, 1);
+    othersRunning += isPush ? 0 : 1;
   }
 
   /** Gives a permit to the call whose turn it is; null when none may run. */
   private synchronized Waiter next() {
-    for (var line : turns) {
-      boolean isPush = line.others.isEmpty();
-      if (mayRun(line, isPush)) {
-        var next = (isPush ? line.pushes : line.others).remove();
-        waiting--;
-        count(line, isPush, 1);
-        floorNs = Math.max(floorNs, line.costNs);
-        charge(line, TURN_COST_NS);
-        return next;
-      }
+    var next = waiting.poll(call -> mayRun(call.lane.tenant, call.lane.isPush));
+    if (next != null) {
+      run(next.lane.tenant, next.lane.isPush);
+      charge(next.lane.tenant, TURN_COST_NS);
     }
-    return null;
+    return next;
   }
 
-  /** Adds to a tenant's cost, and sorts the tenant into the queue again. */
-  private void charge(Line line, long costNs) {
-    turns.remove(line);
-    line.costNs += costNs;
-    if (line.waits()) {
-      turns.add(line);
-    } else if (line.running == 0) {
-      lines.remove(line.tenant);
-    }
+  private void charge(String tenant, long costNs) {
+    waiting.charge(new Lane(tenant, true), costNs);
+    waiting.charge(new Lane(tenant, false), costNs);
   }
 
   private void sweep() {
-    var late = new ArrayList<Waiter>();
+    List<Waiter> late;
     synchronized (this) {
-      for (var line : List.copyOf(turns)) {
-        for (var calls : List.of(line.others, line.pushes)) {
-          while (!calls.isEmpty() && isLate(calls.peek())) {
-            late.add(calls.remove());
-          }
-        }
-        charge(line, 0);
-      }
-      waiting -= late.size();
-      sweeping = waiting > 0;
+      long now = nanoTime.getAsLong();
+      late = waiting.removeAll(call -> now - call.deadlineNanos >= 0);
+      sweeping = !waiting.isEmpty();
       if (sweeping) {
         afterInterval.execute(this::sweep);
       }
     }
-    late.forEach(waiter -> waiter.late().run());
-  }
-
-  private boolean isLate(Waiter waiter) {
-    return nanoTime.getAsLong() - waiter.sinceNanos() >= WAIT_NANOS_MAX;
+    late.forEach(call -> call.late().run());
   }
 
   /** Spare permits let the use exceed the capacity. */
-  synchronized BudgetUse use() {
-    return new BudgetUse(running, CALLS_MAX);
+  BudgetUse use() {
+    return permits.use();
   }
 
   /** Calls that run. */
-  synchronized int running() {
-    return running;
+  int running() {
+    return (int) permits.use().used();
   }
 
   /** Calls that wait for a permit. */
   synchronized int waiting() {
-    return waiting;
+    return waiting.size();
   }
 }

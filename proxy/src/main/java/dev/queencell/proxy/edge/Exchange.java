@@ -123,6 +123,9 @@ final class Exchange {
     }
     byte[] body;
     try {
+      if (bodyLength != 0) {
+        share.waitAtMost(waitLeftMs(edge.policy));
+      }
       body =
           bodyLength == 0
               ? new byte[0]
@@ -149,6 +152,15 @@ final class Exchange {
   boolean manages() {
     return route.routeClass() == RouteClass.QUEUE_ADMIN
         || route.routeClass() == RouteClass.OPERATOR;
+  }
+
+  /**
+   * How much longer the request may wait, for anything. The time in which its client sent the body
+   * does not count.
+   */
+  long waitLeftMs(EdgePolicy policy) {
+    long sendingMs = share == null ? 0 : share.readingMs();
+    return Math.max(0, policy.deadlineMs() - EdgePolicy.ANSWER_MS_MIN + sendingMs - elapsedMs());
   }
 
   long elapsedMs() {

@@ -97,11 +97,13 @@ final class Forwarding implements AnswerReceiver {
     } else if (parked || attempts.uploads()) {
       // Long polls and streamed uploads take no permit: they would hold it for too long.
       send();
-    } else if (edge.gate.enter(
-        exchange.cluster().id(),
-        isPush(),
-        () -> onSelector(this::permitted),
-        () -> onSelector(this::permitWaitExpired))) {
+    } else if (edge.gate.tryEnter(exchange.cluster().id(), isPush())
+        || edge.gate.enter(
+            exchange.cluster().id(),
+            isPush(),
+            exchange.waitLeftMs(edge.policy),
+            () -> onSelector(this::permitted),
+            () -> onSelector(this::permitWaitExpired))) {
       permitted();
     }
   }

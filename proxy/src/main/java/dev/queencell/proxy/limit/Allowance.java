@@ -137,14 +137,17 @@ public final class Allowance {
   /**
    * For how many milliseconds the request is to pause because of the bytes that its cluster has
    * moved before it. {@link #resume} follows the pause.
+   *
+   * @param leftMs until the request's deadline; a longer pause is denied
    */
-  public long bytesPauseMs() {
+  public long bytesPauseMs(long leftMs) {
     long pauseMs = shadowDenied ? 0 : use.bytesPauseMs();
     if (pauseMs == 0) {
       return 0;
     }
-    if (pauseMs > BYTES_PAUSE_MS_MAX) {
-      int seconds = Limit.retrySeconds(pauseMs - BYTES_PAUSE_MS_MAX, 1_000);
+    long pauseMsMax = Math.min(BYTES_PAUSE_MS_MAX, leftMs);
+    if (pauseMs > pauseMsMax) {
+      int seconds = Limit.retrySeconds(pauseMs - pauseMsMax, 1_000);
       deny(new Denial(Reason.BYTES, "byte rate limit exceeded", seconds));
     } else if (rules.enforced.getAsBoolean()) {
       // Booked ahead, or all requests that pause now would go on at the same instant.

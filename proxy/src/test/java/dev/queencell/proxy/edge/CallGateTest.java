@@ -45,11 +45,11 @@ class CallGateTest {
   @Test
   void acknowledgementsAndPopsRunWhileHeldPushesKeepEveryPermit() {
     for (int i = 0; i < PERMITS; i++) {
-      assertTrue(gate.enter("busy", true, () -> {}, () -> {}));
+      assertTrue(gate.enter("busy", true, 30_000, () -> {}, () -> {}));
     }
     waits(true, "push");
     for (int i = 0; i < OTHER_CALLS; i++) {
-      assertTrue(gate.enter("busy", false, () -> {}, () -> {}));
+      assertTrue(gate.enter("busy", false, 30_000, () -> {}, () -> {}));
     }
     waits(false, "ack");
 
@@ -69,7 +69,7 @@ class CallGateTest {
             () -> {
               var permit = new CompletableFuture<Void>();
               if (!gate.enter(
-                  "busy", isPush, () -> permit.complete(null), () -> fail("is not late"))) {
+                  "busy", isPush, 30_000, () -> permit.complete(null), () -> fail("is not late"))) {
                 permit.join();
               }
               most.accumulateAndGet(running.incrementAndGet(), Math::max);
@@ -84,22 +84,20 @@ class CallGateTest {
   }
 
   @Test
-  void aWaitEndsAfterThirtySecondsAlthoughNoPermitComesFree() {
+  void aWaitEndsAtItsDeadlineAlthoughNoPermitComesFree() {
     fill();
     var late = new ArrayList<String>();
-    gate.enter("busy", true, () -> fail("has no permit"), () -> late.add("transaction"));
+    gate.enter("busy", true, 30_000, () -> fail("has no permit"), () -> late.add("transaction"));
     passSeconds(10);
-    gate.enter("busy", false, () -> fail("has no permit"), () -> late.add("ack"));
+    gate.enter("busy", false, 20_000, () -> fail("has no permit"), () -> late.add("ack"));
     assertEquals(1, sweeps.size(), "one sweep serves all");
     passSeconds(19);
     assertEquals(List.of(), late);
     passSeconds(1);
-    assertEquals(List.of("transaction"), late);
-    passSeconds(10);
     assertEquals(List.of("transaction", "ack"), late);
     assertEquals(List.of(), sweeps, "nobody waits");
 
-    gate.enter("busy", true, () -> fail("has no permit"), () -> late.add("push"));
+    gate.enter("busy", true, 30_000, () -> fail("has no permit"), () -> late.add("push"));
     passSeconds(30);
     assertEquals(List.of("transaction", "ack", "push"), late);
     assertEquals(0, gate.waiting());
@@ -110,16 +108,18 @@ class CallGateTest {
   void aTenantWithFewCallsPassesAFullGate() {
     fill();
     waits(false, "busy");
-    assertTrue(gate.enter("quiet", true, () -> fail("has its permit"), () -> fail("is not late")));
+    assertTrue(
+        gate.enter("quiet", true, 30_000, () -> fail("has its permit"), () -> fail("is not late")));
   }
 
   @Test
   void theTenantWhoseCallsCostLeastGoesFirst() {
     for (int i = 0; i < PERMITS; i++) {
-      assertTrue(gate.enter(i % 2 == 0 ? "heavy" : "light", false, () -> {}, () -> {}));
+      assertTrue(gate.enter(i % 2 == 0 ? "heavy" : "light", false, 30_000, () -> {}, () -> {}));
     }
     for (var tenant : List.of("heavy", "heavy", "light", "light", "light")) {
-      assertFalse(gate.enter(tenant, false, () -> permitted.add(tenant), () -> fail("is late")));
+      assertFalse(
+          gate.enter(tenant, false, 30_000, () -> permitted.add(tenant), () -> fail("is late")));
     }
 
     gate.leave("heavy", false, TimeUnit.MILLISECONDS.toNanos(200), 0);
@@ -143,12 +143,14 @@ class CallGateTest {
           gate.enter(
               "busy",
               i >= OTHER_CALLS,
+              30_000,
               () -> fail("has its permit already"),
               () -> fail("is not late")));
     }
   }
 
   private void waits(boolean isPush, String name) {
-    assertFalse(gate.enter("busy", isPush, () -> permitted.add(name), () -> fail("is not late")));
+    assertFalse(
+        gate.enter("busy", isPush, 30_000, () -> permitted.add(name), () -> fail("is not late")));
   }
 }

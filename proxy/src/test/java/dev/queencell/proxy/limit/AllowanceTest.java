@@ -127,26 +127,29 @@ class AllowanceTest implements Allowance.Notes {
   @Test
   void noRequestIsTooLargeForTheByteRate() {
     var large = request();
-    assertEquals(0, large.bytesPauseMs());
+    assertEquals(0, large.bytesPauseMs(30_000));
     large.moved(100 * MIB);
-    var denial = assertThrows(Denial.class, () -> request().bytesPauseMs());
+    var denial = assertThrows(Denial.class, () -> request().bytesPauseMs(30_000));
     assertEquals(Denial.Reason.BYTES, denial.reason());
     clock.pass(Duration.ofSeconds(100));
-    assertEquals(0, request().bytesPauseMs());
+    assertEquals(0, request().bytesPauseMs(30_000));
   }
 
   @Test
   void bytesBeyondTheRatePauseTheNextRequestsInTurn() {
     request().moved(2 * MIB);
-    assertEquals(0, request().bytesPauseMs());
+    assertEquals(0, request().bytesPauseMs(30_000));
 
     request().moved(3 * MIB);
     cell.of(FREE).noteLargeAnswer(MIB);
-    assertEquals(3_000, (double) request().bytesPauseMs(), 1);
-    assertEquals(4_000, (double) request().bytesPauseMs(), 1);
+    assertEquals(3_000, (double) request().bytesPauseMs(30_000), 1);
+    assertEquals(4_000, (double) request().bytesPauseMs(30_000), 1);
 
+    assertThrows(Denial.class, () -> request().bytesPauseMs(1_000), "beyond the deadline");
     request().moved(30 * MIB);
-    assertEquals(Denial.Reason.BYTES, assertThrows(Denial.class, request()::bytesPauseMs).reason());
+    assertEquals(
+        Denial.Reason.BYTES,
+        assertThrows(Denial.class, () -> request().bytesPauseMs(30_000)).reason());
   }
 
   @Test
