@@ -154,7 +154,7 @@ class SharedLimitIT {
     startProxies();
     bench.broker.answerWith(
         (ctx, seen) ->
-            RecordingBroker.json(ctx, 200, "{\"messages\":[" + "1,".repeat(499) + "1]}"));
+            RecordingBroker.json(ctx, 200, "{\"messages\":[" + "{},".repeat(499) + "{}]}"));
     var pop =
         new EdgeClient(proxies.get(0).port())
             .get("/api/v1/pop/queue/q")

@@ -1,9 +1,13 @@
 package dev.queencell.proxy.body;
 
-/** Counts the messages that a broker took, from what single members of its answer say. */
+/**
+ * Counts the messages that a broker took or delivered, from what single members of its answer say.
+ */
 public final class MemberCount extends ScalarScan {
   /** Which member, at which depth, counts how much. */
   public enum Of {
+    /** The objects in the top-level list {@code messages}, each from its first byte. */
+    POP,
     /** {@code "status"} of each item, {@code queued} into the queue or {@code buffered} on disk. */
     PUSH,
     /** All that was pushed but each {@code "duplicate":true}, if {@code "success":true}. */
@@ -23,6 +27,7 @@ public final class MemberCount extends ScalarScan {
     CYCLE
   }
 
+  private static final byte[] MESSAGES = ascii("messages");
   private static final byte[] RESULT = ascii("result");
   private static final byte[] MOVED = ascii("moved");
   private static final byte[] TOTAL = ascii("total");
@@ -45,6 +50,7 @@ public final class MemberCount extends ScalarScan {
   private long buffered;
   private boolean failed;
   private boolean sinkQueued;
+  private boolean inMessages;
 
   public MemberCount(Of what) {
     this(what, 0);
@@ -60,8 +66,20 @@ public final class MemberCount extends ScalarScan {
   }
 
   @Override
+  void opened(int depth, boolean isMemberList) {
+    if (depth == LIST_DEPTH) {
+      inMessages = what == Of.POP && isMemberList && keyIs(MESSAGES);
+    } else if (depth == RESULT_DEPTH && inMessages) {
+      count++;
+    }
+  }
+
+  @Override
   void member(int depth) {
     switch (what) {
+      case POP -> {
+        // A delivered message counts when its object opens.
+      }
       case PUSH -> {
         if (depth == LIST_DEPTH && keyIs(STATUS)) {
           boolean onDisk = valueIs(BUFFERED);

@@ -29,6 +29,9 @@ abstract class ScalarScan implements AnswerCount {
   /** A member with a short scalar value ended. */
   abstract void member(int depth);
 
+  /** An object or a list began; only a member of an object has a key. */
+  abstract void opened(int depth, boolean isMemberList);
+
   /** True when the member's key is this. */
   final boolean keyIs(byte[] wanted) {
     return matches(key, keyLength, wanted);
@@ -104,7 +107,7 @@ abstract class ScalarScan implements AnswerCount {
         afterColon = true;
       }
       case '{', '[' -> {
-        depth++;
+        opened(++depth, afterColon && b == '[');
         afterColon = false;
       }
       case ',' -> endScalar();

@@ -4,7 +4,6 @@ import dev.queencell.api.route.Operation;
 import dev.queencell.http.Headers;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.body.AnswerCount;
-import dev.queencell.proxy.body.DeliveryCount;
 import dev.queencell.proxy.body.MemberCount;
 import dev.queencell.proxy.upstream.RequestBytes;
 
@@ -41,7 +40,7 @@ enum NativeWire implements Wire {
     return switch (exchange.route.operation()) {
       case PUSH -> new MemberCount(MemberCount.Of.PUSH);
       case TRANSACTION -> new MemberCount(MemberCount.Of.TRANSACTION, exchange.limits.pushItems());
-      case POP, EPHEMERAL_POP -> new DeliveryCount();
+      case POP, EPHEMERAL_POP -> new MemberCount(MemberCount.Of.POP);
       case STREAMS_CYCLE -> new MemberCount(MemberCount.Of.CYCLE);
       case DLQ_REPLAY, DLQ_RETRY -> new MemberCount(MemberCount.Of.REPLAY);
       case DLQ_REPLAY_JOB -> new MemberCount(MemberCount.Of.REPLAY_JOB);

@@ -3,7 +3,7 @@ package dev.queencell.proxy.edge;
 import dev.queencell.http.Headers;
 import dev.queencell.http.server.HttpExchange;
 import dev.queencell.platform.HttpProblem;
-import dev.queencell.proxy.body.DeliveryCount;
+import dev.queencell.proxy.body.MemberCount;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -173,7 +173,7 @@ final class Relay {
 
   /** Whether a pop's answer in one piece has any message. */
   boolean hasMessages() {
-    var messages = new DeliveryCount();
+    var messages = new MemberCount(MemberCount.Of.POP);
     var body = unsent();
     messages.feed(body.array(), body.arrayOffset() + body.position(), body.remaining());
     return messages.count() > 0;

@@ -24,7 +24,7 @@ class DeliveryCountTest {
         "{\"queue\":\"messages\",\"other\":[1,2]} | 0",
         "{\"messages\":5,\"other\":[1,2]} | 0",
         "{\"data\":{\"messages\":[1,2]}} | 0",
-        "{\"messages\":[\"a,b\",\"[{\",1,null,true,[2],\"\\\"\"]} | 7",
+        "{\"messages\":[\"a,b\",\"[{\",{},{},\"\\\"\"]} | 2",
         "{\"mess\\u0061ges\":[1]} | 0",
         "[{\"messages\":[1]}] | 0",
         "nonsense | 0",
@@ -50,7 +50,7 @@ class DeliveryCountTest {
 
   private static long countInPieces(String answer, int pieceBytes) {
     var bytes = answer.getBytes(StandardCharsets.UTF_8);
-    var count = new DeliveryCount();
+    var count = new MemberCount(MemberCount.Of.POP);
     for (int i = 0; i < bytes.length; i += pieceBytes) {
       count.feed(bytes, i, Math.min(pieceBytes, bytes.length - i));
     }
