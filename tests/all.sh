@@ -1,15 +1,19 @@
 #!/usr/bin/env bash
 # Runs every test: builds once, then runs the Java tests of each module, the tests of the scripts and
 # the check of the formatting side by side. Installs nothing. QUEENCELL_TEST_JOBS=N runs N jobs at once.
+# `--since REF` runs only what the changes since that commit reach; with `--list` it only says what that is.
 # QUEENCELL_TEST_SETUP names a program that runs beside the build; .ci/run installs tools with it.
 set -euo pipefail
 cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/.."
 source tests/jobs.sh
 source tests/maven.sh
+source tests/reach.sh
 
 # The modules whose tests take longest start first. A module that would outlast all others is dealt out to several jobs.
 SLOW_MODULES=(broker tests/end-to-end proxy loader state-db http)
 declare -A JOBS_OF_MODULE=([broker]=2)
+# A changed service has most of a narrowed run's tests.
+JOBS_OF_CHANGED_SERVICE=3
 
 # A service writes its class archive when it stops, so a short file with a whole cell starts before all other jobs.
 LEAVES_ARCHIVES=tests/scripts/queue.bats
@@ -17,21 +21,45 @@ WAITS_LONGEST=tests/scripts/sqs.bats
 
 # This test restarts a broker under load, within its clients' time-out: it needs the whole machine.
 ALONE='CellCrashIT#aRestart*'
+ALONE_SOURCE=tests/end-to-end/src/test/java/dev/queencell/endtoend/CellCrashIT.java
+
+# reached_classes MODULE
+reached_classes() {
+  local class
+  for class in $(test_classes "$1" 'Test|IT'); do
+    if is_reached "$1/src/test/java/$class"; then printf '%s\n' "$class"; fi
+  done
+}
+
+# start_reached_scripts FILE…
+start_reached_scripts() {
+  local file
+  for file in "$@"; do
+    if is_reached "$file"; then start_script_jobs "$file"; fi
+  done
+}
 
 # start_module_jobs MODULE: its unit and integration tests.
 start_module_jobs() {
   local classes job name=${1##*/} jobs=${JOBS_OF_MODULE[$1]:-1}
+  if [[ -n ${CHANGED_SERVICES[$1]:-} ]]; then jobs=$JOBS_OF_CHANGED_SERVICE; fi
   for ((job = 1; job <= jobs; job++)); do
-    classes=$(test_classes "$1" 'Test|IT' | awk -v job="$job" -v jobs="$jobs" 'NR % jobs == job % jobs' | paste -sd ,)
+    classes=$(reached_classes "$1" | awk -v job="$job" -v jobs="$jobs" 'NR % jobs == job % jobs' | paste -sd ,)
     if ((jobs > 1)); then name=${1##*/}-$job; fi
     if [[ -n $classes ]]; then start_java_job "$name" "$1" "$classes,!$ALONE"; fi
   done
 }
 
-if (($# > 0)); then
-  printf '%s takes no arguments; CONTRIBUTING.md says how to run a part of the tests\n' "$0" >&2
-  exit 2
-fi
+list_tests
+case $#:${1:-}:${3:-} in
+  0::) reach "${TESTS[@]}" ;;
+  2:--since: | 3:--since:--list)
+    reach_since "$2"
+    tell_reach
+    if (($# == 3 || ${#REACHED[@]} == 0)); then exit 0; fi
+    ;;
+  *) SAID_STATUS=2 die 'it takes --since REF [--list], or nothing' ;;
+esac
 need_programs mvn
 if [[ -z ${QUEENCELL_TEST_SETUP:-} ]]; then need_programs npx bats shellcheck shfmt; fi
 use_jdk
@@ -44,18 +72,18 @@ finish_jobs
 # Makes the JDK of the scripts' tests, whose jars and class archives the Java tests use too.
 (ROOT=$PWD && source tests/scripts/quick-java.bash)
 
-start_java_job alone tests/end-to-end "$ALONE"
+if is_reached "$ALONE_SOURCE"; then start_java_job alone tests/end-to-end "$ALONE"; fi
 await_jobs
-start_script_jobs "$LEAVES_ARCHIVES"
+start_reached_scripts "$LEAVES_ARCHIVES"
 for module in "${SLOW_MODULES[@]}"; do start_module_jobs "$module"; done
-start_script_jobs "$WAITS_LONGEST"
+start_reached_scripts "$WAITS_LONGEST"
 for file in "${SLOW_SCRIPT_TESTS[@]}"; do
-  if [[ $file != @("$LEAVES_ARCHIVES"|"$WAITS_LONGEST") ]]; then start_script_jobs "$file"; fi
+  if [[ $file != @("$LEAVES_ARCHIVES"|"$WAITS_LONGEST") ]]; then start_reached_scripts "$file"; fi
 done
 for module in $(modules_but "${SLOW_MODULES[@]}"); do start_module_jobs "$module"; done
-start_job lint tests/lint.sh
-start_job languages tests/lint/languages.sh
-start_job spotless mvn -B -q spotless:check
-start_script_jobs "${QUICK_SCRIPT_TESTS[@]}"
+if is_reached lint; then start_job lint tests/lint.sh; fi
+if is_reached languages; then start_job languages tests/lint/languages.sh; fi
+if is_reached spotless; then start_job spotless mvn -B -q spotless:check; fi
+start_reached_scripts "${QUICK_SCRIPT_TESTS[@]}"
 finish_jobs
 printf 'all passed in %d s\n' "$SECONDS"
