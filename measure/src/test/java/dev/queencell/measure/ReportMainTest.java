@@ -49,7 +49,8 @@ class ReportMainTest {
     assertTrue(html.indexOf("PASS") < html.indexOf("id=\"points\""));
     assertTrue(html.indexOf("id=\"points\"") < html.indexOf("id=\"throughput\""));
     assertTrue(html.indexOf("class=\"budget\"") < html.indexOf("id=\"identity\""));
-    assertTrue(out.toString().startsWith("PASS: every message accounted for\n"));
+    assertTrue(
+        out.toString().startsWith("PASS: every message accounted for; RATE NOT HELD: br-2000\n"));
   }
 
   @Test
@@ -195,7 +196,7 @@ class ReportMainTest {
     assertEquals(
         0, run("--markdown", "--out", folder.resolve("r.html").toString(), folder.toString()));
     var markdown = Files.readString(folder.resolve("r.md"));
-    assertTrue(markdown.contains("**PASS: every message accounted for**"));
+    assertTrue(markdown.contains("**PASS: every message accounted for; RATE NOT HELD: br-2000**"));
     assertTrue(markdown.contains("| br-2000 | ✓ PASS | broker | 2,000/s |"));
     assertTrue(markdown.contains("| --- | --- | --- | ---: |"));
   }

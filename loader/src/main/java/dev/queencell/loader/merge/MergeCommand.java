@@ -7,6 +7,7 @@ import dev.queencell.loader.options.BadOptionException;
 import dev.queencell.loader.options.Exit;
 import dev.queencell.loader.options.Option;
 import dev.queencell.loader.options.OptionSet;
+import dev.queencell.loader.record.HeldRate;
 import dev.queencell.loader.record.RecordMerge;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -86,7 +87,7 @@ public final class MergeCommand {
     WholeFile.write(target, merged);
     out.println("record: " + target);
     var verdict = merged.path("verdict").asString();
-    out.println("VERDICT: " + verdict);
+    out.println("VERDICT: " + verdict + "; " + HeldRate.of(merged).text());
     return verdict.equals("FAIL") ? Exit.VERDICT_FAILED : 0;
   }
 }

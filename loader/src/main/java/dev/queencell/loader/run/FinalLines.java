@@ -4,6 +4,7 @@ import dev.queencell.loader.account.Verdict;
 import dev.queencell.loader.fault.Fault;
 import dev.queencell.loader.measure.Health;
 import dev.queencell.loader.measure.Template;
+import dev.queencell.loader.record.HeldRate;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -61,7 +62,7 @@ record FinalLines(Console console, ObjectNode record) {
     }
     verdict.reasons().forEach(reason -> console.line("  " + reason));
     verdict.offenders().forEach(offender -> console.line("  " + offender));
-    console.line("VERDICT: " + verdict.kind().text() + remark);
+    console.line("VERDICT: " + verdict.kind().text() + remark + "; " + HeldRate.of(record).text());
   }
 
   private void latency(String name, String key) {

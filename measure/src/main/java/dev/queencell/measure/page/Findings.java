@@ -1,6 +1,7 @@
 package dev.queencell.measure.page;
 
 import dev.queencell.measure.figure.Unit;
+import dev.queencell.measure.point.HeldRate;
 import dev.queencell.measure.point.LoaderVerdict;
 import dev.queencell.measure.point.Point;
 import dev.queencell.measure.series.Measured;
@@ -46,8 +47,9 @@ public record Findings(String outcome, String headline, List<Note> notes) {
           : new Findings("pass", "PASS: no neighbour hurt a quiet tenant", notes);
     }
     var unfailed = open.isEmpty() ? "pass" : "open";
-    return new Findings(
-        failed.isEmpty() ? unfailed : "fail", headline(points, failed, open), notes);
+    var missed = points.stream().filter(point -> HeldRate.of(point).isMissed()).toList();
+    var headline = headline(points, failed, open) + names("; RATE NOT HELD: ", missed);
+    return new Findings(failed.isEmpty() ? unfailed : "fail", headline, notes);
   }
 
   private static String headline(List<Point> points, List<Point> failed, List<Point> open) {
@@ -79,6 +81,10 @@ public record Findings(String outcome, String headline, List<Note> notes) {
                   Unit.COUNT.text(point.number("crossTenant"))));
       var reasons = point.record().path("reasons").valueStream();
       reasons.limit(REASONS_SHOWN).forEach(reason -> notes.add(reason.asString("")));
+    }
+    var rate = HeldRate.of(point);
+    if (rate.isMissed()) {
+      notes.add(rate.text());
     }
     notes.addAll(point.problems());
     if (point.flag("partial")) {

@@ -1,5 +1,6 @@
 package dev.queencell.measure.series;
 
+import dev.queencell.measure.point.HeldRate;
 import java.util.List;
 
 /**
@@ -25,7 +26,7 @@ record LadderPlan(
     int drainSeconds,
     int warmupSeconds) {
 
-  static final double ACHIEVED_SHARE_MIN = 0.97;
+  static final double ACHIEVED_SHARE_MIN = HeldRate.ACHIEVED_SHARE_MIN;
 
   private static final int REFINE_MAX = 10;
 

@@ -1,6 +1,7 @@
 package dev.queencell.measure.summary;
 
 import dev.queencell.measure.file.Numbers;
+import dev.queencell.measure.point.HeldRate;
 import dev.queencell.measure.point.Point;
 import java.util.StringJoiner;
 import java.util.stream.Collectors;
@@ -21,7 +22,8 @@ public final class PointTable {
 
   /** Verdict and rate on one line. */
   public static String line(Point point) {
-    return new PointTable(point).verdict() + ", " + new PointTable(point).rate();
+    var table = new PointTable(point);
+    return table.verdict() + ", " + table.rate() + "; " + HeldRate.of(point).text();
   }
 
   static String render(Point point) {
@@ -54,7 +56,8 @@ public final class PointTable {
     var target = point.text("target");
     var id = point.summary().path("runId").asString(UNKNOWN);
     var way = target.isEmpty() ? "" : "  through " + target;
-    row("point", id, verdict() + way + (wasBusy() ? "  ON A BUSY MACHINE" : ""));
+    var busy = wasBusy() ? "  ON A BUSY MACHINE" : "";
+    row("point", id, verdict() + way + busy, HeldRate.of(point).text());
     row("rate", rate());
     row(
         "delivery",

@@ -72,7 +72,7 @@ final class Summary {
     copy(point.record(), "target", "mode", "partial", "plans");
     copy(point.record(), "offeredPerSec", "achievedPushPerSec", "deliveredPerSec");
     copy(point.record(), "missing", "duplicate", "crossTenant", "loaderSaturated", "latencyMs");
-    copy(point.record(), "tenantP99Ms", "backlog");
+    copy(point.record(), "tenantP99Ms", "backlog", "steadyTotals");
     put("shed", point.number("totals.shed"));
     requestErrors();
     double steadySeconds = point.number("steadySeconds");

@@ -353,7 +353,13 @@ class SummaryTest {
   @Test
   void theTableSaysWhatAPersonMustKnow() {
     var table = PointTable.render(Point.of("r1", summary(record(), usage(), database())));
-    assertTrue(table.contains("r1  PASS  through proxy"), table);
+    assertTrue(table.contains("r1  PASS  through proxy  rate held (achieved 99.9% of"), table);
+    var shedding = (ObjectNode) summary(record(), usage(), database());
+    shedding.put("steadySeconds", 10);
+    shedding.putObject("steadyTotals").put("shed", 5_600);
+    var headline = PointTable.render(Point.of("r1", shedding)).lines().findFirst().orElseThrow();
+    assertTrue(headline.contains("PASS  through proxy  RATE NOT HELD"), headline);
+    assertTrue(headline.contains("shed 28.0%"), headline);
     assertTrue(table.contains("offered 2000.0/s  pushed 1999.5/s  delivered 1998.0/s"), table);
     assertTrue(table.contains("0.50 cores of 1.00  throttled 10.0% of periods"), table);
     assertTrue(table.contains("broker 100  proxy 60  state 1  pg 88  statepg 1  cell 250"), table);

@@ -1,0 +1,48 @@
+package dev.queencell.measure.point;
+
+import dev.queencell.measure.file.Numbers;
+
+/**
+ * Whether a point's load was carried at its rate. A verdict says only that no message was lost, so
+ * every headline has this beside the verdict. The loader's last line follows the same rule.
+ *
+ * @param achievedShare the smaller of pushed and delivered messages, by the offered ones
+ * @param shedShare the part of the offered messages that the loader gave up without sending
+ */
+public record HeldRate(double achievedShare, double shedShare, double p99Ms) {
+  public static final double ACHIEVED_SHARE_MIN = 0.97;
+
+  private static final double P99_MS_MAX = 1_000;
+
+  /** The figures of a point's steady window. */
+  public static HeldRate of(Point point) {
+    double offered = point.number("offeredPerSec");
+    double pushed = point.number("achievedPushPerSec");
+    double delivered = point.number("deliveredPerSec");
+    // A run without consumers delivers nothing, and is judged by its pushes.
+    double achieved = delivered > 0 ? Math.min(pushed, delivered) : pushed;
+    double shed = point.number("steadyTotals.shed");
+    return new HeldRate(
+        achieved / offered,
+        shed / (offered * point.number("steadySeconds")),
+        point.number("latencyMs.p99"));
+  }
+
+  /** True when the figures show that the rate was not held; false also when they are unknown. */
+  public boolean isMissed() {
+    return achievedShare < ACHIEVED_SHARE_MIN || shedShare > 0 || p99Ms > P99_MS_MAX;
+  }
+
+  /** The judgement with its figures. */
+  public String text() {
+    if (!Double.isFinite(achievedShare)) {
+      return "rate unknown";
+    }
+    return "%s (achieved %s of offered, shed %s, p99 %s ms)"
+        .formatted(
+            isMissed() ? "RATE NOT HELD" : "rate held",
+            Numbers.percent(achievedShare),
+            Numbers.percent(shedShare),
+            Numbers.rounded(p99Ms, 1));
+  }
+}
