@@ -22,6 +22,7 @@ import dev.queencell.platform.sql.PrimaryStatus;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
@@ -116,6 +117,11 @@ public final class FixtureEngine implements Engine {
           new PushOutcome(PushOutcome.Status.QUEUED, UUID.randomUUID(), item.transactionId()));
     }
     return CompletableFuture.completedFuture(outcomes);
+  }
+
+  @Override
+  public Optional<Map<Long, UUID>> findStored(UUID tenant, List<PushItem> items) {
+    return Optional.empty();
   }
 
   @Override

@@ -154,7 +154,7 @@ class ManagementApiTest {
     assertEquals(200, owner.status());
     assertEquals(
         "{\"status\":\"healthy\",\"database\":\"connected\",\"engine\":\"segments-rust\","
-            + "\"version\":\"1.2.3\",\"role\":\"owner\"}",
+            + "\"version\":\"1.2.3\",\"role\":\"owner\",\"findsRepeatedPushes\":true}",
         owner.body());
     engine.role = Role.STANDBY;
     assertEquals("standby", api.get("/health").json().get("role").stringValue());

@@ -5,6 +5,7 @@ import dev.queencell.broker.store.Disk;
 import dev.queencell.platform.sql.PrimaryStatus;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -126,4 +127,13 @@ public interface Engine extends AutoCloseable {
   /** Answers parked pops, finishes commits, writes a checkpoint, gives the ownership up. */
   @Override
   void close();
+
+  /**
+   * Finds what earlier tries of a push have stored, and keeps those tries from storing more.
+   * Blocks.
+   *
+   * @param items of the latest try, with their tags
+   * @return the ids of the stored messages by their tags' values; empty when nobody can tell
+   */
+  Optional<Map<Long, UUID>> findStored(UUID tenant, List<PushItem> items);
 }

@@ -7,7 +7,7 @@ import java.util.UUID;
 /**
  * Mints UUIDv7 (RFC 9562): milliseconds, a counter, random bits, and a mark in the last 16 bits
  * that follows from all the others. By the mark the broker knows an id that it may have minted
- * itself, without keeping any; one in 65,536 of other ids bears it too, so that it decides nothing
+ * itself, without keeping any; one in 32,768 of other ids bears it too, so that it decides nothing
  * but where to look. Used by one thread; different mints never collide in practice, their
  * generators are seeded apart.
  */
@@ -31,13 +31,34 @@ public final class IdMint {
     counter = (counter + 1) & 0xfff;
     long high = ((micros / 1_000) << 16) | 0x7000 | counter;
     long low = (VARIANT | (random.nextLong() >>> 2)) & ~MARK_MASK;
-    return new UUID(high, low | mark(high, low));
+    return marked(high, low);
+  }
+
+  /** An id that bears a tag; for null, any id. */
+  public UUID next(long micros, PushTag tag) {
+    return tag == null
+        ? next(micros)
+        : marked(
+            ((micros / 1_000) << 16) | 0x7000 | (tag.value() & 0xfff),
+            VARIANT | (PushTag.nameIn(tag.value()) << 16));
+  }
+
+  /**
+   * The mark's last bit is inverted, which tells the id from those of brokers that keep no tags.
+   */
+  private static UUID marked(long high, long low) {
+    return new UUID(high, low | (mark(high, low) ^ 1));
+  }
+
+  /** Whether the broker that minted an id would have put a tag into it. */
+  public static boolean keepsTags(long high, long low) {
+    return (low & MARK_MASK) == (mark(high, low & ~MARK_MASK) ^ 1);
   }
 
   /** Whether a key may be the id of a message that this broker, or one like it, has stored. */
   public static boolean isMinted(TransactionKey key) {
     return (key.high() & 0xf000) == 0x7000
-        && (key.low() & MARK_MASK) == mark(key.high(), key.low() & ~MARK_MASK);
+        && ((key.low() & MARK_MASK) ^ mark(key.high(), key.low() & ~MARK_MASK)) <= 1;
   }
 
   /** When a minted id was minted. */

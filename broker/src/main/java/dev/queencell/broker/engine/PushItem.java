@@ -14,6 +14,7 @@ import java.util.UUID;
  *     waits for its head: what stands behind a delayed message waits with it.
  * @param headers the text of a JSON object of strings; null for none
  * @param sqs the payload is an SQS message: its body and attributes
+ * @param tag goes into the minted id; null unless a proxy has named the push
  */
 public record PushItem(
     String queue,
@@ -24,9 +25,23 @@ public record PushItem(
     UUID id,
     int delaySeconds,
     Slice headers,
-    boolean sqs) {
+    boolean sqs,
+    PushTag tag) {
   /** The partition of an item that names none. */
   public static final String DEFAULT_PARTITION = "Default";
+
+  public PushItem(
+      String queue,
+      String partition,
+      Slice transactionId,
+      Slice producer,
+      Slice payload,
+      UUID id,
+      int delaySeconds,
+      Slice headers,
+      boolean sqs) {
+    this(queue, partition, transactionId, producer, payload, id, delaySeconds, headers, sqs, null);
+  }
 
   public PushItem(
       String queue,
@@ -64,7 +79,12 @@ public record PushItem(
   /** The same message with these headers, which may be null. */
   public PushItem withHeaders(Slice json) {
     return new PushItem(
-        queue, partition, transactionId, producer, payload, id, delaySeconds, json, sqs);
+        queue, partition, transactionId, producer, payload, id, delaySeconds, json, sqs, tag);
+  }
+
+  public PushItem withTag(PushTag other) {
+    return new PushItem(
+        queue, partition, transactionId, producer, payload, id, delaySeconds, headers, sqs, other);
   }
 
   /** The bytes of payload and headers. */

@@ -53,7 +53,8 @@ public record OwnerForward(
     HttpCounters counters) {
   /**
    * The header in which a proxy names the id of a pop's lease. A retry after a lost answer names
-   * the same id, and the broker first releases the messages that are leased under it.
+   * the same id, and the broker first releases the messages that are leased under it. The tries of
+   * a push are named in the same way.
    */
   public static final String LEASE_HEADER = "x-queen-lease";
 

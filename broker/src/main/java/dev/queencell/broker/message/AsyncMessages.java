@@ -8,6 +8,7 @@ import dev.queencell.broker.http.AccessGate;
 import dev.queencell.broker.http.BodyBudget;
 import dev.queencell.broker.http.Callers;
 import dev.queencell.broker.http.Names;
+import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.http.Tenancy;
@@ -110,7 +111,13 @@ public record AsyncMessages(
 
   private Call<?> push(AsyncExchange exchange, byte[] body) {
     var trace = TraceContext.ofRequest(exchange::headerValues);
-    return messages.push(tenancy.of(exchange), body, AccessGate.subject(exchange), trace, false);
+    return messages.push(
+        tenancy.of(exchange),
+        body,
+        AccessGate.subject(exchange),
+        trace,
+        exchange.header(OwnerForward.LEASE_HEADER),
+        false);
   }
 
   private boolean withBody(AsyncExchange exchange, Function<byte[], Call<?>> begin) {

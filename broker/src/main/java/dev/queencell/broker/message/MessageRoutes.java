@@ -8,6 +8,7 @@ import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.BodyBudget;
 import dev.queencell.broker.http.Document;
+import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.json.BodyScan;
@@ -51,7 +52,14 @@ public record MessageRoutes(Engine engine, Messages messages, Tenancy tenancy, B
     try (var body = bodies.read(ctx)) {
       boolean again = Query.of(ctx).flag("again");
       var trace = TraceContext.ofRequest(ApiRequest.headersOf(ctx));
-      var call = messages.push(tenant, body.bytes(), AccessGate.subject(ctx), trace, again);
+      var call =
+          messages.push(
+              tenant,
+              body.bytes(),
+              AccessGate.subject(ctx),
+              trace,
+              ctx.header(OwnerForward.LEASE_HEADER),
+              again);
       var held = call.awaitHeld();
       if (held == null) {
         call.await().send(ctx);

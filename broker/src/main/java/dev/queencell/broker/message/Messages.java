@@ -7,11 +7,15 @@ import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
+import dev.queencell.broker.engine.PushTag;
+import dev.queencell.broker.http.Uuids;
+import dev.queencell.broker.share.Payer;
 import dev.queencell.broker.spool.Pushes;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.http.TraceContext;
 import dev.queencell.http.selector.MessageCount;
 import dev.queencell.platform.HttpProblem;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.UUID;
@@ -56,17 +60,27 @@ public record Messages(Engine engine, Pushes pushes) {
    *
    * @param producer whose token it came with; null for nobody
    * @param trace the request's trace context; null for none
+   * @param name what a proxy calls every try of the push; null for nothing
    * @param again the push may have been stored before; only then this method blocks
    */
-  Call<?> push(UUID tenant, byte[] body, Slice producer, TraceContext trace, boolean again) {
-    var items = PushBody.parse(body, producer, trace);
-    if (again) {
-      requireDeduplication(tenant, items);
+  Call<?> push(
+      UUID tenant, byte[] body, Slice producer, TraceContext trace, String name, boolean again) {
+    var items = tagged(PushBody.parse(body, producer, trace), name);
+    var uncovered = again ? notDeduplicated(tenant, items) : List.<PushItem>of();
+    if (!uncovered.isEmpty()) {
+      var repeated = CompletableFuture.completedFuture(repeat(tenant, items, uncovered));
+      return new Call<>(repeated, result -> reply(items, ownAsQueued(items, result)));
     }
     return new Call<>(
         pushes.diverts() ? pushes.divert(tenant, items) : store(tenant, items),
-        result -> reply(items, result),
-        result -> held(HeldPush.of(engine.shares().pushHolds, tenant, items, result)));
+        result -> reply(items, again ? ownAsQueued(items, result) : result),
+        result ->
+            held(
+                HeldPush.of(
+                    engine.shares().pushHolds,
+                    tenant,
+                    items,
+                    again ? ownAsQueued(items, result) : result)));
   }
 
   private static Call<?> held(HeldPush push) {
@@ -110,25 +124,78 @@ public record Messages(Engine engine, Pushes pushes) {
         outcomes -> Reply.of(200, AckAnswer.write(ack.items(), outcomes)));
   }
 
-  /**
-   * A push that may have been stored before passes only if deduplication tells its messages from
-   * those of the first try.
-   *
-   * @throws HttpProblem 503 when it does not
-   */
-  private void requireDeduplication(UUID tenant, List<PushItem> items) {
-    var windows = new HashMap<String, Boolean>();
+  private static List<PushItem> tagged(List<PushItem> items, String name) {
+    var pushName = name == null ? null : Uuids.parse(name);
+    if (pushName == null) {
+      return items;
+    }
+    var attempt = new Object();
+    var tagged = new ArrayList<PushItem>(items.size());
     for (var item : items) {
-      boolean deduplicated =
-          item.transactionId() != null
-              && windows.computeIfAbsent(item.queue(), queue -> deduplicates(tenant, queue));
-      if (!deduplicated) {
-        throw HttpProblem.unavailable(
-            "the first try may have been stored, and deduplication can't tell",
-            "in_doubt",
-            UNKNOWN);
+      tagged.add(item.withTag(PushTag.of(pushName, tagged.size(), attempt)));
+    }
+    return tagged;
+  }
+
+  /** The items that deduplication can't tell from those of an earlier try. */
+  private List<PushItem> notDeduplicated(UUID tenant, List<PushItem> items) {
+    var windows = new HashMap<String, Boolean>();
+    return items.stream()
+        .filter(
+            item ->
+                item.transactionId() == null
+                    || !windows.computeIfAbsent(item.queue(), queue -> deduplicates(tenant, queue)))
+        .toList();
+  }
+
+  /**
+   * Stores the items that no earlier try has stored. Spools none, since a replay does not search.
+   *
+   * @throws HttpProblem 503 when the broker can't tell which those are
+   */
+  private Pushes.Result repeat(UUID tenant, List<PushItem> items, List<PushItem> uncovered) {
+    boolean isNamed = items.getFirst().tag() != null;
+    if (isNamed && !pushes.awaitReplay(tenant, items)) {
+      throw HttpProblem.unavailable("the first try may be in the spool", "loading", UNKNOWN);
+    }
+    var stored =
+        isNamed ? Payer.as(tenant, () -> engine.findStored(tenant, uncovered)).orElse(null) : null;
+    if (stored == null) {
+      throw HttpProblem.unavailable(
+          "the first try may have been stored, and deduplication can't tell", "in_doubt", UNKNOWN);
+    }
+    var missing = items.stream().filter(item -> !stored.containsKey(item.tag().value())).toList();
+    var pushed =
+        (missing.isEmpty() ? List.<PushOutcome>of() : engine.push(tenant, missing)).iterator();
+    var outcomes = new ArrayList<PushOutcome>(items.size());
+    for (var item : items) {
+      var id = stored.get(item.tag().value());
+      outcomes.add(
+          id == null
+              ? pushed.next()
+              : new PushOutcome(PushOutcome.Status.QUEUED, id, item.transactionId()));
+    }
+    return new Pushes.Result(outcomes, false);
+  }
+
+  /**
+   * A message that an earlier try has stored is no duplicate to its producer, and is billed now.
+   */
+  private static Pushes.Result ownAsQueued(List<PushItem> items, Pushes.Result result) {
+    var outcomes = new ArrayList<>(result.outcomes());
+    for (int i = 0; i < items.size(); i++) {
+      var tag = items.get(i).tag();
+      var outcome = outcomes.get(i);
+      if (tag != null
+          && outcome.status() == PushOutcome.Status.DUPLICATE
+          && tag.isIn(outcome.messageId())) {
+        outcomes.set(
+            i,
+            new PushOutcome(
+                PushOutcome.Status.QUEUED, outcome.messageId(), outcome.transactionId()));
       }
     }
+    return new Pushes.Result(outcomes, result.pauseRefused());
   }
 
   /** Whether a queue would detect a retried push. A missing queue holds no first try. */

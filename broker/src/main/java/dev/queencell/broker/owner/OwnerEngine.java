@@ -26,6 +26,7 @@ import dev.queencell.platform.sql.PrimaryStatus;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -128,6 +129,11 @@ public final class OwnerEngine implements Engine {
   @Override
   public CompletableFuture<List<PushOutcome>> startPush(UUID tenant, List<PushItem> items) {
     return messages.push(tenant, items);
+  }
+
+  @Override
+  public Optional<Map<Long, UUID>> findStored(UUID tenant, List<PushItem> items) {
+    return messages.findStored(tenant, items);
   }
 
   @Override

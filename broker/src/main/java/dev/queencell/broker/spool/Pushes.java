@@ -118,6 +118,12 @@ public final class Pushes implements AutoCloseable {
         && (paused.getAsBoolean() || !spool.isEmpty() || engine.role() != Engine.Role.OWNER);
   }
 
+  /** Waits briefly for the replay; true when no spooled message has to precede these items. */
+  public boolean awaitReplay(UUID tenant, List<PushItem> items) {
+    return spool == null
+        || (!paused.getAsBoolean() && awaitSpooledPredecessors(tenant, items).isEmpty());
+  }
+
   /** Stores or spools a push on a thread of its own, which may wait for the spool's replay. */
   public CompletableFuture<Result> divert(UUID tenant, List<PushItem> items) {
     return CompletableFuture.supplyAsync(() -> push(tenant, items), OWN_THREAD);
@@ -265,7 +271,7 @@ public final class Pushes implements AutoCloseable {
   private PushItem named(PushItem item) {
     UUID id;
     synchronized (mint) {
-      id = mint.next(ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now()));
+      id = mint.next(ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now()), item.tag());
     }
     var transactionId =
         item.transactionId() == null ? Slice.utf8(id.toString()) : item.transactionId();

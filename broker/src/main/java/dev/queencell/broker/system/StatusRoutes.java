@@ -43,6 +43,7 @@ public record StatusRoutes(
             .put("role", role.word());
     // The proxy passes this route on to tenants, who must not learn internal addresses.
     if (ctx.header("x-queen-tenant") == null) {
+      answer.put("findsRepeatedPushes", true);
       engine.primary().addTo(answer);
       int marks = engine.disk().marksPassed();
       if (marks > 0) {

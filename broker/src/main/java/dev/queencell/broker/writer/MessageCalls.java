@@ -18,13 +18,14 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
  * The commands on messages: push, pop, acknowledge, and extend a lease. Each becomes a {@link Work}
- * in the inbox of the writer that serves. Only {@link #extend} blocks. Thread-safe; {@link Engine}
- * states the outcomes.
+ * in the inbox of the writer that serves. Only {@link #extend} and {@link #findStored} block.
+ * Thread-safe; {@link Engine} states the outcomes.
  */
 public final class MessageCalls {
   private final WriterCalls calls;
@@ -55,7 +56,7 @@ public final class MessageCalls {
   public CompletableFuture<List<PushOutcome>> push(UUID tenant, List<PushItem> items) {
     var term = terms.required();
     counters.pushRequests.increment();
-    var answer = term.start(new PushWork(tenant, items));
+    var answer = term.start(new PushWork(tenant, items, terms.repeatedPushes));
     // The timeout is removed only after the answer, so it must not reference the payloads.
     var clock = term.clock;
     WriterCalls.whenLate(
@@ -65,6 +66,11 @@ public final class MessageCalls {
           counters.pushMessages.add(items.size());
           return outcomes == null ? PushWork.failed(items, PushOutcome.IN_DOUBT) : outcomes;
         });
+  }
+
+  /** As {@link Engine#findStored}. */
+  public Optional<Map<Long, UUID>> findStored(UUID tenant, List<PushItem> items) {
+    return terms.repeatedPushes.findStored(calls, tenant, items);
   }
 
   /** Starts a pop. Between terms it waits for the next one. */

@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.IdMint;
+import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.journal.Commit;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -54,6 +55,10 @@ final class OpenCommit {
 
   void stamp(long micros) {
     createdAtMicros = micros;
+  }
+
+  UUID mint(PushTag tag) {
+    return mint.next(createdAtMicros, tag);
   }
 
   UUID mint() {

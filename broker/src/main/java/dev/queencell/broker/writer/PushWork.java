@@ -24,6 +24,7 @@ import java.util.UUID;
 final class PushWork extends WriterWork<List<PushOutcome>> {
   private static final int ITEM_OVERHEAD_BYTES = 128;
 
+  private final RepeatedPushes repeats;
   private final List<PushItem> items;
   private final PushOutcome[] outcomes;
   private final TransactionKey[] keys;
@@ -38,8 +39,9 @@ final class PushWork extends WriterWork<List<PushOutcome>> {
   /** A key already used by this request; the same key in another partition is another message. */
   private record OwnKey(long partitionId, TransactionKey key) {}
 
-  PushWork(UUID tenant, List<PushItem> items) {
+  PushWork(UUID tenant, List<PushItem> items, RepeatedPushes repeats) {
     super(tenant);
+    this.repeats = repeats;
     this.items = items;
     this.outcomes = new PushOutcome[items.size()];
     this.keys = new TransactionKey[items.size()];
@@ -122,6 +124,11 @@ final class PushWork extends WriterWork<List<PushOutcome>> {
       return PushOutcome.failed(item.transactionId(), Failure.refused(noKey));
     }
     var key = keys[index];
+    if (repeats.isSuperseded(tenant, item)) {
+      return item.id() == null
+          ? PushOutcome.failed(item.transactionId(), RepeatedPushes.SUPERSEDED)
+          : new PushOutcome(Status.DUPLICATE, item.id(), item.transactionId());
+    }
     OwnKey ownKey = null;
     if (key != null && keys.length > 1) {
       ownKey = new OwnKey(partition.id, key);
@@ -138,7 +145,7 @@ final class PushWork extends WriterWork<List<PushOutcome>> {
     if (refusal != null) {
       return PushOutcome.failed(item.transactionId(), refusal);
     }
-    var id = item.id() == null ? writer.commit.mint() : item.id();
+    var id = item.id() == null ? writer.commit.mint(item.tag()) : item.id();
     if (item.delaySeconds() > 0) {
       writer.directory.delaysMessages(partition.queue);
     }

@@ -46,6 +46,8 @@ public final class Terms {
   /** Each tenant's plan, as its last request named it. A spooled push names it between terms. */
   final Map<UUID, PlanTerms> plans = new ConcurrentHashMap<>();
 
+  final RepeatedPushes repeatedPushes = new RepeatedPushes();
+
   /** Guarded by this; oldest first. */
   private final Set<Waiter> waiting = new LinkedHashSet<>();
 

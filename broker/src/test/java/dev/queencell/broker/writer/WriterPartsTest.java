@@ -92,7 +92,7 @@ class WriterPartsTest {
     var key = TransactionKey.of(new IdMint().next(micros));
     assertTrue(IdMint.isMinted(key));
     assertEquals(micros / 1_000, IdMint.epochMs(key));
-    assertFalse(IdMint.isMinted(new TransactionKey(key.high(), key.low() ^ 1)));
+    assertFalse(IdMint.isMinted(new TransactionKey(key.high(), key.low() ^ 2)));
   }
 
   private static Lease leaseOf(String... keys) {
@@ -245,7 +245,7 @@ class WriterPartsTest {
     var item = new PushItem("q", "p", null, null, Slice.of(new byte[100_000]));
     var pushes = new ArrayList<Work>();
     for (int i = 0; i < 200; i++) {
-      pushes.add(new PushWork(tenant, List.of(item)));
+      pushes.add(new PushWork(tenant, List.of(item), new RepeatedPushes()));
       inbox.put(pushes.getLast());
     }
     var ack = new AckWork(tenant, "g", null, List.of(), FailedBatches.NONE);

@@ -37,6 +37,9 @@ final class Attempts {
    */
   private static final int BREAKS_MAX = 2;
 
+  /** A broker searches twice this time for the earlier tries of a named push. */
+  private static final long NAME_MS_MAX = 30_000;
+
   private static final byte[] NOTHING = new byte[0];
 
   private final Edge edge;
@@ -44,6 +47,10 @@ final class Attempts {
   private final Exchange exchange;
   private final PopQuery query;
   private final String leaseId;
+
+  /** The name by which a broker recognises every try of a native push; null for other requests. */
+  private final String pushName;
+
   private final byte[] body;
   private final Upload upload;
   private ClusterView cluster;
@@ -63,6 +70,10 @@ final class Attempts {
     this.cluster = exchange.cluster();
     this.query = exchange.waiting;
     this.leaseId = exchange.route.is(Operation.POP) ? LeaseIds.next() : null;
+    // A client's own again=true refers to a try that had another name.
+    boolean isNamed =
+        exchange.route.repeat() == Repeat.WITH_IDS && !PopQuery.has(exchange.query, "again");
+    this.pushName = isNamed ? LeaseIds.next() : null;
     this.body = body == null ? NOTHING : body;
     this.upload = body == null ? new Upload(exchange.http.body(), exchange.bodyLength) : null;
   }
@@ -155,6 +166,9 @@ final class Attempts {
       head.header(PlanHeaders.DEFAULT_RETENTION_SECONDS, Long.toString(seconds));
       edge.tellLimit(cluster, PlanLimit.MAX_PARTITIONS_PER_QUEUE, PlanHeaders.PARTITIONS_MAX, head);
     }
+    if (pushName != null && (!inDoubt || exchange.elapsedMs() < NAME_MS_MAX)) {
+      head.header(ForwardedHeaders.LEASE, pushName);
+    }
     // The broker shows who holds a lease, and who paused a queue.
     if (leaseId != null || exchange.route.is(Operation.CONFIGURE)) {
       var address = policy.trustedProxies().clientOf(exchange.http);
@@ -173,6 +187,18 @@ final class Attempts {
   void noteBreak() {
     breaks += tryHasBroken ? 0 : 1;
     tryHasBroken = true;
+  }
+
+  /** Whether this is a push of which an earlier try may have been stored. */
+  boolean mayHaveStored() {
+    return inDoubt && exchange.route.is(Operation.PUSH);
+  }
+
+  /** Whether the next try could store a message twice: its broker does not know the push's name. */
+  boolean mayDouble() {
+    return mayHaveStored()
+        && !edge.owners.findsRepeats(cell())
+        && !exchange.route.repeat().isIdempotent(body);
   }
 
   /** True when the request is not retried again, even if it is idempotent. */
@@ -222,7 +248,8 @@ final class Attempts {
     }
     return switch (trouble) {
       case UNREACHABLE, REFUSED -> true;
-      case IN_DOUBT -> !uploads() && exchange.route.repeat().isIdempotent(body);
+      case IN_DOUBT ->
+          !uploads() && (pushName != null || exchange.route.repeat().isIdempotent(body));
       case SILENT -> false;
     };
   }
@@ -236,7 +263,8 @@ final class Attempts {
     again = true;
     inDoubt |= trouble == Trouble.IN_DOUBT;
     // A broker whose database is away keeps pushes on its disk.
-    boolean needsOwner = !exchange.route.is(Operation.PUSH) || trouble != Trouble.UNREACHABLE;
+    boolean needsOwner =
+        !exchange.route.is(Operation.PUSH) || trouble != Trouble.UNREACHABLE || inDoubt;
     long waitMs = sharesItsWait() ? popMs() : exchange.wire.brokerWaitMs(policy);
     long deadlineNs = exchange.startedNs + TimeUnit.MILLISECONDS.toNanos(waitMs);
     return edge.room.enter(

@@ -15,7 +15,7 @@ import java.util.Set;
  */
 final class ForwardedHeaders {
 
-  /** The header that gives a pop's lease its id. */
+  /** The header that gives a pop's lease its id, and a push its name. */
   static final String LEASE = "x-queen-lease";
 
   /** The header that tells the broker how many consumer groups the tenant may have. */

@@ -94,6 +94,8 @@ final class Forwarding implements AnswerReceiver {
       cancelled();
     } else if (edge.room.isGone(attempts.cell())) {
       failed(Trouble.UNREACHABLE, Refusals.brokerUnreachable());
+    } else if (attempts.mayDouble()) {
+      giveUp(Trouble.IN_DOUBT, Refusals.brokerBrokeOff());
     } else if (parked || attempts.uploads()) {
       // Long polls and streamed uploads take no permit: they would hold it for too long.
       send();
@@ -181,7 +183,10 @@ final class Forwarding implements AnswerReceiver {
     if (exchange.route.is(Operation.ACK) && !attempts.uploads() && attempts.mayRepeat(trouble)) {
       new LateAcknowledgement(edge, attempts).await();
     }
-    throw problem;
+    // A later try's refusal must not pass for the word that nothing was stored.
+    throw attempts.mayHaveStored() && trouble != Trouble.SILENT
+        ? Refusals.brokerBrokeOff()
+        : problem;
   }
 
   private void cut(HttpProblem reason) {

@@ -67,6 +67,12 @@ record PopQuery(boolean waits, long timeoutMs) {
             .anyMatch(pair -> name(pair).equals("autoAck") && isTrue(value(pair)));
   }
 
+  /** Whether a query has a parameter; null is no query. */
+  static boolean has(String query, String parameter) {
+    return query != null
+        && Stream.of(query.split("&", -1)).anyMatch(pair -> name(pair).equals(parameter));
+  }
+
   /** The same query with another timeout. */
   static String withTimeout(String query, long timeoutMs) {
     return with(query, "timeout", timeoutMs);

@@ -48,6 +48,7 @@ public final class Owners implements AutoCloseable {
   private final Consumer<BrokerAddress> onReplaced;
   private final Map<CellBrokers, BrokerAddress> found = new ConcurrentHashMap<>();
   private final Map<CellBrokers, AtomicInteger> unusedProbes = new ConcurrentHashMap<>();
+  private final Map<BrokerAddress, Boolean> findsRepeats = new ConcurrentHashMap<>();
   private volatile boolean closed;
 
   /**
@@ -64,6 +65,11 @@ public final class Owners implements AutoCloseable {
       unusedProbes.computeIfAbsent(cell, this::startWatch).set(0);
     }
     return last(cell);
+  }
+
+  /** Whether the owner said at its last probe that it recognises the tries of a named push. */
+  public boolean findsRepeats(CellBrokers cell) {
+    return findsRepeats.getOrDefault(last(cell), false);
   }
 
   private BrokerAddress last(CellBrokers cell) {
@@ -105,11 +111,12 @@ public final class Owners implements AutoCloseable {
   }
 
   private State health(BrokerAddress broker) {
-    return get(broker, "/health").map(Owners::state).orElse(State.AWAY);
+    return get(broker, "/health").map(answer -> state(broker, answer)).orElse(State.AWAY);
   }
 
-  private static State state(HttpCalls.Answer answer) {
+  private State state(BrokerAddress broker, HttpCalls.Answer answer) {
     var health = Json.readObjectOrEmpty(answer.body());
+    findsRepeats.put(broker, health.path("findsRepeatedPushes").asBoolean(false));
     if (health.path("code").asString("").equals("stopping")) {
       return State.AWAY;
     }

@@ -3,12 +3,24 @@ package dev.queencell.endtoend;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.testsupport.Await;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,6 +36,7 @@ class CellCrashIT {
   private static final int RATE = 100;
 
   private static final int MESSAGES_AROUND_THE_FAULT = RATE;
+  private static final int PRODUCERS = 32;
   private static final int SHORT_LEASE_SECONDS = 4;
   private static final int LEASE_SECONDS_BEYOND_A_RESTART = 30;
   private static final Duration RUN_DEADLINE = Duration.ofMinutes(3);
@@ -57,13 +70,67 @@ class CellCrashIT {
 
   @Test
   void aPointSurvivesTheDeathOfTheBroker() throws Exception {
-    judge(
-        "broker",
-        SHORT_LEASE_SECONDS,
-        cell -> {
+    judge("broker", SHORT_LEASE_SECONDS, this::killTheBrokerUnderPushesWithoutIds);
+  }
+
+  /** Each push has an item for a queue with a deduplication window, and one for a queue without. */
+  private void killTheBrokerUnderPushesWithoutIds(CellProcesses cell) {
+    var push =
+        "{\"items\":[{\"queue\":\"plain\",\"payload\":1},{\"queue\":\"bare\",\"payload\":2}]}";
+    var stored = new AtomicLong();
+    var goesOn = new AtomicBoolean(true);
+    var failures = new ConcurrentLinkedQueue<String>();
+    try (var http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
+      var key =
+          JsonMapper.shared()
+              .readTree(folder.resolve("tenants.json"))
+              .at("/0/apiKey")
+              .stringValue();
+      BiFunction<String, String, String> call =
+          (path, body) -> {
+            var request =
+                HttpRequest.newBuilder(URI.create(cell.proxyUrl() + "/api/v1/" + path))
+                    .header("Authorization", "Bearer " + key)
+                    .method(body.isEmpty() ? "GET" : "POST", BodyPublishers.ofString(body));
+            return http.sendAsync(request.build(), BodyHandlers.ofString()).join().body();
+          };
+      var bare =
+          call.apply("configure", "{\"queue\":\"bare\",\"options\":{\"dedupWindowSeconds\":0}}");
+      assertTrue(bare.contains("\"dedupWindowSeconds\":0"), bare);
+      try (var producers = Executors.newVirtualThreadPerTaskExecutor()) {
+        for (int i = 0; i < PRODUCERS; i++) {
+          producers.execute(
+              () -> {
+                while (goesOn.get() && failures.isEmpty()) {
+                  var answer = call.apply("push", push);
+                  if (answer.matches("(.*\"status\":\"(queued|buffered)\"){2}.*")) {
+                    stored.incrementAndGet();
+                  } else {
+                    failures.add(answer);
+                  }
+                }
+              });
+        }
+        try {
+          Await.until("pushes flow", () -> stored.get() > 10 * PRODUCERS || !failures.isEmpty());
           cell.broker.kill9();
-          cell.startBroker();
-        });
+        } finally {
+          goesOn.set(false);
+        }
+        cell.startBroker();
+      }
+      assertEquals("[]", failures.toString());
+      for (var queue : List.of("plain", "bare")) {
+        LongSupplier total =
+            () ->
+                JsonMapper.shared()
+                    .readTree(call.apply("resources/queues/" + queue, ""))
+                    .at("/partitions/0/stats/total")
+                    .asLong(0);
+        Await.until("the spool is stored", () -> total.getAsLong() >= stored.get());
+        assertEquals(stored.get(), total.getAsLong(), queue);
+      }
+    }
   }
 
   @Test

@@ -1,0 +1,217 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.IdMint;
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.PushOutcome;
+import dev.queencell.broker.engine.PushTag;
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.store.Frames;
+import dev.queencell.broker.store.SegmentReader;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SequencedMap;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.locks.ReentrantLock;
+
+/**
+ * Finds what an earlier try of a push has stored, by the {@link PushTag}s in the last minute of its
+ * partitions. A tenant's repeats that come together share one search. An earlier try may still be
+ * on its way or in a spool, so from then on only the latest try may append. Outlives terms.
+ * Thread-safe.
+ */
+final class RepeatedPushes {
+  /** Its cause keeps the item out of the spool. */
+  static final PushOutcome.Failure SUPERSEDED =
+      new PushOutcome.Failure(PushOutcome.Cause.REFUSED, "in_doubt", "another try has begun");
+
+  /** Twice the time within which a proxy repeats a push. */
+  private static final int SEARCH_SECONDS = 60;
+
+  private static final long SEARCH_MICROS = SEARCH_SECONDS * 1_000_000L;
+
+  /** A longer gap between two segments may be a jump of the clock between two terms. */
+  private static final long GAP_MICROS_MAX = 5_000_000;
+
+  private static final int PAGE_SEGMENTS = 256;
+  private static final long PAGE_BYTES = 2L * 1024 * 1024;
+  private static final int REPEATS_MAX = 10_000;
+
+  /** By tenant and name, the latest try of each repeated push. Guarded by this. */
+  private final SequencedMap<Long, Object> latest = new LinkedHashMap<>();
+
+  private final Map<UUID, Line> lines = new ConcurrentHashMap<>();
+  private volatile boolean any;
+
+  private record Line(ReentrantLock lock, ConcurrentLinkedQueue<Search> waiting) {}
+
+  private record Target(String queue, String partition) {}
+
+  private record Tail(SegmentReader.Source source, long end, long nowMicros, boolean isWhole) {}
+
+  /** One push's search. Guarded by its line's lock. */
+  private static final class Search {
+    final List<PushItem> items;
+    boolean isTaken;
+    Optional<Map<Long, UUID>> found = Optional.empty();
+
+    Search(List<PushItem> items) {
+      this.items = items;
+    }
+  }
+
+  /** Whether a later try of an item's push has begun. */
+  boolean isSuperseded(UUID tenant, PushItem item) {
+    if (!any) {
+      return false;
+    }
+    if (item.tag() != null) {
+      var attempt = latest(tenant, item.tag().value());
+      return attempt != null && !attempt.equals(item.tag().attempt());
+    }
+    // A repeat never spools an item without a transaction id, so such an item is an earlier try's.
+    var id = item.id();
+    return id != null
+        && item.transactionId() != null
+        && latest(
+                tenant, PushTag.valueIn(id.getMostSignificantBits(), id.getLeastSignificantBits()))
+            != null
+        && TransactionKey.of(item.transactionId()).equals(TransactionKey.of(id));
+  }
+
+  private synchronized Object latest(UUID tenant, long tag) {
+    return latest.get(key(tenant, tag));
+  }
+
+  private static long key(UUID tenant, long tag) {
+    return tenant.getLeastSignificantBits() ^ PushTag.nameIn(tag);
+  }
+
+  private synchronized void supersede(UUID tenant, List<PushItem> items) {
+    items.forEach(item -> latest.putLast(key(tenant, item.tag().value()), item.tag().attempt()));
+    while (latest.size() > REPEATS_MAX) {
+      latest.pollFirstEntry();
+    }
+    any = true;
+  }
+
+  Optional<Map<Long, UUID>> findStored(WriterCalls calls, UUID tenant, List<PushItem> items) {
+    supersede(tenant, items);
+    var own = new Search(items);
+    var line =
+        lines.computeIfAbsent(
+            tenant, _ -> new Line(new ReentrantLock(), new ConcurrentLinkedQueue<>()));
+    line.waiting.add(own);
+    line.lock.lock();
+    try {
+      if (!own.isTaken) {
+        var batch = new ArrayList<Search>();
+        for (var next = line.waiting.poll(); next != null; next = line.waiting.poll()) {
+          next.isTaken = true;
+          batch.add(next);
+        }
+        search(calls, tenant, batch);
+      }
+      return own.found;
+    } finally {
+      if (line.waiting.isEmpty()) {
+        lines.remove(tenant, line);
+      }
+      line.lock.unlock();
+    }
+  }
+
+  private static void search(WriterCalls calls, UUID tenant, List<Search> batch) {
+    var tags = new HashMap<Target, Set<Long>>();
+    for (var search : batch) {
+      for (var item : search.items) {
+        tags.computeIfAbsent(target(item), _ -> new HashSet<>()).add(item.tag().value());
+      }
+    }
+    // The writer answers after its commit, so all that it has appended can be read.
+    var tails = calls.onWriter(tenant, writer -> tails(writer, tenant, tags.keySet()));
+    long deadlineNanos = WriterCalls.deadlineNanos(calls.clock);
+    var found = new HashMap<Long, UUID>();
+    var unknown = new HashSet<Target>();
+    tails.forEach(
+        (target, tail) -> {
+          if (!scan(calls, tail, tags.get(target), found, deadlineNanos)) {
+            unknown.add(target);
+          }
+        });
+    for (var search : batch) {
+      if (search.items.stream()
+          .noneMatch(
+              item -> unknown.contains(target(item)) && !found.containsKey(item.tag().value()))) {
+        search.found = Optional.of(found);
+      }
+    }
+  }
+
+  private static Target target(PushItem item) {
+    return new Target(item.queue(), item.partition());
+  }
+
+  /** A partition that does not exist holds no earlier try, and is left out. */
+  private static Map<Target, Tail> tails(Writer writer, UUID tenant, Set<Target> targets) {
+    var tails = new HashMap<Target, Tail>();
+    for (var target : targets) {
+      var queue = writer.directory.find(tenant, target.queue);
+      var partition = queue == null ? null : queue.partitions.get(target.partition);
+      if (partition != null) {
+        boolean isWhole =
+            partition.firstOffset == 0
+                || (keepsLongEnough(queue.retention.allSeconds())
+                    && keepsLongEnough(queue.options.completedRetentionSeconds()));
+        long now = writer.commit.createdAtMicros();
+        tails.put(target, new Tail(partition.source(), partition.nextOffset, now, isWhole));
+      }
+    }
+    return tails;
+  }
+
+  private static boolean keepsLongEnough(int retentionSeconds) {
+    return retentionSeconds <= 0 || retentionSeconds >= SEARCH_SECONDS;
+  }
+
+  /**
+   * Adds the messages that bear these tags; false when an earlier try may have escaped the scan.
+   */
+  private static boolean scan(
+      WriterCalls calls, Tail tail, Set<Long> tags, Map<Long, UUID> found, long deadlineNanos) {
+    boolean isCertain = tail.isWhole;
+    long laterMicros = tail.nowMicros;
+    long ageMicros = 0;
+    for (long end = tail.end; end > 0 && ageMicros < SEARCH_MICROS && !tags.isEmpty(); ) {
+      if (calls.clock.nanoTime() - deadlineNanos >= 0) {
+        return false;
+      }
+      long before = end;
+      var page =
+          calls.readSegments(
+              reader -> reader.backward(tail.source, 0, before, 0, PAGE_SEGMENTS, PAGE_BYTES));
+      end = page.isEmpty() ? 0 : page.getLast().base();
+      for (var segment : page) {
+        ageMicros += Math.clamp(laterMicros - segment.createdAtMicros(), 0, GAP_MICROS_MAX);
+        laterMicros = segment.createdAtMicros();
+        boolean isRecent = tail.nowMicros - laterMicros < SEARCH_MICROS;
+        for (var frame = new Frames.Reader(segment.frames()); frame.next(); ) {
+          long tag = PushTag.valueIn(frame.idHigh(), frame.idLow());
+          if (tags.remove(tag)) {
+            found.put(tag, frame.id());
+          }
+          // An earlier release may have stored the first try, without its tags.
+          isCertain &= !isRecent || IdMint.keepsTags(frame.idHigh(), frame.idLow());
+        }
+      }
+    }
+    return isCertain;
+  }
+}
