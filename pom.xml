@@ -82,7 +82,7 @@
     <jackson2.version>2.23.0</jackson2.version>
     <javalin.version>7.2.3</javalin.version>
     <jctools.version>4.0.7</jctools.version>
-    <!-- The module http relies on Jetty's inner behaviour: see JettyAssumptionsTest. -->
+    <!-- The module http relies on Jetty's inner behaviour: see docs/internals.md. -->
     <jetty.version>12.1.12</jetty.version>
     <jmustache.version>1.16</jmustache.version>
     <jmh.version>1.37</jmh.version>

@@ -3,6 +3,7 @@ package dev.queencell.http.link;
 import dev.queencell.http.link.LinkEnd.Kind;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.ClientWatch;
+import dev.queencell.http.selector.Disconnect;
 import dev.queencell.http.selector.MessageCount;
 import dev.queencell.platform.HttpProblem;
 import java.nio.ByteBuffer;
@@ -57,14 +58,10 @@ final class LinkExchange implements AsyncExchange {
 
   private boolean over;
 
-  /** Guarded by this: a watch begins on another thread. */
-  private boolean ended;
+  private final Disconnect disconnect = new Disconnect();
 
   /** The client has cancelled the request. Confined to the selector's thread. */
   private boolean gone;
-
-  /** Guarded by this; null while no watch is open. */
-  private Runnable onGone;
 
   private LinkExchange(
       LinkServer link, int number, String method, String target, String fields, byte[] body) {
@@ -241,14 +238,7 @@ final class LinkExchange implements AsyncExchange {
 
   @Override
   public ClientWatch watch(Runnable callback) {
-    synchronized (this) {
-      if (!ended) {
-        onGone = callback;
-        return this::unwatch;
-      }
-    }
-    callback.run();
-    return () -> {};
+    return disconnect.watch(callback);
   }
 
   @Override
@@ -256,20 +246,9 @@ final class LinkExchange implements AsyncExchange {
     return watch(callback);
   }
 
-  private synchronized void unwatch() {
-    onGone = null;
-  }
-
-  /**
-   * Reports the client's half-close to the watch; under the lock, so never after the watch is
-   * closed.
-   */
-  synchronized void clientEnded() {
-    ended = true;
-    if (onGone != null) {
-      onGone.run();
-      onGone = null;
-    }
+  /** Reports the client's half-close to the watch. */
+  void clientEnded() {
+    disconnect.report();
   }
 
   /** The client has cancelled the request, or the link has closed. */

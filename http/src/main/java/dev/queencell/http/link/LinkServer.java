@@ -2,28 +2,23 @@ package dev.queencell.http.link;
 
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.AsyncRoutes;
-import dev.queencell.http.selector.WatchedEndPoint;
+import dev.queencell.http.selector.ClientEndPoint;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Map;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpMethod;
-import org.eclipse.jetty.http.HttpStatus;
-import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.server.Connector;
-import org.eclipse.jetty.server.HttpStream;
-import org.eclipse.jetty.server.Request;
-import org.eclipse.jetty.server.Response;
-import org.eclipse.jetty.util.Callback;
 
 /**
  * The end of a link at which requests arrive. A request that {@link AsyncRoutes} do not begin is
  * sent back to be sent over HTTP.
  */
-public final class LinkServer extends LinkEnd implements Connection.UpgradeTo {
+public final class LinkServer extends LinkEnd {
   /** The server that takes the requests of its links. */
   public interface Handler {
     /** Begins a request; false when it is to come over HTTP instead. */
@@ -51,7 +46,7 @@ public final class LinkServer extends LinkEnd implements Connection.UpgradeTo {
   private final Map<Integer, LinkExchange> open = new HashMap<>();
 
   private LinkServer(
-      WatchedEndPoint endPoint, Connector connector, Handler handler, HttpFields upgrade) {
+      ClientEndPoint endPoint, Connector connector, Handler handler, HttpFields upgrade) {
     super(endPoint, connector.getExecutor(), endPoint.selector(), connector.getScheduler());
     this.handler = handler;
     this.knowsLast = upgrade.contains(KNOWS_LAST);
@@ -59,31 +54,28 @@ public final class LinkServer extends LinkEnd implements Connection.UpgradeTo {
   }
 
   /** Whether a request asks for a link. */
-  public static boolean isAskedFor(Request request) {
-    return HttpMethod.GET.is(request.getMethod())
-        && PATH.equals(request.getHttpURI().getPath())
-        && PROTOCOL.equals(request.getHeaders().get(HttpHeader.UPGRADE));
+  public static boolean isAskedFor(String method, String path, HttpFields fields) {
+    return HttpMethod.GET.is(method)
+        && PATH.equals(path)
+        && PROTOCOL.equals(fields.get(HttpHeader.UPGRADE));
   }
 
-  /** Makes the connection of a request a link. */
-  public static void upgrade(
-      Request request, Response response, Callback callback, Handler handler) {
-    var connector = request.getConnectionMetaData().getConnector();
-    var link =
-        new LinkServer(WatchedEndPoint.of(request), connector, handler, request.getHeaders());
-    request.setAttribute(HttpStream.UPGRADE_CONNECTION_ATTRIBUTE, link);
-    response.setStatus(HttpStatus.SWITCHING_PROTOCOLS_101);
-    response.getHeaders().put(HttpHeader.UPGRADE, PROTOCOL).put(HttpHeader.CONNECTION, "Upgrade");
-    response.getHeaders().put(KNOWS_COUNTS, "1");
-    callback.succeeded();
-  }
-
-  /** Closes the link if bytes came before the answer to the upgrade, which the protocol forbids. */
-  @Override
-  public void onUpgradeTo(ByteBuffer early) {
-    if (early != null && early.hasRemaining()) {
-      close();
+  /** Answers a request for a link and makes its connection one; false when the client has gone. */
+  public static boolean upgrade(
+      ClientEndPoint socket, Connector connector, HttpFields request, Handler handler) {
+    var answer =
+        "HTTP/1.1 101 Switching Protocols\r\nUpgrade: %s\r\nConnection: Upgrade\r\n%s: 1\r\n\r\n"
+            .formatted(PROTOCOL, KNOWS_COUNTS);
+    try {
+      // A client that has read its earlier answers has room for these few bytes.
+      if (!socket.flush(ByteBuffer.wrap(answer.getBytes(StandardCharsets.US_ASCII)))) {
+        return false;
+      }
+    } catch (IOException e) {
+      return false;
     }
+    socket.upgrade(new LinkServer(socket, connector, handler, request));
+    return true;
   }
 
   @Override

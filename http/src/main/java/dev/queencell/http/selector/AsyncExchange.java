@@ -89,10 +89,7 @@ public interface AsyncExchange extends Executor {
    */
   ClientWatch watch(Runnable onGone);
 
-  /**
-   * Reports a disconnect like {@link #watch}, but almost for free and with the idle timeout left
-   * on: for waits that are usually short. Only on the selector's thread.
-   */
+  /** The same as {@link #watch}, for waits that are usually short. */
   ClientWatch checkDisconnect(Runnable onGone);
 
   /** Records whose token the request came with, before a route begins it. */

@@ -2,7 +2,6 @@ package dev.queencell.http.selector;
 
 import io.javalin.http.Context;
 import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
-import org.eclipse.jetty.server.Request;
 
 /**
  * Tells a blocked handler that its client went away (FIN or RST), which the server by itself would
@@ -23,25 +22,27 @@ public interface ClientWatch extends AutoCloseable {
    *     returned
    */
   static ClientWatch open(Context ctx, Runnable onGone) {
-    return open(ServletContextRequest.getServletContextRequest(ctx.req()), onGone);
+    return source(ctx).watch(onGone);
   }
 
-  static ClientWatch open(Request request, Runnable onGone) {
-    var endPoint = WatchedEndPoint.of(request);
-    endPoint.watch(onGone);
-    return endPoint::unwatch;
-  }
-
-  /**
-   * Whether the client has closed its sending side. Costs a read; not allowed while a watch is
-   * open.
-   */
+  /** Whether the client has closed its sending side. Waits for a read on the selector's thread. */
   static boolean hasEnded(Context ctx) {
-    return WatchedEndPoint.of(ServletContextRequest.getServletContextRequest(ctx.req()))
-        .hasClientEnded();
+    return source(ctx).hasClientEnded();
   }
 
-  /** Gives the connection back to the server. Idempotent. */
+  private static Source source(Context ctx) {
+    var request = ServletContextRequest.getServletContextRequest(ctx.req());
+    return (Source) request.getConnectionMetaData().getConnection().getEndPoint();
+  }
+
+  /** The end point of a request that Javalin serves. */
+  interface Source {
+    ClientWatch watch(Runnable onGone);
+
+    boolean hasClientEnded();
+  }
+
+  /** Ends the watch. Idempotent. */
   @Override
   void close();
 }

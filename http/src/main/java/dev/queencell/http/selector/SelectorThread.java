@@ -1,6 +1,7 @@
 package dev.queencell.http.selector;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.channels.Selector;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -23,6 +24,11 @@ public final class SelectorThread extends ManagedSelector {
 
   private final AtomicInteger unwrittenBytes = new AtomicInteger();
 
+  /** Small: a request that waits unread keeps a copy, and thousands may wait. */
+  private final ByteBuffer readBuffer = ByteBuffer.allocate(4 * 1024);
+
+  private final ByteBuffer writeBuffer = ByteBuffer.allocateDirect(64 * 1024);
+
   SelectorThread(SelectorManager manager, int id) {
     super(manager, id);
   }
@@ -35,6 +41,21 @@ public final class SelectorThread extends ManagedSelector {
       }
     }
     return super.nioSelect(selector, now || !ownTasks.isEmpty());
+  }
+
+  /** The buffer that this selector's clients are read into, one after the other. */
+  public ByteBuffer readBuffer() {
+    return readBuffer;
+  }
+
+  /** The buffer for the head and a small body of an answer, valid until the next answer. */
+  public ByteBuffer writeBuffer() {
+    return writeBuffer;
+  }
+
+  /** Whether the caller is in a turn of this selector. */
+  public boolean isCurrent() {
+    return SelectorTurn.current() == this;
   }
 
   /** The bytes of relayed answers that this selector's clients have yet to take. */
@@ -54,7 +75,7 @@ public final class SelectorThread extends ManagedSelector {
 
   /** Runs a task at once if the caller is in a turn of this selector, else later. */
   public void soonest(Runnable task) {
-    if (SelectorTurn.current() == this) {
+    if (isCurrent()) {
       task.run();
     } else {
       later(task);

@@ -1,27 +1,19 @@
 package dev.queencell.http.selector;
 
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
-import org.eclipse.jetty.io.Connection;
-import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Work on a selector's own thread: it writes an answer, and, in the same turn, lets the connection
- * read on. Jetty would give the latter to another thread, which at high rates costs more than the
- * answer itself. What runs here must not block.
+ * Work on a selector's own thread. Jetty lends that thread from its pool, so a turn is how code
+ * knows that it runs there. What runs here must not block.
  */
 public final class SelectorTurn {
   private static final Logger LOG = LoggerFactory.getLogger(SelectorTurn.class);
   private static final ThreadLocal<SelectorTurn> OWN = ThreadLocal.withInitial(SelectorTurn::new);
-
-  /** Connections that resume reading after the current task of this turn. */
-  private final Queue<Runnable> afterwards = new ArrayDeque<>();
 
   /** The selector whose turn this thread is running; null outside of turns. */
   private SelectorThread running;
@@ -80,7 +72,7 @@ public final class SelectorTurn {
     try {
       task.run();
     } finally {
-      own.resumeConnections();
+      own.running = null;
     }
   }
 
@@ -95,34 +87,6 @@ public final class SelectorTurn {
       task.run();
     } catch (RuntimeException | Error e) {
       LOG.error("something failed on the selector's thread", e);
-    }
-  }
-
-  private void resumeConnections() {
-    try {
-      for (var next = afterwards.poll(); next != null; next = afterwards.poll()) {
-        next.run();
-      }
-    } finally {
-      running = null;
-    }
-  }
-
-  /**
-   * Jetty's thread pool, except that a connection that resumes during a turn stays on the selector.
-   */
-  public static final class Threads extends QueuedThreadPool {
-    public Threads(int max) {
-      super(max);
-    }
-
-    @Override
-    public void execute(Runnable job) {
-      if (job instanceof Connection && current() != null) {
-        OWN.get().afterwards.add(job);
-      } else {
-        super.execute(job);
-      }
     }
   }
 }

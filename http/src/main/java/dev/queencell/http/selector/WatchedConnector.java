@@ -34,14 +34,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A listener whose clients' connections can be watched and are probed while they are silent. Its
- * selectors take new connections in turn. They also serve connections to other servers; they don't
- * count for the limit on those of clients.
+ * A listener whose clients' connections are probed while they are silent. Its selectors take new
+ * connections in turn. They also serve connections to other servers; they don't count for the limit
+ * on those of clients.
  */
 public final class WatchedConnector extends ServerConnector {
-  /** The size of a connection's input buffer where heap is short. */
-  public static final int SMALL_INPUT_BUFFER_BYTES = 4 * 1024;
-
   private static final Logger LOG = LoggerFactory.getLogger(WatchedConnector.class);
 
   /**
@@ -101,13 +98,12 @@ public final class WatchedConnector extends ServerConnector {
       Consumer<WatchedConnector> onStart) {
     this.probes = probes;
     this.onStart = onStart;
-    var buffers =
-        new StackedBuffers(
-            server.getByteBufferPool(),
-            factory.getInputBufferSize(),
-            SMALL_INPUT_BUFFER_BYTES,
-            factory.getHttpConfiguration().getResponseHeaderSize());
-    super(server, null, null, buffers, ACCEPTORS, selectors, factory);
+    super(server, ACCEPTORS, selectors, factory);
+  }
+
+  /** Runs the arithmetic of TLS handshakes, apart from the selectors. */
+  public Executor handshakes() {
+    return handshakes;
   }
 
   /** Its selectors, once it has started. */
@@ -158,7 +154,7 @@ public final class WatchedConnector extends ServerConnector {
   }
 
   public boolean hasClients() {
-    return getConnectedEndPoints().stream().anyMatch(WatchedEndPoint.class::isInstance);
+    return getConnectedEndPoints().stream().anyMatch(ClientEndPoint.class::isInstance);
   }
 
   /** Leaves new connections in the accept queue of the shared listener, for the next process. */
@@ -246,14 +242,9 @@ public final class WatchedConnector extends ServerConnector {
       return new SocketChannelEndPoint(channel, selector, key, getScheduler());
     }
     probeWhenSilent(channel);
-    return new WatchedEndPoint(
-        channel,
-        (SelectorThread) selector,
-        key,
-        getScheduler(),
-        getExecutor(),
-        handshakes,
-        getIdleTimeout());
+    var client = new ClientEndPoint(channel, (SelectorThread) selector, key, getScheduler());
+    client.setIdleTimeout(getIdleTimeout());
+    return client;
   }
 
   /**
@@ -311,7 +302,7 @@ public final class WatchedConnector extends ServerConnector {
      */
     @Override
     protected void endPointClosed(EndPoint endPoint) {
-      if (endPoint instanceof WatchedEndPoint) {
+      if (endPoint instanceof ClientEndPoint) {
         super.endPointClosed(endPoint);
       } else {
         onEndPointClosed(endPoint);

@@ -9,31 +9,42 @@ import org.eclipse.jetty.server.Request;
  * show its path in the plain spelling, and its body unpacked, with headers to match.
  */
 public final class AsSent {
-  private final Request sent;
+  private final HttpExchange exchange;
+  private final String path;
+  private final Headers headers;
 
   /** Null when the body is read as it was sent. */
   private final PlainBody plainBody;
 
   public AsSent(HttpExchange exchange) {
-    sent = Request.unWrap(exchange.request);
-    plainBody = exchange.request instanceof PlainBody plain ? plain : null;
+    this.exchange = exchange;
+    if (exchange instanceof JettyExchange jetty) {
+      var sent = Request.unWrap(jetty.request);
+      path = sent.getHttpURI().getPath();
+      headers = new Headers(sent.getHeaders());
+      plainBody = jetty.request instanceof PlainBody plain ? plain : null;
+    } else {
+      path = ((DirectExchange) exchange).sentPath;
+      headers = exchange.headers();
+      plainBody = null;
+    }
   }
 
   public String method() {
-    return sent.getMethod();
+    return exchange.method();
   }
 
   public String path() {
-    return sent.getHttpURI().getPath();
+    return path;
   }
 
   /** Null for none. */
   public String query() {
-    return sent.getHttpURI().getQuery();
+    return exchange.query();
   }
 
   public Headers headers() {
-    return new Headers(sent.getHeaders());
+    return headers;
   }
 
   /**

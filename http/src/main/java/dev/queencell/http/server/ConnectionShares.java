@@ -16,7 +16,6 @@ import java.util.concurrent.atomic.LongAdder;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.io.IdleTimeout;
-import org.eclipse.jetty.server.ConnectionMetaData;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -118,7 +117,7 @@ public final class ConnectionShares implements Connection.Listener {
    * @return false when the tenant has more connections than its limit
    */
   public boolean claim(HttpExchange request, String tenant, long limit) {
-    var connection = request.connection();
+    var connection = request.connection;
     var holder = holders.get(connection);
     if (holder == null) {
       return true;
@@ -143,8 +142,8 @@ public final class ConnectionShares implements Connection.Listener {
 
   @Override
   public synchronized void onOpened(Connection connection) {
-    // Under TLS a socket has two of Jetty's connections; the one that speaks HTTP counts.
-    if (connection instanceof ConnectionMetaData) {
+    // Jetty also reports its own connections on the same socket.
+    if (connection instanceof ServerConnection) {
       join(unknown, connection);
       if (holders.size() > evictionThreshold && !reliefIsDue) {
         reliefIsDue = true;

@@ -19,9 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stands before Javalin: lets {@link AsyncRoutes} begin a request on the selector's thread, makes
- * the connection a link where one is asked for, and gives every other request a virtual thread of
- * its own, on which handlers may block.
+ * Counts a server's requests and gives each its way. {@link AsyncRoutes} may begin a request of a
+ * connection or a link on the selector's thread. Every request that reaches Jetty gets a virtual
+ * thread of its own, on which handlers may block.
  */
 final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
   private static final Logger LOG = LoggerFactory.getLogger(Dispatcher.class);
@@ -76,46 +76,55 @@ final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
   @Override
   public boolean handle(Request asSent, Response response, Callback callback) {
     var request = RequestPath.plain(asSent);
-    if (overLinks != null && LinkServer.isAskedFor(request)) {
-      if (stopping || links.size() >= LINKS_MAX) {
-        Response.writeError(request, response, callback, 503);
-      } else {
-        LinkServer.upgrade(request, response, callback, this);
-      }
+    var path = request.getHttpURI().getPath();
+    if (overLinks != null
+        && LinkServer.isAskedFor(request.getMethod(), path, request.getHeaders())) {
+      // Its connection would have taken the link if there were room for one.
+      Response.writeError(request, response, callback, 503);
       return true;
     }
     underWay.incrementAndGet();
     var counted = Callback.from(callback, underWay::decrementAndGet);
-    var exchange = new HttpExchange(request, response, counted);
     if (stopping) {
-      // Refused untouched: a request that began now might be cut off before its answer.
-      exchange.answerHeader("Connection", "close");
-      var problem = HttpProblem.unavailable("the server is stopping", "stopping", undone);
-      if (overHttp == null) {
-        exchange.send(problem);
-      } else {
-        overHttp.refuse(exchange, problem);
-      }
-      return true;
-    }
-    try {
-      if (overHttp == null || PlainBody.isNeeded(request) || !overHttp.begin(exchange)) {
-        requestsOnThreads.increment();
-        virtualThreads.execute(() -> route(request, response, counted));
-      }
-    } catch (RuntimeException e) {
-      LOG.error("{} {} failed", request.getMethod(), request.getHttpURI().getPath(), e);
-      Response.writeError(request, response, counted, 500);
+      refuse(new JettyExchange(request, new UnreadBody.Draining(request, response), counted));
+    } else {
+      requestsOnThreads.increment();
+      virtualThreads.execute(() -> route(request, response, counted));
     }
     return true;
   }
 
+  /** Refuses a request untouched: one that began now might be cut off before its answer. */
+  private void refuse(HttpExchange exchange) {
+    exchange.answerHeader("Connection", "close");
+    var problem = HttpProblem.unavailable("the server is stopping", "stopping", undone);
+    if (overHttp == null) {
+      exchange.send(problem);
+    } else {
+      overHttp.refuse(exchange, problem);
+    }
+  }
+
+  /** Begins a request on the selector's thread; false when it is left to Jetty, untouched. */
+  boolean beginDirect(DirectExchange exchange) {
+    return overHttp != null && begin(overHttp, exchange, Long.MAX_VALUE);
+  }
+
+  boolean takesLink() {
+    return overLinks != null && !stopping && links.size() < LINKS_MAX;
+  }
+
   @Override
   public boolean begin(AsyncExchange exchange) {
+    return begin(overLinks, exchange, requestsMax);
+  }
+
+  private <E extends AsyncExchange> boolean begin(
+      AsyncRoutes<? super E> routes, E exchange, long underWayMax) {
     underWay.incrementAndGet();
     boolean begun = false;
     try {
-      begun = !stopping && underWay.get() <= requestsMax && overLinks.begin(exchange);
+      begun = !stopping && underWay.get() <= underWayMax && routes.begin(exchange);
     } catch (RuntimeException e) {
       LOG.error("{} {} failed", exchange.method(), exchange.path(), e);
       exchange.send(new HttpProblem(500, "internal error", "internal"));
@@ -158,19 +167,19 @@ final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
     try {
       var request = bare;
       var ended = callback;
-      if (PlainBody.isNeeded(bare)) {
+      if (PlainBody.isNeeded(bare.getHeaders())) {
         var plain = new PlainBody(bare);
         request = plain;
         ended = Callback.from(callback, plain::close);
       }
       boolean served =
-          (overHttp != null && overHttp.serve(new HttpExchange(request, response, ended)))
+          (overHttp != null && overHttp.serve(new JettyExchange(request, response, ended)))
               || super.handle(request, response, ended);
       if (!served) {
         Response.writeError(request, response, ended, 404);
       }
     } catch (HttpProblem e) {
-      new HttpExchange(sent, bareResponse, callback).send(e);
+      new JettyExchange(sent, new UnreadBody.Draining(sent, bareResponse), callback).send(e);
     } catch (Exception e) {
       Response.writeError(bare, response, callback, e);
     }

@@ -1,6 +1,5 @@
 package dev.queencell.http.server;
 
-import dev.queencell.http.selector.WatchedEndPoint;
 import java.util.function.Consumer;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.Request;
@@ -8,24 +7,16 @@ import org.eclipse.jetty.util.thread.Invocable;
 
 /** Reads a body of known length into one array, without a thread. Serves one request. */
 final class GatheredBody implements Invocable.Task {
-  /** A larger body holds a share of a memory budget, for which other requests may wait. */
-  private static final int SMALL_BYTES_MAX = 16 * 1024;
-
-  private final HttpExchange exchange;
+  private final JettyExchange exchange;
   private final Request request;
   private final byte[] bytes;
   private final Consumer<byte[]> whole;
   private final Runnable onBroken;
   private int read;
 
-  GatheredBody(
-      HttpExchange exchange,
-      Request request,
-      int length,
-      Consumer<byte[]> whole,
-      Runnable onBroken) {
+  GatheredBody(JettyExchange exchange, int length, Consumer<byte[]> whole, Runnable onBroken) {
     this.exchange = exchange;
-    this.request = request;
+    this.request = exchange.request;
     this.bytes = new byte[length];
     this.whole = whole;
     this.onBroken = onBroken;
@@ -41,7 +32,7 @@ final class GatheredBody implements Invocable.Task {
     while (read < bytes.length) {
       var chunk = request.read();
       if (chunk == null) {
-        if (bytes.length > SMALL_BYTES_MAX) {
+        if (bytes.length > HttpExchange.SMALL_BODY_BYTES_MAX) {
           exchange.shortenIdleTimeout(HttpExchange.SILENCE_MS_MAX);
         }
         request.demand(this);
@@ -59,11 +50,6 @@ final class GatheredBody implements Invocable.Task {
       if (chunk.isLast() && read < bytes.length) {
         broken();
         return;
-      }
-      if (length > 0 && read < bytes.length && !exchange.isSecure()) {
-        // Jetty would fetch the rest with a system call for each of its small buffers. It hands
-        // these bytes back in chunks, each of which is then copied onto itself.
-        WatchedEndPoint.of(request).readAhead(bytes, read);
       }
     }
     exchange.restoreIdleTimeout();

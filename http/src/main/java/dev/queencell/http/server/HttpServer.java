@@ -133,7 +133,8 @@ public final class HttpServer implements AutoCloseable {
                     server.setHandler(dispatcher);
                   });
               config.jetty.addConnector(
-                  (server, ignored) -> listener.connector(server, async.selectors(), async.client));
+                  (server, ignored) ->
+                      listener.connector(server, async.selectors(), dispatcher, async.client));
               config.routes.exception(HttpProblem.class, HttpServer::write);
               // Jetty throws this at the reader of a malformed chunk.
               config.routes.exception(
@@ -325,7 +326,9 @@ public final class HttpServer implements AutoCloseable {
 
   /** The address at the other end of a request's connection; null when it is not known. */
   public static InetAddress peer(Context ctx) {
-    return HttpExchange.peer(ServletContextRequest.getServletContextRequest(ctx.req()));
+    return JettyBridge.of(ServletContextRequest.getServletContextRequest(ctx.req()))
+        .connection
+        .peer;
   }
 
   /** Sends another server's answer. The servlet API would respell its {@code Content-Type}. */
@@ -379,7 +382,7 @@ public final class HttpServer implements AutoCloseable {
   }
 
   private static QueuedThreadPool threadPool(Executor virtualThreads) {
-    var pool = new SelectorTurn.Threads(PLATFORM_THREADS_MAX);
+    var pool = new QueuedThreadPool(PLATFORM_THREADS_MAX);
     pool.setVirtualThreadsExecutor(virtualThreads);
     pool.setName("jetty");
     return pool;

@@ -60,13 +60,14 @@ public record Listener(
   private static final int SPARE_DESCRIPTORS_MAX = 256;
 
   /**
-   * The buffer that each connection reads into while a request is under way. On the heap, and
-   * small: thousands of clients may send at once, and in a small cell neither direct memory nor
-   * heap is there for that.
+   * The buffer that Jetty reads a request into. On the heap, and small: thousands of clients may
+   * send at once, and in a small cell neither direct memory nor heap is there for that.
    */
   private static final int INPUT_BUFFER_BYTES = 16 * 1024;
 
-  /** Beyond so many connections a new one gets the small buffer, whatever the heap. */
+  private static final int SMALL_INPUT_BUFFER_BYTES = 4 * 1024;
+
+  /** Beyond so many connections a request gets the small buffer, whatever the heap. */
   private static final int CROWD = 1_024;
 
   private static final long SMALL_HEAP_BYTES = 512L * 1024 * 1024;
@@ -156,18 +157,17 @@ public record Listener(
    * Builds Jetty's connector; {@code client}, unless null, makes its calls on the connector's
    * selectors.
    */
-  WatchedConnector connector(Server server, int selectors, AsyncClient client) {
+  WatchedConnector connector(
+      Server server, int selectors, Dispatcher dispatcher, AsyncClient client) {
     var http = new HttpConfiguration();
     http.setSendServerVersion(false);
     // Rendered once a second for all answers.
     http.setSendDateHeader(true);
     http.setRequestHeaderSize(REQUEST_HEADER_BYTES_MAX);
-    var factory = new SmallBuffersInACrowd(http);
+    var factory = new Connections(http, dispatcher);
     long heapBytes = Runtime.getRuntime().maxMemory();
     factory.setInputBufferSize(
-        heapBytes < SMALL_HEAP_BYTES
-            ? WatchedConnector.SMALL_INPUT_BUFFER_BYTES
-            : INPUT_BUFFER_BYTES);
+        heapBytes < SMALL_HEAP_BYTES ? SMALL_INPUT_BUFFER_BYTES : INPUT_BUFFER_BYTES);
     http.setHeaderCacheSize(HEADER_CACHE_BYTES);
     // A signature covers the values of headers as they were sent, not as the cache spells them.
     http.setHeaderCacheCaseSensitive(true);
@@ -200,17 +200,32 @@ public record Listener(
     return connector;
   }
 
-  /** A request that waits unread keeps its connection's buffer, and thousands may wait. */
-  private static final class SmallBuffersInACrowd extends HttpConnectionFactory {
-    SmallBuffersInACrowd(HttpConfiguration http) {
+  /** Makes the clients' connections, and Jetty's for the requests that they leave to it. */
+  private static final class Connections extends HttpConnectionFactory {
+    private final Dispatcher dispatcher;
+
+    Connections(HttpConfiguration http, Dispatcher dispatcher) {
       super(http);
+      this.dispatcher = dispatcher;
     }
 
     @Override
     public Connection newConnection(Connector connector, EndPoint endPoint) {
-      var connection = (AbstractConnection) super.newConnection(connector, endPoint);
+      var connection =
+          new ServerConnection(
+              endPoint,
+              (WatchedConnector) connector,
+              dispatcher,
+              getHttpConfiguration(),
+              bridge -> jettyConnection(connector, bridge));
+      return configure(connection, connector, endPoint);
+    }
+
+    /** A request that waits unread keeps Jetty's buffer, and thousands may wait. */
+    private Connection jettyConnection(Connector connector, EndPoint bridge) {
+      var connection = (AbstractConnection) super.newConnection(connector, bridge);
       if (connector.getConnectedEndPoints().size() > CROWD) {
-        connection.setInputBufferSize(WatchedConnector.SMALL_INPUT_BUFFER_BYTES);
+        connection.setInputBufferSize(SMALL_INPUT_BUFFER_BYTES);
       }
       return connection;
     }

@@ -52,8 +52,8 @@ final class PlainBody extends Request.Wrapper implements AutoCloseable {
   private Content.Chunk end;
 
   /** True when a request's body is compressed, or not in UTF-8. */
-  static boolean isNeeded(Request request) {
-    return encoding(request) != null || charset(request) != null;
+  static boolean isNeeded(HttpFields fields) {
+    return encoding(fields) != null || charset(fields) != null;
   }
 
   /**
@@ -63,11 +63,11 @@ final class PlainBody extends Request.Wrapper implements AutoCloseable {
    */
   PlainBody(Request request) {
     super(request);
-    encoding = encoding(request);
+    encoding = encoding(request.getHeaders());
     if (encoding != null && !encoding.equals("gzip") && !encoding.equals("deflate")) {
       throw unsupported("Content-Encoding is '%s'; it takes gzip or deflate".formatted(encoding));
     }
-    var name = charset(request);
+    var name = charset(request.getHeaders());
     try {
       charset = name == null ? null : Charset.forName(name);
     } catch (IllegalArgumentException e) {
@@ -184,8 +184,8 @@ final class PlainBody extends Request.Wrapper implements AutoCloseable {
   }
 
   /** How the body is packed; null for not at all. */
-  private static String encoding(Request request) {
-    var named = request.getHeaders().get(HttpHeader.CONTENT_ENCODING);
+  private static String encoding(HttpFields fields) {
+    var named = fields.get(HttpHeader.CONTENT_ENCODING);
     if (named == null) {
       return null;
     }
@@ -198,8 +198,8 @@ final class PlainBody extends Request.Wrapper implements AutoCloseable {
   }
 
   /** The charset of the body where it is none whose text is UTF-8 anyway. */
-  private static String charset(Request request) {
-    var type = request.getHeaders().get(HttpHeader.CONTENT_TYPE);
+  private static String charset(HttpFields fields) {
+    var type = fields.get(HttpHeader.CONTENT_TYPE);
     if (type == null || type.indexOf(';') < 0) {
       return null;
     }

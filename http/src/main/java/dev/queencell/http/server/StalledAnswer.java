@@ -1,9 +1,7 @@
 package dev.queencell.http.server;
 
-import dev.queencell.http.selector.WatchedEndPoint;
 import io.javalin.http.Context;
 import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
-import org.eclipse.jetty.server.Request;
 
 /**
  * Fails the write of an answer of which the client takes nothing for a while, so that the answer's
@@ -14,19 +12,7 @@ public final class StalledAnswer {
 
   /** Watches the answer that a route is about to write. */
   public static void watch(Context ctx, long stallMsMax) {
-    watch(ServletContextRequest.getServletContextRequest(ctx.req()), stallMsMax, () -> {});
-  }
-
-  static void watch(Request request, long stallMsMax, Runnable onOver) {
-    var endPoint = WatchedEndPoint.of(request);
-    long beforeMs = endPoint.getIdleTimeout();
-    endPoint.notIdle();
-    endPoint.setIdleTimeout(stallMsMax);
-    Request.addCompletionListener(
-        request,
-        _ -> {
-          endPoint.setIdleTimeout(beforeMs);
-          onOver.run();
-        });
+    var request = ServletContextRequest.getServletContextRequest(ctx.req());
+    JettyBridge.of(request).connection.shortenIdleTimeout(stallMsMax);
   }
 }

@@ -23,7 +23,7 @@ import org.eclipse.jetty.util.thread.Scheduler;
  */
 final class UnreadBody implements Invocable.Task {
   private static final long BYTES_MAX = 8 * 1024 * 1024;
-  private static final long WAIT_MS_MAX = 2_000;
+  static final long WAIT_MS_MAX = 2_000;
 
   private final Request request;
   private final HttpFields.Mutable answerHeaders;
@@ -46,7 +46,7 @@ final class UnreadBody implements Invocable.Task {
    * @param answerHeaders of the answer, which must not have been begun
    * @param answer begins it, on any thread; must not block
    */
-  static void skip(Request request, HttpFields.Mutable answerHeaders, Runnable answer) {
+  private static void skip(Request request, HttpFields.Mutable answerHeaders, Runnable answer) {
     new UnreadBody(request, answerHeaders, answer).run();
   }
 

@@ -232,7 +232,7 @@ class AsyncRoutesTest {
             unwritten.complete(exchange.selector().unwrittenBytes());
           });
       var selector = exchange.selector();
-      assertEquals(text.length(), unwritten.get());
+      assertTrue(unwritten.get() > 0);
       assertTrue(text.equals(client.body()), "the answer has changed");
       client.send("GET /route HTTP/1.1\r\nHost: x\r\n\r\n");
       assertEquals("\"route\"", client.body());

@@ -34,6 +34,7 @@ class UnreadBodyTest {
                   ctx -> {
                     throw refusal();
                   });
+              routes.post("/async", ctx -> HttpServer.write(refusal(), ctx));
               routes.post("/unread", ctx -> HttpServer.json(ctx, 200, ascii(REFUSED)));
               routes.post("/empty", ctx -> ctx.status(204));
               routes.get("/next", ctx -> HttpServer.json(ctx, 200, ascii("\"next\"")));

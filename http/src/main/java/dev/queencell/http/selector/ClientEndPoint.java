@@ -1,0 +1,40 @@
+package dev.queencell.http.selector;
+
+import java.nio.channels.SelectionKey;
+import java.nio.channels.SocketChannel;
+import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.io.SocketChannelEndPoint;
+import org.eclipse.jetty.util.thread.Invocable;
+import org.eclipse.jetty.util.thread.Scheduler;
+
+/** A client's socket. Its callbacks that don't block run as a {@link SelectorTurn}. */
+public final class ClientEndPoint extends SocketChannelEndPoint {
+  private final SelectorThread selector;
+
+  ClientEndPoint(
+      SocketChannel channel, SelectorThread selector, SelectionKey key, Scheduler scheduler) {
+    super(channel, selector, key, scheduler);
+    this.selector = selector;
+  }
+
+  /** The socket of an end point, which under TLS lies below it. */
+  public static ClientEndPoint of(EndPoint endPoint) {
+    return (ClientEndPoint) (endPoint instanceof EndPoint.Wrapper tls ? tls.unwrap() : endPoint);
+  }
+
+  /** The thread that serves this socket. */
+  public SelectorThread selector() {
+    return selector;
+  }
+
+  @Override
+  public Runnable onSelected() {
+    var task = super.onSelected();
+    if (task instanceof Invocable ready
+        && ready.getInvocationType() == Invocable.InvocationType.NON_BLOCKING) {
+      selector.now(task);
+      return null;
+    }
+    return task;
+  }
+}

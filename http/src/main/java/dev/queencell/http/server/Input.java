@@ -1,0 +1,114 @@
+package dev.queencell.http.server;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.util.BufferUtil;
+
+/**
+ * The bytes that a client has sent and no request has consumed yet. They are read into the
+ * selector's buffer, and only what is left at the end of a turn is copied. So an idle connection
+ * and a parked pop hold no buffer. Confined to the selector's thread.
+ */
+final class Input {
+  private final EndPoint endPoint;
+  private final ByteBuffer shared;
+
+  /** In flush mode; null for none. */
+  private ByteBuffer unread;
+
+  private boolean ended;
+  private volatile long bytesRead;
+
+  Input(EndPoint endPoint, ByteBuffer shared) {
+    this.endPoint = endPoint;
+    this.shared = shared;
+  }
+
+  boolean isEmpty() {
+    return unread == null || !unread.hasRemaining();
+  }
+
+  /** False while a buffer's worth of bytes waits; what follows stays in the socket. */
+  boolean hasRoom() {
+    return unread == null || unread.remaining() < shared.capacity();
+  }
+
+  /** Whether the client has ended its side. Unread bytes may be left. */
+  boolean hasEnded() {
+    return ended;
+  }
+
+  /** Any thread may ask. */
+  long bytesRead() {
+    return bytesRead;
+  }
+
+  /** Only while not {@link #isEmpty}. */
+  ByteBuffer unread() {
+    return unread;
+  }
+
+  /** Reads the socket once. {@link #keep} must follow in the same turn. */
+  void fill() {
+    if (isEmpty()) {
+      unread = shared.limit(0);
+    } else if (unread.remaining() == unread.capacity()) {
+      unread = ByteBuffer.allocate(unread.capacity() + shared.capacity()).put(unread).flip();
+    }
+    var _ = fill(unread);
+  }
+
+  private int fill(ByteBuffer buffer) {
+    int filled;
+    try {
+      filled = ended ? -1 : endPoint.fill(buffer);
+    } catch (IOException e) {
+      filled = -1;
+    }
+    ended = filled < 0;
+    bytesRead = bytesRead() + Math.max(0, filled);
+    return Math.max(0, filled);
+  }
+
+  /** Moves the bytes that have arrived, straight from the socket once none are unread. */
+  int take(byte[] into, int from, int bytesMax) {
+    if (isEmpty()) {
+      return fill(ByteBuffer.wrap(into).slice(from, bytesMax).limit(0));
+    }
+    int bytes = Math.min(bytesMax, unread.remaining());
+    unread.get(into, from, bytes);
+    return bytes;
+  }
+
+  void skip(int bytes) {
+    unread.position(unread.position() + bytes);
+  }
+
+  void discard() {
+    unread = null;
+  }
+
+  /** Takes the unread bytes out of the selector's buffer. */
+  @SuppressWarnings("ReferenceEquality") // The same buffer, not the same bytes.
+  void keep() {
+    if (isEmpty()) {
+      unread = null;
+    } else if (unread == shared) {
+      unread = ByteBuffer.allocate(shared.remaining()).put(shared).flip();
+    }
+  }
+
+  /** Gives the unread bytes away. */
+  ByteBuffer handOver() {
+    keep();
+    var bytes = unread == null ? BufferUtil.EMPTY_BUFFER : unread;
+    unread = null;
+    return bytes;
+  }
+
+  /** Takes back the bytes that follow a request which was handed over. */
+  void takeBack(ByteBuffer bytes) {
+    unread = bytes;
+  }
+}

@@ -1,0 +1,370 @@
+package dev.queencell.http.server;
+
+import dev.queencell.http.link.LinkServer;
+import dev.queencell.http.selector.ClientEndPoint;
+import dev.queencell.http.selector.SelectorThread;
+import dev.queencell.http.selector.WatchedConnector;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import org.eclipse.jetty.io.AbstractConnection;
+import org.eclipse.jetty.io.Connection;
+import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.io.ssl.SslConnection;
+import org.eclipse.jetty.server.HttpConfiguration;
+import org.eclipse.jetty.util.BufferUtil;
+import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.thread.Invocable.InvocationType;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A client's HTTP connection, with or without Jetty's TLS below it. It reads each request's head
+ * and offers an ordinary request to the routes without a thread, as a {@link DirectExchange}. Jetty
+ * serves every other request through a {@link JettyBridge}. Either way the next request starts
+ * here.
+ *
+ * <p>The connection goes on reading while a request is under way, up to one buffer. So it notices a
+ * disconnect, and the socket's registration with the selector never changes: a request costs one
+ * read and one write.
+ *
+ * <p>Confined to the selector's thread, unless a method says otherwise.
+ */
+final class ServerConnection extends AbstractConnection {
+  private static final Logger LOG = LoggerFactory.getLogger(ServerConnection.class);
+
+  private enum State {
+    /** Waits for a head, or for the rest of one. */
+    HEAD,
+    /** {@link #exchange} is under way. */
+    DIRECT,
+    /** Jetty reads a request through {@link #bridge}. */
+    JETTY_READS,
+    /** Jetty has read its request, and answers it. */
+    JETTY_ANSWERS,
+    /** The last answer is out; bytes are discarded until the client closes. */
+    CLOSING
+  }
+
+  final SelectorThread selector;
+  final WatchedConnector connector;
+  final Input input;
+
+  /** Null when the socket has closed before it was asked. */
+  final InetAddress peer;
+
+  /** See {@link HttpExchange#remember}. */
+  volatile Object remembered;
+
+  private final ClientEndPoint socket;
+  private final Dispatcher dispatcher;
+  private final HttpConfiguration http;
+  private final Function<EndPoint, Connection> jetty;
+  private final RequestHead head;
+  private final Runnable read = this::read;
+  private final Callback fillable =
+      Callback.from(InvocationType.NON_BLOCKING, this::onFillable, _ -> close());
+
+  private State state = State.HEAD;
+  private DirectExchange exchange;
+  private volatile JettyBridge bridge;
+  private volatile long requests;
+  private volatile long answers;
+
+  /**
+   * @param jetty makes Jetty's HTTP connection for an end point
+   */
+  ServerConnection(
+      EndPoint endPoint,
+      WatchedConnector connector,
+      Dispatcher dispatcher,
+      HttpConfiguration http,
+      Function<EndPoint, Connection> jetty) {
+    super(endPoint, connector.getExecutor());
+    this.socket = ClientEndPoint.of(endPoint);
+    this.selector = socket.selector();
+    this.connector = connector;
+    this.dispatcher = dispatcher;
+    this.http = http;
+    this.jetty = jetty;
+    this.head = new RequestHead(http);
+    this.input = new Input(endPoint, selector.readBuffer());
+    this.peer =
+        socket.getRemoteSocketAddress() instanceof InetSocketAddress at ? at.getAddress() : null;
+  }
+
+  boolean isSecure() {
+    return socket.getConnection() instanceof SslConnection;
+  }
+
+  @Override
+  public void onOpen() {
+    super.onOpen();
+    awaitBytes();
+  }
+
+  /** Asks the selector for the next bytes. Any thread may call it, also repeatedly. */
+  void awaitBytes() {
+    tryFillInterested(fillable);
+  }
+
+  @Override
+  public void onFillable() {
+    if (socket.getConnection() instanceof SslConnection tls && tls.getBytesOut() == 0) {
+      connector.handshakes().execute(this::shakeHands);
+    } else {
+      selector.soonest(read);
+    }
+  }
+
+  /** The first answer of TLS takes milliseconds of arithmetic, for which no request should wait. */
+  private void shakeHands() {
+    try {
+      if (getEndPoint().fill(BufferUtil.EMPTY_BUFFER) >= 0) {
+        awaitBytes();
+        return;
+      }
+    } catch (IOException e) {
+      LOG.debug("a TLS handshake failed: {}", e.toString());
+    }
+    close();
+  }
+
+  private void read() {
+    if (state == State.JETTY_READS) {
+      bridge.onReadable();
+    } else {
+      advance(true);
+    }
+  }
+
+  /** Takes the step that the state and the input allow, and asks for more input. */
+  private void advance(boolean isReadable) {
+    try {
+      if (isReadable && wantsBytes() && !(state == State.DIRECT && exchange.awaitsBody())) {
+        input.fill();
+      }
+      switch (state) {
+        case HEAD -> takeHead();
+        case DIRECT -> exchange.onInput();
+        case JETTY_READS -> {}
+        case JETTY_ANSWERS -> {
+          if (input.hasEnded()) {
+            bridge.disconnect.report();
+          }
+        }
+        case CLOSING -> {
+          input.discard();
+          if (input.hasEnded()) {
+            close();
+          }
+        }
+      }
+      input.keep();
+      if (wantsBytes() && equals(getEndPoint().getConnection())) {
+        awaitBytes();
+      }
+    } catch (RuntimeException | Error e) {
+      LOG.error("a client's connection failed", e);
+      input.discard();
+      close();
+    }
+  }
+
+  private boolean wantsBytes() {
+    return !input.hasEnded()
+        && state != State.JETTY_READS
+        && (input.hasRoom() || (state == State.HEAD && head.headBytes() == unreadBytes()));
+  }
+
+  private int unreadBytes() {
+    return input.isEmpty() ? 0 : input.unread().remaining();
+  }
+
+  private void takeHead() {
+    if (input.isEmpty()) {
+      if (input.hasEnded()) {
+        close();
+      }
+      return;
+    }
+    boolean isOver = head.parse(input.unread());
+    if (!isOver && !input.hasEnded()) {
+      return;
+    }
+    requests = getMessagesIn() + 1;
+    if (!isOver || !head.isOrdinary() || !(head.upgrades ? upgrade() : begin())) {
+      beginBridge();
+    }
+    head.reset();
+  }
+
+  private boolean begin() {
+    int start = input.unread().position();
+    input.skip(head.headBytes());
+    state = State.DIRECT;
+    var begun = new DirectExchange(this, head);
+    exchange = begun;
+    if (dispatcher.beginDirect(begun)) {
+      begun.onInput();
+      return true;
+    }
+    exchange = null;
+    input.unread().position(start);
+    return false;
+  }
+
+  /** Makes the connection a link, if the request asks for one and the server offers it. */
+  private boolean upgrade() {
+    if (!LinkServer.isAskedFor(head.method, head.path, head.fields) || !dispatcher.takesLink()) {
+      return false;
+    }
+    input.skip(head.headBytes());
+    // The protocol forbids bytes before the answer to the upgrade.
+    if (!input.isEmpty() || !LinkServer.upgrade(socket, connector, head.fields, dispatcher)) {
+      close();
+    }
+    state = State.CLOSING;
+    return true;
+  }
+
+  private void beginBridge() {
+    state = State.JETTY_READS;
+    var begun = new JettyBridge(this, input.handOver(), http, getExecutor());
+    begun.setConnection(jetty.apply(begun));
+    bridge = begun;
+    begun.getConnection().onOpen();
+  }
+
+  /** Jetty has read its request; the bytes after it are this connection's again. */
+  void takeInputBack(JettyBridge from) {
+    if (state == State.JETTY_READS && from.equals(bridge)) {
+      input.takeBack(from.rest);
+      state = State.JETTY_ANSWERS;
+      advance(false);
+    }
+  }
+
+  /** Jetty has answered its request. Later calls for the same bridge do nothing. */
+  void endBridge(JettyBridge ended) {
+    if (ended.equals(bridge)) {
+      // Tasks from different threads may overtake each other.
+      takeInputBack(ended);
+      bridge = null;
+      ended.getConnection().onClose(null);
+      endRequest(ended.isOutputShutdown());
+    }
+  }
+
+  /** The answer of {@link #exchange} is out, or has failed. */
+  void endExchange(boolean closes) {
+    exchange = null;
+    dispatcher.ended();
+    endRequest(closes || connector.isShutdown());
+  }
+
+  private void endRequest(boolean closes) {
+    answers = requests;
+    restoreIdleTimeout();
+    if (closes) {
+      getEndPoint().shutdownOutput();
+    }
+    state = closes || !socket.isOpen() ? State.CLOSING : State.HEAD;
+    if (!input.isEmpty() || input.hasEnded()) {
+      // In a later turn, so that pipelined requests neither nest nor hold up other connections.
+      selector.later(() -> advance(false));
+    } else {
+      awaitBytes();
+    }
+  }
+
+  /** Reads the socket once; true when the client has ended its side. */
+  boolean probeClient() {
+    advance(true);
+    return input.hasEnded();
+  }
+
+  /** See {@link HttpExchange#shortenIdleTimeout}. Any thread may call it. */
+  void shortenIdleTimeout(long silenceMsMax) {
+    socket.notIdle();
+    socket.setIdleTimeout(Math.min(connector.getIdleTimeout(), silenceMsMax));
+  }
+
+  /** Any thread may call it. A stopping server keeps its own, shorter timeout. */
+  void restoreIdleTimeout() {
+    if (socket.getIdleTimeout() != connector.getIdleTimeout() && !connector.isShutdown()) {
+      socket.setIdleTimeout(connector.getIdleTimeout());
+    }
+  }
+
+  /** Called on the scheduler's thread. */
+  @Override
+  public boolean onIdleExpired(TimeoutException timeout) {
+    var bridged = bridge;
+    if (bridged != null) {
+      bridged.onIdle(timeout);
+      return false;
+    }
+    long progress = progress();
+    selector.later(
+        () -> {
+          if (progress == progress()) {
+            onIdle();
+          }
+        });
+    return false;
+  }
+
+  private long progress() {
+    return input.bytesRead() + answers;
+  }
+
+  private void onIdle() {
+    switch (state) {
+      case HEAD -> {
+        getEndPoint().shutdownOutput();
+        state = State.CLOSING;
+      }
+      case DIRECT -> exchange.onIdle();
+      case CLOSING -> close();
+      case JETTY_READS, JETTY_ANSWERS -> {}
+    }
+  }
+
+  /** Called on any thread, when the socket has closed or the connection has become a link. */
+  @Override
+  public void onClose(Throwable cause) {
+    super.onClose(cause);
+    var bridged = bridge;
+    if (bridged != null) {
+      bridged.disconnect.report();
+      bridged.getConnection().close();
+    }
+    selector.later(
+        () -> {
+          if (state == State.DIRECT) {
+            exchange.onClosed();
+          } else if (bridge != null && !bridge.equals(bridged)) {
+            bridge.disconnect.report();
+            bridge.getConnection().close();
+          }
+        });
+  }
+
+  @Override
+  public long getMessagesIn() {
+    return requests;
+  }
+
+  @Override
+  public long getMessagesOut() {
+    return answers;
+  }
+
+  @Override
+  public long getBytesIn() {
+    return input.bytesRead();
+  }
+}
