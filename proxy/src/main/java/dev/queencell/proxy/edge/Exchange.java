@@ -72,7 +72,7 @@ final class Exchange {
 
   Exchange(HttpExchange http, Route route) {
     this(http, route, NativeWire.INSTANCE);
-    this.credential = Credential.of(headers, path, reads(), route.pops());
+    this.credential = Credential.of(http, reads(), route.pops());
   }
 
   /** A request without a credential yet. */
