@@ -31,6 +31,9 @@ import java.util.function.BooleanSupplier;
 record ProxyRehearsal(ProxyConfig config) implements WarmUp.Rehearsal {
   private static final long METER_MS = 1_000;
 
+  /** The optimising compiler takes a method after some thousand calls. */
+  private static final int ROUNDS_MAX = 6_000;
+
   @Override
   public int run(BooleanSupplier goesOn) throws Exception {
     var sample = new SampleCell();
@@ -67,13 +70,17 @@ record ProxyRehearsal(ProxyConfig config) implements WarmUp.Rehearsal {
                 owners,
                 new BrokerInventory(calls, owners, true),
                 meter,
-                new Enforcement(false),
+                new Enforcement(true),
                 metrics);
         try (var api =
             new EdgeApi(
                 Listener.bind(SampleTraffic.HOST, 0), new ArrayDeque<>(), null, edge, () -> true)) {
-          return new SampleTraffic(client, api.port(), "Authorization: Bearer qk_sample\r\n")
-              .run(goesOn);
+          var key = "Authorization: Bearer qk_sample\r\n";
+          int rounds = 0;
+          while (rounds < ROUNDS_MAX && goesOn.getAsBoolean()) {
+            rounds += new SampleTraffic(client, api.port(), key).run(goesOn);
+          }
+          return rounds;
         }
       }
     }

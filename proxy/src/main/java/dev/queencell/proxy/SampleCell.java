@@ -21,7 +21,8 @@ final class SampleCell implements AsyncRoutes<AsyncExchange> {
   {"id":"ID","slug":"sample","broker_tenant_uuid":"ID","status":"active",
    "limits":{"max_req_per_sec":100000,"req_burst":100000,"max_msgs_per_sec":1000000,
     "msgs_burst":1000000,"max_queues":100,"max_partitions_per_queue":100,"max_parked_pops":100,
-    "max_payload_bytes":65536,"max_batch_items":1000,"max_retained_bytes":1000000000},
+    "max_payload_bytes":65536,"max_batch_items":1000,"max_retained_bytes":1000000000,
+    "max_bytes_per_sec":1000000000},
    "cell":{"slug":"sample","base_url":"http://HOST"}}""";
   private static final String KEY =
       """

@@ -133,7 +133,9 @@ public final class SampleTraffic {
   }
 
   private CompletableFuture<String> ask(String line, String body, int round) {
-    var request = new StringBuilder(line).append(" HTTP/1.1\r\nHost: sample:").append(port);
+    // A proxy finds the cluster by the host's name, or at an address by the key.
+    var host = round % 3 == 0 ? "sample" : HOST;
+    var request = new StringBuilder(line).append(" HTTP/1.1\r\nHost: " + host + ":" + port);
     request.append("\r\nUser-Agent: warm-up\r\nAccept: */*\r\n").append(headers);
     request.append(round % 10 == 0 ? "Connection: close\r\n" : "");
     if (!body.isEmpty()) {
