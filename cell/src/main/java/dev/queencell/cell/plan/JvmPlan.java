@@ -125,11 +125,11 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
           "",
           "rarely called: saves the CPU and memory of the optimising compiler");
     } else if (processors <= LEAN_COMPILER_PROCESSORS_MAX) {
-      // The proxy's time goes to Jetty's many small methods, which need the inlining.
+      addLeanCompiler(flags);
+      // The proxy's warm-up is quick enough to get its code compiled before the tenants come.
       if (name.equals("broker")) {
-        addLeanCompiler(flags);
+        addLateCompiler(flags);
       }
-      addLateCompiler(flags);
     }
     add(
         flags,

@@ -75,11 +75,9 @@ class CellPlanTest {
       }
       boolean quick = jvm.name().equals("state");
       assertEquals(
-          jvm.name().equals("broker") && processors <= 3,
-          flags.contains("-XX:MaxInlineLevel=6"),
-          flags::toString);
+          !quick && processors <= 3, flags.contains("-XX:MaxInlineLevel=6"), flags::toString);
       assertEquals(
-          !quick && processors <= 3,
+          jvm.name().equals("broker") && processors <= 3,
           flags.contains("-XX:Tier4CompileThreshold=60000"),
           flags::toString);
       assertEquals(quick, flags.contains("-XX:TieredStopAtLevel=1"), flags::toString);
