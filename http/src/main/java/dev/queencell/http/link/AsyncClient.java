@@ -1,7 +1,7 @@
 package dev.queencell.http.link;
 
+import dev.queencell.http.selector.SelectorConnector;
 import dev.queencell.http.selector.SelectorThread;
-import dev.queencell.http.selector.WatchedConnector;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,12 +19,12 @@ import java.util.stream.Collectors;
  * nothing is handed from thread to thread and nothing waits. HTTP/1.1 in the plain, one call at a
  * time on a connection, the one that was used last first.
  *
- * <p>Each selector has an {@link Outlet} of its own. An idle connection is watched, so that one
- * that its server closes is known at once; one that was idle for a minute is closed. When a call
- * finds a server gone, all idle connections to it are closed, since they are most likely dead too.
- * What is left is the instant in which a server closes a connection that is just being used: a call
- * that may be repeated and whose used connection ended without a byte of an answer is sent once
- * more, on a new one.
+ * <p>Each selector has a {@link SelectorClient} of its own. An idle connection is watched, so that
+ * one that its server closes is known at once; one that was idle for a minute is closed. When a
+ * call finds a server gone, all idle connections to it are closed, since they are most likely dead
+ * too. What is left is the instant in which a server closes a connection that is just being used: a
+ * call that may be repeated and whose used connection ended without a byte of an answer is sent
+ * once more, on a new one.
  *
  * <p>No call has a timer of its own: one sweep, four times a second, times out the overdue calls.
  *
@@ -45,8 +45,8 @@ public final class AsyncClient {
   private final List<Call> waiting = new ArrayList<>();
 
   private final boolean links;
-  private volatile WatchedConnector server;
-  private volatile Map<SelectorThread, Outlet> outlets = Map.of();
+  private volatile SelectorConnector server;
+  private volatile Map<SelectorThread, SelectorClient> selectorClients = Map.of();
 
   /**
    * @param links whether servers are asked for links
@@ -56,11 +56,11 @@ public final class AsyncClient {
   }
 
   /** Makes this client run on the selectors of a server. */
-  public void attach(WatchedConnector used) {
+  public void attach(SelectorConnector used) {
     server = used;
-    outlets =
+    selectorClients =
         used.selectors().stream()
-            .collect(Collectors.toMap(one -> one, one -> new Outlet(used, one, links)));
+            .collect(Collectors.toMap(one -> one, one -> new SelectorClient(used, one, links)));
     used.getScheduler().schedule(this::sweep, SWEEP_INTERVAL_MS, TimeUnit.MILLISECONDS);
   }
 
@@ -93,7 +93,9 @@ public final class AsyncClient {
 
   /** The number of idle connections in the pool. */
   public int connectionsIdle() {
-    return outlets.values().stream().mapToInt(outlet -> outlet.idle.count()).sum();
+    return selectorClients.values().stream()
+        .mapToInt(selectorClient -> selectorClient.idle.count())
+        .sum();
   }
 
   /** Calls that were sent once more. */
@@ -101,13 +103,15 @@ public final class AsyncClient {
     return repeats.get();
   }
 
-  /** The outlet of a selector; for null, any one. */
-  Outlet outlet(SelectorThread selector) {
-    return selector == null ? outlets.values().iterator().next() : outlets.get(selector);
+  /** The client of a selector; for null, any one. */
+  SelectorClient selectorClient(SelectorThread selector) {
+    return selector == null
+        ? selectorClients.values().iterator().next()
+        : selectorClients.get(selector);
   }
 
   void closeIdle(Address address) {
-    outlets.values().forEach(outlet -> outlet.idle.closeAll(address));
+    selectorClients.values().forEach(selectorClient -> selectorClient.idle.closeAll(address));
   }
 
   private void sweep() {
@@ -117,7 +121,7 @@ public final class AsyncClient {
       }
       long now = System.nanoTime();
       waiting.removeIf(call -> call.checkDeadline(now));
-      outlets.values().forEach(outlet -> outlet.idle.closeExpired(now));
+      selectorClients.values().forEach(selectorClient -> selectorClient.idle.closeExpired(now));
       for (var gone = brokenOff.poll(); gone != null; gone = brokenOff.poll()) {
         for (var call : waiting) {
           if (call.address.equals(gone)) {

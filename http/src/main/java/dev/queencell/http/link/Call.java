@@ -15,7 +15,7 @@ public final class Call {
   private volatile long timeoutNanos;
   final AnswerReceiver receiver;
   private final AtomicReference<Transport> connection = new AtomicReference<>();
-  private volatile Outlet outlet;
+  private volatile SelectorClient selectorClient;
   boolean overHttp;
   boolean isHead;
   volatile boolean halfClosed;
@@ -92,10 +92,10 @@ public final class Call {
    * Sends the call, once. The selector's thread calls the receiver, perhaps before this returns.
    */
   public void send(SelectorThread selector) {
-    outlet = client.outlet(selector);
+    selectorClient = client.selectorClient(selector);
     client.inUse.incrementAndGet();
     client.fresh.add(this);
-    outlet.selector.soonest(() -> outlet.send(this));
+    selectorClient.selector.soonest(() -> selectorClient.send(this));
   }
 
   /** Replaces the request for a retry. Allowed only within {@link AnswerReceiver#repeats}. */
@@ -128,7 +128,7 @@ public final class Call {
   }
 
   void failSoon(AnswerReceiver.Failure failure) {
-    outlet.later(() -> fail(failure));
+    selectorClient.later(() -> fail(failure));
   }
 
   /** Resumes an answer that the receiver has paused. */
@@ -230,7 +230,7 @@ public final class Call {
       receiver.repeats();
       deadlineNanos = System.nanoTime() + timeoutNanos;
       connection.set(null);
-      outlet.connect(this);
+      selectorClient.connect(this);
     } else {
       fail(AnswerReceiver.Failure.BROKEN);
     }
@@ -256,7 +256,7 @@ public final class Call {
       return true;
     }
     if (!held && nanoTime - deadlineNanos >= 0) {
-      outlet.later(
+      selectorClient.later(
           () -> {
             if (!held && System.nanoTime() - deadlineNanos >= 0) {
               fail(AnswerReceiver.Failure.TIMED_OUT);
@@ -264,7 +264,7 @@ public final class Call {
           });
     } else if (!reportedSlow && !answered) {
       reportedSlow = true;
-      outlet.later(this::reportSlowCall);
+      selectorClient.later(this::reportSlowCall);
     }
     return false;
   }

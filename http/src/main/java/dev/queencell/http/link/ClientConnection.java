@@ -22,8 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection of an {@link Outlet}. Read by the selector's thread alone, which also watches it
- * while it is idle: any byte or end of stream then closes the connection.
+ * A connection of a {@link SelectorClient}. Read by the selector's thread alone, which also watches
+ * it while it is idle: any byte or end of stream then closes the connection.
  */
 final class ClientConnection extends AbstractConnection
     implements HttpParser.ResponseHandler, Transport {
@@ -41,7 +41,7 @@ final class ClientConnection extends AbstractConnection
   /** After so many reads the selector serves other connections, even if more data waits. */
   private static final int READS_PER_TURN = 8;
 
-  private final Outlet outlet;
+  private final SelectorClient selectorClient;
   final AsyncClient.Address address;
   private final HttpParser parser = new HttpParser(this, HEAD_BYTES_MAX);
   private final Callback fillable =
@@ -70,9 +70,12 @@ final class ClientConnection extends AbstractConnection
   private boolean bad;
 
   ClientConnection(
-      EndPoint endPoint, Executor executor, Outlet outlet, AsyncClient.Address address) {
+      EndPoint endPoint,
+      Executor executor,
+      SelectorClient selectorClient,
+      AsyncClient.Address address) {
     super(endPoint, executor);
-    this.outlet = outlet;
+    this.selectorClient = selectorClient;
     this.address = address;
     parser.setHeaderCacheSize(0);
   }
@@ -114,7 +117,7 @@ final class ClientConnection extends AbstractConnection
   private void upload(Call call) {
     try {
       boolean whole = call.upload.send(call, getEndPoint());
-      outlet.later(() -> uploaded(call, whole));
+      selectorClient.later(() -> uploaded(call, whole));
     } catch (IOException | RuntimeException e) {
       LOG.debug("a body could not be sent: {}", e.toString());
       notSent(call);
@@ -139,14 +142,14 @@ final class ClientConnection extends AbstractConnection
     if (!reused || System.nanoTime() - idleSinceNanos < VALIDATE_AFTER_IDLE_NANOS) {
       return false;
     }
-    var buffer = outlet.buffers.take();
+    var buffer = selectorClient.buffers.take();
     try {
       return getEndPoint().fill(buffer) != 0;
     } catch (IOException e) {
       LOG.debug("an idle connection broke: {}", e.toString());
       return true;
     } finally {
-      outlet.buffers.giveBack(buffer);
+      selectorClient.buffers.giveBack(buffer);
     }
   }
 
@@ -183,7 +186,7 @@ final class ClientConnection extends AbstractConnection
 
   @Override
   public void onFillable() {
-    outlet.selector.now(this::read);
+    selectorClient.selector.now(this::read);
   }
 
   @Override
@@ -197,7 +200,7 @@ final class ClientConnection extends AbstractConnection
       isEarly = true;
       return;
     }
-    var buffer = outlet.buffers.take();
+    var buffer = selectorClient.buffers.take();
     try {
       for (int i = 0; i < READS_PER_TURN; i++) {
         int read = getEndPoint().fill(buffer);
@@ -219,7 +222,7 @@ final class ClientConnection extends AbstractConnection
       LOG.error("an answer could not be handed on", e);
       ended();
     } finally {
-      outlet.buffers.giveBack(buffer);
+      selectorClient.buffers.giveBack(buffer);
     }
   }
 
@@ -248,7 +251,7 @@ final class ClientConnection extends AbstractConnection
     parser.reset();
     if (current.compareAndSet(call, null)) {
       if (reusable) {
-        outlet.idle.keep(this);
+        selectorClient.idle.keep(this);
       } else {
         close();
       }
@@ -272,9 +275,9 @@ final class ClientConnection extends AbstractConnection
   private void ended() {
     var was = current.getAndSet(GONE);
     if (was instanceof Call call) {
-      outlet.later(() -> call.broke(this));
+      selectorClient.later(() -> call.broke(this));
     } else if (was == null) {
-      outlet.idle.remove(this);
+      selectorClient.idle.remove(this);
     }
     close();
   }

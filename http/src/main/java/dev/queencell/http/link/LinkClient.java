@@ -37,7 +37,7 @@ final class LinkClient extends LinkEnd implements Transport {
    */
   static final int ROOM_BYTES = 1024 * 1024;
 
-  private final Outlet outlet;
+  private final SelectorClient selectorClient;
   private final boolean givesRoom;
 
   /** The room that the server has not used yet. */
@@ -51,9 +51,10 @@ final class LinkClient extends LinkEnd implements Transport {
 
   private long leavingSinceNanos;
 
-  LinkClient(EndPoint endPoint, Executor executor, Outlet outlet, boolean givesRoom) {
-    super(endPoint, executor, outlet.selector, outlet.scheduler());
-    this.outlet = outlet;
+  LinkClient(
+      EndPoint endPoint, Executor executor, SelectorClient selectorClient, boolean givesRoom) {
+    super(endPoint, executor, selectorClient.selector, selectorClient.scheduler());
+    this.selectorClient = selectorClient;
     this.givesRoom = givesRoom;
   }
 
@@ -173,7 +174,7 @@ final class LinkClient extends LinkEnd implements Transport {
         }
         case ELSEWHERE -> {
           over(number);
-          outlet.sendOverHttp(call);
+          selectorClient.sendOverHttp(call);
         }
         case BROKEN -> {
           over(number);

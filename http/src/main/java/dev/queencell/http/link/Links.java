@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The links of an {@link Outlet}, one to each server that offers them. A link is opened beside the
- * calls, which go over HTTP until it is there.
+ * The links of a {@link SelectorClient}, one to each server that offers them. A link is opened
+ * beside the calls, which go over HTTP until it is there.
  *
  * <p>Used by the selector's thread alone.
  */
@@ -31,11 +31,11 @@ final class Links {
   /** The pause after a refused upgrade: that server offers no links. */
   private static final long REFUSED_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-  private final Outlet outlet;
+  private final SelectorClient selectorClient;
   private final Map<AsyncClient.Address, Peer> peers = new HashMap<>();
 
-  Links(Outlet outlet) {
-    this.outlet = outlet;
+  Links(SelectorClient selectorClient) {
+    this.selectorClient = selectorClient;
   }
 
   /** The link to a server; null while there is none. */
@@ -74,11 +74,11 @@ final class Links {
         var channel = OutboundConnection.connect(address.host(), address.port());
         var status = requestUpgrade(channel);
         if (status.startsWith("101 ")) {
-          outlet.register(channel, this);
+          selectorClient.register(channel, this);
         } else {
           channel.close();
           long pauseNanos = status.startsWith("503 ") ? RETRY_NANOS : REFUSED_NANOS;
-          outlet.later(() -> notBefore(pauseNanos));
+          selectorClient.later(() -> notBefore(pauseNanos));
         }
       } catch (IOException | RuntimeException e) {
         LOG.debug("no link to {}: {}", address, e.toString());
@@ -125,13 +125,13 @@ final class Links {
 
     @Override
     public Connection connection(EndPoint endPoint, Executor executor) {
-      made = new LinkClient(endPoint, executor, outlet, knowsCounts);
+      made = new LinkClient(endPoint, executor, selectorClient, knowsCounts);
       return made;
     }
 
     @Override
     public void opened() {
-      outlet.later(
+      selectorClient.later(
           () -> {
             link = made;
             opening = false;
@@ -140,7 +140,7 @@ final class Links {
 
     @Override
     public void failed() {
-      outlet.later(() -> notBefore(RETRY_NANOS));
+      selectorClient.later(() -> notBefore(RETRY_NANOS));
     }
 
     private void notBefore(long nanos) {

@@ -8,7 +8,7 @@ import java.util.concurrent.Executor;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
 
-/** A connection to another server, opened here, that a {@link WatchedConnector} is to serve. */
+/** A connection to another server, opened here, that a {@link SelectorConnector} is to serve. */
 public interface OutboundConnection {
   int CONNECT_TIMEOUT_MS = 2_000;
 

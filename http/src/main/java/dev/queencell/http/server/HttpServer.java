@@ -5,8 +5,8 @@ import dev.queencell.http.link.AsyncClient;
 import dev.queencell.http.link.LinkServer;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.AsyncRoutes;
+import dev.queencell.http.selector.SelectorConnector;
 import dev.queencell.http.selector.SelectorTurn;
-import dev.queencell.http.selector.WatchedConnector;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.process.BudgetUse;
 import io.javalin.Javalin;
@@ -234,8 +234,8 @@ public final class HttpServer implements AutoCloseable {
     }
   }
 
-  private WatchedConnector connector() {
-    return (WatchedConnector) javalin.jettyServer().server().getConnectors()[0];
+  private SelectorConnector connector() {
+    return (SelectorConnector) javalin.jettyServer().server().getConnectors()[0];
   }
 
   /** Refuses new requests with 503 {@code stopping}; those that were begun are answered. */

@@ -2,7 +2,7 @@ package dev.queencell.http.server;
 
 import dev.queencell.http.link.AsyncClient;
 import dev.queencell.http.selector.ClientProbes;
-import dev.queencell.http.selector.WatchedConnector;
+import dev.queencell.http.selector.SelectorConnector;
 import dev.queencell.platform.process.Descriptors;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -157,7 +157,7 @@ public record Listener(
    * Builds Jetty's connector; {@code client}, unless null, makes its calls on the connector's
    * selectors.
    */
-  WatchedConnector connector(
+  SelectorConnector connector(
       Server server, int selectors, Dispatcher dispatcher, AsyncClient client) {
     var http = new HttpConfiguration();
     http.setSendServerVersion(false);
@@ -175,8 +175,8 @@ public record Listener(
     http.setUseOutputDirectByteBuffers(false);
     // Names are in the paths, in whatever spelling: see RequestPath.
     http.setUriCompliance(UriCompliance.UNSAFE);
-    Consumer<WatchedConnector> onStart = client == null ? started -> {} : client::attach;
-    var connector = new WatchedConnector(server, selectors, factory, probes, onStart);
+    Consumer<SelectorConnector> onStart = client == null ? started -> {} : client::attach;
+    var connector = new SelectorConnector(server, selectors, factory, probes, onStart);
     if (tls != null) {
       tls.secure(connector, http);
     }
@@ -214,7 +214,7 @@ public record Listener(
       var connection =
           new ServerConnection(
               endPoint,
-              (WatchedConnector) connector,
+              (SelectorConnector) connector,
               dispatcher,
               getHttpConfiguration(),
               bridge -> jettyConnection(connector, bridge));

@@ -2,8 +2,8 @@ package dev.queencell.http.server;
 
 import dev.queencell.http.link.LinkServer;
 import dev.queencell.http.selector.ClientEndPoint;
+import dev.queencell.http.selector.SelectorConnector;
 import dev.queencell.http.selector.SelectorThread;
-import dev.queencell.http.selector.WatchedConnector;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -49,7 +49,7 @@ final class ServerConnection extends AbstractConnection {
   }
 
   final SelectorThread selector;
-  final WatchedConnector connector;
+  final SelectorConnector connector;
   final Input input;
 
   /** Null when the socket has closed before it was asked. */
@@ -78,7 +78,7 @@ final class ServerConnection extends AbstractConnection {
    */
   ServerConnection(
       EndPoint endPoint,
-      WatchedConnector connector,
+      SelectorConnector connector,
       Dispatcher dispatcher,
       HttpConfiguration http,
       Function<EndPoint, Connection> jetty) {

@@ -236,7 +236,7 @@ class LinkTest {
 
   @Test
   void largePiecesEndWhenTheirRoomIsUnwrittenAndReturnWhenItIsWritten() throws Exception {
-    var selector = client.outlet(null).selector;
+    var selector = client.selectorClient(null).selector;
     selector.addUnwritten(LinkClient.ROOM_BYTES);
     var crowded = call("GET", "/large", "", "");
     assertArrayEquals(large, crowded.outcome.get());

@@ -38,8 +38,8 @@ import org.slf4j.LoggerFactory;
  * connections in turn. They also serve connections to other servers; they don't count for the limit
  * on those of clients.
  */
-public final class WatchedConnector extends ServerConnector {
-  private static final Logger LOG = LoggerFactory.getLogger(WatchedConnector.class);
+public final class SelectorConnector extends ServerConnector {
+  private static final Logger LOG = LoggerFactory.getLogger(SelectorConnector.class);
 
   /**
    * A thread that accepts. Without one Jetty accepts in its selector, and there a limit that is
@@ -82,7 +82,7 @@ public final class WatchedConnector extends ServerConnector {
 
   private final AtomicInteger opening = new AtomicInteger();
   private final ClientProbes probes;
-  private final Consumer<WatchedConnector> onStart;
+  private final Consumer<SelectorConnector> onStart;
   private final CountDownLatch acceptorEnded = new CountDownLatch(ACCEPTORS);
   private Queue<SocketChannel> accepted = new ArrayDeque<>();
   private boolean isListenerShared;
@@ -90,12 +90,12 @@ public final class WatchedConnector extends ServerConnector {
   private volatile boolean answersClose;
 
   /** A listener that calls {@code onStart} as soon as its selectors run. */
-  public WatchedConnector(
+  public SelectorConnector(
       Server server,
       int selectors,
       HttpConnectionFactory factory,
       ClientProbes probes,
-      Consumer<WatchedConnector> onStart) {
+      Consumer<SelectorConnector> onStart) {
     this.probes = probes;
     this.onStart = onStart;
     super(server, ACCEPTORS, selectors, factory);

@@ -1,8 +1,8 @@
 package dev.queencell.http.link;
 
 import dev.queencell.http.selector.OutboundConnection;
+import dev.queencell.http.selector.SelectorConnector;
 import dev.queencell.http.selector.SelectorThread;
-import dev.queencell.http.selector.WatchedConnector;
 import java.io.IOException;
 import java.nio.channels.SocketChannel;
 import java.util.concurrent.Executor;
@@ -16,18 +16,18 @@ import org.slf4j.LoggerFactory;
  * The part of an {@link AsyncClient} that belongs to one selector: its links and its idle
  * connections.
  */
-final class Outlet {
-  private static final Logger LOG = LoggerFactory.getLogger(Outlet.class);
+final class SelectorClient {
+  private static final Logger LOG = LoggerFactory.getLogger(SelectorClient.class);
 
   final SelectorThread selector;
   final IdleConnections idle = new IdleConnections();
   final SpareBuffer buffers = new SpareBuffer();
-  private final WatchedConnector server;
+  private final SelectorConnector server;
 
   /** Null: every call goes over HTTP. */
   private final Links links;
 
-  Outlet(WatchedConnector server, SelectorThread selector, boolean links) {
+  SelectorClient(SelectorConnector server, SelectorThread selector, boolean links) {
     this.server = server;
     this.selector = selector;
     this.links = links ? new Links(this) : null;
@@ -97,7 +97,7 @@ final class Outlet {
 
     @Override
     public Connection connection(EndPoint endPoint, Executor executor) {
-      connection = new ClientConnection(endPoint, executor, Outlet.this, call.address);
+      connection = new ClientConnection(endPoint, executor, SelectorClient.this, call.address);
       return connection;
     }
 
