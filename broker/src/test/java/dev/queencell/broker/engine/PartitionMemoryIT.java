@@ -27,6 +27,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Timeout(300)
 class PartitionMemoryIT {
   private static final int PARTITIONS = 50_000;
+
+  /** Fewer do here: they give back megabytes more than is asked, and each costs a read. */
+  private static final int DELETED_PARTITIONS = 10_000;
+
   private static final int BYTES_MAX = 512;
 
   /** Less than any partition takes, and far more than nothing. */
@@ -40,7 +44,7 @@ class PartitionMemoryIT {
     try (var cell = new EngineFixture(DATABASE, 1)) {
       cell.neighbour.push("idle", "partition-1");
       cell.neighbour.pop("idle", "g");
-      pushToEveryPartition(cell);
+      pushToEveryPartition(cell, PARTITIONS);
       long before = usedAfterCollection();
       cell.engine.close();
       long without = usedAfterCollection();
@@ -48,7 +52,7 @@ class PartitionMemoryIT {
       System.out.printf(
           "%d idle partitions without a group: %d bytes each%n", PARTITIONS, perPartition);
       cell.start();
-      popFromEveryPartition(cell);
+      popFromEveryPartition(cell, PARTITIONS);
       long busy = usedAfterCollection();
       cell.engine.close();
       long perConsumedPartition = (busy - usedAfterCollection()) / PARTITIONS;
@@ -67,16 +71,17 @@ class PartitionMemoryIT {
     try (var cell = new EngineFixture(DATABASE, 1)) {
       cell.neighbour.push("idle", "partition-1");
       cell.neighbour.pop("idle", "g");
-      pushToEveryPartition(cell);
-      popFromEveryPartition(cell);
+      pushToEveryPartition(cell, DELETED_PARTITIONS);
+      popFromEveryPartition(cell, DELETED_PARTITIONS);
       long made = usedAfterCollection();
       cell.engine.deleteQueue(TENANT, "idle");
       // A queue whose pops were late stays watched for overload for two more seconds.
       Await.until(
-          "the memory is given back", () -> made - usedAfterCollection() >= BYTES_MIN * PARTITIONS);
-      long perPartition = (made - usedAfterCollection()) / PARTITIONS;
+          "the memory is given back",
+          () -> made - usedAfterCollection() >= BYTES_MIN * DELETED_PARTITIONS);
+      long perPartition = (made - usedAfterCollection()) / DELETED_PARTITIONS;
       System.out.printf(
-          "%d deleted partitions gave back %d bytes each%n", PARTITIONS, perPartition);
+          "%d deleted partitions gave back %d bytes each%n", DELETED_PARTITIONS, perPartition);
       assertTrue(perPartition >= BYTES_MIN, perPartition + " bytes");
     }
   }
@@ -136,8 +141,8 @@ class PartitionMemoryIT {
         .result();
   }
 
-  private static void pushToEveryPartition(EngineFixture cell) {
-    for (int from = 0; from < PARTITIONS; from += 1_000) {
+  private static void pushToEveryPartition(EngineFixture cell, int partitions) {
+    for (int from = 0; from < partitions; from += 1_000) {
       var items = new ArrayList<PushItem>();
       for (int i = from; i < from + 1_000; i++) {
         items.add(new PushItem("idle", "partition-" + i, null, null, Slice.utf8("1")));
@@ -146,8 +151,8 @@ class PartitionMemoryIT {
     }
   }
 
-  private static void popFromEveryPartition(EngineFixture cell) throws Exception {
-    int left = PARTITIONS;
+  private static void popFromEveryPartition(EngineFixture cell, int partitions) throws Exception {
+    int left = partitions;
     while (left > 0) {
       var pop =
           PopRequests.plain(
