@@ -141,7 +141,7 @@ class CrashMatrixIT {
 
   @BeforeAll
   static void createDatabases() throws SQLException {
-    onEveryDatabase("CREATE DATABASE %s");
+    onEveryDatabase("CREATE DATABASE %s TEMPLATE " + DATABASE.database());
     for (var cell : CELLS) {
       cell.observer = cell.connect();
     }
@@ -176,7 +176,7 @@ class CrashMatrixIT {
 
   private static void launch() {
     broker =
-        JavaProcess.ofClass(HeldBrokers.class.getName())
+        JavaProcess.around(BrokerMain.class, HeldBrokers.class)
             .argument(holds.toString())
             .env("PORT", "0")
             .env("QUEENCELL_BROKER_URL", "http://127.0.0.1:1")

@@ -62,6 +62,24 @@ public final class JavaProcess implements AutoCloseable {
             .orElseGet(() -> List.of(NATIVE_ACCESS, "-cp", classPath(), mainClass)));
   }
 
+  /**
+   * A test's own program that starts a service. It may use only the service's jar, the classes of
+   * its own module's tests and this package, so that the service's class archive fits it.
+   */
+  public static Launch around(Class<?> service, Class<?> program) {
+    var further = List.of(placeOf(program), placeOf(JavaProcess.class));
+    var rest = File.pathSeparator + String.join(File.pathSeparator, further);
+    return ServiceJars.arguments(
+            service.getName(), jar -> List.of(NATIVE_ACCESS, "-cp", jar + rest, program.getName()))
+        .map(Launch::new)
+        .orElseGet(() -> ofClass(program.getName()));
+  }
+
+  private static String placeOf(Class<?> type) {
+    var url = type.getProtectionDomain().getCodeSource().getLocation();
+    return Path.of(URI.create(url.toString())).toString();
+  }
+
   /** Also that of a launcher that loads the tests by a loader of its own. */
   private static String classPath() {
     var path = new ArrayList<String>();

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * The services' built jars in a run of {@code tests/all.sh}, with the class archives that the
@@ -36,6 +37,11 @@ final class ServiceJars {
 
   /** The JVM's arguments that run a main class; empty for other programs and other test runs. */
   static Optional<List<String>> arguments(String mainClass) {
+    return arguments(mainClass, jar -> List.of("-jar", jar.toString()));
+  }
+
+  /** The same for any program whose class path begins with the service's jar. */
+  static Optional<List<String>> arguments(String mainClass, Function<Path, List<String>> program) {
     var run = System.getenv("TEST_RUN_FOLDER");
     var name = JAR_OF_MAIN_CLASS.get(mainClass);
     if (run == null || name == null) {
@@ -48,7 +54,7 @@ final class ServiceJars {
     var arguments = new ArrayList<>(FLAGS);
     archive(Path.of(run, "jdk", "archives"), name)
         .ifPresent(archive -> arguments.add("-XX:SharedArchiveFile=" + archive));
-    arguments.addAll(List.of("-jar", jar.toString()));
+    arguments.addAll(program.apply(jar));
     return Optional.of(arguments);
   }
 
