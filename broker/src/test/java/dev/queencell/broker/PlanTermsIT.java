@@ -11,7 +11,6 @@ import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.net.http.HttpRequest.BodyPublishers;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
@@ -78,17 +77,6 @@ class PlanTermsIT {
     return retention("q");
   }
 
-  private static long number(String query) {
-    try (var session = DATABASE.connect();
-        var statement = session.createStatement();
-        var row = statement.executeQuery(query)) {
-      row.next();
-      return row.getLong(1);
-    } catch (SQLException e) {
-      throw new IllegalStateException(e);
-    }
-  }
-
   private static void skipUntil(String what, BooleanSupplier condition) {
     Await.until(
         what,
@@ -130,7 +118,9 @@ class PlanTermsIT {
     assertEquals("true 600", retention("q"));
     client().delete("/api/v1/system/state");
     assertEquals(
-        0, number("SELECT count(*) FROM queen.default_retentions WHERE tenant = '" + tenant + "'"));
+        0,
+        DATABASE.number(
+            "SELECT count(*) FROM queen.default_retentions WHERE tenant = '" + tenant + "'"));
   }
 
   @Test
@@ -169,13 +159,13 @@ class PlanTermsIT {
       push(0, queue + "/messages", "p");
       client().delete("/api/v1/resources/queues/" + queue + "%2Fmessages");
     }
-    number(
+    DATABASE.number(
         "UPDATE queen.deleted_queue_names SET deleted_at = now() - interval '1 day'"
             + " * CASE name WHEN 'old/messages' THEN 31 ELSE 29 END RETURNING 1");
 
     var names = "SELECT count(*) FROM queen.deleted_queue_names";
-    skipUntil("a name has gone", () -> number(names) < 2);
-    assertTrue(number(names + " WHERE name = 'recent/messages'") > 0);
+    skipUntil("a name has gone", () -> DATABASE.number(names) < 2);
+    assertTrue(DATABASE.number(names + " WHERE name = 'recent/messages'") > 0);
   }
 
   @Test

@@ -13,7 +13,6 @@ import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
-import java.sql.SQLException;
 import java.util.Base64;
 import java.util.List;
 import java.util.UUID;
@@ -116,14 +115,7 @@ final class StateFixture implements AutoCloseable {
   }
 
   long count(String from) {
-    try (var connection = database.connect();
-        var statement = connection.createStatement();
-        var row = statement.executeQuery("SELECT count(*) FROM " + from)) {
-      row.next();
-      return row.getLong(1);
-    } catch (SQLException e) {
-      throw new IllegalStateException(e);
-    }
+    return database.number("SELECT count(*) FROM " + from);
   }
 
   @Override

@@ -44,8 +44,8 @@ class AckAndPopIT {
   /** The broker reads a name with an escape on a thread, and any other on its selector. */
   private static final String ESCAPED = "a%20b";
 
-  @RegisterExtension static final TestDatabase STATE = TestDatabase.empty();
-  @RegisterExtension static final TestDatabase MESSAGES = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase STATE = EdgeBench.stateDatabase();
+  @RegisterExtension static final TestDatabase MESSAGES = EdgeBench.brokerDatabase();
   @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();
 
   private static int brokerPort;

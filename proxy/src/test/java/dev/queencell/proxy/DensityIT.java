@@ -19,8 +19,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The cost of many tenants, with the real tenant state and the real broker. */
 class DensityIT {
-  @RegisterExtension static final TestDatabase STATE = TestDatabase.empty();
-  @RegisterExtension static final TestDatabase MESSAGES = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase STATE = EdgeBench.stateDatabase();
+  @RegisterExtension static final TestDatabase MESSAGES = EdgeBench.brokerDatabase();
 
   private static final Duration DEADLINE = Duration.ofMinutes(2);
   private static final int ROUND_MS = 100;

@@ -1,9 +1,9 @@
 package dev.queencell.proxy;
 
 import dev.queencell.platform.Settings;
+import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.TestDatabase;
-import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;
@@ -35,6 +35,23 @@ final class EdgeBench implements AutoCloseable {
     this.state = state;
     this.broker = new RecordingBroker(0);
     state.useBroker(broker.port());
+  }
+
+  /** A database for the tenant state, cloned from a migrated template. */
+  static TestDatabase stateDatabase() {
+    return TestDatabase.migrated(
+        "state",
+        (url, user, password) ->
+            dev.queencell.state.store.Database.open(new DatabaseAddress(url, user, password))
+                .close());
+  }
+
+  /** The same for the real broker. */
+  static TestDatabase brokerDatabase() {
+    return TestDatabase.migrated(
+        "broker",
+        (url, user, password) ->
+            new dev.queencell.broker.store.Database(url, user, password).migrate());
   }
 
   /** Starts the real broker, with tenants. */
@@ -85,14 +102,7 @@ final class EdgeBench implements AutoCloseable {
 
   /** A whole number from the tenant state's database. */
   long number(String sql) {
-    try (var connection = database.connect();
-        var statement = connection.createStatement();
-        var rows = statement.executeQuery(sql)) {
-      rows.next();
-      return rows.getLong(1);
-    } catch (SQLException e) {
-      throw new AssertionError(sql, e);
-    }
+    return database.number(sql);
   }
 
   /** What a tenant was billed so far, of one class. */

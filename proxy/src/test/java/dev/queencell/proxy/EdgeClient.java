@@ -1,6 +1,7 @@
 package dev.queencell.proxy;
 
 import dev.queencell.platform.Json;
+import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -108,7 +109,7 @@ final class EdgeClient {
 
     Answer send() {
       try (var socket = open()) {
-        return read(socket.getInputStream(), method);
+        return read(new BufferedInputStream(socket.getInputStream()), method);
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 abstract class EdgeFixture {
   static final String ONE = "{\"items\":[{\"queue\":\"orders\",\"payload\":1}]}";
 
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = EdgeBench.stateDatabase();
   @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();
 
   /** Shorter than the life of any cached entry: a change that arrives in time came by the feed. */

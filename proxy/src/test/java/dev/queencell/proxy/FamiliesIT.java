@@ -28,7 +28,7 @@ import tools.jackson.databind.JsonNode;
  * real broker. Bodies are written with single quotes.
  */
 class FamiliesIT extends EdgeFixture {
-  @RegisterExtension static final TestDatabase MESSAGES = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase MESSAGES = EdgeBench.brokerDatabase();
 
   private static final String PUT = "{'op':'put','ns':'n','key':'k','value':'mine','forever':true}";
   private static final String GET = "{'op':'get','ns':'n','key':'k'}";

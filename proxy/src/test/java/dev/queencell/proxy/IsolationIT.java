@@ -64,8 +64,8 @@ class IsolationIT {
       ORDER BY 1, 2
       """;
 
-  @RegisterExtension static final TestDatabase STATE = TestDatabase.empty();
-  @RegisterExtension static final TestDatabase MESSAGES = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase STATE = EdgeBench.stateDatabase();
+  @RegisterExtension static final TestDatabase MESSAGES = EdgeBench.brokerDatabase();
   @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();
 
   private static JavaProcess broker;

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 class KilledProxyIT {
   private static final String FILE = "directory.snapshot";
 
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = EdgeBench.stateDatabase();
   @TempDir private Path folder;
 
   private EdgeBench bench;

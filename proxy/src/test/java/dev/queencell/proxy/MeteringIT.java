@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 class MeteringIT {
   private static final Map<String, String> QUICK = Map.of("QUEEN_PROXY_METER_FLUSH_MS", "50");
 
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = EdgeBench.stateDatabase();
   @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();
   @TempDir private Path folder;
 

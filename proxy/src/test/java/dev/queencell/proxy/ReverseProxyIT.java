@@ -27,7 +27,7 @@ class ReverseProxyIT extends EdgeFixture {
   private static final String PASSWORD = "password";
   private static final String POP = "/api/v1/pop/queue/orders?autoAck=true";
 
-  @RegisterExtension static final TestDatabase MESSAGES = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase MESSAGES = EdgeBench.brokerDatabase();
 
   private static JavaProcess broker;
   private String email;

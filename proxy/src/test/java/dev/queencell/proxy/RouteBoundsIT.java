@@ -16,6 +16,7 @@ import dev.queencell.proxy.IsolationCases.Things;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.TestDatabase;
+import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -60,8 +61,8 @@ class RouteBoundsIT {
 
   private static final int ANSWER_TIMEOUT_MS = 120_000;
 
-  @RegisterExtension static final TestDatabase STATE = TestDatabase.empty();
-  @RegisterExtension static final TestDatabase MESSAGES = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase STATE = EdgeBench.stateDatabase();
+  @RegisterExtension static final TestDatabase MESSAGES = EdgeBench.brokerDatabase();
 
   private static JavaProcess broker;
   private static JavaProcess proxy;
@@ -103,7 +104,7 @@ class RouteBoundsIT {
 
     JsonNode done(String method, String target, String body) throws IOException {
       try (var socket = send(method, target, body.replace('\'', '"').getBytes(UTF_8))) {
-        var answer = EdgeClient.read(socket.getInputStream(), method);
+        var answer = EdgeClient.read(new BufferedInputStream(socket.getInputStream()), method);
         assertTrue(answer.status() < 300, () -> target + ": " + answer.text());
         return Json.mapper().readTree(answer.body());
       }

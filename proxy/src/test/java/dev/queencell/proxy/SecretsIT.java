@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  */
 @Tag(TenantState.OWN_PROCESS)
 class SecretsIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = EdgeBench.stateDatabase();
 
   @TempDir Path folder;
 

@@ -22,7 +22,7 @@ class SharedLimitIT {
   private static final int PROXIES = 3;
   private static final int RESERVES_PER_BURST = 8;
 
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase DATABASE = EdgeBench.stateDatabase();
   @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();
 
   private EdgeBench bench;

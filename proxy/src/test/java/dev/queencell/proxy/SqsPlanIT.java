@@ -38,7 +38,7 @@ import tools.jackson.databind.JsonNode;
  * queue {@code q}. Bodies are written with single quotes.
  */
 class SqsPlanIT extends EdgeFixture {
-  @RegisterExtension static final TestDatabase MESSAGES = TestDatabase.empty();
+  @RegisterExtension static final TestDatabase MESSAGES = EdgeBench.brokerDatabase();
 
   private static final int BROKER_PORT = Ports.free();
   private static final String FIFO = "'Attributes':{'FifoQueue':'true'}";

@@ -15,7 +15,6 @@ import dev.queencell.platform.Json;
 import dev.queencell.platform.Waits;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
-import java.sql.SQLException;
 import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
@@ -114,14 +113,7 @@ final class SqsCell implements AutoCloseable {
   }
 
   long count(String from) {
-    try (var connection = database.connect();
-        var statement = connection.createStatement();
-        var row = statement.executeQuery("SELECT count(*) FROM " + from)) {
-      row.next();
-      return row.getLong(1);
-    } catch (SQLException e) {
-      throw new IllegalStateException(e);
-    }
+    return database.number("SELECT count(*) FROM " + from);
   }
 
   @Override

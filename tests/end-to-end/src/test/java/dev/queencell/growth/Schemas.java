@@ -6,8 +6,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import javax.sql.DataSource;
-import org.postgresql.ds.PGSimpleDataSource;
 
 /** One database with the broker's schema and that of the tenant state. */
 final class Schemas {
@@ -23,7 +21,7 @@ final class Schemas {
   private Schemas() {}
 
   static TestDatabase migrated() {
-    return TestDatabase.of("both", Schemas::migrate);
+    return TestDatabase.migrated("both", Schemas::migrate);
   }
 
   /** The tables of both schemas, as {@code schema.table}. */
@@ -43,13 +41,8 @@ final class Schemas {
     return values;
   }
 
-  private static void migrate(DataSource template) throws SQLException {
-    var source = template.unwrap(PGSimpleDataSource.class);
-    var url =
-        "jdbc:postgresql://%s:%d/%s"
-            .formatted(
-                source.getServerNames()[0], source.getPortNumbers()[0], source.getDatabaseName());
-    var address = new DatabaseAddress(url, source.getUser(), source.getPassword());
+  private static void migrate(String url, String user, String password) {
+    var address = new DatabaseAddress(url, user, password);
     new dev.queencell.broker.store.Database(address).migrate();
     dev.queencell.state.store.Database.open(address).close();
   }

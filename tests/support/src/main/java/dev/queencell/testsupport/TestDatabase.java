@@ -10,6 +10,7 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
+import org.postgresql.ds.PGSimpleDataSource;
 
 /**
  * A database of its own for a test class:
@@ -36,6 +37,22 @@ public final class TestDatabase implements BeforeAllCallback, AfterAllCallback, 
     void create(DataSource database) throws Exception;
   }
 
+  /** A service's own migrations, which open their sessions themselves. */
+  @FunctionalInterface
+  public interface Migrations {
+    void run(String jdbcUrl, String user, String password);
+
+    /** Runs them in a database of a test's server. */
+    default void runIn(DataSource database) throws SQLException {
+      var source = database.unwrap(PGSimpleDataSource.class);
+      var url =
+          "jdbc:postgresql://%s:%d/%s"
+              .formatted(
+                  source.getServerNames()[0], source.getPortNumbers()[0], source.getDatabaseName());
+      run(url, source.getUser(), source.getPassword());
+    }
+  }
+
   private final String schemaName;
   private final Schema schema;
   private Shared shared;
@@ -59,6 +76,11 @@ public final class TestDatabase implements BeforeAllCallback, AfterAllCallback, 
    */
   public static TestDatabase of(String schemaName, Schema schema) {
     return new TestDatabase(schemaName, schema);
+  }
+
+  /** The same with the schema that a service's migrations make. */
+  public static TestDatabase migrated(String schemaName, Migrations migrations) {
+    return of(schemaName, migrations::runIn);
   }
 
   /** An empty database. */
@@ -144,6 +166,18 @@ public final class TestDatabase implements BeforeAllCallback, AfterAllCallback, 
 
   public Connection connect() throws SQLException {
     return dataSource().getConnection();
+  }
+
+  /** The whole number that a query answers first, in a session of its own. */
+  public long number(String query) {
+    try (var session = connect();
+        var statement = session.createStatement();
+        var row = statement.executeQuery(query)) {
+      row.next();
+      return row.getLong(1);
+    } catch (SQLException e) {
+      throw new IllegalStateException(query, e);
+    }
   }
 
   private Shared started() {
