@@ -81,7 +81,6 @@
     <!-- For the client library alone, which has to run under Spring Boot 3. -->
     <jackson2.version>2.23.0</jackson2.version>
     <javalin.version>7.2.3</javalin.version>
-    <jctools.version>4.0.7</jctools.version>
     <!-- The module http relies on Jetty's inner behaviour: see docs/internals.md. -->
     <jetty.version>12.1.12</jetty.version>
     <jmustache.version>1.16</jmustache.version>
@@ -329,11 +328,6 @@
         <groupId>com.dynatrace.hash4j</groupId>
         <artifactId>hash4j</artifactId>
         <version>${hash4j.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.jctools</groupId>
-        <artifactId>jctools-core</artifactId>
-        <version>${jctools.version}</version>
       </dependency>
       <dependency>
         <groupId>org.hdrhistogram</groupId>
