@@ -5,15 +5,18 @@ import dev.queencell.broker.auth.AuthConfig;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PaceConfig;
+import dev.queencell.broker.host.Host;
 import dev.queencell.broker.http.ApiConfig;
 import dev.queencell.broker.http.ApiConfig.Autopilot.Mode;
 import dev.queencell.broker.journal.CommitWatch;
 import dev.queencell.broker.owner.DiskWatch;
+import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.spool.SpoolConfig;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.http.selector.ClientProbes;
+import dev.queencell.http.server.HttpServer;
 import dev.queencell.platform.Settings;
 import dev.queencell.platform.sql.DatabaseAddress;
 import java.nio.file.Files;
@@ -62,6 +65,11 @@ record BrokerConfig(
    * @throws IllegalStateException naming every setting that can't be used
    */
   static BrokerConfig read(Settings settings) {
+    return read(settings, CommitWatch.NONE);
+  }
+
+  /** The same for a broker whose commits are watched. */
+  static BrokerConfig read(Settings settings, CommitWatch watch) {
     int port = settings.integer("PORT", PORT, 0, PORT_MAX);
     var bindAddr = settings.text("QUEEN_BIND_ADDR", "127.0.0.1");
     if (carriesPort(bindAddr)) {
@@ -74,7 +82,7 @@ record BrokerConfig(
     var config =
         new BrokerConfig(
             api(settings, bindAddr, port),
-            engine(settings, ownUrl),
+            engine(settings, ownUrl, watch),
             AuthSettings.read(settings),
             spool(settings, ownUrl),
             disk(settings),
@@ -82,11 +90,6 @@ record BrokerConfig(
             WarmUp.readLimitMs(settings));
     settings.conclude();
     return config;
-  }
-
-  /** The same, with its commits watched. */
-  BrokerConfig with(CommitWatch watch) {
-    return new BrokerConfig(api, engine.with(watch), auth, spool, disk, spoolToken, warmUpMs);
   }
 
   private static ApiConfig api(Settings settings, String bindAddr, int port) {
@@ -136,19 +139,23 @@ record BrokerConfig(
     return new ApiConfig.Autopilot(Mode.valueOf(mode.toUpperCase(Locale.ROOT)), batch);
   }
 
-  private static EngineConfig engine(Settings settings, String ownUrl) {
+  private static EngineConfig engine(Settings settings, String ownUrl, CommitWatch watch) {
     var address = DatabaseAddress.read(settings, "PG", PG_PORT, "queencell");
     // Accepted and without effect: a broker has one writer.
     settings.integer("QUEENCELL_LANES", 1, 1, LANES_MAX);
     long heap = Runtime.getRuntime().maxMemory();
     return new EngineConfig(
-            new Database(address),
-            ownUrl,
-            settings.number("QUEENCELL_TAIL_CACHE_BYTES", heap / 4 / MIB * MIB, 0, BYTES_MAX),
-            settings.number("QUEENCELL_DEDUP_BYTES", heap / 8 / MIB * MIB, 0, BYTES_MAX))
-        .with(cipher(settings))
-        .with(retention(settings))
-        .with(pace(settings));
+        new Database(address),
+        ownUrl,
+        settings.number("QUEENCELL_TAIL_CACHE_BYTES", heap / 4 / MIB * MIB, 0, BYTES_MAX),
+        settings.number("QUEENCELL_DEDUP_BYTES", heap / 8 / MIB * MIB, 0, BYTES_MAX),
+        cipher(settings),
+        retention(settings),
+        watch,
+        HttpServer::together,
+        pace(settings),
+        new Shares(Shares.ANSWER_BYTES),
+        Host.system());
   }
 
   private static DiskWatch.Extent disk(Settings settings) {

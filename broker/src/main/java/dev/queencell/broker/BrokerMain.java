@@ -10,7 +10,6 @@ import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.spool.OwnerClient;
 import dev.queencell.broker.spool.Pushes;
 import dev.queencell.broker.spool.Spool;
-import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.Settings;
@@ -94,7 +93,7 @@ public final class BrokerMain implements AutoCloseable {
     var spool = Spool.open(config.spool(), cell.cipher());
     started.push(spool);
     maintenance = started(new Maintenance(new DatabaseSwitches(cell.database())));
-    engine = OwnerEngine.open(cell.answering(HttpServer::together));
+    engine = OwnerEngine.open(cell);
     started(new DiskWatch(engine, config.disk())).start();
     var owner = started(new OwnerClient(config.spoolToken()));
     pushes = new Pushes(engine, spool, maintenance::pushPaused, owner, config.spool().retryMs());

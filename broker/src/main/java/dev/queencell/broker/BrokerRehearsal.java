@@ -4,20 +4,24 @@ import dev.queencell.api.warmup.SampleTraffic;
 import dev.queencell.api.warmup.WarmUp;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.PaceConfig;
+import dev.queencell.broker.host.Host;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.BodyBudget;
 import dev.queencell.broker.http.HttpCounters;
 import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.http.Tenancy;
+import dev.queencell.broker.journal.CommitWatch;
 import dev.queencell.broker.message.AsyncMessages;
 import dev.queencell.broker.message.Messages;
 import dev.queencell.broker.message.Pops;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.queues.ConfigureRoute;
 import dev.queencell.broker.queues.QueueRoutes;
+import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.spool.Pushes;
 import dev.queencell.broker.writer.EngineConfig;
+import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.broker.writer.TermRunner;
 import dev.queencell.broker.writer.Terms;
 import dev.queencell.http.link.AsyncClient;
@@ -42,9 +46,18 @@ record BrokerRehearsal(BrokerConfig config, Gates gates) implements WarmUp.Rehea
       return 0;
     }
     var scratch =
-        new EngineConfig(config.engine().database(), "", MEMORY_BYTES, MEMORY_BYTES)
-            .with(new PaceConfig(0.5, 1, 0))
-            .answering(HttpServer::together);
+        new EngineConfig(
+            config.engine().database(),
+            "",
+            MEMORY_BYTES,
+            MEMORY_BYTES,
+            PayloadCipher.NONE,
+            RetentionConfig.DEFAULTS,
+            CommitWatch.NONE,
+            HttpServer::together,
+            new PaceConfig(0.5, 1, 0),
+            new Shares(Shares.ANSWER_BYTES),
+            Host.system());
     var terms = new Terms(scratch.clock());
     try (var _ = TermRunner.serveScratch(terms, scratch);
         var engine = OwnerEngine.serving(terms, scratch)) {

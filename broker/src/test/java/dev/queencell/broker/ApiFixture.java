@@ -8,7 +8,6 @@ import dev.queencell.broker.http.ApiConfig;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.ReadSessions;
-import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.broker.writer.Terms;
 import dev.queencell.broker.writer.WriterCalls;
@@ -155,15 +154,17 @@ public final class ApiFixture implements AutoCloseable {
         database, config -> config.with(host).with(new RetentionConfig(100, 1_000, 30, 30)));
   }
 
-  private static OwnerEngine engineOn(TestDatabase database, UnaryOperator<EngineConfig> settings) {
+  private static OwnerEngine engineOn(TestDatabase database, UnaryOperator<EngineSetup> settings) {
     var engine =
         OwnerEngine.open(
-            settings.apply(
-                new EngineConfig(
-                    new Database(database.jdbcUrl(), database.user(), database.password()),
-                    OWN_URL,
-                    8 << 20,
-                    8 << 20)));
+            settings
+                .apply(
+                    new EngineSetup(
+                        new Database(database.jdbcUrl(), database.user(), database.password()),
+                        OWN_URL,
+                        8 << 20,
+                        8 << 20))
+                .config());
     Await.until("the engine owns its database", () -> engine.role() == Engine.Role.OWNER);
     return engine;
   }

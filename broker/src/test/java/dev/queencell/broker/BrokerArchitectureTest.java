@@ -12,7 +12,6 @@ import com.tngtech.archunit.core.domain.properties.HasModifiers;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import dev.queencell.broker.host.Clock;
-import dev.queencell.broker.host.Host;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -150,7 +149,7 @@ class BrokerArchitectureTest {
             .forEach(source -> readers.add(type.getSimpleName() + " uses " + source));
       }
     }
-    assertEquals(Set.of("EngineConfig uses " + Host.class.getName() + ".system()"), readers);
+    assertEquals(Set.of(), readers);
   }
 
   @Test

@@ -9,7 +9,6 @@ import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Database;
-import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
@@ -58,12 +57,13 @@ class EncryptionIT {
     var cipher = PayloadCipher.of(List.of(keys));
     engine =
         OwnerEngine.open(
-            new EngineConfig(
+            new EngineSetup(
                     new Database(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()),
                     ApiFixture.OWN_URL,
                     1 << 20,
                     1 << 20)
-                .with(cipher));
+                .with(cipher)
+                .config());
     Await.until("the engine owns its database", () -> engine.role() == Engine.Role.OWNER);
     api =
         new ApiFixture(

@@ -11,7 +11,6 @@ import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Database;
-import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
@@ -45,9 +44,10 @@ class FetchIT {
     var database = new Database(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password());
     engine =
         OwnerEngine.open(
-            new EngineConfig(database, ApiFixture.OWN_URL, 400, 1 << 20)
+            new EngineSetup(database, ApiFixture.OWN_URL, 400, 1 << 20)
                 .with(cipher)
-                .with(new RetentionConfig(100, 1_000, 30, 30)));
+                .with(new RetentionConfig(100, 1_000, 30, 30))
+                .config());
     Await.until("the engine owns its database", () -> engine.role() == Engine.Role.OWNER);
     api =
         new ApiFixture(

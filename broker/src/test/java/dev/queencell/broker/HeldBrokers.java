@@ -24,7 +24,7 @@ final class HeldBrokers {
       var settings = new HashMap<>(System.getenv());
       settings.put("PG_DB", database);
       settings.put("FILE_BUFFER_DIR", System.getenv("FILE_BUFFER_DIR") + "/" + database);
-      brokers.add(BrokerMain.start(BrokerConfig.read(new Settings(settings)).with(hold)));
+      brokers.add(BrokerMain.start(BrokerConfig.read(new Settings(settings), hold)));
     }
     var ports = new StringJoiner(",", PORTS, "");
     for (var broker : brokers) {

@@ -8,7 +8,6 @@ import dev.queencell.broker.journal.LostSession;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Database;
-import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
@@ -42,7 +41,7 @@ final class StateFixture implements AutoCloseable {
     this.database = database;
     engine =
         OwnerEngine.open(
-            new EngineConfig(
+            new EngineSetup(
                     new Database(database.jdbcUrl(), database.user(), database.password()),
                     ApiFixture.OWN_URL,
                     8_000,
@@ -50,7 +49,8 @@ final class StateFixture implements AutoCloseable {
                 .with(CIPHER)
                 .with(lostSession)
                 .with(shares)
-                .with(new RetentionConfig(100, 1_000, 30, 30)));
+                .with(new RetentionConfig(100, 1_000, 30, 30))
+                .config());
     Await.until("the engine owns its database", () -> engine.role() == Engine.Role.OWNER);
     api =
         new ApiFixture(

@@ -1,7 +1,6 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.PaceConfig;
-import dev.queencell.broker.host.CpuGauge;
 
 /**
  * Decides how long the writer waits before its next commit. A commit costs far more than a request

@@ -2,6 +2,7 @@ package dev.queencell.broker.engine;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import dev.queencell.broker.EngineSetup;
 import dev.queencell.broker.deadletters.DeadLetters;
 import dev.queencell.broker.groups.Groups;
 import dev.queencell.broker.http.Page;
@@ -10,7 +11,6 @@ import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.broker.writer.Simulation;
 import dev.queencell.testsupport.Await;
@@ -107,9 +107,10 @@ final class EngineFixture implements AutoCloseable {
     }
     engine =
         OwnerEngine.open(
-            new EngineConfig(sessions, "http://127.0.0.1:1", tailCacheBytes, dedupBytes)
+            new EngineSetup(sessions, "http://127.0.0.1:1", tailCacheBytes, dedupBytes)
                 .with(retention)
-                .with(host));
+                .with(host)
+                .config());
     Await.until("the engine owns its database", () -> engine.role() == Engine.Role.OWNER);
   }
 

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.BrokerDatabase;
+import dev.queencell.broker.EngineSetup;
 import dev.queencell.broker.engine.EngineFixture.Got;
 import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.owner.OwnerEngine;
@@ -16,7 +17,6 @@ import dev.queencell.broker.store.FencedSession;
 import dev.queencell.broker.store.OwnershipLostException;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
@@ -366,10 +366,11 @@ class EngineRestartIT {
 
   private static OwnerEngine second() {
     return OwnerEngine.open(
-        new EngineConfig(
-            new Database(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()),
-            "http://127.0.0.1:2",
-            1 << 20,
-            1 << 20));
+        new EngineSetup(
+                new Database(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()),
+                "http://127.0.0.1:2",
+                1 << 20,
+                1 << 20)
+            .config());
   }
 }

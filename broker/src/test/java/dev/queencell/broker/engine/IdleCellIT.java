@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.management.OperatingSystemMXBean;
+import dev.queencell.broker.EngineSetup;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.PostgresServer;
 import java.lang.management.ManagementFactory;
@@ -42,13 +42,14 @@ class IdleCellIT {
     try (var postgres = PostgresServer.disposable();
         var engine =
             OwnerEngine.open(
-                new EngineConfig(
+                new EngineSetup(
                         new Database(
                             postgres.jdbcUrl("postgres"), PostgresServer.USER, postgres.password()),
                         "http://127.0.0.1:1",
                         1 << 20,
                         1 << 20)
-                    .with(host))) {
+                    .with(host)
+                    .config())) {
       Await.until("the engine owns", () -> engine.role() == Engine.Role.OWNER);
       fill(engine);
       host.skip(engine, Duration.ofMinutes(1));

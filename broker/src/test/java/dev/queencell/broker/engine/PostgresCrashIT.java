@@ -3,12 +3,12 @@ package dev.queencell.broker.engine;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.broker.EngineSetup;
 import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.PostgresServer;
 import java.util.ArrayList;
@@ -87,11 +87,13 @@ class PostgresCrashIT {
 
   private static OwnerEngine open(PostgresServer postgres) {
     return OwnerEngine.open(
-        new EngineConfig(
-            new Database(postgres.jdbcUrl("postgres"), PostgresServer.USER, postgres.password()),
-            "http://127.0.0.1:1",
-            1 << 20,
-            1 << 20));
+        new EngineSetup(
+                new Database(
+                    postgres.jdbcUrl("postgres"), PostgresServer.USER, postgres.password()),
+                "http://127.0.0.1:1",
+                1 << 20,
+                1 << 20)
+            .config());
   }
 
   /** What all messages of a tenant begin with. */

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.BrokerDatabase;
+import dev.queencell.broker.EngineSetup;
 import dev.queencell.broker.GatesFixture;
 import dev.queencell.broker.WireNeighbour;
 import dev.queencell.broker.crypto.PayloadCipher;
@@ -14,7 +15,6 @@ import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Database;
-import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.ByteArrayOutputStream;
@@ -77,12 +77,13 @@ class JsonTortureIT {
     var cipher = PayloadCipher.of(List.of("5a".repeat(32)));
     engine =
         OwnerEngine.open(
-            new EngineConfig(
+            new EngineSetup(
                     new Database(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()),
                     ApiFixture.OWN_URL,
                     8 << 20,
                     1 << 20)
-                .with(cipher));
+                .with(cipher)
+                .config());
     Await.until("the engine owns its database", () -> engine.role() == Engine.Role.OWNER);
     api =
         new ApiFixture(

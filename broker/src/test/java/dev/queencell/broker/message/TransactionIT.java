@@ -8,12 +8,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.BrokerDatabase;
+import dev.queencell.broker.EngineSetup;
 import dev.queencell.broker.WireClient;
 import dev.queencell.broker.WireClient.Message;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Database;
-import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
@@ -56,11 +56,12 @@ class TransactionIT {
     // Next to no memory for windows and segments: most of what is asked for must be read.
     engine =
         OwnerEngine.open(
-            new EngineConfig(
-                new Database(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()),
-                ApiFixture.OWN_URL,
-                4,
-                4));
+            new EngineSetup(
+                    new Database(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()),
+                    ApiFixture.OWN_URL,
+                    4,
+                    4)
+                .config());
     Await.until("the engine owns its database", () -> engine.role() == Engine.Role.OWNER);
   }
 

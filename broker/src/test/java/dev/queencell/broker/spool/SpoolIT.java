@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.BrokerDatabase;
+import dev.queencell.broker.EngineSetup;
 import dev.queencell.broker.FixtureEngine;
 import dev.queencell.broker.GatesFixture;
 import dev.queencell.broker.WireClient;
@@ -15,7 +16,6 @@ import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.SkippingHost;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Database;
-import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.PostgresServer;
@@ -99,12 +99,13 @@ class SpoolIT {
 
   private OwnerEngine open(String database) {
     return OwnerEngine.open(
-        new EngineConfig(
+        new EngineSetup(
                 new Database(postgres.jdbcUrl(database), PostgresServer.USER, postgres.password()),
                 ApiFixture.OWN_URL,
                 1 << 20,
                 1 << 20)
-            .with(host));
+            .with(host)
+            .config());
   }
 
   private void crash() {

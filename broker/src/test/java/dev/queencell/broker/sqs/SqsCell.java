@@ -1,6 +1,7 @@
 package dev.queencell.broker.sqs;
 
 import dev.queencell.broker.ApiFixture;
+import dev.queencell.broker.EngineSetup;
 import dev.queencell.broker.GatesFixture;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Engine;
@@ -86,10 +87,11 @@ final class SqsCell implements AutoCloseable {
 
   private EngineConfig config() {
     var address = new Database(database.jdbcUrl(), database.user(), database.password());
-    return new EngineConfig(address, ApiFixture.OWN_URL, 8 << 20, 8 << 20)
+    return new EngineSetup(address, ApiFixture.OWN_URL, 8 << 20, 8 << 20)
         .with(CIPHER)
         .with(clock)
-        .with(new RetentionConfig(100, 1_000, 30, 30));
+        .with(new RetentionConfig(100, 1_000, 30, 30))
+        .config();
   }
 
   /** Lets time pass, and wakes the writer so that it notices. */

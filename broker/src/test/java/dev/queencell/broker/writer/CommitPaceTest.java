@@ -8,7 +8,6 @@ import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PaceConfig;
 import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.host.Clock;
-import dev.queencell.broker.host.CpuGauge;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.FutureTask;

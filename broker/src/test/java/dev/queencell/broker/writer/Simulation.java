@@ -3,6 +3,7 @@ package dev.queencell.broker.writer;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.broker.EngineSetup;
 import dev.queencell.broker.engine.VirtualClock;
 import dev.queencell.broker.host.CpuGauge;
 import dev.queencell.broker.journal.Commit;
@@ -54,7 +55,7 @@ public final class Simulation implements AutoCloseable {
   private final SimulatedHost host;
   private final VirtualClock clock;
   private final FaultyStorage faults;
-  private final UnaryOperator<EngineConfig> settings;
+  private final UnaryOperator<EngineSetup> settings;
   private final long tailCacheBytes;
   private final long dedupBytes;
   private Listener listener = new Listener() {};
@@ -73,7 +74,7 @@ public final class Simulation implements AutoCloseable {
   private boolean stepping;
 
   public Simulation(
-      long seed, long tailCacheBytes, long dedupBytes, UnaryOperator<EngineConfig> settings) {
+      long seed, long tailCacheBytes, long dedupBytes, UnaryOperator<EngineSetup> settings) {
     this.tailCacheBytes = tailCacheBytes;
     this.dedupBytes = dedupBytes;
     this.settings = settings;
@@ -233,10 +234,10 @@ public final class Simulation implements AutoCloseable {
   }
 
   private void startBroker() {
-    var config = new EngineConfig(NO_DATABASE, "http://127.0.0.1:1", tailCacheBytes, dedupBytes);
+    var config = new EngineSetup(NO_DATABASE, "http://127.0.0.1:1", tailCacheBytes, dedupBytes);
     // Reads take no time, so that no tenant's reads are paced by a timer's thread.
     var shares = new Shares(Shares.ANSWER_BYTES, () -> 0);
-    broker = new SteppedOwner(settings.apply(config.with(host).with(shares)));
+    broker = new SteppedOwner(settings.apply(config.with(host).with(shares)).config());
     term = null;
     databaseBackNanos = clock.nanoTime();
   }

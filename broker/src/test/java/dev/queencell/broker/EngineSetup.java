@@ -1,0 +1,76 @@
+package dev.queencell.broker;
+
+import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.engine.PaceConfig;
+import dev.queencell.broker.host.Host;
+import dev.queencell.broker.journal.CommitWatch;
+import dev.queencell.broker.share.Shares;
+import dev.queencell.broker.store.Database;
+import dev.queencell.broker.writer.EngineConfig;
+import dev.queencell.broker.writer.RetentionConfig;
+
+/** Builds a test's engine settings; what a test does not name is as in a broker without a key. */
+public final class EngineSetup {
+  private final Database database;
+  private final String ownUrl;
+  private final long tailCacheBytes;
+  private final long dedupBytes;
+  private PayloadCipher cipher = PayloadCipher.NONE;
+  private RetentionConfig retention = RetentionConfig.DEFAULTS;
+  private CommitWatch watch = CommitWatch.NONE;
+  private PaceConfig pace = PaceConfig.DEFAULT;
+  private Shares shares = new Shares(Shares.ANSWER_BYTES);
+  private Host host = Host.system();
+
+  public EngineSetup(Database database, String ownUrl, long tailCacheBytes, long dedupBytes) {
+    this.database = database;
+    this.ownUrl = ownUrl;
+    this.tailCacheBytes = tailCacheBytes;
+    this.dedupBytes = dedupBytes;
+  }
+
+  public EngineSetup with(PayloadCipher other) {
+    cipher = other;
+    return this;
+  }
+
+  public EngineSetup with(RetentionConfig other) {
+    retention = other;
+    return this;
+  }
+
+  public EngineSetup with(CommitWatch other) {
+    watch = other;
+    return this;
+  }
+
+  public EngineSetup with(PaceConfig other) {
+    pace = other;
+    return this;
+  }
+
+  public EngineSetup with(Shares other) {
+    shares = other;
+    return this;
+  }
+
+  public EngineSetup with(Host other) {
+    host = other;
+    return this;
+  }
+
+  public EngineConfig config() {
+    return new EngineConfig(
+        database,
+        ownUrl,
+        tailCacheBytes,
+        dedupBytes,
+        cipher,
+        retention,
+        watch,
+        Runnable::run,
+        pace,
+        shares,
+        host);
+  }
+}
