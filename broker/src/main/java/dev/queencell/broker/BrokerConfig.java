@@ -173,6 +173,8 @@ record BrokerConfig(
   }
 
   private static PaceConfig pace(Settings settings) {
+    // Accepted and without effect: the pauses between commits don't depend on the cell's load.
+    settings.integer("QUEENCELL_COMMIT_LOAD_PERCENT", 0, 0, 100);
     return PaceConfig.of(
         settings.integer("QUEENCELL_COMMIT_CPU_PERCENT", PaceConfig.PERCENT_DEFAULT, 1, 100),
         settings.integer(
@@ -180,8 +182,7 @@ record BrokerConfig(
         settings.integer(
             "QUEENCELL_POLL_HOLD_MS", PaceConfig.POLL_HOLD_MS_DEFAULT, 0, POLL_HOLD_MS_MAX),
         settings.integer(
-            "QUEENCELL_PUSH_HOLD_MS", PaceConfig.PUSH_HOLD_MS_DEFAULT, 0, PUSH_HOLD_MS_MAX),
-        settings.integer("QUEENCELL_COMMIT_LOAD_PERCENT", PaceConfig.LOAD_PERCENT_DEFAULT, 0, 100));
+            "QUEENCELL_PUSH_HOLD_MS", PaceConfig.PUSH_HOLD_MS_DEFAULT, 0, PUSH_HOLD_MS_MAX));
   }
 
   /** A key that can't be used ends the start: storing plain text instead would go unnoticed. */

@@ -70,15 +70,6 @@ final class KernelCpuGauge implements CpuGauge {
     }
   }
 
-  /**
-   * Shares of the time between two readings; NaN where the kernel does not tell.
-   *
-   * @param cap of the most used cap; 0 without a cap
-   * @param machine of the CPUs that the broker may run on
-   * @param waited that the reading thread waited for a CPU
-   */
-  private record Use(double cap, double machine, double waited, double brokerCpus) {}
-
   private final Path root;
   private final LongSupplier nanoTime;
   private final LongSupplier brokerMicros;
@@ -107,21 +98,6 @@ final class KernelCpuGauge implements CpuGauge {
 
   @Override
   public boolean wasFull() {
-    var use = read();
-    boolean lacksCpu = Double.isNaN(use.waited) || use.waited >= WAIT_SHARE_FULL;
-    return use.cap >= CAP_SHARE_FULL
-        || (lacksCpu && use.machine > MACHINE_SHARE_FULL && use.brokerCpus >= BROKER_CPUS_MIN);
-  }
-
-  @Override
-  public double load() {
-    var use = read();
-    // A cell without a cap may be confined to some of the machine's CPUs, and have filled those.
-    boolean queues = use.cap == 0 && use.waited >= WAIT_SHARE_FULL;
-    return queues || Double.isNaN(use.machine) ? 1 : Math.max(use.cap, use.machine);
-  }
-
-  private Use read() {
     if (groups == null) {
       groups = findGroups();
     }
@@ -130,17 +106,19 @@ final class KernelCpuGauge implements CpuGauge {
     readAtNanos = now;
     long broker = brokerMicros.getAsLong();
     double waitedMicros = number(words(root.resolve("proc/thread-self/schedstat")), 1) / 1_000;
-    var use =
-        new Use(
-            capShare(passedMicros),
-            machineShare(),
-            (waitedMicros - waitedMicrosBefore) / passedMicros,
-            (broker - brokerMicrosBefore) / passedMicros);
+    // Shares of the time since the last reading; NaN where the kernel does not tell.
+    double cap = capShare(passedMicros);
+    double machine = machineShare();
+    double waited = (waitedMicros - waitedMicrosBefore) / passedMicros;
+    double brokerCpus = (broker - brokerMicrosBefore) / passedMicros;
     waitedMicrosBefore = waitedMicros;
     brokerMicrosBefore = broker;
-    return use;
+    boolean lacksCpu = Double.isNaN(waited) || waited >= WAIT_SHARE_FULL;
+    return cap >= CAP_SHARE_FULL
+        || (lacksCpu && machine > MACHINE_SHARE_FULL && brokerCpus >= BROKER_CPUS_MIN);
   }
 
+  /** The used share of the most used cap; 0 without a cap. */
   private double capShare(double passedMicros) {
     double highest = 0;
     for (var group : groups) {

@@ -7,9 +7,6 @@ import dev.queencell.broker.engine.PaceConfig;
  * in it, so under steady traffic the writer lets requests gather until commits take no more than a
  * share of the cell's CPU.
  *
- * <p>Waiting saves CPU at the cost of latency, so the longest wait follows the cell's load: it
- * shrinks to nothing while the load is below its aim, and grows back while the load is above.
- *
  * <p>The writer does not wait after a quiet moment, which leaves credit for a run of commits. It
  * also stops waiting when nothing gathers, since every client then waits for an answer before it
  * sends more. The {@link Inbox} ends a wait early for pressing work. Used by the writer's thread.
@@ -25,30 +22,13 @@ final class CommitPace {
   private static final long BREAK_NANOS = 250_000_000;
   private static final int WELL_SHARED_REQUESTS = 8;
 
-  /** The kernel's period for a cap on CPU. */
-  private static final long GAUGE_INTERVAL_NANOS = 100_000_000;
-
-  /** From this share of the way between the aim and a full cell, waits are whole at once. */
-  private static final double NEARLY_FULL = 0.7;
-
-  /** A wait that spare CPU has cut below this often gathers nothing, whoever the clients are. */
-  private static final long TELLING_WAIT_NANOS_MIN = 1_000_000;
-
   private final PaceConfig budget;
-  private final CpuGauge gauge;
-  private long gaugedNanos;
-
-  /** The share of the longest wait that the cell's load calls for, from 0 to 1. */
-  private double pressure = 1;
-
   private long dueNanos;
   private long breakEndNanos;
   private int futileWaits;
 
-  CommitPace(PaceConfig budget, CpuGauge gauge, long nanoTime) {
+  CommitPace(PaceConfig budget, long nanoTime) {
     this.budget = budget;
-    this.gauge = gauge;
-    this.gaugedNanos = nanoTime;
     this.dueNanos = nanoTime - CREDIT_NANOS;
     this.breakEndNanos = nanoTime;
   }
@@ -61,25 +41,8 @@ final class CommitPace {
     long tookNanos = endNanos - startNanos;
     long owedBefore = Math.max(dueNanos - startNanos, -CREDIT_NANOS);
     long owed = owedBefore + (long) (tookNanos / budget.cpus()) - tookNanos;
-    // A cell that stays within the budget never waits, and need not read its gauge.
-    if (owed > 0) {
-      followLoad(endNanos);
-    }
     boolean wellShared = requests >= WELL_SHARED_REQUESTS && messages <= requests;
-    dueNanos = endNanos + Math.min(owed, waitNanosMax() / (wellShared ? 2 : 1));
-  }
-
-  private void followLoad(long nanoTime) {
-    if (budget.load() > 0 && nanoTime - gaugedNanos >= GAUGE_INTERVAL_NANOS) {
-      gaugedNanos = nanoTime;
-      double excess = gauge.load() - budget.load();
-      boolean nearlyFull = excess >= NEARLY_FULL * (1 - budget.load());
-      pressure = nearlyFull ? 1 : Math.clamp(pressure + excess, 0, 1);
-    }
-  }
-
-  private long waitNanosMax() {
-    return (long) (pressure * budget.waitMsMax() * 1_000_000);
+    dueNanos = endNanos + Math.min(owed, budget.waitMsMax() * 1_000_000L / (wellShared ? 2 : 1));
   }
 
   /** How long the next commit waits from now on. */
@@ -94,9 +57,6 @@ final class CommitPace {
    * @param lastWriteNanos when the last push or acknowledgement came
    */
   void waited(long startNanos, long endNanos, int works, long lastWriteNanos) {
-    if (pressure < 1 && endNanos - startNanos < TELLING_WAIT_NANOS_MIN) {
-      return;
-    }
     if (works > 1 && endNanos - lastWriteNanos < (endNanos - startNanos) / 2) {
       futileWaits = 0;
     } else if (works > 0 && ++futileWaits == FUTILE_WAITS_MAX) {

@@ -87,7 +87,7 @@ final class Writer {
     this.term = term;
     this.clock = config.clock();
     this.journal = journal;
-    this.pace = new CommitPace(config.pace(), config.host().newCpuGauge(), clock.nanoTime());
+    this.pace = new CommitPace(config.pace(), clock.nanoTime());
     this.messageClock = messageClock;
     this.counters = term.counters;
     this.queues = term.queues;

@@ -40,7 +40,7 @@ final class BusyCell implements AutoCloseable {
   private long gaugedAtNanos;
 
   BusyCell(int pushHoldMs) {
-    var pace = new PaceConfig(1, 0, 0, pushHoldMs, 0);
+    var pace = new PaceConfig(1, 0, 0, pushHoldMs);
     simulation = new Simulation(1, 64 << 20, 1 << 20, config -> config.with(pace));
     simulation.gaugeCpu(
         () -> {

@@ -99,43 +99,12 @@ class KernelCpuGaugeTest {
     }
   }
 
-  @Test
-  void theLoadIsThatOfTheCapOrOfTheMachineWhicheverIsHigher() throws IOException {
-    write("proc/self/cgroup", "0::/");
-    write("sys/fs/cgroup/cgroup.controllers", "cpu");
-    write("sys/fs/cgroup/cpu.max", "100000 100000");
-    write("sys/fs/cgroup/cpu.stat", "usage_usec 0");
-    assertEquals(1, loadASecondLater("cpu  0 0 0 0 0 0 0 0"), "the first reading");
-    write("sys/fs/cgroup/cpu.stat", "usage_usec 500000");
-    assertEquals(0.5, loadASecondLater("cpu  100 0 0 300 0 0 0 0"));
-    write("sys/fs/cgroup/cpu.stat", "usage_usec 1000000");
-    assertEquals(0.75, loadASecondLater("cpu  400 0 0 400 0 0 0 0"));
-  }
-
-  @Test
-  void noCpuIsSpareForAThreadThatWaitsForOneOrWhereTheKernelDoesNotTell() throws IOException {
-    loadASecondLater("cpu  0 0 0 0 0 0 0 0");
-    assertEquals(1, loadASecondLater("cpu  100 0 0 300 0 0 0 0"));
-    waitNanosPerSecond = 0;
-    assertEquals(0.25, loadASecondLater("cpu  200 0 0 600 0 0 0 0"));
-    assertEquals(1, loadASecondLater(""));
-  }
-
-  private double loadASecondLater(String machine) throws IOException {
-    passASecond("proc/stat", machine);
-    return gauge.load();
-  }
-
   private boolean aSecondLater(String file, String text) throws IOException {
-    passASecond(file, text);
-    return gauge.wasFull();
-  }
-
-  private void passASecond(String file, String text) throws IOException {
     nanoTime += 1_000_000_000;
     waitedNanos += waitNanosPerSecond;
     write("proc/thread-self/schedstat", "1 " + waitedNanos + " 1");
     write(file, text);
+    return gauge.wasFull();
   }
 
   private void write(String file, String text) throws IOException {

@@ -20,9 +20,8 @@ class CommitPaceTest {
   private static final long COMMIT = MS / 4;
   private static final UUID TENANT = UUID.randomUUID();
 
-  private CommitPace pace = new CommitPace(new PaceConfig(0.1, 4, 0), () -> false, 0);
+  private CommitPace pace = new CommitPace(new PaceConfig(0.1, 4, 0), 0);
   private long now;
-  private double load;
 
   /** Commits and waits as asked, while so many works come up to the end of each wait. */
   private long waitedFor(int commits, long commitNanos, int works) {
@@ -69,7 +68,7 @@ class CommitPaceTest {
 
   @Test
   void aLongestWaitOfZeroTurnsPacingOff() {
-    pace = new CommitPace(new PaceConfig(0.1, 0, 0), () -> false, 0);
+    pace = new CommitPace(new PaceConfig(0.1, 0, 0), 0);
     assertEquals(0, waitedFor(1_000, COMMIT, 5));
   }
 
@@ -87,73 +86,6 @@ class CommitPaceTest {
     }
     now = 4 * MS;
     assertEquals(0, waitedFor(100, COMMIT, 10));
-  }
-
-  private void followTheLoadUpTo(double aim) {
-    var gauge =
-        new CpuGauge() {
-          @Override
-          public boolean wasFull() {
-            return load >= 1;
-          }
-
-          @Override
-          public double load() {
-            return load;
-          }
-        };
-    pace = new CommitPace(new PaceConfig(0.1, 4, 0, 0, aim), gauge, now);
-  }
-
-  /** Commits for so long, while company comes up to the end of each wait. */
-  private void commitFor(long nanos) {
-    for (long end = now + nanos; now < end; ) {
-      waitedFor(1, COMMIT, 5);
-    }
-  }
-
-  @Test
-  void aCellWithCpuToSpareStopsWaiting() {
-    followTheLoadUpTo(0.8);
-    load = 0.5;
-    commitFor(500 * MS);
-    assertEquals(0, waitedFor(1_000, COMMIT, 5));
-  }
-
-  @Test
-  void aCellThatFillsHasItsWholeWaitsBackAfterOneReading() {
-    followTheLoadUpTo(0.8);
-    commitFor(500 * MS);
-    load = 0.97;
-    commitFor(101 * MS);
-    assertEquals(9 * COMMIT, waitedFor(1, COMMIT, 5));
-  }
-
-  @Test
-  void theWaitSettlesWhereTheLoadMeetsItsAim() {
-    followTheLoadUpTo(0.8);
-    long wait = 0;
-    while (now < 5_000 * MS) {
-      wait = waitedFor(1, COMMIT, 5);
-      load = 0.6 + 0.3 * COMMIT / (COMMIT + wait / 2.0);
-    }
-    assertEquals(COMMIT, (double) wait, COMMIT / 100.0);
-  }
-
-  @Test
-  void waitsThatSpareCpuHasCutShortDoNotCountAsFutile() {
-    followTheLoadUpTo(0.875);
-    commitFor(150 * MS);
-    load = 0.875;
-    commitFor(100 * MS);
-    assertEquals(100 * MS / 2, waitedFor(100, COMMIT, 1));
-  }
-
-  @Test
-  void anAimOfZeroTakesNoNoticeOfSpareCpu() {
-    followTheLoadUpTo(0);
-    commitFor(500 * MS);
-    assertEquals(9 * COMMIT, waitedFor(1, COMMIT, 5));
   }
 
   @Test
@@ -174,7 +106,7 @@ class CommitPaceTest {
   private static void assertEndsAPause(WorkKind kind, int works) throws Exception {
     long start = System.nanoTime();
     long hour = 3_600_000 * MS;
-    var endless = new CommitPace(new PaceConfig(1e-9, 3_600_000, 0), () -> false, start);
+    var endless = new CommitPace(new PaceConfig(1e-9, 3_600_000, 0), start);
     endless.committed(start, start + MS, 1, 1);
     var inbox = new Inbox(Clock.system(), new WorkMeters(), _ -> {});
     inbox.expedite(Set.of(TENANT), start + hour);
