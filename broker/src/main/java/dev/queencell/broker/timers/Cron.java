@@ -1,0 +1,215 @@
+package dev.queencell.broker.timers;
+
+import com.cronutils.model.CronType;
+import com.cronutils.model.definition.CronDefinitionBuilder;
+import com.cronutils.model.field.CronField;
+import com.cronutils.model.field.CronFieldName;
+import com.cronutils.model.time.generator.FieldValueGeneratorFactory;
+import com.cronutils.parser.CronParser;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
+import java.time.temporal.ChronoUnit;
+import java.util.Locale;
+import java.util.regex.Pattern;
+
+/**
+ * A cron expression of five fields in a time zone. The library cron-utils reads the expression;
+ * each field is kept as a set of bits, so that a run needs no parser. Times are seconds since the
+ * epoch.
+ *
+ * <p>Days and summer time follow cron(8). A field that begins with {@code *} is unrestricted. Two
+ * restricted day fields mean either. An expression with a restricted minute and hour names fixed
+ * times: one that summer time skips runs at the end of the gap, and one that is repeated runs only
+ * the first time. Any other expression follows the clock.
+ *
+ * @param expression with single blanks, as its tenant spelled it
+ * @param weekdays bit 0 is Sunday
+ */
+record Cron(
+    String expression,
+    String timeZone,
+    long minutes,
+    long hours,
+    long days,
+    long months,
+    long weekdays,
+    boolean eitherDay,
+    boolean fixedTimes) {
+  static final long NEVER = Long.MAX_VALUE;
+
+  /** A 29 February falls on a given weekday at least once in 40 years. */
+  private static final int SEARCH_YEARS = 41;
+
+  private static final long DAY_SECONDS = 86_400;
+
+  /** The library also takes syntax of its own, and ignores what follows a second slash. */
+  private static final Pattern PART = Pattern.compile("(\\*|\\w+(-\\w+)?)(/\\d+)?");
+
+  private static final CronParser PARSER =
+      new CronParser(CronDefinitionBuilder.instanceDefinitionFor(CronType.UNIX));
+
+  /**
+   * The runs that are due together.
+   *
+   * @param last the planned time of the latest
+   */
+  record Due(long count, long last) {}
+
+  /**
+   * Reads an expression.
+   *
+   * @throws IllegalArgumentException with a text for the tenant
+   */
+  static Cron parse(String text, ZoneId zone) {
+    var fields = text.strip().split("\\s+");
+    if (fields.length != 5) {
+      throw new IllegalArgumentException(
+          "must have five fields: minute, hour, day of the month, month and day of the week");
+    }
+    for (var part : String.join(",", fields).split(",", -1)) {
+      if (!PART.matcher(part).matches()) {
+        throw new IllegalArgumentException(
+            "has the part '%s'; a part is *, a value or a range, with /step if needed"
+                .formatted(part));
+      }
+    }
+    var expression = String.join(" ", fields);
+    var parsed = parsed(expression);
+    long weekdays = bits(parsed.retrieve(CronFieldName.DAY_OF_WEEK));
+    return new Cron(
+        expression,
+        zone.getId(),
+        bits(parsed.retrieve(CronFieldName.MINUTE)),
+        bits(parsed.retrieve(CronFieldName.HOUR)),
+        bits(parsed.retrieve(CronFieldName.DAY_OF_MONTH)),
+        bits(parsed.retrieve(CronFieldName.MONTH)),
+        (weekdays | weekdays >> 7) & 0x7F,
+        !fields[2].startsWith("*") && !fields[4].startsWith("*"),
+        !fields[0].startsWith("*") && !fields[1].startsWith("*"));
+  }
+
+  private static com.cronutils.model.Cron parsed(String expression) {
+    try {
+      // The library reads SUN as 7, which can't begin a range.
+      return PARSER.parse(expression.toUpperCase(Locale.ROOT).replace("SUN-", "0-"));
+    } catch (IllegalArgumentException e) {
+      var cause = e.getCause() == null ? e : e.getCause();
+      throw new IllegalArgumentException("is no cron expression: " + cause.getMessage(), e);
+    }
+  }
+
+  private static long bits(CronField field) {
+    var values = FieldValueGeneratorFactory.forCronField(field);
+    var range = field.getConstraints();
+    long bits = 0;
+    for (int value = range.getStartRange(); value <= range.getEndRange(); value++) {
+      bits |= values.isMatch(value) ? 1L << value : 0;
+    }
+    return bits;
+  }
+
+  /** Whether another expression names the same times, however it is spelled. */
+  boolean runsLike(Cron other) {
+    return other.equals(
+        new Cron(
+            other.expression,
+            timeZone,
+            minutes,
+            hours,
+            days,
+            months,
+            weekdays,
+            eitherDay,
+            fixedTimes));
+  }
+
+  /** The first run after a time, or {@link #NEVER}. */
+  long next(long afterSeconds) {
+    var rules = ZoneId.of(timeZone).getRules();
+    var at = Instant.ofEpochSecond(afterSeconds);
+    var offset = rules.getOffset(at);
+    var from = LocalDateTime.ofEpochSecond(afterSeconds + 60, 0, offset);
+    var end = from.plusYears(SEARCH_YEARS);
+    // Each round searches the time up to the zone's next change of its offset.
+    while (from.isBefore(end)) {
+      var repeated = fixedTimes ? rules.getTransition(from) : null;
+      if (repeated != null && repeated.isOverlap() && offset.equals(repeated.getOffsetAfter())) {
+        from = repeated.getDateTimeBefore();
+      }
+      var change = rules.nextTransition(at);
+      var found = firstMatch(from, change == null ? end : change.getDateTimeBefore());
+      if (found != null || change == null) {
+        return found == null ? NEVER : found.toEpochSecond(offset);
+      }
+      from = change.getDateTimeAfter();
+      if (fixedTimes && firstMatch(change.getDateTimeBefore(), from) != null) {
+        return change.toEpochSecond();
+      }
+      at = change.getInstant();
+      offset = change.getOffsetAfter();
+    }
+    return NEVER;
+  }
+
+  /** The first matching minute from one local time to before another; null for none. */
+  private LocalDateTime firstMatch(LocalDateTime from, LocalDateTime until) {
+    var time = from.truncatedTo(ChronoUnit.MINUTES);
+    while (time.isBefore(until)) {
+      if (!has(months, time.getMonthValue())) {
+        time = time.toLocalDate().withDayOfMonth(1).plusMonths(1).atStartOfDay();
+      } else if (!runsOn(time.toLocalDate())) {
+        time = time.toLocalDate().plusDays(1).atStartOfDay();
+      } else if (!has(hours, time.getHour()) || minutes >>> time.getMinute() == 0) {
+        time = time.withMinute(0).plusHours(1);
+      } else if (!has(minutes, time.getMinute())) {
+        time = time.plusMinutes(Long.numberOfTrailingZeros(minutes >>> time.getMinute()));
+      } else {
+        return time;
+      }
+    }
+    return null;
+  }
+
+  private boolean runsOn(LocalDate date) {
+    boolean byDay = has(days, date.getDayOfMonth());
+    boolean byWeekday = has(weekdays, date.getDayOfWeek().getValue() % 7);
+    return eitherDay ? byDay || byWeekday : byDay && byWeekday;
+  }
+
+  private static boolean has(long bits, int value) {
+    return (bits >>> value & 1) != 0;
+  }
+
+  /**
+   * The runs from a planned one up to a time. An ordinary day takes one step, whatever its runs.
+   */
+  Due due(long plannedSeconds, long untilSeconds) {
+    var rules = ZoneId.of(timeZone).getRules();
+    long firstOfDay = secondOfDay(Long.lowestOneBit(hours), Long.lowestOneBit(minutes));
+    long lastOfDay = secondOfDay(Long.highestOneBit(hours), Long.highestOneBit(minutes));
+    var due = new Due(0, plannedSeconds);
+    for (long run = plannedSeconds; run <= untilSeconds; run = next(due.last)) {
+      var at = Instant.ofEpochSecond(run);
+      var offset = rules.getOffset(at);
+      var change = rules.nextTransition(at.minusSeconds(DAY_SECONDS));
+      boolean isWholeDay =
+          run + DAY_SECONDS <= untilSeconds
+              && Math.floorMod(run + offset.getTotalSeconds(), DAY_SECONDS) == firstOfDay
+              && (change == null || change.toEpochSecond() > run + DAY_SECONDS);
+      due =
+          isWholeDay
+              ? new Due(
+                  due.count + (long) Long.bitCount(hours) * Long.bitCount(minutes),
+                  run + lastOfDay - firstOfDay)
+              : new Due(due.count + 1, run);
+    }
+    return due;
+  }
+
+  private static long secondOfDay(long hourBit, long minuteBit) {
+    return Long.numberOfTrailingZeros(hourBit) * 3_600L
+        + Long.numberOfTrailingZeros(minuteBit) * 60L;
+  }
+}
