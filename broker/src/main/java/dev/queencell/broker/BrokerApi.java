@@ -55,6 +55,7 @@ import dev.queencell.broker.system.ApiDocument;
 import dev.queencell.broker.system.MetricsPages;
 import dev.queencell.broker.system.StatusRoutes;
 import dev.queencell.broker.system.SystemRoutes;
+import dev.queencell.broker.timers.Schedules;
 import dev.queencell.broker.timers.TimerFiring;
 import dev.queencell.broker.timers.TimerRoutes;
 import dev.queencell.broker.traces.TraceRoutes;
@@ -130,7 +131,9 @@ public final class BrokerApi implements AutoCloseable {
     firing.measure(meters);
     ephemeral.measure(meters);
     var async = new AsyncMessages(engine, messages, tenancy, bodies, refusals, pops);
-    var actions = new Actions(engine, new SqsCalls(calls), gates.maintenance(), gates.cipher());
+    var actions =
+        new Actions(
+            engine, new SqsCalls(calls), new Schedules(store), gates.maintenance(), gates.cipher());
     var sqs = new SqsFront(engine, actions, gates.access(), tenancy, bodies, refusals);
     Consumer<RoutesConfig> all =
         routes -> {
@@ -218,8 +221,10 @@ public final class BrokerApi implements AutoCloseable {
       Analytics analytics) {
     new ConfigureRoute(api.engine()).register(api);
     new QueueRoutes(api.engine(), store::bytesOf, calls::sumsOf).register(api);
-    new QueueRemovals(api.engine(), new QueueCalls(calls), new DeletedNames(calls)).register(api);
-    new InventoryRoutes(calls).register(api);
+    var schedules = new Schedules(store);
+    new QueueRemovals(api.engine(), new QueueCalls(calls), new DeletedNames(calls), schedules)
+        .register(api);
+    new InventoryRoutes(calls, schedules).register(api);
     new DeadLetterRoutes(new DeadLetters(calls), gates.maintenance(), gates.cipher()).register(api);
     new ReplayRoutes(replays).register(api);
     new BrowseRoutes(calls, gates.cipher()).register(api);

@@ -71,6 +71,7 @@ class BrokerArchitectureTest {
                       "json",
                       "auth",
                       "maintenance",
+                      "timers",
                       "writer",
                       "engine",
                       "crypto",
@@ -82,7 +83,7 @@ class BrokerArchitectureTest {
               Map.entry("writer", List.of("rule", "journal", "engine", "crypto", "store")),
               Map.entry("rule", List.of("engine", "store")),
               Map.entry("retention", List.of("writer", "engine", "store")),
-              Map.entry("queues", List.of("http", "json", "writer", "engine", "store")),
+              Map.entry("queues", List.of("http", "json", "timers", "writer", "engine", "store")),
               Map.entry(
                   "groups",
                   List.of("http", "json", "maintenance", "writer", "rule", "engine", "store")),

@@ -163,6 +163,32 @@ class TimersIT {
             .status());
   }
 
+  /** A schedule of the queue {@code q} that runs at each new year. */
+  private static String yearly(String key, String more) {
+    return "{'op':'schedule','queue':'q','timerKey':'%s','cron':'0 0 1 1 *','payload':'Ingi'%s}"
+        .formatted(key, more);
+  }
+
+  @Test
+  void aScheduleShowsItsRunsAndGoesWithItsQueueWhileATimerStays() {
+    var made = timers(yearly("s", ",'timeZone':'Asia/Tokyo'"), schedule("t", 600_000, "x")).get(0);
+    var first = Instant.parse(made.get("nextRuns").get(0).asString());
+    assertEquals("-12-31T15:00:00Z", first.toString().substring(4));
+    assertEquals(
+        "s:" + first + " Asia/Tokyo once allow 0 0 null",
+        fields(made, "txn", "timeZone", "missed", "overlap", "jitterSeconds", "runs", "lastRunAt"));
+    assertEquals(3, made.get("nextRuns").size());
+    assertEquals(made.get("nextRuns"), client.get("timers/q/s").get("nextRuns"));
+    assertEquals("0 0 1 1 *", fields(client.get("timers/q").get("rows").get(0), "cron"));
+    assertFalse(client.get("timers/q/t").has("cron"));
+
+    assertEquals("true", fields(client.delete("resources/queues/q"), "deleted"));
+    assertEquals("t", each(client.get("timers/q").get("rows"), "timerKey"));
+    assertEquals(1, cell.rows(client, "attributes LIKE '{\"schedules\":0,%'"));
+    assertEquals("true", fields(client.delete("system/state"), "complete"));
+    assertEquals(0, cell.rows(client, "true"));
+  }
+
   @Test
   void queuesAndTheirTimersAreListedNextDueFirst() {
     timers(schedule("a", 900_000, "x"), schedule("b:1", 700_000, "x"), schedule("c", 800_000, "x"));
@@ -190,6 +216,16 @@ class TimersIT {
         "'txn':null",
         "'delayMs':null",
         "'op':'fire'",
+        "'cron':''",
+        "'cron':5",
+        "'cron':'* * * *'",
+        "'cron':'61 * * * *'",
+        "'cron':'0 0 30 2 *'",
+        "'cron':'* * * * *','timeZone':'+01:00'",
+        "'cron':'* * * * *','missed':'all'",
+        "'cron':'* * * * *','overlap':true",
+        "'cron':'* * * * *','jitterSeconds':86401",
+        "'cron':'* * * * *','jitterSeconds':-1",
         "'timerKey':'first'"
       })
   void aWrongOperationRefusesTheWholeCall(String wrong) {

@@ -1,8 +1,8 @@
 package dev.queencell.api.plan;
 
 /**
- * The headers in which a proxy tells a broker the terms for a tenant's new queues and partitions.
- * They come with every request that may make one.
+ * The headers in which a proxy tells a broker the terms for a tenant's new queues, partitions and
+ * schedules. They come with every request that may make one.
  */
 public final class PlanHeaders {
   /**
@@ -12,6 +12,9 @@ public final class PlanHeaders {
 
   /** {@link PlanLimit#MAX_PARTITIONS_PER_QUEUE}; missing while no such cap is enforced. */
   public static final String PARTITIONS_MAX = "x-queen-max-partitions";
+
+  /** The plan's {@code max_schedules}; missing while no such cap is enforced. */
+  public static final String SCHEDULES_MAX = "x-queen-max-schedules";
 
   /** The code of the plan, which labels the tenant's series of metrics. */
   public static final String CODE = "x-queen-plan";

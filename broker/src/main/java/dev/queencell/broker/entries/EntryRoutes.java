@@ -29,11 +29,13 @@ public record EntryRoutes(EntryStore store, Maintenance maintenance, Predicate<U
   private static final int DELETED_MAX = 5_000;
 
   /**
-   * Timers go first, since they make queues; queries go before the state that their cycles write.
+   * Timers go first, since they make queues and change the totals of schedules; queries go before
+   * the state that their cycles write.
    */
   private static final List<EntryKey.Kind> DELETION_ORDER =
       List.of(
           EntryKey.Kind.TIMER,
+          EntryKey.Kind.SCHEDULES,
           EntryKey.Kind.QUERY,
           EntryKey.Kind.STREAM,
           EntryKey.Kind.KV,

@@ -54,7 +54,11 @@ public final class EntryStore {
     this.cipher = cipher;
   }
 
-  /** Runs a rider and returns once its changes are durable; false when the rider has refused. */
+  /**
+   * Runs a rider and returns once its changes are durable; false when the rider has refused.
+   *
+   * @param tenant whose turn it takes; null: the broker's own
+   */
   public boolean ride(UUID tenant, Rider rider) {
     return transactions.ride(tenant, rider);
   }
@@ -97,7 +101,8 @@ public final class EntryStore {
         .sum();
   }
 
-  private EntrySum sum(UUID tenant, EntryKey.Kind kind) {
+  /** The entries of a tenant and a kind; of all tenants for null, and none between terms. */
+  public EntrySum sum(UUID tenant, EntryKey.Kind kind) {
     return Optional.ofNullable(calls.termNow())
         .map(term -> new EntryCalls(term).sum(tenant, kind))
         .orElse(EntrySum.NONE);
@@ -182,6 +187,13 @@ public final class EntryStore {
         afterMicros,
         after.key(),
         rowsMax);
+  }
+
+  /** The keys of a queue's schedules that follow a key. Reads the timers between them too. */
+  public List<EntryKey> scheduleKeys(EntryKey after, int rowsMax) {
+    Tx.Row<EntryKey> key =
+        row -> new EntryKey(after.tenant(), after.kind(), after.space(), row.getString(1));
+    return list("entries/schedule_keys", key, after.tenant(), after.space(), after.key(), rowsMax);
   }
 
   /**

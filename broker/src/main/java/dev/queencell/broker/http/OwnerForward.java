@@ -71,7 +71,8 @@ public record OwnerForward(
           OpenLimit.HEADER,
           PlanHeaders.CODE,
           PlanHeaders.DEFAULT_RETENTION_SECONDS,
-          PlanHeaders.PARTITIONS_MAX);
+          PlanHeaders.PARTITIONS_MAX,
+          PlanHeaders.SCHEDULES_MAX);
   private static final List<String> RESPONSE_HEADERS =
       List.of(
           "Content-Type",

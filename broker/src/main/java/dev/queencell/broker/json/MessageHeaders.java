@@ -5,6 +5,7 @@ import dev.queencell.broker.store.Slice;
 import dev.queencell.http.TraceContext;
 import java.util.Arrays;
 import java.util.HashSet;
+import java.util.SequencedMap;
 import java.util.Set;
 
 /**
@@ -58,6 +59,21 @@ public final class MessageHeaders {
     if (trace != null && !trace.state().isEmpty()) {
       result.addText(TraceContext.STATE, trace.state());
     }
+    return result.text();
+  }
+
+  /** The broker's own headers, and behind them as many of some stored headers as fit. */
+  public static Slice prepended(SequencedMap<String, String> own, Slice stored) {
+    var result = new MessageHeaders();
+    own.forEach(result::addText);
+    if (areIncomplete(stored)) {
+      var scan = new BodyScan(stored);
+      scan.open();
+      scan.nextName();
+      result.dropped = Integer.parseInt(scan.text(null));
+    }
+    result.addAll(stored, true);
+    result.addAll(stored, false);
     return result.text();
   }
 

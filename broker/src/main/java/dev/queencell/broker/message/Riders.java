@@ -28,9 +28,10 @@ final class Riders implements AutoCloseable {
       Maintenance maintenance,
       UUID tenant,
       Slice producer,
+      int schedulesMax,
       TransactionBody body) {
 
-    timers = new TimerBatch(tenant, producer, body.timers());
+    timers = new TimerBatch(tenant, producer, schedulesMax, body.timers());
     firstIndex = body.operations().size();
     if (!body.kv().isEmpty() && maintenance.paused(Switches.Kind.KV)) {
       throw paused("kv");

@@ -1,5 +1,6 @@
 package dev.queencell.broker.message;
 
+import dev.queencell.broker.engine.ScheduleLimit;
 import dev.queencell.broker.engine.Transactions;
 import dev.queencell.broker.engine.Transactions.Ack;
 import dev.queencell.broker.engine.Transactions.Operation;
@@ -70,7 +71,8 @@ public final class TransactionRoutes {
               body.bytes(), producer, TraceContext.ofRequest(ApiRequest.headersOf(ctx)));
 
       var request = new Transactions.Request(tenant, parsed.operations(), parsed.requiredLeases());
-      try (var riders = new Riders(store, maintenance, tenant, producer, parsed)) {
+      int schedulesMax = ScheduleLimit.of(ctx::header);
+      try (var riders = new Riders(store, maintenance, tenant, producer, schedulesMax, parsed)) {
         var outcome = transactions.execute(request, riders.all());
         if (outcome.reason() == null) {
           Answer.send(ctx, 200, document(parsed, outcome, Payer.as(tenant, riders::results)));

@@ -1,6 +1,7 @@
 package dev.queencell.broker.queues;
 
 import dev.queencell.api.plan.PlanHeaders;
+import dev.queencell.api.plan.ScheduledRuns;
 import dev.queencell.broker.engine.Inventory;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
@@ -9,17 +10,19 @@ import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.http.Uuids;
+import dev.queencell.broker.timers.Schedules;
 import dev.queencell.broker.writer.GroupCalls;
 import dev.queencell.broker.writer.QueueCalls;
 import dev.queencell.broker.writer.WriterCalls;
-import dev.queencell.platform.HttpProblem;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 
 /**
  * {@code /internal/api/inventory}: the queues and stored bytes of many tenants in one call, and
- * whose have changed. A proxy asks, in no tenant's name. Thread-safe.
+ * whose have changed. A proxy asks, in no tenant's name. The same call tells which tenants'
+ * schedules are blocked, and returns their runs for billing. Thread-safe.
  */
 public final class InventoryRoutes {
   private static final String PATH = "/internal/api/inventory";
@@ -33,9 +36,11 @@ public final class InventoryRoutes {
   private static final int NAMES_MAX = 16;
 
   private final WriterCalls calls;
+  private final Schedules schedules;
   private final InventoryChanges changes;
 
-  public InventoryRoutes(WriterCalls calls) {
+  public InventoryRoutes(WriterCalls calls, Schedules schedules) {
+    this.schedules = schedules;
     this.calls = calls;
     this.changes = new InventoryChanges(calls);
   }
@@ -55,15 +60,15 @@ public final class InventoryRoutes {
 
   private Document inventories(ApiRequest request) {
     var body = Fields.of(request.body());
-    var tenants =
-        body.require("tenants").texts("tenants", TENANTS_MAX, UUID_BYTES).stream()
-            .map(InventoryRoutes::tenant)
-            .toList();
+    var tenants = tenants(body.require("tenants"), "tenants");
+    var blocked = Set.copyOf(tenants(body, "blocked"));
     int namesMax = body.flagOr(false, "partitionNames") ? NAMES_MAX : -1;
     var plans = body.texts("plans", TENANTS_MAX, PlanHeaders.CODE_CHARS_MAX);
     var found = new QueueCalls(calls).inventories(tenants, namesMax, ROWS_MAX);
     notePlans(found, plans);
-    return new Document().rows("tenants", found, InventoryRoutes::document);
+    var listed = found.stream().map(Inventory::tenant).toList();
+    var runs = schedules.reconcile(listed, body.has("blocked") ? blocked : null);
+    return new Document().rows("tenants", found, one -> document(one, runs.get(one.tenant())));
   }
 
   /** Only of tenants with queues, which bounds what the broker keeps. */
@@ -78,14 +83,15 @@ public final class InventoryRoutes {
     new GroupCalls(calls).notePlans(codes);
   }
 
-  private static Document document(Inventory inventory) {
+  private static Document document(Inventory inventory, ScheduledRuns runs) {
     var document = Document.of("tenant", inventory.tenant().toString());
     return inventory.queues() == null
         ? document
         : document
             .rows("queues", inventory.queues(), InventoryRoutes::row)
             .put("otherBytes", inventory.otherBytes())
-            .put("holdings", inventory.holdings().toJson());
+            .put("holdings", inventory.holdings().toJson())
+            .putUnlessNull("scheduledRuns", runs == null ? null : runs.toJson());
   }
 
   private static Document row(Inventory.QueueRow queue) {
@@ -96,11 +102,11 @@ public final class InventoryRoutes {
         .putUnlessNull("partitionNames", queue.partitionNames());
   }
 
-  private static UUID tenant(String text) {
-    var tenant = Uuids.parse(text);
-    if (tenant == null) {
-      throw HttpProblem.badRequest("tenants takes a list of UUIDs");
+  private static List<UUID> tenants(Fields body, String name) {
+    var tenants = body.texts(name, TENANTS_MAX, UUID_BYTES).stream().map(Uuids::parse).toList();
+    if (tenants.contains(null)) {
+      throw body.wrong(name, "takes a list of UUIDs");
     }
-    return tenant;
+    return tenants;
   }
 }

@@ -7,6 +7,7 @@ import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.json.BodyScan;
+import dev.queencell.broker.timers.Schedules;
 import dev.queencell.broker.writer.QueueCalls;
 import dev.queencell.platform.HttpProblem;
 import java.util.UUID;
@@ -23,7 +24,8 @@ import java.util.UUID;
  * <p>The second reading is never taken by itself where the queue of the first one exists or has
  * existed. So a repeated deletion destroys no other queue's messages.
  */
-public record QueueRemovals(Engine engine, QueueCalls purges, DeletedNames deletedNames) {
+public record QueueRemovals(
+    Engine engine, QueueCalls purges, DeletedNames deletedNames, Schedules schedules) {
   private static final String ONE = "/api/v1/resources/queues/{queue}";
   private static final String PURGE_SUFFIX = "/messages";
 
@@ -36,8 +38,11 @@ public record QueueRemovals(Engine engine, QueueCalls purges, DeletedNames delet
   }
 
   private Document delete(UUID tenant, String queue) {
-    if (hasSecondReading(tenant, queue) && exists(tenant, queue)) {
-      deletedNames.remember(tenant, queue);
+    if (exists(tenant, queue)) {
+      if (hasSecondReading(tenant, queue)) {
+        deletedNames.remember(tenant, queue);
+      }
+      schedules.cancelAll(tenant, queue);
     }
     // A name that can't exist is missing like any other.
     boolean existed = Names.textProblemOf(queue) == null && engine.deleteQueue(tenant, queue);

@@ -9,6 +9,7 @@ import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.maintenance.Maintenance;
+import dev.queencell.broker.timers.Schedules;
 import dev.queencell.broker.writer.SqsCalls;
 import java.util.function.Consumer;
 
@@ -26,9 +27,14 @@ public final class Actions implements AutoCloseable {
   private final MoveRunner runner;
 
   /** Starts the threads that end waits and run move tasks. */
-  public Actions(Engine engine, SqsCalls calls, Maintenance maintenance, PayloadCipher cipher) {
+  public Actions(
+      Engine engine,
+      SqsCalls calls,
+      Schedules schedules,
+      Maintenance maintenance,
+      PayloadCipher cipher) {
     this.calls = calls;
-    this.queues = new Queues(calls, new QueueAttributes(calls, cipher));
+    this.queues = new Queues(calls, new QueueAttributes(calls, cipher), schedules);
     this.sends = new Sends(calls, maintenance);
     this.receives = new Receives(engine, calls, maintenance, cipher);
     this.receipts = new Receipts(calls);

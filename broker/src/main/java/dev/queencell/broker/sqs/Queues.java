@@ -12,6 +12,7 @@ import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.SqsCommands;
 import dev.queencell.broker.engine.SqsCommands.Change;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
+import dev.queencell.broker.timers.Schedules;
 import dev.queencell.broker.writer.SqsCalls;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
@@ -25,7 +26,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /** The actions on whole queues. Each blocks until its change is durable. Thread-safe. */
-record Queues(SqsCalls calls, QueueAttributes attributes) {
+record Queues(SqsCalls calls, QueueAttributes attributes, Schedules schedules) {
   private static final Plural NEW_TAGS = new Plural("tags", "Tag", "Key");
   private static final Plural TAG_KEYS = Plural.list("TagKeys", "TagKey");
   private static final Plural URLS = Plural.list("QueueUrls", "QueueUrl");
@@ -236,6 +237,7 @@ record Queues(SqsCalls calls, QueueAttributes attributes) {
 
   Result delete(Call call, Parameters parameters) {
     var queue = existing(call, call.queueName(parameters));
+    schedules.cancelAll(queue.tenant(), queue.name());
     calls.delete(queue);
     call.exchange.answerHeader(SqsHeaders.DELETED, queue.name());
     return call.result();

@@ -23,7 +23,9 @@ public record EntryKey(UUID tenant, Kind kind, String space, String key)
     QUERY,
     STREAM,
     /** A deduplication id of a FIFO queue, or the name of a queue that was just deleted. */
-    SQS;
+    SQS,
+    /** The totals of a tenant's schedules, as JSON in the attributes. The space is empty. */
+    SCHEDULES;
 
     private final String word = name().toLowerCase(Locale.ROOT);
 

@@ -4,10 +4,14 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.http.Times;
+import dev.queencell.broker.json.MessageHeaders;
 import dev.queencell.broker.store.Entry;
+import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.platform.Json;
 import java.util.Base64;
+import java.util.LinkedHashMap;
+import java.util.SequencedMap;
 import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -15,13 +19,14 @@ import tools.jackson.databind.node.ObjectNode;
  * The attributes of a timer's entry, stored as the JSON of this record. The entry's value is the
  * payload.
  *
- * @param txn the transaction id that the message will have
+ * @param txn the transaction id that the message will have; a schedule adds the planned instant
  * @param encrypted the client has encrypted the payload itself
  * @param sealed the broker has encrypted the payload
  * @param producerSub null for nobody
  * @param attempts tries to fire that have failed
  * @param lastError null for none
  * @param headers the text of a JSON object, sealed if the payload is; null for none
+ * @param schedule null for a timer that fires once
  */
 record PendingTimer(
     String partition,
@@ -34,11 +39,17 @@ record PendingTimer(
     String producerSub,
     int attempts,
     String lastError,
-    @JsonInclude(JsonInclude.Include.NON_NULL) String headers) {
+    @JsonInclude(JsonInclude.Include.NON_NULL) String headers,
+    @JsonInclude(JsonInclude.Include.NON_NULL) Schedule schedule) {
   static final int PAYLOAD_BYTES_MAX = 1024 * 1024;
 
   static PendingTimer of(Entry entry) {
     return Json.mapper().readValue(entry.attributes(), PendingTimer.class);
+  }
+
+  /** The schedule of an entry; null without an entry, and for a timer that fires once. */
+  static Schedule scheduleOf(Entry entry) {
+    return entry == null ? null : of(entry).schedule;
   }
 
   String attributes() {
@@ -57,19 +68,71 @@ record PendingTimer(
         producerSub,
         attempts + 1,
         error,
-        headers);
+        headers,
+        schedule);
   }
 
-  /** The message that was promised. */
-  PushItem message(String queue, Slice payload, PayloadCipher cipher) {
+  /**
+   * The timer of a schedule's next run.
+   *
+   * @param error why the schedule can't make messages; null when it can
+   */
+  PendingTimer setAgain(EntryKey key, Schedule next, UUID nextId, String error) {
+    return new PendingTimer(
+        partition,
+        txn,
+        nextId,
+        next.deliverAtMicros(key),
+        payloadZstd,
+        encrypted,
+        sealed,
+        producerSub,
+        attempts,
+        error,
+        headers,
+        next);
+  }
+
+  /**
+   * The message that was promised.
+   *
+   * @param runs those of a schedule that are due; null for another timer
+   */
+  PushItem message(String queue, Slice payload, Schedule.Due runs, PayloadCipher cipher) {
+    var opened = headers == null ? null : cipher.opened(Slice.utf8(headers));
     return new PushItem(
             queue,
             partition,
-            Slice.utf8(txn),
+            Slice.utf8(runs == null ? txn : txnOfRun(runs.plannedSeconds())),
             producerSub == null ? null : Slice.utf8(producerSub),
             payload,
             messageId)
-        .withHeaders(headers == null ? null : cipher.opened(Slice.utf8(headers)));
+        .withHeaders(runs == null ? opened : MessageHeaders.prepended(headersOf(runs), opened));
+  }
+
+  private String txnOfRun(long plannedSeconds) {
+    return txn + ":" + Schedule.instant(plannedSeconds);
+  }
+
+  private static SequencedMap<String, String> headersOf(Schedule.Due runs) {
+    var own = new LinkedHashMap<String, String>();
+    own.put("queen-scheduled-at", Schedule.instant(runs.plannedSeconds()));
+    if (runs.missed() > 0) {
+      own.put("queen-missed-runs", Long.toString(runs.missed()));
+    }
+    return own;
+  }
+
+  /** Adds what is promised of the next message, and a schedule's own fields. */
+  ObjectNode describe(ObjectNode document) {
+    document
+        .put("deliverAt", Times.text(deliverAtMicros))
+        .put("txn", schedule == null ? txn : txnOfRun(schedule.plannedSeconds()))
+        .put("messageId", messageId.toString());
+    if (schedule != null) {
+      schedule.describe(document);
+    }
+    return document;
   }
 
   /**
@@ -81,18 +144,17 @@ record PendingTimer(
         Json.object()
             .put("queue", entry.key().space())
             .put("timerKey", entry.key().key())
-            .put("partition", timer.partition)
-            .put("deliverAt", Times.text(timer.deliverAtMicros))
-            .put("txn", timer.txn)
-            .put("messageId", timer.messageId.toString())
-            .put("payloadZstd", timer.payloadZstd)
-            .put("encrypted", timer.encrypted || timer.sealed)
-            .put("producerSub", timer.producerSub)
-            .put("attempts", timer.attempts)
-            .put("lastError", timer.lastError)
-            .put("claimed", false)
-            .put("createdAt", Times.text(entry.createdAtMicros()))
-            .put("updatedAt", Times.text(entry.updatedAtMicros()));
+            .put("partition", timer.partition);
+    timer
+        .describe(document)
+        .put("payloadZstd", timer.payloadZstd)
+        .put("encrypted", timer.encrypted || timer.sealed)
+        .put("producerSub", timer.producerSub)
+        .put("attempts", timer.attempts)
+        .put("lastError", timer.lastError)
+        .put("claimed", false)
+        .put("createdAt", Times.text(entry.createdAtMicros()))
+        .put("updatedAt", Times.text(entry.updatedAtMicros()));
     if (timer.headers != null) {
       document.set("headers", Json.mapper().readTree(timer.headers));
     }

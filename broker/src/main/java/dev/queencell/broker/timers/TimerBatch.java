@@ -2,12 +2,10 @@ package dev.queencell.broker.timers;
 
 import dev.queencell.broker.entries.Refusal;
 import dev.queencell.broker.http.Fields;
-import dev.queencell.broker.http.Times;
-import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.timers.TimerOperation.Cancel;
-import dev.queencell.broker.timers.TimerOperation.Schedule;
+import dev.queencell.broker.timers.TimerOperation.Put;
 import dev.queencell.broker.writer.Rider;
 import dev.queencell.broker.writer.RiderContext;
 import dev.queencell.platform.Json;
@@ -16,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import tools.jackson.databind.node.ObjectNode;
 
 /** The timer operations of one call or transaction, from their fields to their results. */
@@ -25,21 +24,33 @@ public final class TimerBatch implements Rider {
   /** How far a negative delay puts a timer ahead of the others, which may be other tenants'. */
   private static final long OVERTAKES_MICROS_MAX = 10_000_000;
 
+  private final UUID tenant;
   private final String producer;
+  private final int schedulesMax;
   private final List<TimerOperation> operations = new ArrayList<>();
 
   /** For each operation: the timer that was pending before; null for none. */
-  private final Entry[] before;
+  private final PendingTimer[] before;
 
-  private final PendingTimer[] scheduled;
+  /** For each operation: the schedule that it stores; null for none. */
+  private final Schedule[] schedules;
+
+  private final PendingTimer[] after;
+
+  /** By how much the batch changes the number of its tenant's schedules. */
+  private int moreSchedules;
+
   private Refusal refusal;
 
   /**
    * Reads and checks all operations.
    *
    * @param producer who schedules; null for nobody
+   * @param schedulesMax how many schedules the tenant may have
    */
-  public TimerBatch(UUID tenant, Slice producer, List<Fields> asked) {
+  public TimerBatch(UUID tenant, Slice producer, int schedulesMax, List<Fields> asked) {
+    this.tenant = tenant;
+    this.schedulesMax = schedulesMax;
     this.producer = producer == null ? null : producer.text();
     var named = new HashSet<EntryKey>();
     for (var fields : asked) {
@@ -48,13 +59,14 @@ public final class TimerBatch implements Rider {
         throw fields.wrong("timerKey", "is named a second time; a call names a timer once");
       }
     }
-    before = new Entry[asked.size()];
-    scheduled = new PendingTimer[asked.size()];
+    before = new PendingTimer[asked.size()];
+    schedules = new Schedule[asked.size()];
+    after = new PendingTimer[asked.size()];
   }
 
   /** Whether any operation is no cancel. */
   public boolean schedules() {
-    return operations.stream().anyMatch(Schedule.class::isInstance);
+    return operations.stream().anyMatch(Put.class::isInstance);
   }
 
   @Override
@@ -64,31 +76,60 @@ public final class TimerBatch implements Rider {
 
   @Override
   public List<EntryKey> keys() {
-    return operations.stream().map(TimerOperation::key).toList();
+    var own = operations.stream().map(TimerOperation::key);
+    return operations.isEmpty()
+        ? List.of()
+        : Stream.concat(own, Stream.of(ScheduleTotals.key(tenant))).toList();
   }
 
   @Override
   public long bytes() {
     return operations.stream()
-        .mapToLong(one -> one instanceof Schedule schedule ? schedule.contentBytes() : 0)
+        .mapToLong(one -> one instanceof Put put ? put.contentBytes() : 0)
         .sum();
   }
 
   @Override
   public boolean decide(RiderContext context) {
-    for (var operation : operations) {
-      if (operation instanceof Schedule schedule && context.isEncrypted(schedule.key().space())) {
-        var problem =
-            schedule.encrypted()
-                ? "encrypted can't be true: the broker encrypts this queue itself"
-                : context.refusal(schedule.key().space());
-        if (problem != null) {
-          refusal = new Refusal(400, "timers_bad_request", problem);
-          return false;
-        }
+    refusal = null;
+    moreSchedules = 0;
+    for (int i = 0; i < before.length && refusal == null; i++) {
+      var entry = context.entry(operations.get(i).key());
+      before[i] = entry == null ? null : PendingTimer.of(entry);
+      var former = before[i] == null ? null : before[i].schedule();
+      if (operations.get(i) instanceof Put put) {
+        schedules[i] =
+            put.rule() == null
+                ? null
+                : Schedule.of(put.rule(), former, context.nowMicros(), put.delayMs());
+        refusal = refusal(context, put, schedules[i]);
       }
+      moreSchedules += (schedules[i] == null ? 0 : 1) - (former == null ? 0 : 1);
     }
-    return true;
+    if (refusal == null
+        && moreSchedules > 0
+        && ScheduleTotals.read(context, tenant).schedules() + moreSchedules > schedulesMax) {
+      refusal =
+          new Refusal(
+              403,
+              "quota_exceeded",
+              "schedule limit reached (%d); replace a schedule that exists, or cancel one"
+                  .formatted(schedulesMax));
+    }
+    return refusal == null;
+  }
+
+  private static Refusal refusal(RiderContext context, Put put, Schedule schedule) {
+    String problem = null;
+    if (schedule != null && schedule.plannedSeconds() == Cron.NEVER) {
+      problem = "cron '%s' never matches".formatted(put.rule().cron().expression());
+    } else if (context.isEncrypted(put.key().space())) {
+      problem =
+          put.encrypted()
+              ? "encrypted can't be true: the broker encrypts this queue itself"
+              : context.refusal(put.key().space());
+    }
+    return problem == null ? null : new Refusal(400, "timers_bad_request", problem);
   }
 
   /** Why the batch has undone its transaction; null when it has not. */
@@ -99,38 +140,57 @@ public final class TimerBatch implements Rider {
   @Override
   public void apply(RiderContext context) {
     for (int i = 0; i < before.length; i++) {
-      before[i] = context.entry(operations.get(i).key());
       switch (operations.get(i)) {
         case Cancel cancel -> context.remove(cancel.key());
-        // A microsecond apart, so that timers of one call and one delay fire in their order.
-        case Schedule schedule -> scheduled[i] = put(context, schedule, context.nowMicros() + i);
+        case Put put -> after[i] = put(context, put, i);
       }
+    }
+    if (!operations.isEmpty()) {
+      var totals = ScheduleTotals.read(context, tenant).plus(moreSchedules, 0);
+      // A proxy lets no blocked tenant schedule.
+      totals.withBlocked(totals.blocked() && !schedules()).store(context, tenant);
     }
   }
 
-  private PendingTimer put(RiderContext context, Schedule schedule, long nowMicros) {
-    boolean seals = context.isEncrypted(schedule.key().space());
-    var headers = schedule.headers();
+  private PendingTimer put(RiderContext context, Put put, int index) {
+    var schedule = schedules[index];
+    if (schedule != null) {
+      context.createQueue(put.key().space());
+    }
+    boolean seals = context.isEncrypted(put.key().space());
+    var headers = put.headers();
     if (seals && headers != null) {
       headers = Slice.of(context.sealed(headers));
     }
+    // A microsecond apart, so that timers of one call and one delay fire in their order.
+    long nowMicros = context.nowMicros() + index;
     var timer =
         new PendingTimer(
-            schedule.partition(),
-            schedule.txn(),
-            context.mintId(),
-            nowMicros + schedule.delayMs() * 1_000,
-            schedule.payloadZstd(),
-            schedule.encrypted(),
+            put.partition(),
+            put.txn(),
+            keepsNextRun(index) ? before[index].messageId() : context.mintId(),
+            schedule == null
+                ? nowMicros + put.delayMs() * 1_000
+                : schedule.deliverAtMicros(put.key()),
+            put.payloadZstd(),
+            put.encrypted(),
             seals,
             producer,
             0,
             null,
-            headers == null ? null : headers.text());
-    var payload = seals ? context.sealed(Slice.of(schedule.payload())) : schedule.payload();
+            headers == null ? null : headers.text(),
+            schedule);
+    var payload = seals ? context.sealed(Slice.of(put.payload())) : put.payload();
     long dueAt = Math.max(timer.deliverAtMicros(), nowMicros - OVERTAKES_MICROS_MAX);
-    context.put(schedule.key(), dueAt, timer.attributes(), payload);
+    context.put(put.key(), dueAt, timer.attributes(), payload);
     return timer;
+  }
+
+  private boolean keepsNextRun(int index) {
+    var former = before[index] == null ? null : before[index].schedule();
+    return former != null
+        && schedules[index] != null
+        && former.plannedSeconds() == schedules[index].plannedSeconds();
   }
 
   /** One result for each operation, after the batch was applied. */
@@ -146,17 +206,12 @@ public final class TimerBatch implements Rider {
     return switch (operation) {
       case Cancel cancel when !wasPending ->
           result.put("ok", false).put("status", "absent").put("txn", cancel.txn());
-      case Cancel _ -> done(result, "cancelled", PendingTimer.of(before[index]));
-      case Schedule _ -> done(result, wasPending ? "rescheduled" : "scheduled", scheduled[index]);
+      case Cancel _ -> done(result, "cancelled", before[index]);
+      case Put _ -> done(result, wasPending ? "rescheduled" : "scheduled", after[index]);
     };
   }
 
   private static ObjectNode done(ObjectNode result, String status, PendingTimer timer) {
-    return result
-        .put("ok", true)
-        .put("status", status)
-        .put("txn", timer.txn())
-        .put("messageId", timer.messageId().toString())
-        .put("deliverAt", Times.text(timer.deliverAtMicros()));
+    return timer.describe(result.put("ok", true).put("status", status));
   }
 }

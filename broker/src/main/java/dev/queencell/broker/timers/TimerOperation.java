@@ -49,8 +49,12 @@ sealed interface TimerOperation {
    */
   record Cancel(EntryKey key, String txn) implements TimerOperation {}
 
-  /** Makes a timer, or replaces the pending one of its key. */
-  record Schedule(
+  /**
+   * Makes a timer, or replaces the pending one of its key.
+   *
+   * @param rule null for a timer that fires once
+   */
+  record Put(
       EntryKey key,
       String partition,
       long delayMs,
@@ -58,7 +62,8 @@ sealed interface TimerOperation {
       byte[] payload,
       boolean payloadZstd,
       boolean encrypted,
-      Slice headers)
+      Slice headers,
+      ScheduleRule rule)
       implements TimerOperation {
     int contentBytes() {
       return payload.length + (headers == null ? 0 : headers.length());
@@ -73,19 +78,26 @@ sealed interface TimerOperation {
       case "cancel" ->
           new Cancel(
               keyOf(tenant, fields.only(CANCEL_FIELDS)), fields.textOr(null, "txn", TXN_BYTES_MAX));
-      case "schedule", "reschedule" ->
-          new Schedule(
-              keyOf(tenant, fields),
-              fields.has("partition") ? fields.name("partition") : Names.DEFAULT_PARTITION,
-              delayMs(fields),
-              fields.transactionId("txn", TXN_BYTES_MAX).text(),
-              payload(fields),
-              fields.flagOr(false, "payloadZstd"),
-              fields.flagOr(false, "encrypted"),
-              fields.headers());
+      case "schedule", "reschedule" -> put(keyOf(tenant, fields), fields);
       default ->
           throw fields.wrong("op", "is '%s'; it is schedule, reschedule or cancel".formatted(op));
     };
+  }
+
+  private static Put put(EntryKey key, Fields fields) {
+    var rule = ScheduleRule.read(fields);
+    return new Put(
+        key,
+        fields.has("partition") ? fields.name("partition") : Names.DEFAULT_PARTITION,
+        delayMs(rule == null ? fields.require("delayMs") : fields),
+        rule == null || fields.has("txn")
+            ? fields.transactionId("txn", TXN_BYTES_MAX).text()
+            : key.key(),
+        payload(fields),
+        fields.flagOr(false, "payloadZstd"),
+        fields.flagOr(false, "encrypted"),
+        fields.headers(),
+        rule);
   }
 
   static void refuseOwnFields(Fields fields) {
@@ -93,7 +105,7 @@ sealed interface TimerOperation {
       if (name.startsWith("_") || REFUSED.contains(name)) {
         throw fields.wrong(
             Utf8.storable(name, Limits.NAME_BYTES_MAX),
-            "is no input; a timer has op, queue, timerKey, delayMs, txn and a payload in base64");
+            "is no input; a timer has op, queue, timerKey, delayMs or cron, txn and a payload in base64");
       }
     }
   }
@@ -104,7 +116,7 @@ sealed interface TimerOperation {
   }
 
   private static long delayMs(Fields fields) {
-    long delayMs = fields.require("delayMs").clampedOr(0, "delayMs", -HORIZON_MS, Long.MAX_VALUE);
+    long delayMs = fields.clampedOr(0, "delayMs", -HORIZON_MS, Long.MAX_VALUE);
     if (delayMs > HORIZON_MS) {
       throw new Refusal(
           403,

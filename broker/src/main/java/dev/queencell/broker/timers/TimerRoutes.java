@@ -1,5 +1,6 @@
 package dev.queencell.broker.timers;
 
+import dev.queencell.broker.engine.ScheduleLimit;
 import dev.queencell.broker.entries.EntryPage;
 import dev.queencell.broker.entries.EntryStore;
 import dev.queencell.broker.entries.Range;
@@ -54,7 +55,12 @@ public record TimerRoutes(EntryStore store, Maintenance maintenance) {
 
   private List<ObjectNode> run(ApiRequest request, List<Fields> operations) {
     var tenant = request.tenant();
-    var batch = new TimerBatch(tenant, AccessGate.subject(request.ctx), operations);
+    var batch =
+        new TimerBatch(
+            tenant,
+            AccessGate.subject(request.ctx),
+            ScheduleLimit.of(request.ctx::header),
+            operations);
     if (batch.schedules() && maintenance.paused(Switches.Kind.TIMERS_SCHEDULE)) {
       throw Refusal.paused("timers");
     }

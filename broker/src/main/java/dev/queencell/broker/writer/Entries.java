@@ -26,6 +26,10 @@ final class Entries {
   private final MessageClock clock;
   private final Map<EntryKey.Kind, NextDue> nextDue = new EnumMap<>(EntryKey.Kind.class);
   private final Map<Holder, Long> dueInCommit = new HashMap<>();
+
+  /** The versions of the entries of the kind {@code SCHEDULES} that this term has written. */
+  private final Map<UUID, Long> schedulesVersions = new HashMap<>();
+
   private long version;
 
   private record Holder(UUID tenant, EntryKey.Kind kind) {}
@@ -132,6 +136,14 @@ final class Entries {
   private void write(Entry entry, int moreEntries, int moreBytes) {
     commit.rows().entries.add(entry, moreEntries, moreBytes);
     sums.add(entry.key().tenant(), entry.key().kind(), new EntrySum(moreEntries, moreBytes));
+    if (entry.key().kind() == EntryKey.Kind.SCHEDULES) {
+      schedulesVersions.compute(entry.key().tenant(), (_, _) -> moreEntries < 0 ? null : version);
+    }
+  }
+
+  /** A number that changes with each run of a tenant's schedules. */
+  long schedulesVersion(UUID tenant) {
+    return schedulesVersions.getOrDefault(tenant, 0L);
   }
 
   /** All changes are durable. */

@@ -191,13 +191,12 @@ public record QueueCalls(WriterCalls calls) {
   private static Holdings holdings(Writer writer, UUID tenant) {
     var queues = writer.directory.queuesOf(tenant).stream().map(QueueCalls::holding).toList();
     var sum = writer.queues.sums.of(tenant);
-    var timer = EntryKey.Kind.TIMER;
-    long timerBytes = writer.entries.sums.of(tenant, timer).storedBytes(timer);
+    long timerBytes = entryBytes(writer, tenant, EntryKey.Kind.TIMER, EntryKey.Kind.SCHEDULES);
     return new Holdings(
         queues.stream().mapToLong(Holdings.Queue::completedBytes).sum(),
         queues.stream().mapToLong(Holdings.Queue::backlogBytes).sum(),
         sum.deadLetterBytes(),
-        entryBytes(writer, tenant) - timerBytes,
+        entryBytes(writer, tenant, EntryKey.Kind.values()) - timerBytes,
         timerBytes,
         sum.traceBytes(),
         queues);
@@ -212,12 +211,14 @@ public record QueueCalls(WriterCalls calls) {
   /** What a tenant stores beside the messages of its queues. */
   private static long bytesBesideQueues(Writer writer, UUID tenant) {
     var sum = writer.queues.sums.of(tenant);
-    return sum.deadLetterBytes() + sum.traceBytes() + entryBytes(writer, tenant);
+    return sum.deadLetterBytes()
+        + sum.traceBytes()
+        + entryBytes(writer, tenant, EntryKey.Kind.values());
   }
 
-  private static long entryBytes(Writer writer, UUID tenant) {
+  private static long entryBytes(Writer writer, UUID tenant, EntryKey.Kind... kinds) {
     long bytes = 0;
-    for (var kind : EntryKey.Kind.values()) {
+    for (var kind : kinds) {
       bytes += writer.entries.sums.of(tenant, kind).storedBytes(kind);
     }
     return bytes;
@@ -243,7 +244,9 @@ public record QueueCalls(WriterCalls calls) {
     return tenants;
   }
 
-  /** For each tenant a number that changes with its queues, partitions or holdings. */
+  /**
+   * For each tenant a number that changes with its queues, partitions, holdings or scheduled runs.
+   */
   public static long[] fingerprints(Term term, List<UUID> tenants) {
     return WriterCalls.joined(
         term.ask(
@@ -251,7 +254,7 @@ public record QueueCalls(WriterCalls calls) {
   }
 
   private static long fingerprint(Writer writer, UUID tenant) {
-    long print = bytesBesideQueues(writer, tenant);
+    long print = bytesBesideQueues(writer, tenant) * MIX + writer.entries.schedulesVersion(tenant);
     for (var queue : writer.directory.queuesOf(tenant)) {
       print = print * MIX + queue.id;
       print = print * MIX + queue.retainedBytes();

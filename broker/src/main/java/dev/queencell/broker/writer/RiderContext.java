@@ -13,6 +13,7 @@ import dev.queencell.broker.store.Rows.DeadLetterRow;
 import dev.queencell.broker.store.Slice;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
  * All that a {@link Rider} may read and do in its transaction: entries, messages, and a stream's
@@ -159,6 +160,47 @@ public final class RiderContext {
   public boolean isPaused(String queueName) {
     var queue = writer.directory.find(tenant, queueName);
     return queue != null && queue.options.paused().pushes();
+  }
+
+  public boolean hasQueue(String queueName) {
+    return writer.directory.find(tenant, queueName) != null;
+  }
+
+  /** Whether a queue that exists has reached its {@code maxSize}. */
+  public boolean isFull(String queueName) {
+    return !writer.directory.find(tenant, queueName).size.hasRoom(writer.clock);
+  }
+
+  /** Whether the disk has no room for more of the tenant's data. */
+  public boolean isDiskFull() {
+    return writer.term.disk.refuses(tenant);
+  }
+
+  /** Whether a tenant moves or has moved; a rider in the broker's own turn leaves its entries. */
+  public boolean isMoving(UUID other) {
+    return writer.moving.refusal(other) != null;
+  }
+
+  /**
+   * Whether some group has yet to complete a message of a queue that exists. Where no group reads,
+   * a message is pending as long as it is stored.
+   *
+   * @param appendedAtMicros a partition that is younger has only the name of the message's
+   */
+  public boolean isPending(
+      String queueName, String partitionName, long offset, long appendedAtMicros) {
+    var partition = writer.directory.find(tenant, queueName).partitions.get(partitionName);
+    if (partition == null || partition.createdAtMicros > appendedAtMicros) {
+      return false;
+    }
+    return partition.cursors().length == 0
+        ? offset >= partition.firstOffset
+        : Stream.of(partition.cursors()).anyMatch(cursor -> cursor.isPending(offset));
+  }
+
+  /** Creates a queue as a push would, unless it exists. */
+  public void createQueue(String queueName) {
+    writer.directory.queue(tenant, queueName);
   }
 
   /** Creates a queue with {@code encryptionEnabled}, unless it exists. */

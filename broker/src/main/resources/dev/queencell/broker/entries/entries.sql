@@ -67,6 +67,13 @@ WHERE tenant = ? AND kind = 'timer' AND space = ?
 ORDER BY 1
 LIMIT ?
 
+-- name: schedule_keys
+-- A range of the primary key. No user's text can match: its quotes are escaped in the attributes.
+SELECT key FROM queen.entries
+WHERE tenant = ? AND kind = 'timer' AND space = ? AND key > ? AND strpos(attributes, '"schedule":{') > 0
+ORDER BY key
+LIMIT ?
+
 -- name: timer_queues
 -- A range of the primary key of entry_spaces, and the first row of entries_next_timer for each queue.
 SELECT s.space, s.entries, next.due_at_micros

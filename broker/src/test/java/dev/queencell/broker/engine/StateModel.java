@@ -121,6 +121,7 @@ final class StateModel {
     return new TimerBatch(
         TENANT,
         null,
+        ScheduleLimit.NONE,
         fields(
             Json.object()
                 .put("op", op)

@@ -19,7 +19,7 @@ public final class ParsedTimers {
   public static List<PushItem> of(List<Fields> operations) {
     var messages = new ArrayList<PushItem>();
     for (var fields : operations) {
-      if (TimerOperation.read(new UUID(0, 0), fields) instanceof TimerOperation.Schedule timer) {
+      if (TimerOperation.read(new UUID(0, 0), fields) instanceof TimerOperation.Put timer) {
         var payload = Slice.of(timer.payload());
         messages.add(
             new PushItem(timer.key().space(), timer.partition(), null, null, payload, null));

@@ -1,0 +1,79 @@
+package dev.queencell.broker.timers;
+
+import com.github.luben.zstd.Zstd;
+import com.github.luben.zstd.ZstdDecompressCtx;
+import com.github.luben.zstd.ZstdException;
+import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.json.BodyScan;
+import dev.queencell.broker.store.Entry;
+import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.RiderContext;
+import dev.queencell.platform.HttpProblem;
+import java.util.Base64;
+
+/**
+ * A due timer with its message. It is prepared beside the writer, since opening a payload and
+ * counting the runs of a long outage take time.
+ *
+ * @param runs those of a schedule that are due; null for another timer
+ * @param problem why it can't fire, and the message holds the payload as it is stored; or null
+ */
+record DueTimer(
+    Entry entry,
+    PendingTimer timer,
+    Schedule.Due runs,
+    PushItem message,
+    String problem,
+    boolean decrypted) {
+
+  static DueTimer of(Entry entry, long nowMicros, PayloadCipher cipher) {
+    var timer = PendingTimer.of(entry);
+    var stored = entry.value();
+    var opened = timer.sealed() ? cipher.open(stored, 0, stored.length) : stored;
+    var plain =
+        opened != null && timer.payloadZstd() && !timer.encrypted() ? unpacked(opened) : opened;
+    String problem = null;
+    if (plain == null) {
+      problem =
+          opened == null
+              ? "no key of this broker opens the payload"
+              : "the payload is no zstd frame of at most "
+                  + PendingTimer.PAYLOAD_BYTES_MAX
+                  + " bytes";
+    }
+    var payload = asJson(plain != null ? plain : opened != null ? opened : stored);
+    var runs = timer.schedule() == null ? null : timer.schedule().due(entry.key(), nowMicros);
+    var message = timer.message(entry.key().space(), payload, runs, cipher);
+    return new DueTimer(entry, timer, runs, message, problem, timer.sealed() && opened != null);
+  }
+
+  /** Why the timer can't fire now; null when it can. */
+  String problem(RiderContext context) {
+    return problem == null ? context.refusal(message.queue()) : problem;
+  }
+
+  /** The message to append or to file as a dead letter; encrypted again if its timer was. */
+  PushItem toStore(RiderContext context) {
+    return decrypted ? context.keptEncrypted(message) : message;
+  }
+
+  private static byte[] unpacked(byte[] packed) {
+    try (var decompressor = new ZstdDecompressCtx()) {
+      long size = packed.length == 0 ? 0 : Zstd.getFrameContentSize(packed);
+      int max = PendingTimer.PAYLOAD_BYTES_MAX;
+      return size > max ? null : decompressor.decompress(packed, size > 0 ? (int) size : max);
+    } catch (ZstdException e) {
+      return null;
+    }
+  }
+
+  /** A message holds JSON: other bytes become a string in base64. */
+  private static Slice asJson(byte[] payload) {
+    try {
+      return BodyScan.whole(payload);
+    } catch (HttpProblem e) {
+      return Slice.utf8('"' + Base64.getEncoder().encodeToString(payload) + '"');
+    }
+  }
+}

@@ -1,0 +1,157 @@
+package dev.queencell.broker.timers;
+
+import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.store.Entry;
+import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.writer.Rider;
+import dev.queencell.broker.writer.RiderContext;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * Fires due timers of one tenant, in the order of their times. One commit appends a message and
+ * removes its timer, or stores its schedule's next run, so that a crash neither loses nor doubles
+ * the message. A timer that was cancelled or replaced since it was read stays as it is.
+ *
+ * <p>A timer's message was promised and paid for, so no limit refuses it; a timer whose payload
+ * can't be opened is tried again, and becomes a dead letter in the end. A schedule's run is a new
+ * push: whatever would refuse a push skips the run.
+ */
+final class Firing implements Rider {
+  private static final int ATTEMPTS_MAX = 5;
+
+  /** Doubles with each attempt. */
+  private static final long RETRY_MICROS = 500_000;
+
+  /** Unpacked payloads of one tenant in one commit; the other timers stay due. */
+  private static final long BATCH_BYTES = 2L * 1024 * 1024;
+
+  private final UUID tenant;
+  private final FiringCounts counts;
+  private final List<DueTimer> timers = new ArrayList<>();
+  private final boolean hasSchedules;
+  private long bytes;
+
+  /** The tenant's totals with what {@link #apply} has done so far; null without schedules. */
+  private ScheduleTotals totals;
+
+  /**
+   * @param entries at least one, with their values
+   */
+  Firing(List<Entry> entries, long nowMicros, PayloadCipher cipher, FiringCounts counts) {
+    this.tenant = entries.getFirst().key().tenant();
+    this.counts = counts;
+    for (int i = 0; i < entries.size() && bytes < BATCH_BYTES; i++) {
+      timers.add(DueTimer.of(entries.get(i), nowMicros, cipher));
+      bytes += timers.getLast().message().contentBytes();
+    }
+    hasSchedules = timers.stream().anyMatch(due -> due.runs() != null);
+  }
+
+  @Override
+  public List<EntryKey> keys() {
+    var own = timers.stream().map(due -> due.entry().key());
+    return (hasSchedules ? Stream.concat(own, Stream.of(ScheduleTotals.key(tenant))) : own)
+        .toList();
+  }
+
+  @Override
+  public long bytes() {
+    return bytes;
+  }
+
+  @Override
+  public boolean isReady(RiderContext context) {
+    return context.areKnown(timers.stream().map(DueTimer::message).toList());
+  }
+
+  @Override
+  public void apply(RiderContext context) {
+    totals = hasSchedules ? ScheduleTotals.read(context, tenant) : null;
+    for (var due : timers) {
+      if (!context.isCurrent(due.entry())) {
+        continue;
+      }
+      if (due.runs() == null) {
+        fire(context, due);
+      } else if (context.hasQueue(due.message().queue())) {
+        run(context, due);
+      } else {
+        removeSchedule(context, due);
+      }
+    }
+    if (hasSchedules) {
+      totals.store(context, tenant);
+    }
+  }
+
+  private void fire(RiderContext context, DueTimer due) {
+    var key = due.entry().key();
+    var problem = due.problem(context);
+    if (problem == null) {
+      context.remove(key);
+      context.append(due.toStore(context));
+      counts.fired.increment();
+      return;
+    }
+    var timer = due.timer().failed(problem);
+    counts.failed.increment();
+    if (timer.attempts() < ATTEMPTS_MAX) {
+      long retryAt = context.nowMicros() + (RETRY_MICROS << due.timer().attempts());
+      context.put(key, retryAt, timer.attributes(), due.entry().value());
+    } else {
+      context.remove(key);
+      context.deadLetter(due.toStore(context), problem, timer.attempts());
+    }
+  }
+
+  private void run(RiderContext context, DueTimer due) {
+    var schedule = due.timer().schedule();
+    var skip = skip(context, due);
+    counts.skipped(Skip.MISSED, due.runs().missed());
+    if (skip == null) {
+      long offset = context.append(due.toStore(context));
+      var run = new Schedule.LastRun(due.timer().partition(), offset, context.nowMicros());
+      schedule = schedule.ran(due.runs(), run);
+      totals = totals.plus(0, 1);
+      counts.runs.increment();
+    } else {
+      schedule = schedule.left(due.runs(), skip);
+      counts.skipped(skip, 1);
+    }
+    if (schedule.plannedSeconds() == Cron.NEVER) {
+      removeSchedule(context, due);
+    } else {
+      var key = due.entry().key();
+      var timer = due.timer().setAgain(key, schedule, context.mintId(), due.problem(context));
+      context.put(key, timer.deliverAtMicros(), timer.attributes(), due.entry().value());
+    }
+  }
+
+  /** Why a schedule's latest due run makes no message; null when it makes one. */
+  private Skip skip(RiderContext context, DueTimer due) {
+    var queue = due.message().queue();
+    var schedule = due.timer().schedule();
+    var last = schedule.rule().skipsOverlap() ? schedule.lastRun() : null;
+    if (due.runs().tooLate()) {
+      return Skip.MISSED;
+    } else if (totals.blocked() || context.isDiskFull()) {
+      return Skip.BLOCKED;
+    } else if (due.problem(context) != null) {
+      return Skip.FAILED;
+    } else if (context.isPaused(queue)) {
+      return Skip.QUEUE_PAUSED;
+    } else if (last != null
+        && context.isPending(queue, last.partition(), last.offset(), last.atMicros())) {
+      return Skip.OVERLAP;
+    }
+    return context.isFull(queue) ? Skip.QUEUE_FULL : null;
+  }
+
+  private void removeSchedule(RiderContext context, DueTimer due) {
+    context.remove(due.entry().key());
+    totals = totals.plus(-1, 0);
+  }
+}

@@ -1,0 +1,110 @@
+package dev.queencell.broker.timers;
+
+import dev.queencell.broker.http.Times;
+import dev.queencell.broker.store.EntryKey;
+import java.time.Instant;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.stream.LongStream;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * What makes a timer set itself again: its rule, its next run, and what became of its earlier runs.
+ * Stored as JSON inside the {@link PendingTimer}.
+ *
+ * @param plannedSeconds the instant of the next run without jitter, or {@link Cron#NEVER}
+ * @param runs how many messages the schedule has made
+ * @param lastRun null before the first message
+ */
+record Schedule(
+    ScheduleRule rule, long plannedSeconds, long runs, LastRun lastRun, Map<Skip, Long> skipped) {
+  private static final long SECOND_MICROS = 1_000_000;
+  private static final int RUNS_SHOWN = 3;
+
+  /** A run that is later than this has been missed. */
+  private static final long LATE_MICROS_MAX = 60 * SECOND_MICROS;
+
+  /** Where and when a run's message was appended. A partition's name outlasts a move. */
+  record LastRun(String partition, long offset, long atMicros) {}
+
+  /**
+   * The runs that are due together. Only the latest can make a message.
+   *
+   * @param plannedSeconds of the latest run
+   * @param missed how many runs lie before the latest
+   * @param tooLate the rule makes up for none of these runs
+   * @param nextSeconds of the run that follows
+   */
+  record Due(long plannedSeconds, long missed, boolean tooLate, long nextSeconds) {}
+
+  /**
+   * The schedule of a rule. A rule with the times of the former schedule takes over its next run
+   * and its counts.
+   *
+   * @param former null for none
+   * @param delayMs the first run of new times is not sooner
+   */
+  static Schedule of(ScheduleRule rule, Schedule former, long nowMicros, long delayMs) {
+    if (former != null && former.rule.cron().runsLike(rule.cron())) {
+      return new Schedule(rule, former.plannedSeconds, former.runs, former.lastRun, former.skipped);
+    }
+    long afterMicros = Math.max(nowMicros, nowMicros + delayMs * 1_000 - 1);
+    return new Schedule(rule, rule.cron().next(afterMicros / SECOND_MICROS), 0, null, Map.of());
+  }
+
+  /** When the next run fires. */
+  long deliverAtMicros(EntryKey key) {
+    return plannedSeconds * SECOND_MICROS + rule.jitterMicros(key);
+  }
+
+  /** The runs that are due by a time, at least the next one. */
+  Due due(EntryKey key, long nowMicros) {
+    long lateMicros = Math.max(0, nowMicros - deliverAtMicros(key));
+    var due = rule.cron().due(plannedSeconds, plannedSeconds + lateMicros / SECOND_MICROS);
+    boolean tooLate = rule.skipsMissed() && lateMicros > LATE_MICROS_MAX;
+    return new Due(due.last(), due.count() - 1, tooLate, rule.cron().next(due.last()));
+  }
+
+  /** The schedule after the latest due run has made a message. */
+  Schedule ran(Due due, LastRun run) {
+    return new Schedule(rule, due.nextSeconds, runs + 1, run, withMissed(due));
+  }
+
+  /** The schedule after the latest due run was left out. */
+  Schedule left(Due due, Skip why) {
+    var counts = withMissed(due);
+    counts.merge(why, 1L, Long::sum);
+    return new Schedule(rule, due.nextSeconds, runs, lastRun, counts);
+  }
+
+  private Map<Skip, Long> withMissed(Due due) {
+    var counts = new EnumMap<Skip, Long>(Skip.class);
+    counts.putAll(skipped);
+    counts.merge(Skip.MISSED, due.missed, Long::sum);
+    return counts;
+  }
+
+  /** A planned instant as transaction ids and headers have it: {@code 2030-01-01T00:00:00Z}. */
+  static String instant(long plannedSeconds) {
+    return Instant.ofEpochSecond(plannedSeconds).toString();
+  }
+
+  /** Adds the fields that a schedule has beyond those of a timer. */
+  void describe(ObjectNode timer) {
+    timer
+        .put("cron", rule.cron().expression())
+        .put("timeZone", rule.cron().timeZone())
+        .put("missed", rule.skipsMissed() ? ScheduleRule.SKIP : ScheduleRule.MISSED_DEFAULT)
+        .put("overlap", rule.skipsOverlap() ? ScheduleRule.SKIP : ScheduleRule.OVERLAP_DEFAULT)
+        .put("jitterSeconds", rule.jitterSeconds());
+    LongStream.iterate(plannedSeconds, run -> run != Cron.NEVER, rule.cron()::next)
+        .limit(RUNS_SHOWN)
+        .mapToObj(run -> Times.text(run * SECOND_MICROS))
+        .forEach(timer.putArray("nextRuns")::add);
+    timer.put("runs", runs).put("lastRunAt", lastRun == null ? null : Times.text(lastRun.atMicros));
+    var counts = timer.putObject("skipped");
+    for (var why : Skip.values()) {
+      counts.put(why.word, skipped.getOrDefault(why, 0L));
+    }
+  }
+}

@@ -1,0 +1,79 @@
+package dev.queencell.broker.timers;
+
+import dev.queencell.broker.http.Fields;
+import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.store.Slice;
+import java.time.ZoneId;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * When a schedule runs, as its tenant has asked.
+ *
+ * @param skipsMissed no run is made up for after an outage
+ * @param skipsOverlap a run is left out while the last run is not completed
+ * @param jitterSeconds the longest time by which a run follows its planned instant
+ */
+record ScheduleRule(Cron cron, boolean skipsMissed, boolean skipsOverlap, int jitterSeconds) {
+  static final String SKIP = "skip";
+  static final String MISSED_DEFAULT = "once";
+  static final String OVERLAP_DEFAULT = "allow";
+
+  /** Room for a list of all values in each field. */
+  private static final int CRON_BYTES_MAX = 512;
+
+  private static final int WORD_BYTES_MAX = 64;
+  private static final int JITTER_SECONDS_MAX = 86_400;
+  private static final Set<String> TIME_ZONES = Set.copyOf(ZoneId.getAvailableZoneIds());
+
+  /** Reads and checks the fields of an operation; null for an operation without {@code cron}. */
+  static ScheduleRule read(Fields fields) {
+    return fields.has("cron")
+        ? new ScheduleRule(
+            cron(fields),
+            skips(fields, "missed", MISSED_DEFAULT),
+            skips(fields, "overlap", OVERLAP_DEFAULT),
+            jitterSeconds(fields))
+        : null;
+  }
+
+  private static Cron cron(Fields fields) {
+    var zone = fields.textOr("UTC", "timeZone", WORD_BYTES_MAX);
+    if (!TIME_ZONES.contains(zone)) {
+      throw fields.wrong(
+          "timeZone", "is '%s'; it takes an IANA name like Europe/Rome".formatted(zone));
+    }
+    var expression = fields.text("cron", CRON_BYTES_MAX);
+    try {
+      return Cron.parse(expression, ZoneId.of(zone));
+    } catch (IllegalArgumentException e) {
+      throw fields.wrong("cron", e.getMessage());
+    }
+  }
+
+  private static boolean skips(Fields fields, String name, String byDefault) {
+    var word = fields.textOr(byDefault, name, WORD_BYTES_MAX);
+    if (!word.equals(byDefault) && !word.equals(SKIP)) {
+      throw fields.wrong(name, "is '%s'; it is %s or %s".formatted(word, byDefault, SKIP));
+    }
+    return word.equals(SKIP);
+  }
+
+  private static int jitterSeconds(Fields fields) {
+    long seconds = fields.countOr(0, "jitterSeconds", 0, Integer.MAX_VALUE);
+    if (seconds > JITTER_SECONDS_MAX) {
+      throw fields.wrong("jitterSeconds", "is more than " + JITTER_SECONDS_MAX);
+    }
+    return (int) seconds;
+  }
+
+  /** By how much every run of a schedule follows its planned instant; the same in every cell. */
+  long jitterMicros(EntryKey key) {
+    if (jitterSeconds == 0) {
+      return 0;
+    }
+    var name = Slice.utf8(key.tenant() + "\0" + key.space() + "\0" + key.key());
+    long hash = UUID.nameUUIDFromBytes(name.toBytes()).getLeastSignificantBits();
+    return Math.floorMod(hash, jitterSeconds * 1_000L) * 1_000;
+  }
+}

@@ -1,0 +1,44 @@
+package dev.queencell.broker.timers;
+
+import dev.queencell.broker.store.Entry;
+import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.writer.RiderContext;
+import dev.queencell.platform.Json;
+import java.util.UUID;
+
+/**
+ * What all schedules of a tenant have in common, stored as the JSON of one entry. The entry comes
+ * with the first schedule and outlasts the last, whose runs may not be billed yet.
+ *
+ * @param schedules how many the tenant has
+ * @param runs the messages that schedules have made since the entry was created
+ * @param blocked a proxy has said that the tenant may not push
+ */
+record ScheduleTotals(long schedules, long runs, boolean blocked) {
+  private static final ScheduleTotals NONE = new ScheduleTotals(0, 0, false);
+
+  /** A rider that reads or stores the totals must name this key. */
+  static EntryKey key(UUID tenant) {
+    return new EntryKey(tenant, EntryKey.Kind.SCHEDULES, "", "totals");
+  }
+
+  static ScheduleTotals read(RiderContext context, UUID tenant) {
+    var entry = context.entry(key(tenant));
+    return entry == null ? NONE : Json.mapper().readValue(entry.attributes(), ScheduleTotals.class);
+  }
+
+  ScheduleTotals plus(long moreSchedules, long moreRuns) {
+    return new ScheduleTotals(Math.max(0, schedules + moreSchedules), runs + moreRuns, blocked);
+  }
+
+  ScheduleTotals withBlocked(boolean now) {
+    return new ScheduleTotals(schedules, runs, now);
+  }
+
+  /** Stores these totals, unless they are the stored ones. */
+  void store(RiderContext context, UUID tenant) {
+    if (!equals(read(context, tenant))) {
+      context.put(key(tenant), Entry.NEVER, Json.mapper().writeValueAsString(this), new byte[0]);
+    }
+  }
+}

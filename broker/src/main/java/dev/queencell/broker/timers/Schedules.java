@@ -1,0 +1,94 @@
+package dev.queencell.broker.timers;
+
+import dev.queencell.api.plan.ScheduledRuns;
+import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.entries.EntryStore;
+import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.writer.Rider;
+import dev.queencell.broker.writer.RiderContext;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * What other routes do to a tenant's schedules: a queue's deletion cancels them, and an inventory
+ * blocks them and reads their runs. A tenant that never had a schedule costs nothing. Thread-safe.
+ */
+public record Schedules(EntryStore store) {
+
+  /** Cancels the schedules of a queue, and leaves its other timers. */
+  public void cancelAll(UUID tenant, String queue) {
+    var after = new EntryKey(tenant, EntryKey.Kind.TIMER, queue, "");
+    while (hasTotals(tenant)) {
+      var found = store.scheduleKeys(after, Limits.ENTRY_REMOVALS_MAX);
+      if (found.isEmpty()) {
+        return;
+      }
+      store.ride(tenant, new Removal(tenant, found));
+      after = found.getLast();
+    }
+  }
+
+  /**
+   * Stores which tenants are blocked, and returns the runs of the tenants that have had schedules.
+   *
+   * @param blocked those of the tenants that may not push; null leaves all as they are
+   */
+  public Map<UUID, ScheduledRuns> reconcile(List<UUID> tenants, Set<UUID> blocked) {
+    var having = tenants.stream().filter(this::hasTotals).toList();
+    var runs = new HashMap<UUID, ScheduledRuns>();
+    if (!having.isEmpty()) {
+      store.ride(null, new Reconciling(having, blocked, runs));
+    }
+    return runs;
+  }
+
+  private boolean hasTotals(UUID tenant) {
+    return store.sum(tenant, EntryKey.Kind.SCHEDULES).entries() > 0;
+  }
+
+  /** Removes schedules, also those that have run since they were found. */
+  private record Removal(UUID tenant, List<EntryKey> found) implements Rider {
+    @Override
+    public List<EntryKey> keys() {
+      return Stream.concat(found.stream(), Stream.of(ScheduleTotals.key(tenant))).toList();
+    }
+
+    @Override
+    public void apply(RiderContext context) {
+      var schedules =
+          found.stream()
+              .filter(key -> PendingTimer.scheduleOf(context.entry(key)) != null)
+              .toList();
+      schedules.forEach(context::remove);
+      ScheduleTotals.read(context, tenant).plus(-schedules.size(), 0).store(context, tenant);
+    }
+  }
+
+  /** Serves many tenants in the broker's own turn, and fills {@code runs}. */
+  private record Reconciling(List<UUID> tenants, Set<UUID> blocked, Map<UUID, ScheduledRuns> runs)
+      implements Rider {
+    @Override
+    public List<EntryKey> keys() {
+      return tenants.stream().map(ScheduleTotals::key).toList();
+    }
+
+    @Override
+    public void apply(RiderContext context) {
+      runs.clear();
+      for (var tenant : tenants) {
+        var entry = context.entry(ScheduleTotals.key(tenant));
+        if (entry != null && !context.isMoving(tenant)) {
+          var totals = ScheduleTotals.read(context, tenant);
+          if (blocked != null) {
+            totals.withBlocked(blocked.contains(tenant)).store(context, tenant);
+          }
+          runs.put(tenant, new ScheduledRuns(entry.createdAtMicros(), totals.runs()));
+        }
+      }
+    }
+  }
+}
