@@ -4,7 +4,7 @@ import java.util.Base64;
 import java.util.Map;
 import java.util.UUID;
 
-/** Schedules or cancels the timer that a queue and a key name. Immutable. */
+/** Sets or cancels the timer or schedule that a queue and a key name. Immutable. */
 public final class TimerOperation {
   private final Map<String, Object> fields;
 
@@ -24,6 +24,21 @@ public final class TimerOperation {
         .transactionId(UUID.randomUUID().toString());
   }
 
+  /**
+   * Schedules a message again and again, in place of a timer or schedule of the same key. A
+   * schedule whose expression and zone are unchanged keeps its next time, so every start of a
+   * program may send this.
+   *
+   * @param payload holds one JSON value
+   */
+  public static TimerOperation schedule(String queue, String key, Cron cron, byte[] payload) {
+    return new TimerOperation(cron.fields())
+        .with("op", "schedule")
+        .with("queue", queue)
+        .with("timerKey", key)
+        .with("payload", Base64.getEncoder().encodeToString(payload));
+  }
+
   public static TimerOperation cancel(String queue, String key) {
     return new TimerOperation(Map.of("op", "cancel", "queue", queue, "timerKey", key));
   }
@@ -37,12 +52,17 @@ public final class TimerOperation {
     return with("headers", Map.copyOf(headers));
   }
 
+  /** The message's transaction id. Each run of a schedule adds a colon and its planned instant. */
   public TimerOperation transactionId(String id) {
     return with("txn", id);
   }
 
   private TimerOperation with(String name, Object value) {
     return new TimerOperation(Documents.with(fields, name, value));
+  }
+
+  boolean hasCron() {
+    return fields.containsKey("cron");
   }
 
   Map<String, Object> fields() {

@@ -5,7 +5,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Messages that the broker pushes later. Thread-safe. */
+/**
+ * Messages that the broker pushes later: once, or on a {@link Schedule}. A schedule is a timer that
+ * sets itself again, so the calls for timers also list, count and cancel schedules. Thread-safe.
+ */
 public final class Timers {
   private static final String PATH = "/api/v1/timers";
 
@@ -57,6 +60,8 @@ public final class Timers {
 
   record Answer(List<Result> results) {}
 
+  private record Schedules(List<Schedule> results) {}
+
   private record Count(long count) {}
 
   private final Documents documents;
@@ -71,18 +76,35 @@ public final class Timers {
 
   /** Applies up to 256 operations in one commit. */
   public List<Result> apply(List<TimerOperation> operations) {
-    var request = Map.of("operations", operations.stream().map(TimerOperation::fields).toList());
-    return documents.post(PATH, request, Answer.class).results();
+    return documents.post(PATH, request(operations), Answer.class).results();
+  }
+
+  /**
+   * Applies an operation that has a {@link Cron}, and returns the schedule with its next runs.
+   *
+   * @throws IllegalArgumentException for any other operation
+   */
+  public Schedule setSchedule(TimerOperation operation) {
+    if (!operation.hasCron()) {
+      throw new IllegalArgumentException("the operation has no Cron; apply takes the others");
+    }
+    return documents.post(PATH, request(List.of(operation)), Schedules.class).results().getFirst();
   }
 
   /** Cancels by the route that no plan, storage quota or pause closes. */
   public Result cancel(String queue, String key) {
-    return documents.delete(path(queue) + "/" + PopRequest.encode(key), Result.class);
+    return documents.delete(path(queue, key), Result.class);
   }
 
   public Optional<Pending> get(String queue, String key) {
-    return Optional.of(documents.get(path(queue) + "/" + PopRequest.encode(key), Pending.class))
+    return Optional.of(documents.get(path(queue, key), Pending.class))
         .filter(timer -> timer.deliverAt() != null);
+  }
+
+  /** A schedule with its next runs and counts; empty also for a timer that fires once. */
+  public Optional<Schedule> getSchedule(String queue, String key) {
+    return Optional.of(documents.get(path(queue, key), Schedule.class))
+        .filter(schedule -> schedule.cron() != null);
   }
 
   /**
@@ -91,8 +113,14 @@ public final class Timers {
    * @param after {@code nextAfter} of the page before; null for the first page
    */
   public Page list(String queue, String after, int limit) {
-    var query = "?limit=" + limit + (after == null ? "" : "&after=" + PopRequest.encode(after));
-    return documents.get(path(queue) + query, Page.class);
+    return documents.get(pagePath(queue, after, limit), Page.class);
+  }
+
+  /** The schedules among the timers that {@link #list} returns for the same arguments. */
+  public Schedule.Page listSchedules(String queue, String after, int limit) {
+    var page = documents.get(pagePath(queue, after, limit), Schedule.Page.class);
+    var schedules = page.rows().stream().filter(row -> row.cron() != null).toList();
+    return new Schedule.Page(schedules, page.truncated(), page.nextAfter());
   }
 
   /** Counts the pending timers whose keys have a prefix. */
@@ -100,6 +128,19 @@ public final class Timers {
     return documents
         .get(path(queue) + "?mode=count&prefix=" + PopRequest.encode(prefix), Count.class)
         .count();
+  }
+
+  private static Map<String, Object> request(List<TimerOperation> operations) {
+    return Map.of("operations", operations.stream().map(TimerOperation::fields).toList());
+  }
+
+  private static String pagePath(String queue, String after, int limit) {
+    var from = after == null ? "" : "&after=" + PopRequest.encode(after);
+    return path(queue) + "?limit=" + limit + from;
+  }
+
+  private static String path(String queue, String key) {
+    return path(queue) + "/" + PopRequest.encode(key);
   }
 
   private static String path(String queue) {

@@ -10,6 +10,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.TestDatabase;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.LocalTime;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -108,6 +113,46 @@ class FamiliesAgainstBrokerIT {
     var fired =
         client.pop(PopRequest.fromPartition("q", "p").waitUpTo(60_000)).messages().getFirst();
     assertEquals(now.txn() + " 2", fired.transactionId() + " " + text(fired.payload()));
+  }
+
+  @Test
+  void aScheduleTellsItsNextRunsAndKeepsThemWhenItIsSetAgain() {
+    var timers = client.timers();
+    var berlin = ZoneId.of("Europe/Berlin");
+    var cron =
+        Cron.of("30 4 29 2 *")
+            .timeZone(berlin)
+            .skipMissed()
+            .skipOverlap()
+            .jitter(Duration.ofMillis(599_001));
+    var set = timers.setSchedule(TimerOperation.schedule("q", "leap day", cron, json("1")));
+    assertEquals(
+        List.of("leap day", "30 4 29 2 *", "Europe/Berlin", "skip", "skip"),
+        List.of(set.timerKey(), set.cron(), set.timeZone(), set.missed(), set.overlap()));
+    assertEquals(600, set.jitterSeconds());
+    assertEquals(
+        Collections.nCopies(3, LocalTime.of(4, 30)),
+        set.nextRuns().stream().map(run -> LocalTime.ofInstant(run, berlin)).toList());
+    assertEquals(0, set.runs() + set.skipped().total());
+    assertNull(set.lastRunAt());
+
+    var once = TimerOperation.schedule("q", "a timer", DAY_MS, json("1"));
+    timers.apply(List.of(once, TimerOperation.schedule("q", "leap day", cron, json("2"))));
+    assertEquals(Optional.of(set), timers.getSchedule("q", "leap day"));
+    assertEquals("Mg==", timers.get("q", "leap day").orElseThrow().payload());
+    assertEquals(Optional.empty(), timers.getSchedule("q", "a timer"));
+    var first = timers.listSchedules("q", null, 1);
+    assertEquals(List.of(), first.rows());
+    assertEquals(List.of(set), timers.listSchedules("q", first.nextAfter(), 1).rows());
+    assertTrue(timers.cancel("q", "leap day").ok());
+    assertEquals(Optional.empty(), timers.getSchedule("q", "leap day"));
+
+    var inUtc = TimerOperation.schedule("q", "k", cron.timeZone(ZoneOffset.UTC), json("1"));
+    assertEquals("UTC", timers.setSchedule(inUtc).timeZone());
+    var never = TimerOperation.schedule("q", "k", Cron.of("0 0 30 2 *"), json("1"));
+    assertEquals(
+        400, assertThrows(QueenStatusException.class, () -> timers.setSchedule(never)).status());
+    assertThrows(IllegalArgumentException.class, () -> timers.setSchedule(once));
   }
 
   @Test

@@ -1,0 +1,46 @@
+package dev.queencell.client;
+
+import java.time.Instant;
+import java.util.List;
+
+/**
+ * A timer that sets itself again, as the broker tells it. {@link Timers#get} reads its message.
+ *
+ * @param deliverAt the next run, with its jitter
+ * @param missed {@code once} or {@code skip}
+ * @param overlap {@code allow} or {@code skip}
+ * @param nextRuns the next three planned instants, without jitter
+ * @param runs the messages that it has pushed
+ * @param lastRunAt null before the first run
+ */
+public record Schedule(
+    String timerKey,
+    Instant deliverAt,
+    String cron,
+    String timeZone,
+    String missed,
+    String overlap,
+    int jitterSeconds,
+    List<Instant> nextRuns,
+    long runs,
+    Instant lastRunAt,
+    Skipped skipped) {
+
+  /**
+   * The runs that pushed no message, by their reason.
+   *
+   * @param missed fell into an outage
+   * @param overlap the last run was not completed
+   * @param blocked the tenant could not push
+   * @param failed the payload could not be decrypted or unpacked
+   */
+  public record Skipped(
+      long missed, long overlap, long queueFull, long queuePaused, long blocked, long failed) {
+    public long total() {
+      return missed + overlap + queueFull + queuePaused + blocked + failed;
+    }
+  }
+
+  /** The schedules among a page of timers. A truncated page may have none. */
+  public record Page(List<Schedule> rows, boolean truncated, String nextAfter) {}
+}
