@@ -91,10 +91,17 @@ public class QueenAutoConfiguration {
     return new QueenTemplate(client, codecs);
   }
 
+  /** The queues come first: a queue's options decide whether its schedules are stored encrypted. */
   @Bean
   SmartInitializingSingleton queenQueueDeclarations(
-      QueenClient client, ObjectProvider<QueenQueue> queues) {
-    return () -> queues.forEach(queue -> client.configure(queue.name(), queue.options()));
+      QueenClient client,
+      PayloadCodecs codecs,
+      ObjectProvider<QueenQueue> queues,
+      ObjectProvider<QueenSchedule> schedules) {
+    return () -> {
+      queues.forEach(queue -> client.configure(queue.name(), queue.options()));
+      ScheduleDeclarations.apply(schedules.stream().toList(), client, codecs);
+    };
   }
 
   @Bean

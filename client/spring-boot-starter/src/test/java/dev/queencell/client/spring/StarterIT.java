@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.client.Caller;
+import dev.queencell.client.Codec;
+import dev.queencell.client.Cron;
 import dev.queencell.client.DeliveryMode;
 import dev.queencell.client.Message;
 import dev.queencell.client.PopRequest;
@@ -13,6 +15,8 @@ import dev.queencell.client.QueenClient;
 import dev.queencell.client.QueenTransport;
 import dev.queencell.client.QueueOptions;
 import dev.queencell.client.junit.QueenTest;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
@@ -116,6 +120,44 @@ class StarterIT {
       jobs.getBean(Jobs.class).running.await();
     }
     assertEquals(0, queen.depth("jobs", "").pending());
+  }
+
+  @Test
+  void aDeclaredScheduleHasTheApplicationsPayloadAndKeepsItsTimeThroughADeployment(
+      QueenClient queen) {
+    var leapDay = new QueenSchedule("reports", "leap", Cron.of("0 3 29 2 *"), new Order(7));
+    deploy(queen, leapDay);
+    var first = queen.timers().getSchedule("reports", "leap").orElseThrow();
+    deploy(queen, leapDay.partition("books").headers(Map.of("type", "report")));
+    assertEquals(List.of(first), queen.timers().listSchedules("reports", null, 9).rows());
+    var message = queen.timers().get("reports", "leap").orElseThrow();
+    assertEquals("books {type=report}", message.partition() + " " + message.headers());
+    assertEquals(
+        "\"Order[number=7]\"",
+        new String(Base64.getDecoder().decode(message.payload()), StandardCharsets.UTF_8));
+
+    var twice = assertThrows(IllegalStateException.class, () -> deploy(queen, leapDay, leapDay));
+    assertEquals(
+        "the schedule 'leap' of the queue 'reports' is declared twice", twice.getMessage());
+    var wrong = new QueenSchedule("reports", "wrong", Cron.of("daily"), "text");
+    var refused = assertThrows(IllegalStateException.class, () -> deploy(queen, wrong));
+    assertTrue(refused.getMessage().matches(".*'wrong'.*five fields.*"), refused.getMessage());
+  }
+
+  /** Starts and stops an application that has these beans, and writes objects as their texts. */
+  private static void deploy(QueenClient queen, QueenSchedule... schedules) {
+    PayloadCodecs asText =
+        type -> Codec.of(value -> Codec.TEXT.encode(value.toString()), json -> json);
+    try (var deployed = new AnnotationConfigApplicationContext()) {
+      deployed.registerBean(QueenClient.class, () -> queen);
+      deployed.registerBean(PayloadCodecs.class, () -> asText);
+      for (int i = 0; i < schedules.length; i++) {
+        var schedule = schedules[i];
+        deployed.registerBean("schedule" + i, QueenSchedule.class, () -> schedule);
+      }
+      deployed.register(QueenAutoConfiguration.class);
+      deployed.refresh();
+    }
   }
 
   @Test

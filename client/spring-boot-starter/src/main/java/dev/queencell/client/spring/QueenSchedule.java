@@ -1,0 +1,51 @@
+package dev.queencell.client.spring;
+
+import dev.queencell.client.Cron;
+import dev.queencell.client.TimerOperation;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Objects;
+
+/**
+ * A schedule that the application declares as a bean. Every instance sets it at its start, after
+ * the {@link QueenQueue} beans, which needs a key with the scope {@code produce}. An unchanged
+ * expression keeps its next time, so a deployment neither doubles nor skips a run. A failure stops
+ * the start. A schedule whose bean is removed runs on until somebody cancels it.
+ *
+ * @param key names the schedule within its queue
+ * @param payload of each run's message; goes through the {@link PayloadCodecs}
+ * @param partition null takes the queue's {@code Default}
+ */
+public record QueenSchedule(
+    String queue,
+    String key,
+    Cron cron,
+    Object payload,
+    String partition,
+    Map<String, String> headers) {
+  public QueenSchedule {
+    Objects.requireNonNull(queue, "queue");
+    Objects.requireNonNull(key, "key");
+    Objects.requireNonNull(cron, "cron");
+    Objects.requireNonNull(payload, "payload");
+    headers = Map.copyOf(headers);
+  }
+
+  /** A schedule for the partition {@code Default}, without headers. */
+  public QueenSchedule(String queue, String key, Cron cron, Object payload) {
+    this(queue, key, cron, payload, null, Map.of());
+  }
+
+  public QueenSchedule partition(String name) {
+    return new QueenSchedule(queue, key, cron, payload, name, headers);
+  }
+
+  public QueenSchedule headers(Map<String, String> all) {
+    return new QueenSchedule(queue, key, cron, payload, partition, all);
+  }
+
+  TimerOperation operation(PayloadCodecs codecs) throws IOException {
+    var json = codecs.of(payload.getClass()).encode(payload);
+    return TimerOperation.schedule(queue, key, cron, json).partition(partition).headers(headers);
+  }
+}
