@@ -88,6 +88,41 @@ class ConsoleStateIT extends ConsoleFixture {
   }
 
   @Test
+  void aScheduleIsSetLookedAtAndCancelled() {
+    open(VIEWER, "timers");
+    sees("No queue has timers");
+    assertThat(button("New schedule")).hasCount(0);
+    open(ADMIN, "timers");
+    press("New schedule");
+    field("Queue").fill("reports");
+    field("Key").fill("leap day");
+    field("Expression").fill("0 0 30 2 *");
+    field("Time zone").fill("Europe/Berlin");
+    field("While the last run is not completed").selectOption("skip");
+    field("Jitter in seconds").fill("90");
+    field("Payload").fill("{\"say\": \"Grüße\"}");
+    expectRefusal(400);
+    press("Set the schedule");
+    assertThat(front().locator("[role=alert]")).containsText("cron");
+    field("Expression").fill("0 12 29 2 *");
+    look("new-schedule");
+    confirm("Set the schedule");
+    assertThat(row("leap day").locator("[data-title=Schedule]"))
+        .hasText("0 12 29 2 * Europe/Berlin");
+    assertThat(row("leap day").locator("[data-title=Runs], [data-title=Skipped]"))
+        .hasText(new String[] {"0", "0"});
+    look("schedules");
+    press("leap day");
+    assertThat(front().locator("dt:text-is('Next runs') + dd div")).hasCount(3);
+    List.of("Grüße", "up to 90 s", "Skip the run").forEach(this::sees);
+    look("schedule");
+    press("Close");
+    press("Cancel");
+    press("Cancel the schedule");
+    sees("No timers for reports");
+  }
+
+  @Test
   void anEphemeralQueueShowsItsPartitions() {
     cluster.post(
         "/api/v1/ephemeral/push",

@@ -17,7 +17,8 @@ function bodyOf({ queue = "", partition, id, delay, headers, payload }) {
 
 export const pushCurl = (message) => curl(PUSH, bodyOf(message));
 
-function faultOf(payload) {
+/** Why a text is not JSON; null when it is. */
+export function faultOf(payload) {
   try {
     JSON.parse(payload);
     return null;

@@ -25,6 +25,7 @@ import {
 } from "../kit.js";
 import { QueueField } from "../parts/cluster.js";
 import { MessageHeaders, Payload } from "../parts/payload.js";
+import { NewScheduleButton, SCHEDULE_COLUMNS, scheduleFacts } from "../parts/schedule.js";
 
 const pathOf = ({ queue, timerKey }) => route`/api/v1/timers/${queue}/${timerKey}`;
 
@@ -43,6 +44,7 @@ function Timer(listed) {
     if (!timer.found) return html`<p>The timer has fired or was cancelled.</p>`;
     const facts = {
       Fires: `${dateTime(timer.deliverAt)}, ${relative(timer.deliverAt)}`,
+      ...(timer.cron && scheduleFacts(timer)),
       Partition: timer.partition,
       "Transaction id": timer.txn,
       Attempts: timer.attempts,
@@ -57,15 +59,16 @@ function Timer(listed) {
 }
 
 function Cancel(timer) {
+  const kind = timer.cron ? "schedule" : "timer";
   async function cancel() {
     const { status } = await del(pathOf(timer));
     return status === "cancelled"
-      ? "Cancelled the timer."
-      : "Too late: the timer is gone, and may have fired.";
+      ? `Cancelled the ${kind}.`
+      : `Too late: the ${kind} is gone, and may have fired.`;
   }
   return html`
-    <${Dialog} title="Cancel ${timer.timerKey}" action="Cancel the timer" dismiss="Keep it" danger onSubmit=${cancel}>
-      <p>Its message never reaches ${timer.queue}.</p>
+    <${Dialog} title="Cancel ${timer.timerKey}" action="Cancel the ${kind}" dismiss="Keep it" danger onSubmit=${cancel}>
+      <p>${timer.cron ? `It runs no more. The messages of earlier runs stay in ${timer.queue}.` : `Its message never reaches ${timer.queue}.`}</p>
     <//>`;
 }
 
@@ -74,13 +77,14 @@ function TimersOf({ query }) {
   const page = useLoad(() => get(route`/api/v1/timers/${queue}`, { after, order: "due" }), [query]);
   const cancel = (timer) =>
     html`<${Opens} class="destroys" dialog=${Cancel} of=${timer}>Cancel<//>`;
-  const columns = [
+  const columns = (rows) => [
     {
       title: "Key",
       cell: (timer) =>
         html`<${Opens} class="link" dialog=${Timer} of=${timer}>${timer.timerKey}<//>`,
     },
     { title: "Fires", cell: (timer) => html`<${When} at=${timer.deliverAt} />` },
+    ...(rows.some((timer) => timer.cron) ? SCHEDULE_COLUMNS : []),
     { title: "Partition", cell: (timer) => timer.partition },
     (session.may("produce") || session.may("consume")) && {
       title: "Actions",
@@ -101,7 +105,7 @@ function TimersOf({ query }) {
       This timer fires in an hour:
     <//>`;
   const show = ({ rows, truncated, nextAfter }) => html`
-    <${Table} label="Timers" columns=${columns} rows=${rows} id=${(timer) => timer.timerKey} empty=${empty} />
+    <${Table} label="Timers" columns=${columns(rows)} rows=${rows} id=${(timer) => timer.timerKey} empty=${empty} />
     <${Pager} query=${query} next=${truncated && { after: nextAfter }} />`;
   return html`<${Loaded} from=${page}>${show}<//>`;
 }
@@ -130,7 +134,8 @@ function QueuesWithTimers() {
 
 export default function Timers({ query }) {
   return html`
-    <${Screen} title="Timers" about="Messages that the broker will push later, next due first.">
+    <${Screen} title="Timers" about="Messages that the broker will push later, once or on a schedule, next due first."
+      actions=${html`<${NewScheduleButton} queue=${query.queue} />`}>
       <${Filters}><${QueueField} value=${query.queue} /><//>
       ${query.queue ? html`<${TimersOf} query=${query} />` : html`<${QueuesWithTimers} />`}
     <//>`;
