@@ -18,8 +18,11 @@ import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -37,6 +40,7 @@ class SharesIT {
   private static final int MIB = 1 << 20;
   private static final int BUDGET_BYTES = 8 * MIB;
   private static final Shares SHARES = new Shares(BUDGET_BYTES);
+  private static final String KEYS = "/api/v1/resources/kv/list";
   private static final String LARGE = "0".repeat(250_000);
 
   private static StateFixture cell;
@@ -71,6 +75,26 @@ class SharesIT {
             .put("payload", payload);
       }
       assertEquals(201, heavy.post("/api/v1/push", body).status());
+    }
+  }
+
+  @Test
+  void probesAndListsOfKeysWaitForTheirTenantsTurn() {
+    var keys = Json.object().put("namespace", "n");
+    var turns = Stream.generate(() -> SHARES.listings.take(heavy.tenant(), 0)).limit(2).toList();
+    try (var callers = Executors.newVirtualThreadPerTaskExecutor()) {
+      var probe = CompletableFuture.supplyAsync(() -> heavy.get("/health"), callers);
+      var list = CompletableFuture.supplyAsync(() -> heavy.post(KEYS, keys), callers);
+      try {
+        Await.until("both wait", () -> SHARES.listings.waiting() == 2);
+        assertEquals(200, cell.api.get("/health").status());
+        assertEquals(200, quiet.get("/health").status());
+        assertEquals(200, quiet.post(KEYS, keys).status());
+      } finally {
+        turns.forEach(turn -> turn.end(0));
+      }
+      assertEquals(200, probe.join().status());
+      assertEquals(200, list.join().status());
     }
   }
 

@@ -112,10 +112,8 @@ public final class ApiRequest {
   boolean isListing() {
     var route = Routing.of(ctx);
     // A single key is read often, and its value takes a share of its own.
-    boolean reads =
-        route.routeClass() == RouteClass.READ
-            || (route.routeClass() == RouteClass.GATED_READ && route.feature() != Feature.KV);
-    return reads && route.method().equals("GET");
+    return route.routeClass() == RouteClass.READ
+        || (route.routeClass() == RouteClass.GATED_READ && route.feature() != Feature.KV);
   }
 
   void reservePage() {

@@ -11,6 +11,7 @@ import dev.queencell.platform.HttpProblem;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
+import io.javalin.http.HandlerType;
 import java.io.IOException;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -36,7 +37,7 @@ public record ApiRoutes(
   private static final Logger LOG = LoggerFactory.getLogger(ApiRoutes.class);
 
   /** A little before published clients stop waiting, together with a wait for room. */
-  static final long LISTING_WAIT_MS_MAX = 20_000;
+  public static final long LISTING_WAIT_MS_MAX = 20_000;
 
   /** The CPU that a byte of an answer takes in broker, kernel and proxy, roughly. */
   private static final long ANSWER_BYTE_NANOS = 5;
@@ -96,15 +97,23 @@ public record ApiRoutes(
   /** Sends a handler's answer, or the first piece of a page; returns the page if more follow. */
   private StoredPage sendFirst(ApiRequest request, Function<ApiRequest, ?> handler, Share share)
       throws IOException {
-    var written =
-        request.isListing()
-            ? list(
-                request,
-                () -> {
-                  request.reservePage();
-                  return write(request, handler.apply(request), share);
-                })
-            : Payer.as(request.payer, () -> write(request, handler.apply(request), share));
+    Supplier<Written> work = () -> write(request, handler.apply(request), share);
+    Written written;
+    if (!request.isListing()) {
+      written = Payer.as(request.payer, work);
+    } else if (request.ctx.method().equals(HandlerType.POST)) {
+      // A slow sender must hold no turn. The handler reserves the page that the body asks for.
+      var _ = request.body();
+      written = list(request, work);
+    } else {
+      written =
+          list(
+              request,
+              () -> {
+                request.reservePage();
+                return work.get();
+              });
+    }
     if (written.rest == null) {
       Answer.send(request.ctx, written.status, written.json, written.length);
     } else {

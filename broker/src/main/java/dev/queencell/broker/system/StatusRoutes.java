@@ -6,12 +6,15 @@ import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.http.Answer;
 import dev.queencell.broker.http.ApiConfig;
+import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Query;
+import dev.queencell.broker.http.Uuids;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.process.BuildIdentity;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.io.IOException;
+import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
 /** Health, status and metrics: what an operator asks, without a tenant. */
@@ -31,7 +34,8 @@ public record StatusRoutes(
 
   /** Healthy is who can serve or stand by: a broker that is still loading is neither. */
   private void health(Context ctx) throws IOException {
-    boolean connected = engine.databaseAnswers();
+    var tenant = ctx.header("x-queen-tenant");
+    boolean connected = databaseAnswers(tenant == null ? null : Uuids.parse(tenant));
     var role = engine.role();
     boolean ready = connected && role != Engine.Role.LOADING;
     var answer =
@@ -42,7 +46,7 @@ public record StatusRoutes(
             .put("version", build.version())
             .put("role", role.word());
     // The proxy passes this route on to tenants, who must not learn internal addresses.
-    if (ctx.header("x-queen-tenant") == null) {
+    if (tenant == null) {
       answer.put("findsRepeatedPushes", true);
       engine.primary().addTo(answer);
       int marks = engine.disk().marksPassed();
@@ -51,6 +55,19 @@ public record StatusRoutes(
       }
     }
     Answer.send(ctx, ready ? 200 : 503, answer);
+  }
+
+  /** The probe opens a database session, so a tenant's probe takes a turn, as its lists do. */
+  private boolean databaseAnswers(UUID tenant) {
+    if (tenant == null) {
+      return engine.databaseAnswers();
+    }
+    var turn = engine.shares().listings.take(tenant, ApiRoutes.LISTING_WAIT_MS_MAX);
+    try {
+      return engine.databaseAnswers();
+    } finally {
+      turn.end();
+    }
   }
 
   /** Only the owner is ready; a broker that can't commit stops being the owner within seconds. */

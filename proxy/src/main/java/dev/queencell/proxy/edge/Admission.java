@@ -3,7 +3,6 @@ package dev.queencell.proxy.edge;
 import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.api.route.Operation;
 import dev.queencell.api.route.Route;
-import dev.queencell.api.route.RouteClass;
 import dev.queencell.http.server.HttpExchange;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.platform.HttpProblem;
@@ -25,15 +24,13 @@ import java.util.function.Supplier;
  *
  * <p>Pushes, pops and acknowledgements are mostly judged on the selector's thread. Everything else
  * takes a thread of its own, which may wait: for the tenant state, for a large body or one of
- * unknown length, for the broker's list of queues, for the cluster's turn.
+ * unknown length, for the broker's list of queues, for the cluster's byte rate.
  *
  * <p>Serves one request, one step at a time.
  */
 final class Admission {
   /** The prefix of the memory share of acknowledgements, which must not wait behind pushes. */
   private static final String SETTLING = "settling ";
-
-  private static final long READ_TURN_WAIT_MS_MAX = 20_000;
 
   private final Edge edge;
   private final HttpExchange http;
@@ -108,9 +105,7 @@ final class Admission {
           enter(admitted());
           claimConnection();
           takeRequest();
-          var body = inspected();
-          awaitReadTurn();
-          return body;
+          return inspected();
         });
   }
 
@@ -144,7 +139,7 @@ final class Admission {
   }
 
   private void enter(ClusterView cluster) {
-    exchange.limits = new Allowance(edge.rules, cluster, edge.cell.ofRequest(cluster));
+    exchange.limits = new Allowance(edge.rules, cluster, edge.cell.of(cluster));
     var holder = acknowledgesMany() ? SETTLING + cluster.id() : cluster.id();
     if (exchange.share == null) {
       exchange.share = edge.memory.share(holder);
@@ -201,7 +196,8 @@ final class Admission {
     if (!isPerson) {
       pause(takeToken(purpose));
     }
-    boolean isPaced = purpose != Purpose.SETTLE && !(isPerson && (isRead() || exchange.manages()));
+    boolean isPaced =
+        purpose != Purpose.SETTLE && !(isPerson && (exchange.lists() || exchange.manages()));
     long pauseMs = isPaced ? limits.bytesPauseMs(exchange.waitLeftMs(edge.policy)) : 0;
     // Counted before the pause, or all large bodies that pause now would go on at the same instant.
     // A body over the bound is refused unread, or is counted when it begins to pass in pieces.
@@ -231,21 +227,6 @@ final class Admission {
   private static void pause(long ms) {
     if (ms > 0) {
       Interrupts.sleep(ms);
-    }
-  }
-
-  private boolean isRead() {
-    return exchange.route.routeClass() == RouteClass.READ;
-  }
-
-  private void awaitReadTurn() {
-    if (isRead() && edge.enforcement.isOn() && edge.cell.isShared()) {
-      var turns = exchange.limits.use().readTurns(exchange.credential.session() != null);
-      if (!turns.enter(
-          Math.min(READ_TURN_WAIT_MS_MAX, exchange.waitLeftMs(edge.policy)), edge.cell::isShared)) {
-        throw Refusals.noTurn();
-      }
-      exchange.readTurns = turns;
     }
   }
 

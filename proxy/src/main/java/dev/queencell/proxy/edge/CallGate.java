@@ -16,9 +16,12 @@ import java.util.function.LongSupplier;
  *
  * <p>A free permit goes to the waiting tenant whose calls have cost least since it became busy. A
  * few spare permits are for tenants with hardly any calls running, so that they don't wait even for
- * one slow call to end. Within a tenant pushes come after everything else: a flood of pushes must
- * not keep the consumers from draining it. A full broker holds the answers to pushes, so pushes may
- * keep every permit for seconds; other calls have some permits beyond those.
+ * one slow call to end. Within a tenant pushes come after pops and acknowledgements: a flood of
+ * pushes must not keep the consumers from draining it. A full broker holds the answers to pushes,
+ * so pushes may keep every permit for seconds; other calls have some permits beyond those.
+ *
+ * <p>Lists and searches wait for their turns at the broker, where they would keep their permits. So
+ * only a few of a tenant's run at once, and those of people don't wait behind those of programs.
  *
  * <p>A call waits until its request's deadline, also when the broker hangs and none comes free:
  * while anybody waits, one sweep after the other ends the waits that are late.
@@ -35,6 +38,9 @@ final class CallGate {
   /** A tenant with fewer calls running may take a spare permit. */
   private static final int SPARE_THRESHOLD_CALLS = 4;
 
+  /** The running lists of one lane; twice what the broker puts together for a tenant at once. */
+  private static final int LISTS_MAX = 4;
+
   /** The cost of receiving a permit, so that permits freed at once go to different tenants. */
   private static final long TURN_COST_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
@@ -49,12 +55,28 @@ final class CallGate {
   /** Counts each tenant's running calls; {@link #mayRun} decides who gets a permit. */
   private final Budget<String> permits = new Budget<>(CALLS_MAX);
 
+  private final Budget<Lane> lists = new Budget<>(CALLS_MAX);
   private final FairQueue<Lane, Waiter> waiting = new FairQueue<>(Waiter::lane);
   private int othersRunning;
   private boolean sweeping;
 
-  /** A tenant's pushes, or its other calls. */
-  private record Lane(String tenant, boolean isPush) {}
+  enum Kind {
+    PUSH,
+    LIST,
+    LIST_OF_PERSON,
+    OTHER
+  }
+
+  /** A tenant's calls of one kind, which keep their order. */
+  record Lane(String tenant, Kind kind) {
+    boolean isPush() {
+      return kind == Kind.PUSH;
+    }
+
+    boolean lists() {
+      return kind == Kind.LIST || kind == Kind.LIST_OF_PERSON;
+    }
+  }
 
   /** A call that waits for a permit. */
   private record Waiter(Lane lane, long deadlineNanos, Runnable permitted, Runnable late) {}
@@ -71,12 +93,12 @@ final class CallGate {
   }
 
   /** Takes a permit if the call need not wait for it. */
-  synchronized boolean tryEnter(String tenant, boolean isPush) {
-    boolean isFirst = waiting.isEmpty() || !waiting.waits(new Lane(tenant, isPush));
-    if (!isFirst || !mayRun(tenant, isPush)) {
+  synchronized boolean tryEnter(Lane lane) {
+    boolean isFirst = waiting.isEmpty() || !waiting.waits(lane);
+    if (!isFirst || !mayRun(lane)) {
       return false;
     }
-    run(tenant, isPush);
+    run(lane);
     return true;
   }
 
@@ -87,13 +109,12 @@ final class CallGate {
    * @param late is called instead after {@code waitMs}
    * @return true when the permit is there, and neither is called
    */
-  synchronized boolean enter(
-      String tenant, boolean isPush, long waitMs, Runnable permitted, Runnable late) {
-    if (tryEnter(tenant, isPush)) {
+  synchronized boolean enter(Lane lane, long waitMs, Runnable permitted, Runnable late) {
+    if (tryEnter(lane)) {
       return true;
     }
     long deadlineNanos = nanoTime.getAsLong() + TimeUnit.MILLISECONDS.toNanos(waitMs);
-    waiting.add(new Waiter(new Lane(tenant, isPush), deadlineNanos, permitted, late));
+    waiting.add(new Waiter(lane, deadlineNanos, permitted, late));
     if (!sweeping) {
       afterInterval.execute(this::sweep);
       sweeping = true;
@@ -102,50 +123,56 @@ final class CallGate {
   }
 
   /** Charges a tenant for the time and bytes of its call, and passes the permit on. */
-  void leave(String tenant, boolean isPush, long tookNs, long bytes) {
+  void leave(Lane lane, long tookNs, long bytes) {
     Waiter next;
     synchronized (this) {
-      permits.giveBack(tenant, 1);
-      othersRunning -= isPush ? 0 : 1;
+      permits.giveBack(lane.tenant, 1);
+      lists.giveBack(lane, lane.lists() ? 1 : 0);
+      othersRunning -= lane.isPush() ? 0 : 1;
       if (waiting.isEmpty()) {
         return;
       }
-      charge(tenant, tookNs + bytes * BYTE_COST_NS);
+      charge(lane.tenant, tookNs + bytes * BYTE_COST_NS);
       next = next();
     }
     // The end of a call that is no push may make room for one call of each kind.
-    for (; next != null; next = isPush ? null : next()) {
+    for (; next != null; next = lane.isPush() ? null : next()) {
       next.permitted().run();
     }
   }
 
-  private boolean mayRun(String tenant, boolean isPush) {
-    if (isPush && !waiting.isEmpty() && waiting.waits(new Lane(tenant, false))) {
+  private boolean mayRun(Lane lane) {
+    if (lane.isPush() && !waiting.isEmpty() && waiting.waits(new Lane(lane.tenant, Kind.OTHER))) {
+      return false;
+    }
+    if (lane.lists() && lists.held(lane) >= LISTS_MAX) {
       return false;
     }
     return permits.free() > 0
-        || (!isPush && othersRunning < OTHER_CALLS_MIN)
-        || (permits.free() > -SPARE_CALLS && permits.held(tenant) < SPARE_THRESHOLD_CALLS);
+        || (!lane.isPush() && othersRunning < OTHER_CALLS_MIN)
+        || (permits.free() > -SPARE_CALLS && permits.held(lane.tenant) < SPARE_THRESHOLD_CALLS);
   }
 
-  private void run(String tenant, boolean isPush) {
-    permits.take(tenant, 1);
-    othersRunning += isPush ? 0 : 1;
+  private void run(Lane lane) {
+    permits.take(lane.tenant, 1);
+    lists.take(lane, lane.lists() ? 1 : 0);
+    othersRunning += lane.isPush() ? 0 : 1;
   }
 
   /** Gives a permit to the call whose turn it is; null when none may run. */
   private synchronized Waiter next() {
-    var next = waiting.poll(call -> mayRun(call.lane.tenant, call.lane.isPush));
+    var next = waiting.poll(call -> mayRun(call.lane));
     if (next != null) {
-      run(next.lane.tenant, next.lane.isPush);
+      run(next.lane);
       charge(next.lane.tenant, TURN_COST_NS);
     }
     return next;
   }
 
   private void charge(String tenant, long costNs) {
-    waiting.charge(new Lane(tenant, true), costNs);
-    waiting.charge(new Lane(tenant, false), costNs);
+    for (var kind : Kind.values()) {
+      waiting.charge(new Lane(tenant, kind), costNs);
+    }
   }
 
   private void sweep() {

@@ -9,7 +9,6 @@ import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.body.BodyMemory;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.limit.Allowance;
-import dev.queencell.proxy.limit.ReadTurns;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -45,12 +44,6 @@ final class Exchange {
 
   /** The query that the broker gets; null for none. */
   String query;
-
-  /** Where the request holds a turn, until {@link Reply} ends it; null for none. */
-  ReadTurns readTurns;
-
-  /** For how long the request held a permit of the {@link CallGate}. */
-  long brokerNs;
 
   /** The id of the cluster whose key was refused before its admission; null for none. */
   String refusedCluster;
@@ -146,6 +139,11 @@ final class Exchange {
     }
     bytesIn = body.length;
     return body;
+  }
+
+  /** True for a list, a search or a probe: a call that the scope {@code read} allows. */
+  boolean lists() {
+    return route.routeClass() == RouteClass.READ;
   }
 
   /** True for a call that manages queues, groups or the cell. */

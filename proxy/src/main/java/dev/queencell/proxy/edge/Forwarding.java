@@ -8,6 +8,7 @@ import dev.queencell.http.link.Call;
 import dev.queencell.http.selector.ClientWatch;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.platform.HttpProblem;
+import dev.queencell.proxy.edge.CallGate.Kind;
 import dev.queencell.proxy.limit.Denial;
 import dev.queencell.proxy.upstream.WaitingRoom;
 import java.nio.ByteBuffer;
@@ -99,10 +100,9 @@ final class Forwarding implements AnswerReceiver {
     } else if (parked || attempts.uploads()) {
       // Long polls and streamed uploads take no permit: they would hold it for too long.
       send();
-    } else if (edge.gate.tryEnter(exchange.cluster().id(), isPush())
+    } else if (edge.gate.tryEnter(lane())
         || edge.gate.enter(
-            exchange.cluster().id(),
-            isPush(),
+            lane(),
             exchange.waitLeftMs(edge.policy),
             () -> onSelector(this::permitted),
             () -> onSelector(this::permitWaitExpired))) {
@@ -110,8 +110,12 @@ final class Forwarding implements AnswerReceiver {
     }
   }
 
-  private boolean isPush() {
-    return exchange.limits.pushItems() > 0;
+  private CallGate.Lane lane() {
+    var kind = exchange.limits.pushItems() > 0 ? Kind.PUSH : Kind.OTHER;
+    if (exchange.lists()) {
+      kind = exchange.credential.session() == null ? Kind.LIST : Kind.LIST_OF_PERSON;
+    }
+    return new CallGate.Lane(exchange.cluster().id(), kind);
   }
 
   private void permitted() {
@@ -402,9 +406,7 @@ final class Forwarding implements AnswerReceiver {
   private void leaveGate(long answerBytes) {
     if (hasPermit) {
       hasPermit = false;
-      long tookNs = System.nanoTime() - permitAtNs;
-      exchange.brokerNs += tookNs;
-      edge.gate.leave(exchange.cluster().id(), isPush(), tookNs, exchange.bytesIn + answerBytes);
+      edge.gate.leave(lane(), System.nanoTime() - permitAtNs, exchange.bytesIn + answerBytes);
     }
   }
 

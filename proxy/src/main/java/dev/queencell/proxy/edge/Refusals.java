@@ -79,11 +79,6 @@ final class Refusals {
     };
   }
 
-  static HttpProblem noTurn() {
-    return retryable(
-        503, "the cluster's lists and searches have used its share of time", "overloaded");
-  }
-
   static HttpProblem monthExceeded(YearMonth now) {
     return new HttpProblem(
         403,

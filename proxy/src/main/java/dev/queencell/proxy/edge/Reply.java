@@ -188,9 +188,5 @@ final class Reply {
     if (exchange.limits != null) {
       exchange.limits.end();
     }
-    if (exchange.readTurns != null) {
-      exchange.readTurns.leave(exchange.brokerNs);
-      exchange.readTurns = null;
-    }
   }
 }

@@ -17,7 +17,6 @@ import java.util.function.LongSupplier;
  * <p>Thread-safe.
  */
 public final class CellUse {
-  private static final long SHARED_NS = TimeUnit.SECONDS.toNanos(10);
   private static final long IDLE_NS = TimeUnit.MINUTES.toNanos(10);
   private static final long SWEEP_INTERVAL_NS = TimeUnit.MINUTES.toNanos(2);
 
@@ -27,8 +26,6 @@ public final class CellUse {
   private final ConcurrentMap<String, ClusterUse> clusters = new ConcurrentHashMap<>();
   private final SharedLimits shared;
   private final AtomicLong lastSweepNs;
-  private volatile ClusterUse lastRequester;
-  private volatile long sharedUntilNs;
 
   /**
    * @param shared where several proxies share their limits, or null when this one is alone
@@ -36,7 +33,6 @@ public final class CellUse {
   public CellUse(LongSupplier clock, SharedLimits shared) {
     this.clock = clock;
     this.shared = shared;
-    this.sharedUntilNs = clock.getAsLong();
     this.lastSweepNs = new AtomicLong(clock.getAsLong());
   }
 
@@ -49,24 +45,6 @@ public final class CellUse {
     }
     use.use(cluster);
     return use;
-  }
-
-  /** The same for a request, which also counts for {@link #isShared}. */
-  public ClusterUse ofRequest(ClusterView cluster) {
-    var use = of(cluster);
-    var before = lastRequester;
-    if (!use.equals(before)) {
-      lastRequester = use;
-      if (before != null) {
-        sharedUntilNs = before.lastUsedNs() + SHARED_NS;
-      }
-    }
-    return use;
-  }
-
-  /** True while several clusters have made requests of late. */
-  public boolean isShared() {
-    return clock.getAsLong() - sharedUntilNs < 0;
   }
 
   /** True when taking a token may have to wait for the tenant state. */

@@ -60,10 +60,8 @@ public final class ClusterUse {
   private volatile long largeAnswerBytes;
   private volatile Holdings holdings;
 
-  // Made when they are first needed, which is never for most clusters.
+  // Made when it is first needed, which is never for most clusters.
   private Pace excess;
-  private ReadTurns readsOfPrograms;
-  private ReadTurns readsOfPeople;
 
   ClusterUse(ClusterView cluster, CellUse cell) {
     this.cell = cell;
@@ -210,15 +208,6 @@ public final class ClusterUse {
       excess = new Pace(EXCESS_PER_SECOND, EXCESS_BURST, cell.clock.getAsLong());
     }
     return Visitors.pauseMs(excess, weight, cell.clock.getAsLong());
-  }
-
-  /** The turns of the cluster's lists and searches; people don't wait behind its programs. */
-  public synchronized ReadTurns readTurns(boolean ofPeople) {
-    if (readsOfPeople == null) {
-      readsOfPeople = new ReadTurns(cell.clock);
-      readsOfPrograms = new ReadTurns(cell.clock);
-    }
-    return ofPeople ? readsOfPeople : readsOfPrograms;
   }
 
   /** The most messages that the bucket ever holds. */

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
+import dev.queencell.proxy.edge.CallGate.Kind;
+import dev.queencell.proxy.edge.CallGate.Lane;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -35,7 +37,7 @@ class CallGateTest {
     waits(false, "ack 2");
     assertEquals(4, gate.waiting());
     for (int i = 0; i < 4; i++) {
-      gate.leave("busy", true, 0, 0);
+      gate.leave(lane("busy", true), 0, 0);
     }
     assertEquals(List.of("ack 1", "ack 2", "push 1", "push 2"), permitted);
     assertEquals(PERMITS, gate.running());
@@ -45,16 +47,16 @@ class CallGateTest {
   @Test
   void acknowledgementsAndPopsRunWhileHeldPushesKeepEveryPermit() {
     for (int i = 0; i < PERMITS; i++) {
-      assertTrue(gate.enter("busy", true, 30_000, () -> {}, () -> {}));
+      assertTrue(gate.enter(lane("busy", true), 30_000, () -> {}, () -> {}));
     }
     waits(true, "push");
     for (int i = 0; i < OTHER_CALLS; i++) {
-      assertTrue(gate.enter("busy", false, 30_000, () -> {}, () -> {}));
+      assertTrue(gate.enter(lane("busy", false), 30_000, () -> {}, () -> {}));
     }
     waits(false, "ack");
 
-    gate.leave("busy", false, 0, 0);
-    gate.leave("busy", false, 0, 0);
+    gate.leave(lane("busy", false), 0, 0);
+    gate.leave(lane("busy", false), 0, 0);
     assertEquals(List.of("ack"), permitted);
   }
 
@@ -69,13 +71,16 @@ class CallGateTest {
             () -> {
               var permit = new CompletableFuture<Void>();
               if (!gate.enter(
-                  "busy", isPush, 30_000, () -> permit.complete(null), () -> fail("is not late"))) {
+                  lane("busy", isPush),
+                  30_000,
+                  () -> permit.complete(null),
+                  () -> fail("is not late"))) {
                 permit.join();
               }
               most.accumulateAndGet(running.incrementAndGet(), Math::max);
               LockSupport.parkNanos(1);
               running.decrementAndGet();
-              gate.leave("busy", isPush, 0, 0);
+              gate.leave(lane("busy", isPush), 0, 0);
             });
       }
     }
@@ -87,9 +92,10 @@ class CallGateTest {
   void aWaitEndsAtItsDeadlineAlthoughNoPermitComesFree() {
     fill();
     var late = new ArrayList<String>();
-    gate.enter("busy", true, 30_000, () -> fail("has no permit"), () -> late.add("transaction"));
+    gate.enter(
+        lane("busy", true), 30_000, () -> fail("has no permit"), () -> late.add("transaction"));
     passSeconds(10);
-    gate.enter("busy", false, 20_000, () -> fail("has no permit"), () -> late.add("ack"));
+    gate.enter(lane("busy", false), 20_000, () -> fail("has no permit"), () -> late.add("ack"));
     assertEquals(1, sweeps.size(), "one sweep serves all");
     passSeconds(19);
     assertEquals(List.of(), late);
@@ -97,7 +103,7 @@ class CallGateTest {
     assertEquals(List.of("transaction", "ack"), late);
     assertEquals(List.of(), sweeps, "nobody waits");
 
-    gate.enter("busy", true, 30_000, () -> fail("has no permit"), () -> late.add("push"));
+    gate.enter(lane("busy", true), 30_000, () -> fail("has no permit"), () -> late.add("push"));
     passSeconds(30);
     assertEquals(List.of("transaction", "ack", "push"), late);
     assertEquals(0, gate.waiting());
@@ -109,25 +115,48 @@ class CallGateTest {
     fill();
     waits(false, "busy");
     assertTrue(
-        gate.enter("quiet", true, 30_000, () -> fail("has its permit"), () -> fail("is not late")));
+        gate.enter(
+            lane("quiet", true), 30_000, () -> fail("has its permit"), () -> fail("is not late")));
   }
 
   @Test
   void theTenantWhoseCallsCostLeastGoesFirst() {
     for (int i = 0; i < PERMITS; i++) {
-      assertTrue(gate.enter(i % 2 == 0 ? "heavy" : "light", false, 30_000, () -> {}, () -> {}));
+      assertTrue(
+          gate.enter(lane(i % 2 == 0 ? "heavy" : "light", false), 30_000, () -> {}, () -> {}));
     }
     for (var tenant : List.of("heavy", "heavy", "light", "light", "light")) {
       assertFalse(
-          gate.enter(tenant, false, 30_000, () -> permitted.add(tenant), () -> fail("is late")));
+          gate.enter(
+              lane(tenant, false), 30_000, () -> permitted.add(tenant), () -> fail("is late")));
     }
 
-    gate.leave("heavy", false, TimeUnit.MILLISECONDS.toNanos(200), 0);
+    gate.leave(lane("heavy", false), TimeUnit.MILLISECONDS.toNanos(200), 0);
     for (int i = 0; i < 4; i++) {
-      gate.leave("light", false, TimeUnit.MILLISECONDS.toNanos(2), 100);
+      gate.leave(lane("light", false), TimeUnit.MILLISECONDS.toNanos(2), 100);
     }
 
     assertEquals(List.of("light", "light", "light", "heavy", "heavy"), permitted);
+  }
+
+  @Test
+  void listsThatWaitAtTheBrokerKeepFewPermitsAndHoldUpNoOtherCalls() {
+    var lists = new Lane("busy", Kind.LIST);
+    for (int i = 0; i < 2 * PERMITS; i++) {
+      gate.enter(lists, 30_000, () -> permitted.add("list"), () -> fail("is not late"));
+    }
+    assertEquals(4, gate.running());
+    for (var kind : List.of(Kind.PUSH, Kind.OTHER, Kind.LIST_OF_PERSON)) {
+      assertTrue(gate.tryEnter(new Lane("busy", kind)), kind::name);
+    }
+    assertTrue(gate.tryEnter(new Lane("quiet", Kind.LIST)));
+
+    gate.leave(lists, 0, 0);
+    assertEquals(List.of("list"), permitted);
+  }
+
+  private static Lane lane(String tenant, boolean isPush) {
+    return new Lane(tenant, isPush ? Kind.PUSH : Kind.OTHER);
   }
 
   private void passSeconds(int seconds) {
@@ -141,8 +170,7 @@ class CallGateTest {
     for (int i = 0; i < PERMITS; i++) {
       assertTrue(
           gate.enter(
-              "busy",
-              i >= OTHER_CALLS,
+              lane("busy", i >= OTHER_CALLS),
               30_000,
               () -> fail("has its permit already"),
               () -> fail("is not late")));
@@ -151,6 +179,7 @@ class CallGateTest {
 
   private void waits(boolean isPush, String name) {
     assertFalse(
-        gate.enter("busy", isPush, 30_000, () -> permitted.add(name), () -> fail("is not late")));
+        gate.enter(
+            lane("busy", isPush), 30_000, () -> permitted.add(name), () -> fail("is not late")));
   }
 }

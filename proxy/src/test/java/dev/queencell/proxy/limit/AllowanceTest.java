@@ -108,7 +108,7 @@ class AllowanceTest implements Allowance.Notes {
     for (int burst : List.of(0, 100)) {
       var cluster = TestClusters.of("small", FREE.limits().with(PlanLimit.MSGS_BURST, burst));
       var rules = new Allowance.Rules(1_000, 1, () -> true, null, this);
-      var allowance = new Allowance(rules, cluster, cell.ofRequest(cluster));
+      var allowance = new Allowance(rules, cluster, cell.of(cluster));
       var messages = new Messages(burst + 1, 0, 0, 0, List.of());
       var denial = assertThrows(Denial.class, () -> allowance.checkSizes(messages, true));
       assertEquals(Denial.Reason.ITEMS, denial.reason());
@@ -119,7 +119,7 @@ class AllowanceTest implements Allowance.Notes {
   void aPushIsNotToldToRetryAtARequestBurstOfZero() {
     var cluster = TestClusters.of("closed", FREE.limits().with(PlanLimit.REQ_BURST, 0));
     var rules = new Allowance.Rules(1_000, 1, () -> true, null, this);
-    var allowance = new Allowance(rules, cluster, cell.ofRequest(cluster));
+    var allowance = new Allowance(rules, cluster, cell.of(cluster));
     var denial = assertThrows(Denial.class, () -> allowance.takeRequest(Purpose.PRODUCE));
     assertEquals(0, denial.retrySeconds());
   }
@@ -150,23 +150,6 @@ class AllowanceTest implements Allowance.Notes {
     assertEquals(
         Denial.Reason.BYTES,
         assertThrows(Denial.class, () -> request().bytesPauseMs(30_000)).reason());
-  }
-
-  @Test
-  void readsBeyondTheirShareWaitOnlyWhileOthersAreActive() {
-    var turns = cell.ofRequest(FREE).readTurns(false);
-    assertFalse(cell.isShared());
-    cell.ofRequest(TestClusters.of("quiet", ClusterLimits.NONE));
-    assertTrue(cell.isShared());
-
-    assertTrue(turns.enter(0, cell::isShared));
-    turns.leave(Duration.ofSeconds(2).toNanos());
-    assertFalse(turns.enter(0, cell::isShared));
-    assertTrue(cell.of(FREE).readTurns(true).enter(0, cell::isShared), "people have their own");
-    assertTrue(turns.enter(0, () -> false));
-
-    clock.pass(Duration.ofSeconds(11));
-    assertFalse(cell.isShared());
   }
 
   @Test
