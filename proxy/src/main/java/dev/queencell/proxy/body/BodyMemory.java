@@ -3,15 +3,14 @@ package dev.queencell.proxy.body;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.process.BudgetUse;
+import dev.queencell.platform.share.Budget;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.SocketTimeoutException;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.SequencedMap;
 import java.util.concurrent.TimeUnit;
 
@@ -19,10 +18,10 @@ import java.util.concurrent.TimeUnit;
  * The memory that request bodies take together. A body takes it as its bytes come, so that a client
  * which announces much and sends little holds little, and keeps it until its request is done.
  *
- * <p>The last quarter is for tenants that hold no more than a sixteenth, or a single body of up to
- * three sixteenths, so that a tenant's stalled uploads hold up that tenant alone. A body that gets
- * no memory waits. One waiting body at a time goes on without being counted, tenants in turn: so
- * there is always a body that ends and gives its memory back. A body that stands still is given up.
+ * <p>Tenants share it as a {@link Budget}, so that a tenant's stalled uploads hold up that tenant
+ * alone. A body that gets no memory waits. One waiting body at a time goes on without being
+ * counted, tenants in turn: so there is always a body that ends and gives its memory back. A body
+ * that stands still is given up.
  *
  * <p>Tiny bodies are not counted: connections bound them. Thread-safe.
  */
@@ -36,8 +35,6 @@ public final class BodyMemory {
   private static final int PROVEN_BYTES = 1024 * 1024;
 
   private static final int GROWTH = 8;
-  private static final int RESERVE_PARTS = 4;
-  private static final int MODEST_PARTS = 16;
   private static final long WAIT_MS_MAX = 20_000;
 
   /** The time for reading a body, plus a second for each {@link #BYTES_PER_SECOND_MIN} read. */
@@ -45,12 +42,10 @@ public final class BodyMemory {
 
   private static final long BYTES_PER_SECOND_MIN = 64 * 1024;
 
-  private final long totalBytes;
   private final long waitMsMax;
 
   // Guarded by this object's monitor.
-  private final Map<String, Long> heldByTenant = new HashMap<>();
-  private long freeBytes;
+  private final Budget<String> budget;
   private Share lastResort;
 
   /** The bodies that wait, by tenant in the order of their turns. No list is empty. */
@@ -64,8 +59,7 @@ public final class BodyMemory {
   }
 
   BodyMemory(long bytes, long waitMsMax) {
-    this.totalBytes = bytes;
-    this.freeBytes = bytes;
+    this.budget = new Budget<>(bytes);
     this.waitMsMax = waitMsMax;
   }
 
@@ -135,28 +129,18 @@ public final class BodyMemory {
     return new Share(tenant);
   }
 
-  public synchronized BudgetUse use() {
-    return new BudgetUse(totalBytes - freeBytes, totalBytes);
+  public BudgetUse use() {
+    return budget.use();
   }
 
   /** Bytes that are not taken at this moment. */
-  public synchronized long freeBytes() {
-    return freeBytes;
+  public long freeBytes() {
+    return budget.free();
   }
 
   private synchronized boolean grant(Share share, long bytes) {
-    long left = freeBytes - bytes;
-    long held = heldByTenant.getOrDefault(share.tenant, 0L);
-    long reserve = totalBytes / RESERVE_PARTS;
-    long modest = totalBytes / MODEST_PARTS;
-    boolean isOnlyBody = held == share.heldBytes;
-    boolean granted =
-        left >= reserve
-            || (left >= 0 && held + bytes <= modest)
-            || (isOnlyBody && left >= modest && held + bytes <= reserve - modest);
-    if (granted) {
-      count(share, bytes);
-    }
+    boolean granted = budget.tryTake(share.tenant, bytes);
+    share.heldBytes += granted ? bytes : 0;
     return granted;
   }
 
@@ -194,7 +178,8 @@ public final class BodyMemory {
   /** Shrinks a share to so many bytes. */
   private synchronized void keep(Share share, long bytes) {
     if (share.heldBytes > bytes) {
-      count(share, bytes - share.heldBytes);
+      budget.giveBack(share.tenant, share.heldBytes - bytes);
+      share.heldBytes = bytes;
       notifyAll();
     }
   }
@@ -212,21 +197,10 @@ public final class BodyMemory {
   }
 
   private synchronized void recount(Share share, String owner) {
-    long bytes = share.heldBytes;
-    if (bytes > 0) {
-      count(share, -bytes);
-    }
+    budget.giveBack(share.tenant, share.heldBytes);
+    budget.take(owner, share.heldBytes);
     share.tenant = owner;
-    if (bytes > 0) {
-      count(share, bytes);
-      notifyAll();
-    }
-  }
-
-  private void count(Share share, long bytes) {
-    freeBytes -= bytes;
-    share.heldBytes += bytes;
-    heldByTenant.merge(share.tenant, bytes, (held, more) -> held + more == 0 ? null : held + more);
+    notifyAll();
   }
 
   /** Waits for the memory of a body that its caller reads; 503 when there is none in time. */

@@ -41,7 +41,7 @@ class BodyMemoryTest {
 
   @Test
   void aBodyThatIsPassedOnCountsForItsNewTenant() {
-    long modest = BYTES / 16;
+    long modest = BYTES / 10;
     try (var large = memory.share("large");
         var passed = memory.share("unverified");
         var next = memory.share("unverified");
@@ -94,8 +94,8 @@ class BodyMemoryTest {
               });
       out.write(whole, 0, 17_000);
       out.flush();
-      try (var other = memory.share("a")) {
-        assertTrue(other.tryTake(BYTES / 2));
+      try (var other = memory.share("b")) {
+        assertTrue(other.tryTake(BYTES * 3 / 4));
       }
       out.write(whole, 17_000, whole.length - 17_000);
       assertArrayEquals(whole, read.get());
@@ -144,16 +144,15 @@ class BodyMemoryTest {
   }
 
   @Test
-  void aTenantsOnlyBodyMayBeLargeBesideStalledUploadsAndLeavesRoomForSmallOnes() {
-    try (var stalled = memory.share("heavy");
-        var only = memory.share("large");
-        var second = memory.share("large");
-        var small = memory.share("small")) {
-      assertTrue(stalled.tryTake(BYTES * 3 / 4));
-      assertTrue(only.tryTake(BYTES * 3 / 16));
-      assertFalse(second.tryTake(20_000));
-      assertTrue(small.tryTake(BYTES / 16));
+  void tenantsWhoseUploadsStallEachLeaveHalfOfTheRest() {
+    for (int tenant = 1; tenant <= 6; tenant++) {
+      var stalled = memory.share("heavy " + tenant);
+      while (stalled.tryTake(4_096)) {
+        stalled = memory.share("heavy " + tenant);
+      }
+      assertEquals(BYTES >> tenant, memory.freeBytes());
     }
+    assertTrue(memory.share("quiet").tryTake(BYTES >> 6));
   }
 
   @Test
