@@ -149,7 +149,7 @@ record ProxyConfig(
         settings.number(
             "QUEENCELL_PROXY_IDLE_TIMEOUT_MS", Listener.IDLE_TIMEOUT_MS_DEFAULT, 1_000, DAY_MS),
         settings.number(
-            "QUEEN_PROXY_UPSTREAM_TIMEOUT_MS", EdgePolicy.DEADLINE_MS_DEFAULT, 100, HOUR_MS),
+            "QUEEN_PROXY_UPSTREAM_TIMEOUT_MS", EdgePolicy.BROKER_TIMEOUT_MS_DEFAULT, 100, HOUR_MS),
         settings.number("QUEEN_PROXY_LONGPOLL_MAX_MS", 90_000, 0, HOUR_MS),
         settings.number("QUEEN_PROXY_LONGPOLL_MARGIN_MS", 10_000, 0, HOUR_MS),
         settings.number("QUEENCELL_PROXY_BROKER_WAIT_MS", 25_000, 0, HOUR_MS),

@@ -126,20 +126,21 @@ final class Admission {
       try {
         return edge.gatekeeper.admit(exchange, false);
       } catch (NotRememberedException e) {
-        return edge.visitors.lookUp(edge.client(http), () -> edge.gatekeeper.admit(exchange, true));
+        return exchange.lookUp(edge, () -> edge.gatekeeper.admit(exchange, true));
       }
     } catch (HttpProblem e) {
       if (Refusals.usageClass(e) != null) {
         // A push block is reported before authentication; only a valid key's refusal is metered.
         exchange.refusedCluster =
-            edge.visitors.lookUp(edge.client(http), () -> edge.gatekeeper.clusterOfKey(exchange));
+            exchange.lookUp(edge, () -> edge.gatekeeper.clusterOfKey(exchange));
       }
       throw e;
     }
   }
 
   private void enter(ClusterView cluster) {
-    exchange.limits = new Allowance(edge.rules, cluster, edge.cell.of(cluster));
+    exchange.limits =
+        new Allowance(edge.rules, cluster, edge.cell.of(cluster), exchange.deadline(edge.policy));
     var holder = acknowledgesMany() ? SETTLING + cluster.id() : cluster.id();
     if (exchange.share == null) {
       exchange.share = edge.memory.share(holder);
@@ -198,7 +199,7 @@ final class Admission {
     }
     boolean isPaced =
         purpose != Purpose.SETTLE && !(isPerson && (exchange.lists() || exchange.manages()));
-    long pauseMs = isPaced ? limits.bytesPauseMs(exchange.waitLeftMs(edge.policy)) : 0;
+    long pauseMs = isPaced ? limits.bytesPauseMs() : 0;
     // Counted before the pause, or all large bodies that pause now would go on at the same instant.
     // A body over the bound is refused unread, or is counted when it begins to pass in pieces.
     if (exchange.bodyLength <= bodyBytesMax()) {
@@ -282,8 +283,7 @@ final class Admission {
   }
 
   private void readSmallBody(Consumer<byte[]> next, Supplier<HttpProblem> broken) {
-    http.readBody(
-        (int) exchange.bodyLength,
+    exchange.readSmallBody(
         body -> guarded(() -> next.accept(body)),
         () -> reply.refuse(http.hasBodyTimedOut() ? HttpServer.bodyTimedOut() : broken.get()));
   }
@@ -301,7 +301,7 @@ final class Admission {
     if (exchange.wire instanceof SqsWire sqs) {
       sqs.admit(exchange);
       if (SessionCalls.isAudited(exchange)) {
-        new SessionCalls(edge.state).note(exchange, bodyRead);
+        new SessionCalls(edge).note(exchange, bodyRead);
       }
       return bodyRead;
     }
@@ -310,7 +310,7 @@ final class Admission {
     }
     new Inspection(edge, exchange).check(this::body);
     if (SessionCalls.isAudited(exchange)) {
-      new SessionCalls(edge.state).note(exchange, body());
+      new SessionCalls(edge).note(exchange, body());
     }
     if (bodyRead == null) {
       if (exchange.bodyLength > bodyBytesMax()) {

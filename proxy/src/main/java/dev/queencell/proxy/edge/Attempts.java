@@ -234,7 +234,10 @@ final class Attempts {
       return (again && sharesItsWait() ? Math.max(0, leftMs(popMs())) : query.timeoutMs(policy))
           + Math.min(policy.longPollMarginMs(), restMs);
     }
-    return Math.min(policy.brokerTimeoutMs(), restMs);
+    // A management call may work for long, and its caller can't simply send it again.
+    return exchange.manages() && !again
+        ? policy.brokerTimeoutMs()
+        : Math.min(policy.brokerTimeoutMs(), restMs);
   }
 
   /**

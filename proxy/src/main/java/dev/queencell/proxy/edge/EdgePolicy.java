@@ -40,13 +40,17 @@ public record EdgePolicy(
     TrustedProxies trustedProxies) {
 
   /** Published clients time out after 30 s, so the proxy's own refusal has to come sooner. */
-  public static final long DEADLINE_MS_DEFAULT = 29_000;
+  private static final long DEADLINE_MS_DEFAULT = 29_000;
+
+  public static final long BROKER_TIMEOUT_MS_DEFAULT = 35_000;
 
   /** The end of a request's time that no wait may use, since the broker needs it. */
   static final long ANSWER_MS_MIN = 1_000;
 
-  /** How long after its arrival a request is answered. A longer time-out or wait raises it. */
+  /** How long after its arrival a request is answered. A raised time-out or wait raises it. */
   long deadlineMs() {
-    return Math.max(DEADLINE_MS_DEFAULT, Math.max(brokerTimeoutMs, brokerWaitMs + ANSWER_MS_MIN));
+    long usualMs =
+        brokerTimeoutMs > BROKER_TIMEOUT_MS_DEFAULT ? brokerTimeoutMs : DEADLINE_MS_DEFAULT;
+    return Math.max(usualMs, brokerWaitMs + ANSWER_MS_MIN);
   }
 }

@@ -9,9 +9,12 @@ import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.body.BodyMemory;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.limit.Allowance;
+import dev.queencell.proxy.limit.Deadline;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** One request and what is known of it by now. Confined to whoever serves it. */
 final class Exchange {
@@ -62,6 +65,9 @@ final class Exchange {
 
   /** Bytes of a body that was inspected. */
   long bytesIn;
+
+  /** How long the client took to send a body that was read without a thread. */
+  private long smallBodyMs;
 
   Exchange(HttpExchange http, Route route) {
     this(http, route, NativeWire.INSTANCE);
@@ -141,6 +147,28 @@ final class Exchange {
     return body;
   }
 
+  /** Reads a small body without a thread. */
+  void readSmallBody(Consumer<byte[]> next, Runnable broken) {
+    long beforeMs = elapsedMs();
+    http.readBody(
+        (int) bodyLength,
+        body -> {
+          smallBodyMs = elapsedMs() - beforeMs;
+          next.accept(body);
+        },
+        broken);
+  }
+
+  /** Asks the tenant state in the turn of the client's address, until the deadline. */
+  <T> T lookUp(Edge edge, Supplier<T> question) {
+    var client = edge.client(http);
+    return deadline(edge.policy).await(() -> edge.visitors.lookUp(client, question));
+  }
+
+  Deadline deadline(EdgePolicy policy) {
+    return () -> waitLeftMs(policy);
+  }
+
   /** True for a list, a search or a probe: a call that the scope {@code read} allows. */
   boolean lists() {
     return route.routeClass() == RouteClass.READ;
@@ -157,7 +185,7 @@ final class Exchange {
    * does not count.
    */
   long waitLeftMs(EdgePolicy policy) {
-    long sendingMs = share == null ? 0 : share.readingMs();
+    long sendingMs = smallBodyMs + (share == null ? 0 : share.readingMs());
     return Math.max(0, policy.deadlineMs() - EdgePolicy.ANSWER_MS_MIN + sendingMs - elapsedMs());
   }
 

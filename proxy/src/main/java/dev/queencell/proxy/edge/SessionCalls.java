@@ -4,7 +4,6 @@ import dev.queencell.api.route.Operation;
 import dev.queencell.api.route.RouteClass;
 import dev.queencell.platform.Json;
 import dev.queencell.proxy.directory.StateAwayException;
-import dev.queencell.proxy.directory.StateClient;
 import java.nio.charset.StandardCharsets;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * tenant state is away a call goes on, and only the log has it: an outage is when people need to
  * pause a queue. Thread-safe.
  */
-record SessionCalls(StateClient state) {
+record SessionCalls(Edge edge) {
   private static final Logger LOG = LoggerFactory.getLogger(SessionCalls.class);
   private static final int TEXT_CHARS_MAX = 1000;
   private static final int RETRY_SECONDS = 3600;
@@ -40,7 +39,10 @@ record SessionCalls(StateClient state) {
             .put("call", call)
             .put("body", start.isBlank() ? null : printable(start));
     try {
-      var answer = state.send("POST", "/api/edge/sessions/calls", note);
+      var answer =
+          exchange
+              .deadline(edge.policy)
+              .await(() -> edge.state.send("POST", "/api/edge/sessions/calls", note));
       if (answer.status() == 429) {
         throw Refusals.rateLimited(answer.json().path("error").asString(""), RETRY_SECONDS);
       }

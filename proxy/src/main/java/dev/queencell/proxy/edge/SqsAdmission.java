@@ -62,7 +62,7 @@ final class SqsAdmission {
     if (callsSts() || !exchange.share.tryTake(exchange.bodyLength)) {
       return false;
     }
-    http.readBody((int) exchange.bodyLength, this::admitAtOnce, this::refuseBrokenBody);
+    exchange.readSmallBody(this::admitAtOnce, this::refuseBrokenBody);
     return true;
   }
 
@@ -111,8 +111,7 @@ final class SqsAdmission {
   /** Refuses a call unchecked, because the proxy stops. */
   void refuse(HttpProblem problem) {
     if (hasTinyBody() && !http.waitsForGoAhead()) {
-      http.readBody(
-          (int) exchange.bodyLength, body -> refuse(problem, body), this::refuseBrokenBody);
+      exchange.readSmallBody(body -> refuse(problem, body), this::refuseBrokenBody);
     } else {
       refuse(problem, null);
     }
@@ -155,7 +154,7 @@ final class SqsAdmission {
     try {
       identify(false);
     } catch (NotRememberedException e) {
-      var _ = edge.visitors.lookUp(edge.client(http), () -> identify(true));
+      var _ = exchange.lookUp(edge, () -> identify(true));
     }
   }
 

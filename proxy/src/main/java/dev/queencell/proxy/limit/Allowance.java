@@ -3,6 +3,7 @@ package dev.queencell.proxy.limit;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.limit.Denial.Reason;
+import dev.queencell.proxy.limit.QueueRegistry.Verdict;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -66,6 +67,7 @@ public final class Allowance {
   private final ClusterUse use;
   private final ClusterLimits limits;
   private final Rules rules;
+  private final Deadline deadline;
   private LongSupplier tokenWaitMs = () -> 0;
   private boolean shadowDenied;
   private long promisedBatch;
@@ -75,8 +77,9 @@ public final class Allowance {
   private long pushItems;
   private long pushBytes;
 
-  public Allowance(Rules rules, ClusterView cluster, ClusterUse use) {
+  public Allowance(Rules rules, ClusterView cluster, ClusterUse use, Deadline deadline) {
     this.rules = rules;
+    this.deadline = deadline;
     this.cluster = cluster;
     this.limits = cluster.limits();
     this.use = use;
@@ -136,16 +139,14 @@ public final class Allowance {
 
   /**
    * For how many milliseconds the request is to pause because of the bytes that its cluster has
-   * moved before it. {@link #resume} follows the pause.
-   *
-   * @param leftMs until the request's deadline; a longer pause is denied
+   * moved before it. {@link #resume} follows the pause. A pause beyond the deadline is denied.
    */
-  public long bytesPauseMs(long leftMs) {
+  public long bytesPauseMs() {
     long pauseMs = shadowDenied ? 0 : use.bytesPauseMs();
     if (pauseMs == 0) {
       return 0;
     }
-    long pauseMsMax = Math.min(BYTES_PAUSE_MS_MAX, leftMs);
+    long pauseMsMax = Math.min(BYTES_PAUSE_MS_MAX, deadline.leftMs());
     if (pauseMs > pauseMsMax) {
       int seconds = Limit.retrySeconds(pauseMs - pauseMsMax, 1_000);
       deny(new Denial(Reason.BYTES, "byte rate limit exceeded", seconds));
@@ -204,7 +205,11 @@ public final class Allowance {
 
   /** True when all targets of the messages are known, so that the broker need not be asked. */
   public boolean knowsTargets(Messages messages) {
-    for (var target : messages.targets()) {
+    return knows(messages.targets());
+  }
+
+  private boolean knows(List<Messages.Target> targets) {
+    for (var target : targets) {
       if (!use.queues().isKnown(target.queue(), target.partition(), limits)) {
         return false;
       }
@@ -227,7 +232,7 @@ public final class Allowance {
         admitTargets(messages.targets());
       }
       takeMessages(messages.count());
-    } catch (Denial e) {
+    } catch (RuntimeException e) {
       use.storage().giveBack(messages.bytes());
       throw e;
     }
@@ -265,28 +270,29 @@ public final class Allowance {
   public Optional<Set<String>> partitionsOf(String queue) {
     return limits.partitionsPerQueue() == ClusterLimits.UNLIMITED
         ? Optional.empty()
-        : rules.inventory.partitions(cluster, queue).map(Inventory.Partitions::holding);
+        : deadline
+            .await(() -> rules.inventory.partitions(cluster, queue))
+            .map(Inventory.Partitions::holding);
   }
 
   /** Admits queues and partitions that a request is about to make. May wait for the broker. */
   public void admitTargets(List<Messages.Target> targets) {
-    for (var target : targets) {
-      if (shadowDenied) {
-        return;
-      }
-      var verdict =
-          use.queues().admit(target.queue(), target.partition(), cluster, rules.inventory);
-      if (verdict == QueueRegistry.Verdict.TOO_MANY_QUEUES) {
-        deny(
-            new Denial(
-                Reason.QUEUES, "one more queue would exceed max_queues = " + limits.queues()));
-      } else if (verdict == QueueRegistry.Verdict.TOO_MANY_PARTITIONS) {
-        deny(
-            new Denial(
-                Reason.PARTITIONS,
-                "one more partition of this queue would exceed max_partitions_per_queue = "
-                    + limits.partitionsPerQueue()));
-      } else if (verdict == QueueRegistry.Verdict.TOO_MANY_EMPTY_PARTITIONS) {
+    if (shadowDenied || knows(targets)) {
+      return;
+    }
+    switch (deadline.await(() -> firstRefusal(targets))) {
+      case ADMITTED -> {}
+      case TOO_MANY_QUEUES ->
+          deny(
+              new Denial(
+                  Reason.QUEUES, "one more queue would exceed max_queues = " + limits.queues()));
+      case TOO_MANY_PARTITIONS ->
+          deny(
+              new Denial(
+                  Reason.PARTITIONS,
+                  "one more partition of this queue would exceed max_partitions_per_queue = "
+                      + limits.partitionsPerQueue()));
+      case TOO_MANY_EMPTY_PARTITIONS -> {
         var text =
             ("with its empty partitions, this queue has %d times max_partitions_per_queue = %d;"
                     + " empty ones are removed after the queue's dedupWindowSeconds")
@@ -294,6 +300,18 @@ public final class Allowance {
         deny(new Denial(Reason.PARTITIONS, text));
       }
     }
+  }
+
+  /** Records targets until a cap refuses one. */
+  private Verdict firstRefusal(List<Messages.Target> targets) {
+    for (var target : targets) {
+      var verdict =
+          use.queues().admit(target.queue(), target.partition(), cluster, rules.inventory);
+      if (verdict != Verdict.ADMITTED) {
+        return verdict;
+      }
+    }
+    return Verdict.ADMITTED;
   }
 
   /** True when {@link #takeBatch} may answer less than was wanted. */

@@ -81,7 +81,7 @@ class ShadowModeTest {
 
     /** True when the request passed every limit. */
     boolean serve(ClusterView cluster, Step step) {
-      var quota = new Allowance(rules, cluster, cell.of(cluster));
+      var quota = new Allowance(rules, cluster, cell.of(cluster), () -> 30_000);
       try {
         quota.takeRequest(PURPOSES.get(step.kind()));
         switch (step.kind()) {

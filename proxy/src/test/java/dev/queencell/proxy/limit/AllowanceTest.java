@@ -31,6 +31,7 @@ class AllowanceTest implements Allowance.Notes {
   private final ManualClock clock = new ManualClock();
   private final CellUse cell = new CellUse(clock, null);
   private final List<String> blocked = new ArrayList<>();
+  private long leftMs = 30_000;
 
   @Override
   public void blocked(ClusterView cluster, String limit) {
@@ -108,7 +109,7 @@ class AllowanceTest implements Allowance.Notes {
     for (int burst : List.of(0, 100)) {
       var cluster = TestClusters.of("small", FREE.limits().with(PlanLimit.MSGS_BURST, burst));
       var rules = new Allowance.Rules(1_000, 1, () -> true, null, this);
-      var allowance = new Allowance(rules, cluster, cell.of(cluster));
+      var allowance = new Allowance(rules, cluster, cell.of(cluster), () -> 30_000);
       var messages = new Messages(burst + 1, 0, 0, 0, List.of());
       var denial = assertThrows(Denial.class, () -> allowance.checkSizes(messages, true));
       assertEquals(Denial.Reason.ITEMS, denial.reason());
@@ -119,7 +120,7 @@ class AllowanceTest implements Allowance.Notes {
   void aPushIsNotToldToRetryAtARequestBurstOfZero() {
     var cluster = TestClusters.of("closed", FREE.limits().with(PlanLimit.REQ_BURST, 0));
     var rules = new Allowance.Rules(1_000, 1, () -> true, null, this);
-    var allowance = new Allowance(rules, cluster, cell.of(cluster));
+    var allowance = new Allowance(rules, cluster, cell.of(cluster), () -> 30_000);
     var denial = assertThrows(Denial.class, () -> allowance.takeRequest(Purpose.PRODUCE));
     assertEquals(0, denial.retrySeconds());
   }
@@ -127,29 +128,30 @@ class AllowanceTest implements Allowance.Notes {
   @Test
   void noRequestIsTooLargeForTheByteRate() {
     var large = request();
-    assertEquals(0, large.bytesPauseMs(30_000));
+    assertEquals(0, large.bytesPauseMs());
     large.moved(100 * MIB);
-    var denial = assertThrows(Denial.class, () -> request().bytesPauseMs(30_000));
+    var denial = assertThrows(Denial.class, () -> request().bytesPauseMs());
     assertEquals(Denial.Reason.BYTES, denial.reason());
     clock.pass(Duration.ofSeconds(100));
-    assertEquals(0, request().bytesPauseMs(30_000));
+    assertEquals(0, request().bytesPauseMs());
   }
 
   @Test
   void bytesBeyondTheRatePauseTheNextRequestsInTurn() {
     request().moved(2 * MIB);
-    assertEquals(0, request().bytesPauseMs(30_000));
+    assertEquals(0, request().bytesPauseMs());
 
     request().moved(3 * MIB);
     cell.of(FREE).noteLargeAnswer(MIB);
-    assertEquals(3_000, (double) request().bytesPauseMs(30_000), 1);
-    assertEquals(4_000, (double) request().bytesPauseMs(30_000), 1);
+    assertEquals(3_000, (double) request().bytesPauseMs(), 1);
+    assertEquals(4_000, (double) request().bytesPauseMs(), 1);
 
-    assertThrows(Denial.class, () -> request().bytesPauseMs(1_000), "beyond the deadline");
+    leftMs = 1_000;
+    assertThrows(Denial.class, () -> request().bytesPauseMs(), "beyond the deadline");
+    leftMs = 30_000;
     request().moved(30 * MIB);
     assertEquals(
-        Denial.Reason.BYTES,
-        assertThrows(Denial.class, () -> request().bytesPauseMs(30_000)).reason());
+        Denial.Reason.BYTES, assertThrows(Denial.class, () -> request().bytesPauseMs()).reason());
   }
 
   @Test
@@ -170,7 +172,7 @@ class AllowanceTest implements Allowance.Notes {
 
   private Allowance request() {
     return new Allowance(
-        new Allowance.Rules(1_000, 10, () -> true, null, this), FREE, cell.of(FREE));
+        new Allowance.Rules(1_000, 10, () -> true, null, this), FREE, cell.of(FREE), () -> leftMs);
   }
 
   private boolean passes(Purpose purpose) {

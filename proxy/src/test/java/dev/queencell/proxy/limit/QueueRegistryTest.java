@@ -4,19 +4,23 @@ import static dev.queencell.proxy.limit.QueueRegistry.Verdict.ADMITTED;
 import static dev.queencell.proxy.limit.QueueRegistry.Verdict.TOO_MANY_PARTITIONS;
 import static dev.queencell.proxy.limit.QueueRegistry.Verdict.TOO_MANY_QUEUES;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.api.route.Feature;
+import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.testsupport.Await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import net.jqwik.api.ForAll;
@@ -244,6 +248,28 @@ class QueueRegistryTest {
       thread.join();
     }
     assertEquals(cap, admitted.get());
+  }
+
+  @Test
+  void aRequestLeavesASlowBrokerAtItsDeadlineAndPassesNoCapByThat() {
+    var answers = new CompletableFuture<Void>();
+    broker.has("only", "p");
+    broker.whileAsked = answers::join;
+    var cluster = TestClusters.of("a", TestClusters.capped(1, 1));
+    var use = new CellUse(System::nanoTime, null).of(cluster);
+    var rules = new Allowance.Rules(1_000, 1, () -> true, broker, null);
+    var targets = List.of(new Messages.Target("second", "p"));
+
+    // The first request asks the broker, and the second one waits behind the first.
+    for (int i = 0; i < 2; i++) {
+      var allowance = new Allowance(rules, cluster, use, () -> 1);
+      assertEquals(
+          504, assertThrows(HttpProblem.class, () -> allowance.admitTargets(targets)).status());
+    }
+
+    answers.complete(null);
+    assertEquals(TOO_MANY_QUEUES, use.queues().admit("second", "p", cluster, broker));
+    assertEquals(1, broker.questions, "the late answer is kept");
   }
 
   @Test
