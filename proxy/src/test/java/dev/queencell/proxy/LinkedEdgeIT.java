@@ -325,6 +325,26 @@ class LinkedEdgeIT extends EdgeFixture {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aPushWithoutIdsIsSentAgainOnlyToABrokerThatFindsItAndIsBilledOnce(boolean finds)
+      throws Exception {
+    start(Map.of("QUEENCELL_PROXY_BROKER_WAIT_MS", "25000", "QUEEN_PROXY_METER_FLUSH_MS", "100"));
+    errors.expect("failed to stop gracefully");
+    int port = broker.port();
+    var body = "{\"items\":[{\"queue\":\"held\",\"payload\":1}]}";
+    try (var push = call("POST", "/api/v1/push").body(body).open()) {
+      var name = broker.parked.take().header("x-queen-lease");
+      broker.close();
+      broker = new LinkedBroker(port, finds);
+      assertEquals(finds ? 201 : 502, EdgeClient.read(push.getInputStream(), "POST").status());
+      assertEquals(finds ? List.of(name) : List.of(), List.copyOf(broker.pushNames));
+    }
+    Await.until("the push is metered", () -> bench.metered(tenant, "reqs", "push") > 0);
+    assertEquals(1, bench.metered(tenant, "reqs", "push"));
+    assertEquals(finds ? 1 : 0, bench.metered(tenant, "msgs", "push"));
+  }
+
   private int waits() {
     return (int) EdgeBench.metric(proxy, "queencell_proxy_broker_waits");
   }
@@ -362,6 +382,7 @@ class LinkedEdgeIT extends EdgeFixture {
     final AtomicInteger linked = new AtomicInteger();
     final AtomicInteger overHttp = new AtomicInteger();
     final Queue<String> pushQueries = new ConcurrentLinkedQueue<>();
+    final Queue<String> pushNames = new ConcurrentLinkedQueue<>();
     final Queue<Long> popTimeoutsMs = new ConcurrentLinkedQueue<>();
     final BlockingQueue<Head> heads = new LinkedBlockingQueue<>();
     final BlockingQueue<AsyncExchange> parked = new LinkedBlockingQueue<>();
@@ -369,8 +390,14 @@ class LinkedEdgeIT extends EdgeFixture {
     final byte[] large =
         "0123456789abcdef".repeat(LARGE_BYTES / 16).getBytes(StandardCharsets.UTF_8);
     private final HttpServer server;
+    private final boolean findsRepeats;
 
     LinkedBroker(int port) {
+      this(port, false);
+    }
+
+    LinkedBroker(int port, boolean findsRepeats) {
+      this.findsRepeats = findsRepeats;
       server =
           HttpServer.start(
               Listener.on("127.0.0.1", port),
@@ -394,8 +421,13 @@ class LinkedEdgeIT extends EdgeFixture {
       int status = ctx.path().endsWith("/push") ? 201 : 200;
       if (status == 201) {
         pushQueries.add(String.valueOf(ctx.queryString()));
+        pushNames.add(ctx.header("x-queen-lease"));
       }
-      HttpServer.json(ctx, status, "{\"way\":\"http\"}".getBytes(StandardCharsets.UTF_8));
+      var answer = Json.object().put("way", "http");
+      if (findsRepeats) {
+        answer.put("findsRepeatedPushes", true);
+      }
+      HttpServer.json(ctx, status, findsRepeats && status == 201 ? QUEUED : Json.bytes(answer));
     }
 
     private boolean begin(AsyncExchange exchange) {

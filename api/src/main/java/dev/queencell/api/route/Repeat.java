@@ -17,7 +17,8 @@ public enum Repeat {
   ALWAYS,
   /**
    * A push whose messages all have a transaction id. The next try says {@code again=true}, and the
-   * broker refuses what deduplication does not cover.
+   * broker refuses what deduplication does not cover. The proxy also repeats other pushes, under a
+   * name by which the broker finds the earlier tries.
    */
   WITH_IDS,
   /** Acknowledgements that all name their lease or complete their message. */

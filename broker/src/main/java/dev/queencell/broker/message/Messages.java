@@ -8,6 +8,7 @@ import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.PushTag;
+import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.http.Uuids;
 import dev.queencell.broker.share.Payer;
 import dev.queencell.broker.spool.Pushes;
@@ -18,6 +19,7 @@ import dev.queencell.platform.HttpProblem;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -164,18 +166,41 @@ public record Messages(Engine engine, Pushes pushes) {
       throw HttpProblem.unavailable(
           "the first try may have been stored, and deduplication can't tell", "in_doubt", UNKNOWN);
     }
-    var missing = items.stream().filter(item -> !stored.containsKey(item.tag().value())).toList();
+    var earlier = earlierOutcomes(items, stored);
+    var missing = items.stream().filter(item -> !earlier.containsKey(item.tag())).toList();
     var pushed =
         (missing.isEmpty() ? List.<PushOutcome>of() : engine.push(tenant, missing)).iterator();
     var outcomes = new ArrayList<PushOutcome>(items.size());
     for (var item : items) {
-      var id = stored.get(item.tag().value());
-      outcomes.add(
-          id == null
-              ? pushed.next()
-              : new PushOutcome(PushOutcome.Status.QUEUED, id, item.transactionId()));
+      var outcome = earlier.get(item.tag());
+      outcomes.add(outcome == null ? pushed.next() : outcome);
     }
     return new Pushes.Result(outcomes, false);
+  }
+
+  /**
+   * The outcomes of the stored items, and of their duplicates within the push: a push stores a
+   * transaction id once, even without a deduplication window.
+   */
+  private static Map<PushTag, PushOutcome> earlierOutcomes(
+      List<PushItem> items, Map<Long, UUID> stored) {
+    record Key(String queue, String partition, TransactionKey transaction) {}
+    var originals = new HashMap<Key, UUID>();
+    var outcomes = new HashMap<PushTag, PushOutcome>();
+    for (var item : items) {
+      var transactionId = item.transactionId();
+      var own = stored.get(item.tag().value());
+      var id = own;
+      if (transactionId != null) {
+        var key = new Key(item.queue(), item.partition(), TransactionKey.of(transactionId));
+        id = originals.compute(key, (_, original) -> own == null ? original : own);
+      }
+      if (id != null) {
+        var status = own == null ? PushOutcome.Status.DUPLICATE : PushOutcome.Status.QUEUED;
+        outcomes.put(item.tag(), new PushOutcome(status, id, transactionId));
+      }
+    }
+    return outcomes;
   }
 
   /**
