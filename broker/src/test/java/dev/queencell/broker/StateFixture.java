@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.host.Host;
 import dev.queencell.broker.journal.LostSession;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.share.Shares;
@@ -38,6 +39,10 @@ final class StateFixture implements AutoCloseable {
   }
 
   StateFixture(TestDatabase database, Shares shares) {
+    this(database, shares, Host.system());
+  }
+
+  StateFixture(TestDatabase database, Shares shares, Host host) {
     this.database = database;
     engine =
         OwnerEngine.open(
@@ -48,6 +53,7 @@ final class StateFixture implements AutoCloseable {
                     1 << 20)
                 .with(CIPHER)
                 .with(lostSession)
+                .with(host)
                 .with(shares)
                 .with(new RetentionConfig(100, 1_000, 30, 30))
                 .config());

@@ -7,11 +7,15 @@ import static dev.queencell.broker.StateFixture.fields;
 import static dev.queencell.broker.StateFixture.schedule;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import com.github.luben.zstd.Zstd;
+import dev.queencell.broker.engine.SkippingHost;
+import dev.queencell.broker.share.Shares;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,6 +35,7 @@ import tools.jackson.databind.JsonNode;
 class TimersIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
+  private static final SkippingHost HOST = new SkippingHost();
   private static StateFixture cell;
 
   private final DocumentedClient client = cell.tenant();
@@ -38,7 +43,7 @@ class TimersIT {
 
   @BeforeAll
   static void open() {
-    cell = new StateFixture(DATABASE);
+    cell = new StateFixture(DATABASE, new Shares(Shares.ANSWER_BYTES), HOST);
   }
 
   @AfterAll
@@ -187,6 +192,26 @@ class TimersIT {
     assertEquals(1, cell.rows(client, "attributes LIKE '{\"schedules\":0,%'"));
     assertEquals("true", fields(client.delete("system/state"), "complete"));
     assertEquals(0, cell.rows(client, "true"));
+  }
+
+  @Test
+  void aScheduleOfAnEncryptedQueueRunsAgainAndAgainAlsoInTheNextTerm() {
+    wire.configure("q", "{\"encryptionEnabled\":true}");
+    var minutely = yearly("s", ",'cron':'* * * * *','headers':{'pin':'secret'}");
+    var promise = client.post("transaction", "{'operations':[],'timers':[" + minutely + "]}");
+    HOST.skip(cell.engine, Duration.ofMinutes(1));
+    var first = take(1).getFirst().json();
+    cell.reload();
+    HOST.skip(cell.engine, Duration.ofMinutes(1));
+    var second = take(1).getFirst().json();
+
+    var planned = Instant.parse(first.at("/headers/queen-scheduled-at").asString());
+    assertFalse(planned.isBefore(Instant.parse(promise.at("/results/0/deliverAt").asString())));
+    assertEquals("x s:" + planned, fields(first, "data", "transactionId"));
+    assertEquals("x secret", fields(second, "data") + " " + second.at("/headers/pin").asString());
+    assertNotEquals(first.get("transactionId"), second.get("transactionId"));
+    assertEquals(0, cell.rows(client, "position('secret' IN attributes) > 0"));
+    client.delete("timers/q/s");
   }
 
   @Test

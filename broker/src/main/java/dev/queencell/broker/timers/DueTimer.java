@@ -11,6 +11,7 @@ import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.RiderContext;
 import dev.queencell.platform.HttpProblem;
 import java.util.Base64;
+import java.util.concurrent.TimeUnit;
 
 /**
  * A due timer with its message. It is prepared beside the writer, since opening a payload and
@@ -46,6 +47,15 @@ record DueTimer(
     var runs = timer.schedule() == null ? null : timer.schedule().due(entry.key(), nowMicros);
     var message = timer.message(entry.key().space(), payload, runs, cipher);
     return new DueTimer(entry, timer, runs, message, problem, timer.sealed() && opened != null);
+  }
+
+  /** Whether the timer's time has come. The next term's clock may have been set back. */
+  boolean isDue(long nowMicros) {
+    if (runs == null) {
+      return entry.isDue(nowMicros);
+    }
+    long missedSeconds = runs.plannedSeconds() - timer.schedule().plannedSeconds();
+    return timer.deliverAtMicros() + TimeUnit.SECONDS.toMicros(missedSeconds) <= nowMicros;
   }
 
   /** Why the timer can't fire now; null when it can. */

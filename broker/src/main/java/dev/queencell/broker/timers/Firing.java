@@ -71,7 +71,7 @@ final class Firing implements Rider {
   public void apply(RiderContext context) {
     totals = hasSchedules ? ScheduleTotals.read(context, tenant) : null;
     for (var due : timers) {
-      if (!context.isCurrent(due.entry())) {
+      if (!context.isCurrent(due.entry()) || !due.isDue(context.nowMicros())) {
         continue;
       }
       if (due.runs() == null) {

@@ -60,6 +60,11 @@ public final class MemoryStorage implements Storage {
     return new MemorySnapshot(tables, wallMicros.getAsLong());
   }
 
+  /** All entries with their values, by key. */
+  public List<Entry> entries() {
+    return List.copyOf(tables.entries.values());
+  }
+
   /** A partition's rows by first offset; retention removes from them. */
   public NavigableMap<Long, SegmentRow> segmentsOf(long partitionId) {
     return tables.segmentsOf(partitionId);
