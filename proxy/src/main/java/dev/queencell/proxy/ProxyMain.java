@@ -147,9 +147,9 @@ public final class ProxyMain implements AutoCloseable {
             meter,
             new Enforcement(policy.enforce()),
             metrics);
-    follow(follower, edge, snapshot, metrics);
     var reconciler =
         opened(new Reconciler(state, directory, inventory, cell, config.reconcileMs()));
+    follow(follower, edge, reconciler, snapshot, metrics);
     metrics.gauge("reconcile_rounds", "Rounds over changed inventories", reconciler::rounds);
     metrics.gauges(
         "quota_used_ratio",
@@ -182,13 +182,22 @@ public final class ProxyMain implements AutoCloseable {
   }
 
   private static void follow(
-      ChangeFollower follower, Edge edge, Snapshot snapshot, EdgeMetrics metrics) {
+      ChangeFollower follower,
+      Edge edge,
+      Reconciler reconciler,
+      Snapshot snapshot,
+      EdgeMetrics metrics) {
     Runnable afterPage =
         () -> {
           snapshot.touch();
           edge.repeatMissedSettings();
         };
-    follower.start(edge, afterPage);
+    ChangeFollower.Listener both =
+        (kind, clusterId) -> {
+          edge.changed(kind, clusterId);
+          reconciler.changed(kind, clusterId);
+        };
+    follower.start(both, afterPage);
     metrics.stateAges(follower::ages);
     metrics.gauge(
         "change_feed_connected",

@@ -8,6 +8,7 @@ import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.TestDatabase;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -34,6 +35,8 @@ class FamiliesIT extends EdgeFixture {
   private static final String GET = "{'op':'get','ns':'n','key':'k'}";
   private static final String SCHEDULE =
       "{'op':'schedule','queue':'q','timerKey':'k','delayMs':86400000,'txn':'t','payload':'MTIzNDU2Nzg='}";
+  private static final String YEARLY =
+      "{'op':'schedule','queue':'q','timerKey':'k','cron':'0 0 1 1 *','payload':'MQ=='}";
   private static final String CANCEL = "{'op':'cancel','queue':'q','timerKey':'k'}";
   private static final String QUERY = "{'name':'s','source_queue':'orders','config_hash':'h'}";
   private static final String TWO = "{'queue':'q','messages':[{'payload':1},{'payload':12345678}]}";
@@ -279,6 +282,68 @@ class FamiliesIT extends EdgeFixture {
                 .map(kind -> bench.metered(tenant, "msgs", kind))
                 .toList(),
         List.of(3L, 7L, 1L)::equals);
+  }
+
+  @Test
+  void thePlanBoundsSchedulesWhateverTheClientClaims() {
+    override("{'max_schedules':1}");
+    var second = YEARLY.replace("'k'", "'l'");
+    done(batch("timers", YEARLY));
+    var claiming = call("POST", "/api/v1/timers").header("x-queen-max-schedules", "9");
+    assertRefused(
+        403, "quota_exceeded", claiming.body("[" + second.replace('\'', '"') + "]").send());
+    assertRefused(403, "quota_exceeded", riders("", second));
+    override("{'max_schedules':0}");
+    done(riders("", YEARLY));
+  }
+
+  /** Makes the tenant's schedule overdue, and has the broker forget its memory. */
+  private void backdateSchedule() throws SQLException {
+    try (var session = MESSAGES.connect();
+        var statement = session.createStatement()) {
+      statement.execute(
+          """
+          UPDATE queen.entries SET due_at_micros = 1,
+            attributes = regexp_replace(attributes, '(plannedSeconds|deliverAtMicros)":[0-9]+', '\\1":0', 'g')
+          WHERE kind = 'timer' AND tenant = '%s'
+          """
+              .formatted(tenant.brokerTenantUuid()));
+      statement.execute(
+          "SELECT pg_terminate_backend(pid) FROM pg_stat_activity"
+              + " WHERE datname = current_database() AND pid <> pg_backend_pid()");
+    }
+  }
+
+  private boolean brokerKnowsBlock() {
+    try (var session = MESSAGES.connect();
+        var statement = session.createStatement();
+        var rows =
+            statement.executeQuery(
+                "SELECT FROM queen.entries WHERE tenant = '%s' AND attributes LIKE '%%\"blocked\":true}'"
+                    .formatted(tenant.brokerTenantUuid()))) {
+      return rows.next();
+    } catch (SQLException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  @Test
+  void aScheduleIsBilledForItsRunsAloneAndItsBrokerHearsOfBlocks() throws SQLException {
+    done(batch("timers", YEARLY));
+    done(riders("", YEARLY));
+    done(batch("timers", YEARLY.replace("'k'", "'l'"), CANCEL));
+    Await.until("the requests are metered", () -> bench.metered(tenant, "reqs", "read") == 2);
+    assertEquals(0, bench.metered(tenant, "msgs", "push") + bench.metered(tenant, "msgs", "txn"));
+
+    backdateSchedule();
+    Await.until("the run is billed", () -> bench.metered(tenant, "msgs", "push") == 1);
+    state.clusterStatus(tenant, "push_blocked");
+    Await.until("the broker knows the block", this::brokerKnowsBlock);
+    state.clusterStatus(tenant, "active");
+    Await.until("the broker knows its end", () -> !brokerKnowsBlock());
+    state.overrides(tenant, "{\"timers\":false}");
+    Await.until("the broker knows that the feature is gone", this::brokerKnowsBlock);
+    assertEquals(1, bench.metered(tenant, "msgs", "push"));
   }
 
   @Test

@@ -145,6 +145,11 @@ class SqsPlanIT extends EdgeFixture {
 
     assertError(OVER_LIMIT, json("CreateQueue", "{'QueueName':'fourth'}"));
     assertRefused(403, "quota_exceeded", push(tenant, ONE.replace("orders", "fourth")));
+    var schedule =
+        "[{'op':'schedule','queue':'third','timerKey':'k','cron':'0 0 1 1 *','payload':''}]";
+    assertEquals(
+        200, call("POST", "/api/v1/timers").body(schedule.replace('\'', '"')).send().status());
+    // The schedule goes with its queue, and so keeps no place for it.
     served("DeleteQueue", "{'QueueUrl':'third'}");
     assertEquals(201, push(tenant, ONE.replace("orders", "fourth")).status());
     Await.until("refusals count", () -> refusals("queues") == 2);

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.plan.ScheduledRuns;
+import dev.queencell.platform.Json;
 import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.state.control.Ledger;
@@ -63,6 +65,35 @@ class MeteringIT {
 
     state.usage(UUID.randomUUID(), rows);
     assertEquals(14, state.count(MSGS + "usage_minutes"), "another batch adds");
+  }
+
+  private void reportRuns(String cluster, long sinceMicros, long total) {
+    var body = Json.object();
+    var reports = body.putArray("clusters");
+    for (var id : List.of(cluster, UUID.randomUUID().toString())) {
+      var report = reports.addObject().put("id", id);
+      report.putArray("queues");
+      report.set("scheduled_runs", new ScheduledRuns(sinceMicros, total).toJson());
+    }
+    assertEquals(200, state.edge("POST", "/api/edge/inventories", body).status());
+  }
+
+  @Test
+  void theRiseOfScheduledRunsIsBilledOnceAndCanBlockButIsNoActivity() throws Exception {
+    var cluster = state.tenant("acme");
+    state.override(cluster, "{\"monthly_msgs_quota\": 12}");
+    for (long total : new long[] {0, 5, 5, 3, 9}) {
+      reportRuns(cluster, 100, total);
+    }
+    assertEquals(9, state.count(MSGS + "usage_minutes WHERE op_class = 'push' AND reqs = 0"));
+    var blocked = "SELECT count(*) FROM queen_proxy.usage_months WHERE blocked";
+    assertEquals(0, state.count(blocked));
+
+    reportRuns(cluster, 200, 3);
+    reportRuns(cluster, 100, 50);
+    assertEquals(12, state.count(MSGS + "usage_days"), "a new count begins at 0 and ends the old");
+    assertEquals(1, state.count(blocked));
+    assertEquals(0, state.count("SELECT count(last_active_at) FROM queen_proxy.usage_months"));
   }
 
   @Test

@@ -13,7 +13,7 @@ public final class PlanHeaders {
   /** {@link PlanLimit#MAX_PARTITIONS_PER_QUEUE}; missing while no such cap is enforced. */
   public static final String PARTITIONS_MAX = "x-queen-max-partitions";
 
-  /** The plan's {@code max_schedules}; missing while no such cap is enforced. */
+  /** {@link PlanLimit#MAX_SCHEDULES}; missing while no such cap is enforced. */
   public static final String SCHEDULES_MAX = "x-queen-max-schedules";
 
   /** The code of the plan, which labels the tenant's series of metrics. */

@@ -12,6 +12,9 @@ import tools.jackson.databind.JsonNode;
 public record ScheduledRuns(long sinceMicros, long total) {
   /** Reads what {@link #toJson} wrote; null for anything else. */
   public static ScheduledRuns of(JsonNode json) {
+    if (json == null) {
+      return null;
+    }
     long sinceMicros = json.path("since_micros").longValue(-1);
     long total = json.path("total").longValue(-1);
     return sinceMicros < 0 || total < 0 ? null : new ScheduledRuns(sinceMicros, total);

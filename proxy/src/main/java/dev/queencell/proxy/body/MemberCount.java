@@ -10,13 +10,18 @@ public final class MemberCount extends ScalarScan {
     POP,
     /** {@code "status"} of each item, {@code queued} into the queue or {@code buffered} on disk. */
     PUSH,
-    /** All that was pushed but each {@code "duplicate":true}, if {@code "success":true}. */
+    /**
+     * All that was pushed but each {@code "duplicate":true} and schedule, if {@code
+     * "success":true}.
+     */
     TRANSACTION,
     /** {@code {"result":"moved"}}. */
     REPLAY,
     /** {@code {"total": n}}: the letters that a job is started for. */
     REPLAY_JOB,
-    /** {@code "status"} of each result, {@code scheduled} or {@code rescheduled}. */
+    /**
+     * {@code "status"} of each result, {@code scheduled} or {@code rescheduled}, but for schedules.
+     */
     TIMERS,
     /** {@code {"pushed": n}}. */
     EPHEMERAL_PUSH,
@@ -34,6 +39,7 @@ public final class MemberCount extends ScalarScan {
   private static final byte[] STATUS = ascii("status");
   private static final byte[] SCHEDULED = ascii("scheduled");
   private static final byte[] RESCHEDULED = ascii("rescheduled");
+  private static final byte[] CRON = ascii("cron");
   private static final byte[] COUNT = ascii("count");
   private static final byte[] PUSHED = ascii("pushed");
   private static final byte[] QUEUED = ascii("queued");
@@ -51,6 +57,7 @@ public final class MemberCount extends ScalarScan {
   private boolean failed;
   private boolean sinkQueued;
   private boolean inMessages;
+  private boolean timerSet;
 
   public MemberCount(Of what) {
     this(what, 0);
@@ -90,17 +97,18 @@ public final class MemberCount extends ScalarScan {
       case TRANSACTION -> {
         if (depth == 1 && keyIs(SUCCESS)) {
           failed = !valueIs(TRUE);
-        } else if (depth == RESULT_DEPTH && keyIs(DUPLICATE) && valueIs(TRUE)) {
-          count--;
+        } else if (depth == RESULT_DEPTH) {
+          count -= (keyIs(DUPLICATE) && valueIs(TRUE)) || isOfSetSchedule() ? 1 : 0;
         }
       }
       case REPLAY -> count += depth == 1 && keyIs(RESULT) && valueIs(MOVED) ? 1 : 0;
       case REPLAY_JOB -> count += depth == 1 && keyIs(TOTAL) ? valueNumber() : 0;
       case EPHEMERAL_PUSH -> count += depth == 1 && keyIs(PUSHED) ? valueNumber() : 0;
       case TIMERS -> {
-        boolean result = depth == LIST_DEPTH || depth == RESULT_DEPTH;
-        boolean scheduled = keyIs(STATUS) && (valueIs(SCHEDULED) || valueIs(RESCHEDULED));
-        count += result && scheduled ? 1 : 0;
+        if (depth == LIST_DEPTH || depth == RESULT_DEPTH) {
+          count -= isOfSetSchedule() ? 1 : 0;
+          count += keyIs(STATUS) && timerSet ? 1 : 0;
+        }
       }
       case CYCLE -> {
         failed |= depth == 1 && keyIs(SUCCESS) && valueIs(FALSE);
@@ -112,6 +120,17 @@ public final class MemberCount extends ScalarScan {
         }
       }
     }
+  }
+
+  /**
+   * Follows the members of a result, and is true at the {@code "cron"} of a timer that was set. To
+   * set a schedule stores no message; its runs are billed from the broker's count.
+   */
+  private boolean isOfSetSchedule() {
+    if (keyIs(STATUS)) {
+      timerSet = valueIs(SCHEDULED) || valueIs(RESCHEDULED);
+    }
+    return timerSet && keyIs(CRON);
   }
 
   @Override

@@ -166,6 +166,9 @@ final class Attempts {
       head.header(PlanHeaders.DEFAULT_RETENTION_SECONDS, Long.toString(seconds));
       edge.tellLimit(cluster, PlanLimit.MAX_PARTITIONS_PER_QUEUE, PlanHeaders.PARTITIONS_MAX, head);
     }
+    if (exchange.route.is(Operation.TIMERS_BATCH) || exchange.route.is(Operation.TRANSACTION)) {
+      edge.tellLimit(cluster, PlanLimit.MAX_SCHEDULES, PlanHeaders.SCHEDULES_MAX, head);
+    }
     if (pushName != null && (!inDoubt || exchange.elapsedMs() < NAME_MS_MAX)) {
       head.header(ForwardedHeaders.LEASE, pushName);
     }

@@ -3,7 +3,10 @@ package dev.queencell.proxy.inventory;
 import static java.util.stream.Collectors.toSet;
 
 import dev.queencell.api.plan.Holdings;
+import dev.queencell.api.plan.ScheduledRuns;
+import dev.queencell.api.route.Feature;
 import dev.queencell.platform.Json;
+import dev.queencell.proxy.directory.ClusterStatus;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.limit.Inventory;
 import dev.queencell.proxy.limit.StorageUse;
@@ -114,7 +117,18 @@ public final class BrokerInventory implements Inventory {
         .map(next -> new Changes(next, answer.path("reset").asBoolean(true), tenants));
   }
 
-  /** The inventories of some clusters, without those of which the broker tells nothing. */
+  /** Whether a cluster's schedules must skip their runs: it could not set a timer now. */
+  static boolean isBlocked(ClusterView cluster) {
+    return cluster.status() != ClusterStatus.ACTIVE
+        || cluster.blocks().storage()
+        || cluster.blocks().monthly()
+        || !cluster.features().contains(Feature.TIMERS);
+  }
+
+  /**
+   * The inventories of some clusters, without those of which the broker tells nothing. The call
+   * also tells the broker which of the clusters are blocked.
+   */
   Map<ClusterView, Queues> ofAll(Cell cell, List<ClusterView> clusters, boolean partitionNames)
       throws IOException {
     var found = new HashMap<ClusterView, Queues>();
@@ -126,6 +140,11 @@ public final class BrokerInventory implements Inventory {
           .map(ClusterView::brokerTenantUuid)
           .forEach(body.putArray("tenants")::add);
       clusters.stream().skip(done).map(ClusterView::planCode).forEach(body.putArray("plans")::add);
+      clusters.stream()
+          .skip(done)
+          .filter(BrokerInventory::isBlocked)
+          .map(ClusterView::brokerTenantUuid)
+          .forEach(body.putArray("blocked")::add);
       var request = new HttpPost(owners.of(cell.brokers()).url(MANY));
       request.setEntity(new ByteArrayEntity(Json.bytes(body), ContentType.APPLICATION_JSON));
       var listed = askCell(cell, request).path("tenants");
@@ -214,8 +233,10 @@ public final class BrokerInventory implements Inventory {
       retained += bytes.asLong(0);
     }
     var holdings = Holdings.of(document.path("holdings"));
+    var runs = ScheduledRuns.of(document.path("scheduledRuns"));
     return Optional.of(
-        new Queues(partitions, known ? retained : StorageUse.UNKNOWN, names, empty, holdings));
+        new Queues(
+            partitions, known ? retained : StorageUse.UNKNOWN, names, empty, holdings, runs));
   }
 
   private static Optional<Partitions> partitions(JsonNode document) {

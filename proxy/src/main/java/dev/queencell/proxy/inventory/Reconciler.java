@@ -2,10 +2,12 @@ package dev.queencell.proxy.inventory;
 
 import dev.queencell.platform.Housekeeping;
 import dev.queencell.platform.Interrupts;
+import dev.queencell.proxy.directory.ChangeFollower;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterStatus;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.directory.Directory;
+import dev.queencell.proxy.directory.NotRememberedException;
 import dev.queencell.proxy.directory.QuotaUse;
 import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.directory.StateClient;
@@ -15,11 +17,15 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,17 +36,23 @@ import org.slf4j.LoggerFactory;
  * changed, when its last report did not arrive, and while this process holds an estimate for it.
  * Any other cluster costs no call.
  *
+ * <p>Schedules run without a request that the proxy could refuse or bill. So reading an inventory
+ * also tells the broker whether the cluster is blocked, and brings the count of its scheduled runs.
+ * A cluster whose block begins or ends is read within a second.
+ *
  * <p>While the tenant state is away the block is this process's own judgement. A broker that can't
  * be reached or gives no usable answer changes nothing. A broker that can't tell what has changed
  * is asked about each cluster with a cap on storage, queues or partitions.
  */
-public final class Reconciler implements AutoCloseable {
+public final class Reconciler implements ChangeFollower.Listener, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Reconciler.class);
 
   /** A pause between two batches is so many times as long as the batch took, up to a second. */
   private static final long PAUSE_FACTOR = 4;
 
   private static final long PAUSE_MS_MAX = 1_000;
+
+  private static final long CHANGES_PAUSE_MS = 1_000;
 
   private final StateClient state;
   private final Directory directory;
@@ -49,6 +61,9 @@ public final class Reconciler implements AutoCloseable {
   private final AtomicLong rounds = new AtomicLong();
   private final Housekeeping looking = new Housekeeping("reconciler");
   private volatile List<QuotaUse> quotas = List.of();
+
+  /** The ids of the clusters that have changed since their blocks were last compared. */
+  private final Set<String> changedIds = ConcurrentHashMap.newKeySet();
 
   // Used by the rounds alone.
   private final Map<Cell, String> cursors = new HashMap<>();
@@ -69,6 +84,14 @@ public final class Reconciler implements AutoCloseable {
     // Proxies that start together need not ask together.
     long pauseMs = intervalMs - ThreadLocalRandom.current().nextLong(intervalMs / 10 + 1);
     looking.every("reconcile", pauseMs, pauseMs, this::round);
+    looking.every("tell blocks", CHANGES_PAUSE_MS, CHANGES_PAUSE_MS, this::tellBlocks);
+  }
+
+  @Override
+  public void changed(String kind, String clusterId) {
+    if (kind.equals("cluster")) {
+      changedIds.add(clusterId);
+    }
   }
 
   /** Rounds so far. */
@@ -120,19 +143,58 @@ public final class Reconciler implements AutoCloseable {
         cursors.put(cell, changes.next());
       }
       var due = clusters.stream().filter(changes == null ? Reconciler::isCapped : this::isDue);
-      long pauseMs = 0;
-      for (var batch : due.gather(Gatherers.windowFixed(BrokerInventory.BATCH_MAX)).toList()) {
-        if (!Interrupts.sleep(pauseMs)) {
-          return;
-        }
-        long beganNs = System.nanoTime();
-        take(changes == null ? oneByOne(batch) : inventory.ofAll(cell, batch, false));
-        long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs);
-        pauseMs = Math.min(PAUSE_MS_MAX, PAUSE_FACTOR * tookMs);
-      }
+      read(cell, due, changes != null);
     } catch (IOException e) {
       LOG.debug("no inventories of {}: {}", cell, e.toString());
     }
+  }
+
+  /**
+   * @param together the broker offers the call for many clusters
+   */
+  private void read(Cell cell, Stream<ClusterView> due, boolean together) throws IOException {
+    long pauseMs = 0;
+    for (var batch : due.gather(Gatherers.windowFixed(BrokerInventory.BATCH_MAX)).toList()) {
+      if (!Interrupts.sleep(pauseMs)) {
+        return;
+      }
+      long beganNs = System.nanoTime();
+      take(together ? inventory.ofAll(cell, batch, false) : oneByOne(batch));
+      long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs);
+      pauseMs = Math.min(PAUSE_MS_MAX, PAUSE_FACTOR * tookMs);
+    }
+  }
+
+  /** Reads the clusters whose block has begun or ended. What fails here, the next round does. */
+  private void tellBlocks() {
+    var ids = List.copyOf(changedIds);
+    ids.forEach(changedIds::remove);
+    var byCell =
+        ids.stream()
+            .flatMap(id -> held(id).stream())
+            .filter(cluster -> BrokerInventory.isBlocked(cluster) != wasBlocked(cluster.id()))
+            .collect(Collectors.groupingBy(Cell::of));
+    // A cursor shows that the broker offers the call.
+    byCell.keySet().retainAll(cursors.keySet());
+    for (var cell : byCell.keySet()) {
+      try {
+        read(cell, byCell.get(cell).stream(), true);
+      } catch (IOException e) {
+        LOG.debug("blocks are told to {} next time: {}", cell, e.toString());
+      }
+    }
+  }
+
+  private Optional<ClusterView> held(String id) {
+    try {
+      return directory.clusterById(id, false);
+    } catch (NotRememberedException e) {
+      return Optional.empty();
+    }
+  }
+
+  private boolean wasBlocked(String id) {
+    return reported.containsKey(id) && BrokerInventory.isBlocked(reported.get(id));
   }
 
   private boolean isDue(ClusterView cluster) {

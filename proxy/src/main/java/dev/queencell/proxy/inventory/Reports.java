@@ -76,6 +76,9 @@ record Reports(StateClient state) {
     if (found.holdings() != null) {
       report.set("holdings", found.holdings().toJson());
     }
+    if (found.scheduledRuns() != null) {
+      report.set("scheduled_runs", found.scheduledRuns().toJson());
+    }
     var list = report.putArray("queues");
     found.partitionsByQueue().keySet().stream()
         .filter(Reports::isStorable)

@@ -1,6 +1,7 @@
 package dev.queencell.proxy.limit;
 
 import dev.queencell.api.plan.Holdings;
+import dev.queencell.api.plan.ScheduledRuns;
 import dev.queencell.proxy.directory.ClusterView;
 import java.util.Map;
 import java.util.Optional;
@@ -17,15 +18,17 @@ public interface Inventory {
    * @param partitionNames of the queues for which the broker gave them
    * @param emptyByQueue how many of a queue's partitions are empty, where the broker says
    * @param holdings what holds the retained bytes; null when the broker doesn't say
+   * @param scheduledRuns null for a cluster that never had a schedule
    */
   record Queues(
       Map<String, Long> partitionsByQueue,
       long retainedBytes,
       Map<String, Set<String>> partitionNames,
       Map<String, Long> emptyByQueue,
-      Holdings holdings) {
+      Holdings holdings,
+      ScheduledRuns scheduledRuns) {
     public Queues(Map<String, Long> partitionsByQueue, long retainedBytes) {
-      this(partitionsByQueue, retainedBytes, Map.of(), Map.of(), null);
+      this(partitionsByQueue, retainedBytes, Map.of(), Map.of(), null, null);
     }
 
     /** The partitions of a queue that count against the plan. */

@@ -3,6 +3,7 @@ package dev.queencell.state.http;
 import static dev.queencell.state.http.Answers.json;
 
 import dev.queencell.api.plan.Holdings;
+import dev.queencell.api.plan.ScheduledRuns;
 import dev.queencell.platform.Numbers;
 import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.Ledger;
@@ -160,7 +161,7 @@ record EdgeRoutes(
 
   private Object inventory(Context ctx) {
     var seen = Map.of(Field.path(ctx, "id", "id").uuid(), inventoryOf(Field.body(ctx)));
-    ledger.change(tx -> Storage.report(tx, seen, quotas.warnPercent()));
+    take(seen);
     return clusterById(ctx).retain("blocks");
   }
 
@@ -173,8 +174,20 @@ record EdgeRoutes(
                 one -> Map.entry(one.required("id").uuid(), inventoryOf(one)));
     refuseRepeats(reports, Map.Entry::getKey, "clusters[%d] repeats the id of another cluster");
     var seen = reports.stream().collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
-    ledger.change(tx -> Storage.report(tx, seen, quotas.warnPercent()));
+    take(seen);
     return Answers.ok();
+  }
+
+  /** In two transactions, so that none holds the turns of both storage and usage. */
+  private void take(Map<UUID, Storage.Inventory> seen) {
+    ledger.change(tx -> Storage.report(tx, seen, quotas.warnPercent()));
+    var runs =
+        seen.keySet().stream()
+            .filter(id -> seen.get(id).scheduledRuns() != null)
+            .collect(Collectors.toMap(id -> id, id -> seen.get(id).scheduledRuns()));
+    if (!runs.isEmpty()) {
+      ledger.change(tx -> Metering.countRuns(tx, runs, quotas));
+    }
   }
 
   private static Storage.Inventory inventoryOf(Field report) {
@@ -182,8 +195,9 @@ record EdgeRoutes(
     refuseRepeats(queues, Storage.Queue::name, "queues names a queue twice");
     var retained = report.optional("retained_bytes").number(0, Long.MAX_VALUE);
     var holdings = Holdings.of(report.optional("holdings").value());
+    var runs = ScheduledRuns.of(report.optional("scheduled_runs").value());
     return new Storage.Inventory(
-        retained, holdings, report.optional("complete").or(false).flag(), queues);
+        retained, holdings, report.optional("complete").or(false).flag(), queues, runs);
   }
 
   private Object fullestQuotas() {

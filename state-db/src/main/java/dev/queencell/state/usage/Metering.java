@@ -1,5 +1,6 @@
 package dev.queencell.state.usage;
 
+import dev.queencell.api.plan.ScheduledRuns;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.sql.Tx;
 import dev.queencell.platform.token.Sha256;
@@ -7,8 +8,10 @@ import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Refusal;
 import java.sql.SQLException;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -40,6 +43,13 @@ public final class Metering {
       long bytesOut) {
     Sample at(Instant other) {
       return new Sample(clusterId, other, opClass, reqs, msgs, bytesIn, bytesOut);
+    }
+  }
+
+  /** The runs of a cluster's schedules that are yet to be billed. */
+  private record Rise(UUID clusterId, long runs) {
+    Sample at(Instant minute) {
+      return new Sample(clusterId, minute, "push", 0, runs, 0, 0);
     }
   }
 
@@ -98,7 +108,7 @@ public final class Metering {
         noneAhead(sorted, nowSeconds).stream()
             .collect(Collectors.partitioningBy(sample -> OP_CLASSES.contains(sample.opClass())));
     tx.change("usage/take_turn");
-    add(tx, byKind.get(true));
+    add(tx, byKind.get(true), true);
     if (!byKind.get(false).isEmpty()) {
       Tallies.add(tx, byKind.get(false));
     }
@@ -106,7 +116,31 @@ public final class Metering {
     return true;
   }
 
-  private static void add(Tx tx, List<Sample> samples) throws SQLException {
+  /**
+   * Bills the runs of schedules that no earlier report has brought, as pushed messages of the
+   * present minute. They are no activity: a forgotten schedule keeps no tenant from being dormant.
+   *
+   * @param told by cluster; a cluster that is gone is passed over
+   */
+  public static void countRuns(Mutation tx, Map<UUID, ScheduledRuns> told, MonthlyQuotas quotas)
+      throws SQLException {
+    var ids = List.copyOf(told.keySet());
+    tx.change("usage/take_turn");
+    var rises =
+        tx.list(
+            "usage/raise_billed_runs",
+            Rise.class,
+            ids,
+            ids.stream().map(id -> told.get(id).sinceMicros()).toList(),
+            ids.stream().map(id -> told.get(id).total()).toList());
+    if (!rises.isEmpty()) {
+      var minute = Instant.ofEpochSecond(tx.number("usage/now")).truncatedTo(ChronoUnit.MINUTES);
+      add(tx, rises.stream().map(rise -> rise.at(minute)).toList(), false);
+      quotas.judge(tx, rises.stream().map(Rise::clusterId).toList());
+    }
+  }
+
+  private static void add(Tx tx, List<Sample> samples, boolean isActivity) throws SQLException {
     var clusters = each(samples, Sample::clusterId);
     var minutes = each(samples, Sample::minute);
     var msgs = each(samples, Sample::msgs);
@@ -122,7 +156,7 @@ public final class Metering {
     };
     tx.change("usage/add_minutes", columns);
     tx.change("usage/add_days", columns);
-    tx.change("usage/add_months", clusters, minutes, classes, msgs);
+    tx.change("usage/add_months", clusters, minutes, classes, msgs, isActivity);
   }
 
   private static List<?> each(List<Sample> samples, Function<Sample, ?> field) {

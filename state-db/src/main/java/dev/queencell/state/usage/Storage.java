@@ -2,6 +2,7 @@ package dev.queencell.state.usage;
 
 import dev.queencell.api.plan.Holdings;
 import dev.queencell.api.plan.PlanLimit;
+import dev.queencell.api.plan.ScheduledRuns;
 import dev.queencell.platform.Json;
 import dev.queencell.state.control.ClusterRow;
 import dev.queencell.state.control.Mutation;
@@ -33,9 +34,14 @@ public final class Storage {
    * @param retainedBytes null when the broker did not say
    * @param holdings what holds these bytes; null when the broker did not say
    * @param complete false: there are more queues than these
+   * @param scheduledRuns for {@link Metering#countRuns}; null when the broker did not say
    */
   public record Inventory(
-      Long retainedBytes, Holdings holdings, boolean complete, List<Queue> queues) {}
+      Long retainedBytes,
+      Holdings holdings,
+      boolean complete,
+      List<Queue> queues,
+      ScheduledRuns scheduledRuns) {}
 
   private record Known(
       UUID id,

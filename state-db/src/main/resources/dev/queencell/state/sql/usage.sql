@@ -44,16 +44,33 @@ SET reqs = u.reqs + excluded.reqs, msgs = u.msgs + excluded.msgs,
     bytes_in = u.bytes_in + excluded.bytes_in, bytes_out = u.bytes_out + excluded.bytes_out;
 
 -- name: add_months
--- usage_months_pkey, in key order.
+-- usage_months_pkey, in key order. The last parameter says whether the rows show that their tenants are active.
 INSERT INTO queen_proxy.usage_months AS m (cluster_id, month, msgs, last_active_at, first_push_at)
-SELECT r.cluster_id, date_trunc('month', r.minute AT TIME ZONE 'UTC')::date AS month, sum(r.msgs), max(r.minute),
+SELECT r.cluster_id, date_trunc('month', r.minute AT TIME ZONE 'UTC')::date AS month, sum(r.msgs),
+       max(r.minute) FILTER (WHERE ?5::boolean),
        min(r.minute) FILTER (WHERE r.op_class IN ('push', 'txn') AND r.msgs > 0)
-FROM unnest(?::uuid[], ?::text[]::timestamptz[], ?::text[], ?::bigint[]) AS r (cluster_id, minute, op_class, msgs)
+FROM unnest(?1::uuid[], ?2::text[]::timestamptz[], ?3::text[], ?4::bigint[]) AS r (cluster_id, minute, op_class, msgs)
 GROUP BY 1, 2
 ORDER BY 1, 2
 ON CONFLICT (cluster_id, month) DO UPDATE
 SET msgs = m.msgs + excluded.msgs, last_active_at = greatest(m.last_active_at, excluded.last_active_at),
     first_push_at = least(m.first_push_at, excluded.first_push_at);
+
+-- name: raise_billed_runs
+-- Primary keys; the caller holds the turn. Stores the counts that are ahead of the billed ones, and yields by how
+-- much. A count that began later is billed from 0.
+WITH ahead AS (
+  SELECT t.*, t.total - CASE WHEN b.since_micros = t.since_micros THEN b.total ELSE 0 END AS runs
+  FROM unnest(?1::uuid[], ?2::bigint[], ?3::bigint[]) AS t (cluster_id, since_micros, total)
+  JOIN queen_proxy.clusters c ON c.id = t.cluster_id AND c.id = ANY (?1::uuid[])
+  LEFT JOIN queen_proxy.billed_runs b ON b.cluster_id = t.cluster_id AND b.cluster_id = ANY (?1::uuid[])
+  WHERE b.cluster_id IS NULL OR (t.since_micros, t.total) > (b.since_micros, b.total)
+), stored AS (
+  INSERT INTO queen_proxy.billed_runs (cluster_id, since_micros, total)
+  SELECT cluster_id, since_micros, total FROM ahead
+  ON CONFLICT (cluster_id) DO UPDATE SET since_micros = excluded.since_micros, total = excluded.total
+)
+SELECT cluster_id, runs FROM ahead WHERE runs > 0;
 
 -- name: fold_minutes
 -- Adds the minutes of "due" to usage_hours, in the order of its primary key. A slot holds two days (RollUp).

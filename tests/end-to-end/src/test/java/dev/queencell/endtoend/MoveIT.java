@@ -217,9 +217,15 @@ class MoveIT {
         "/streams/v1/cycle",
         address.apply(leased) + ",'state_ops':[{'type':'upsert','key':'a','value':1}]}");
     assertTrue(tenant.get("/api/v1/timers/due/k").get("found").asBoolean());
+    tenant.post(
+        "/api/v1/timers",
+        "[{'op':'schedule','queue':'due','timerKey':'s','cron':'0 0 29 2 *','jitterSeconds':600,'payload':'Nw=='}]");
+    var schedule = tenant.get("/api/v1/timers/due/s");
 
     move("stateful", "right");
 
+    assertEquals(schedule, tenant.get("/api/v1/timers/due/s"));
+    assertEquals(1, sql("right", "SELECT count(*) FROM queen.entries WHERE kind = 'schedules'"));
     assertEquals(value, tenant.get("/api/v1/kv/ns/key"));
     assertEquals(List.of("7"), tenant.take("due"));
     tenant.post(

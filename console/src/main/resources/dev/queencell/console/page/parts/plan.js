@@ -16,6 +16,7 @@ export const LIMITS = {
   max_groups: ["Consumer groups", count],
   max_message_groups: ["Groups of FIFO queues", count],
   max_open_messages: ["Open messages", count],
+  max_schedules: ["Schedules", count],
   max_connections: ["Connections", count],
   max_bytes_per_sec: ["Data a second", bytes, "bytes"],
   max_payload_bytes: ["Size of a payload", bytes, "bytes"],
