@@ -77,8 +77,8 @@ record ProxyRehearsal(ProxyConfig config) implements WarmUp.Rehearsal {
                 Listener.bind(SampleTraffic.HOST, 0), new ArrayDeque<>(), null, edge, () -> true)) {
           var key = "Authorization: Bearer qk_sample\r\n";
           int rounds = 0;
-          while (rounds < ROUNDS_MAX && goesOn.getAsBoolean()) {
-            rounds += new SampleTraffic(client, api.port(), key).run(goesOn);
+          for (int made = 1; made > 0 && rounds < ROUNDS_MAX; rounds += made) {
+            made = new SampleTraffic(client, api.port(), key).run(goesOn);
           }
           return rounds;
         }

@@ -89,7 +89,12 @@ class AckAndPopIT {
 
   @BeforeEach
   void makeTenant() {
+    double keys = EdgeBench.metric(proxy, "queencell_proxy_keys_known");
     tenant = bench.state.tenant("bench");
+    // The feed's news of a key drops the key for a moment, in which a request takes a thread.
+    Await.until(
+        "the feed has brought the key",
+        () -> EdgeBench.metric(proxy, "queencell_proxy_keys_known") > keys);
   }
 
   @AfterEach
