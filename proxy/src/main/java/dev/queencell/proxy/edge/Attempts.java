@@ -9,11 +9,11 @@ import dev.queencell.api.sqs.SqsHeaders;
 import dev.queencell.http.Status;
 import dev.queencell.http.link.AnswerReceiver;
 import dev.queencell.http.link.Call;
+import dev.queencell.http.link.RequestBytes;
 import dev.queencell.http.link.Upload;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.upstream.BrokerAddress;
 import dev.queencell.proxy.upstream.CellBrokers;
-import dev.queencell.proxy.upstream.RequestBytes;
 import dev.queencell.proxy.upstream.WaitingRoom;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
@@ -152,7 +152,7 @@ final class Attempts {
 
   /** The head of the next try. */
   private ByteBuffer request() {
-    var head = new RequestBytes(exchange.method, pathAndQuery(), owner);
+    var head = new RequestBytes(exchange.method, pathAndQuery(), owner.host(), owner.port());
     exchange.wire.toBroker(exchange, head);
     cluster.identify(policy.tenantHeader(), head::header);
     // On every call: the broker knows which of them make a group.

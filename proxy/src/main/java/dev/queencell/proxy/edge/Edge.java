@@ -2,6 +2,7 @@ package dev.queencell.proxy.edge;
 
 import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.http.link.AsyncClient;
+import dev.queencell.http.link.RequestBytes;
 import dev.queencell.http.server.ConnectionShares;
 import dev.queencell.http.server.HttpExchange;
 import dev.queencell.platform.process.BudgetUse;
@@ -20,7 +21,6 @@ import dev.queencell.proxy.meter.Meter;
 import dev.queencell.proxy.metrics.EdgeMetrics;
 import dev.queencell.proxy.sqs.SigningKeys;
 import dev.queencell.proxy.upstream.Owners;
-import dev.queencell.proxy.upstream.RequestBytes;
 import dev.queencell.proxy.upstream.WaitingRoom;
 import java.net.InetAddress;
 import java.util.concurrent.atomic.AtomicInteger;

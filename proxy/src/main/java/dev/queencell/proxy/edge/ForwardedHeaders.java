@@ -3,10 +3,10 @@ package dev.queencell.proxy.edge;
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.api.sqs.SqsHeaders;
 import dev.queencell.http.Headers;
+import dev.queencell.http.link.RequestBytes;
 import dev.queencell.http.server.BrowserHeaders;
 import dev.queencell.http.server.HttpExchange;
 import dev.queencell.platform.HttpProblem;
-import dev.queencell.proxy.upstream.RequestBytes;
 import java.util.Set;
 
 /**

@@ -2,10 +2,10 @@ package dev.queencell.proxy.edge;
 
 import dev.queencell.api.route.Operation;
 import dev.queencell.http.Headers;
+import dev.queencell.http.link.RequestBytes;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.body.AnswerCount;
 import dev.queencell.proxy.body.MemberCount;
-import dev.queencell.proxy.upstream.RequestBytes;
 
 /** The wire of the native API. Stateless. */
 enum NativeWire implements Wire {

@@ -7,6 +7,7 @@ import dev.queencell.api.sqs.SqsHeaders;
 import dev.queencell.api.sqs.SqsProtocol;
 import dev.queencell.http.Headers;
 import dev.queencell.http.Status;
+import dev.queencell.http.link.RequestBytes;
 import dev.queencell.http.server.HttpExchange;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Numbers;
@@ -16,7 +17,6 @@ import dev.queencell.proxy.limit.Messages;
 import dev.queencell.proxy.meter.UsageClass;
 import dev.queencell.proxy.sqs.Signature;
 import dev.queencell.proxy.sqs.SqsCall;
-import dev.queencell.proxy.upstream.RequestBytes;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 

@@ -1,9 +1,9 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.http.Headers;
+import dev.queencell.http.link.RequestBytes;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.body.AnswerCount;
-import dev.queencell.proxy.upstream.RequestBytes;
 
 /**
  * What differs between the native API and SQS once a request is read. Limits, waiting, retries and

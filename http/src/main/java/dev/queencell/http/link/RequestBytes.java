@@ -1,11 +1,11 @@
-package dev.queencell.proxy.upstream;
+package dev.queencell.http.link;
 
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * The head of a request to a broker as it goes over the network. A character that has no place in a
- * head is sent as a question mark, so that no value can end its line.
+ * The head of a {@link Call} as it goes over the network. A character that has no place in a head
+ * is sent as a question mark, so that no value can end its line.
  *
  * <p>Not thread-safe; one use.
  */
@@ -15,7 +15,7 @@ public final class RequestBytes {
   private byte[] bytes;
   private int length;
 
-  public RequestBytes(String method, String pathAndQuery, BrokerAddress to) {
+  public RequestBytes(String method, String pathAndQuery, String host, int port) {
     bytes = new byte[HEAD_BYTES];
     text(method);
     text(" ");
@@ -23,9 +23,9 @@ public final class RequestBytes {
     text(" HTTP/1.1");
     endLine();
     text("Host: ");
-    text(to.host());
+    text(host);
     text(":");
-    text(Integer.toString(to.port()));
+    text(Integer.toString(port));
     endLine();
   }
 
