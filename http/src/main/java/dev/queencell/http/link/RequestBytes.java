@@ -2,6 +2,7 @@ package dev.queencell.http.link;
 
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.function.Consumer;
 
 /**
  * The head of a {@link Call} as it goes over the network. A character that has no place in a head
@@ -12,11 +13,12 @@ import java.util.Arrays;
 public final class RequestBytes {
   private static final int HEAD_BYTES = 512;
 
-  private byte[] bytes;
+  private byte[] bytes = new byte[HEAD_BYTES];
   private int length;
 
+  private RequestBytes() {}
+
   public RequestBytes(String method, String pathAndQuery, String host, int port) {
-    bytes = new byte[HEAD_BYTES];
     text(method);
     text(" ");
     text(pathAndQuery);
@@ -27,6 +29,20 @@ public final class RequestBytes {
     text(":");
     text(Integer.toString(port));
     endLine();
+  }
+
+  /** Encodes header lines once, for the {@link #lines} of many heads. */
+  public static byte[] encode(Consumer<RequestBytes> headers) {
+    var lines = new RequestBytes();
+    headers.accept(lines);
+    return Arrays.copyOf(lines.bytes, lines.length);
+  }
+
+  /** Adds header lines that {@link #encode} has made. */
+  public void lines(byte[] encoded) {
+    ensure(encoded.length);
+    System.arraycopy(encoded, 0, bytes, length, encoded.length);
+    length += encoded.length;
   }
 
   public void header(String name, String value) {

@@ -1,11 +1,8 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.api.plan.PlanHeaders;
-import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.api.route.Operation;
 import dev.queencell.api.route.Repeat;
 import dev.queencell.api.route.Route;
-import dev.queencell.api.sqs.SqsHeaders;
 import dev.queencell.http.Status;
 import dev.queencell.http.link.AnswerReceiver;
 import dev.queencell.http.link.Call;
@@ -154,17 +151,13 @@ final class Attempts {
   private ByteBuffer request() {
     var head = new RequestBytes(exchange.method, pathAndQuery(), owner.host(), owner.port());
     exchange.wire.toBroker(exchange, head);
-    cluster.identify(policy.tenantHeader(), head::header);
-    // On every call: the broker knows which of them make a group.
-    edge.tellLimit(cluster, PlanLimit.MAX_GROUPS, ForwardedHeaders.GROUPS_MAX, head);
+    var tenant = edge.headersOf(cluster, exchange.limits.use());
+    head.lines(tenant.ofAll());
     if (leaseId != null) {
-      edge.tellLimit(cluster, PlanLimit.MAX_OPEN_MESSAGES, SqsHeaders.OPEN_MESSAGES_MAX, head);
+      head.lines(tenant.ofPop());
       head.header(ForwardedHeaders.LEASE, leaseId);
     } else if (!exchange.reads() && !exchange.route.is(Operation.ACK)) {
-      long seconds = Math.max(0, cluster.limits().get(PlanLimit.DEFAULT_RETENTION_SECONDS));
-      head.header(PlanHeaders.CODE, cluster.planCode());
-      head.header(PlanHeaders.DEFAULT_RETENTION_SECONDS, Long.toString(seconds));
-      edge.tellLimit(cluster, PlanLimit.MAX_PARTITIONS_PER_QUEUE, PlanHeaders.PARTITIONS_MAX, head);
+      head.lines(tenant.ofWrite());
     }
     if (exchange.route.is(Operation.TIMERS_BATCH) || exchange.route.is(Operation.TRANSACTION)) {
       edge.tellLimit(cluster, PlanLimit.MAX_SCHEDULES, PlanHeaders.SCHEDULES_MAX, head);

@@ -1,6 +1,8 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.api.plan.PlanLimit;
+import dev.queencell.api.sqs.SqsHeaders;
 import dev.queencell.http.link.AsyncClient;
 import dev.queencell.http.link.RequestBytes;
 import dev.queencell.http.server.ConnectionShares;
@@ -15,7 +17,9 @@ import dev.queencell.proxy.directory.StateClient;
 import dev.queencell.proxy.directory.UsedKeys;
 import dev.queencell.proxy.limit.Allowance;
 import dev.queencell.proxy.limit.CellUse;
+import dev.queencell.proxy.limit.ClusterUse;
 import dev.queencell.proxy.limit.Inventory;
+import dev.queencell.proxy.limit.TenantHeaders;
 import dev.queencell.proxy.limit.Visitors;
 import dev.queencell.proxy.meter.Meter;
 import dev.queencell.proxy.metrics.EdgeMetrics;
@@ -112,6 +116,37 @@ public final class Edge implements ChangeFollower.Listener {
   /** The address of a request's client, behind the trusted proxies. */
   InetAddress client(HttpExchange http) {
     return policy.trustedProxies().client(http.peer(), http.headers());
+  }
+
+  /** The header lines of a cluster, encoded anew only after a change. */
+  TenantHeaders headersOf(ClusterView cluster, ClusterUse use) {
+    var known = use.headers;
+    boolean isEnforced = enforcement.isOn();
+    if (known == null || known.isEnforced() != isEnforced || !known.cluster().equals(cluster)) {
+      var ofAll = RequestBytes.encode(head -> tellTenant(cluster, head));
+      var ofPop =
+          RequestBytes.encode(
+              head ->
+                  tellLimit(
+                      cluster, PlanLimit.MAX_OPEN_MESSAGES, SqsHeaders.OPEN_MESSAGES_MAX, head));
+      var ofWrite = RequestBytes.encode(head -> tellPlan(cluster, head));
+      known = new TenantHeaders(cluster, isEnforced, ofAll, ofPop, ofWrite);
+      use.headers = known;
+    }
+    return known;
+  }
+
+  private void tellTenant(ClusterView cluster, RequestBytes head) {
+    cluster.identify(policy.tenantHeader(), head::header);
+    // On every call: the broker knows which of them make a group.
+    tellLimit(cluster, PlanLimit.MAX_GROUPS, ForwardedHeaders.GROUPS_MAX, head);
+  }
+
+  private void tellPlan(ClusterView cluster, RequestBytes head) {
+    long seconds = Math.max(0, cluster.limits().get(PlanLimit.DEFAULT_RETENTION_SECONDS));
+    head.header(PlanHeaders.CODE, cluster.planCode());
+    head.header(PlanHeaders.DEFAULT_RETENTION_SECONDS, Long.toString(seconds));
+    tellLimit(cluster, PlanLimit.MAX_PARTITIONS_PER_QUEUE, PlanHeaders.PARTITIONS_MAX, head);
   }
 
   /** Tells a broker a limit that it applies, if the cluster has the limit and it is in force. */

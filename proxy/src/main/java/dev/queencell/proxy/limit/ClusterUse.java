@@ -42,6 +42,9 @@ public final class ClusterUse {
 
   private static final long TOKEN_POLL_MS = 50;
 
+  /** Kept for the cluster's next call to its broker; null before the first. */
+  public volatile TenantHeaders headers;
+
   private final Semaphore tokenTurn = new Semaphore(1, true);
   private final CellUse cell;
   private final ConsumerCredit credit = new ConsumerCredit();
