@@ -96,12 +96,26 @@ final class EdgeClient {
       try {
         var socket = new Socket(InetAddress.getLoopbackAddress(), port);
         socket.setSoTimeout(READ_TIMEOUT_MS);
-        var head = "%s %s HTTP/1.1\r\n%s\r\n".formatted(method, pathAndQuery, headers);
-        var out = new ByteArrayOutputStream();
-        out.writeBytes(head.getBytes(StandardCharsets.UTF_8));
-        out.writeBytes(body);
-        socket.getOutputStream().write(out.toByteArray());
+        write(socket);
         return socket;
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+
+    private void write(Socket socket) throws IOException {
+      var head = "%s %s HTTP/1.1\r\n%s\r\n".formatted(method, pathAndQuery, headers);
+      var out = new ByteArrayOutputStream();
+      out.writeBytes(head.getBytes(StandardCharsets.UTF_8));
+      out.writeBytes(body);
+      socket.getOutputStream().write(out.toByteArray());
+    }
+
+    /** Sends it over a connection that an earlier call has opened. */
+    Answer sendOver(Socket socket) {
+      try {
+        write(socket);
+        return read(socket.getInputStream(), method);
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }

@@ -11,6 +11,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntSupplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,6 +50,41 @@ class LiveChangeIT extends EdgeFixture {
       assertEquals(how.equals("revoked") ? "unauthorized" : "cluster_suspended", answer.code());
       assertEquals(1, bench.broker.parked(), "nobody else's pop ended");
     }
+  }
+
+  @Test
+  void aConnectionRemembersItsTenantOnlyUntilSomethingChanges() throws Exception {
+    var other = state.tenant("bench");
+    var pop = "/api/v1/pop/queue/orders";
+    var client = new EdgeClient(proxy.port());
+    try (var socket = call("GET", pop).open()) {
+      assertEquals(204, EdgeClient.read(socket.getInputStream(), "GET").status());
+      IntSupplier status = () -> call("GET", pop).sendOver(socket).status();
+      for (var odd :
+          List.of(
+              client.get(pop).host(other.host()).key(tenant.key()),
+              client.get(pop).host(tenant.host()).key(other.key()),
+              call("GET", pop).header("x-queen-act-cluster", other.slug()))) {
+        assertEquals(204, status.getAsInt());
+        assertEquals(403, odd.sendOver(socket).status());
+      }
+      state.overrides(tenant, "{\"max_groups\": 7}");
+      Await.until(
+          "the broker is told the new limit",
+          BY_THE_FEED,
+          () -> status.getAsInt() == 204 && groupsMaxTold().equals(List.of("7")));
+      state.clusterStatus(tenant, "push_blocked");
+      var push = call("POST", "/api/v1/push").body("{}");
+      Await.until("pushes are blocked", BY_THE_FEED, () -> push.sendOver(socket).status() == 403);
+      assertEquals(204, status.getAsInt());
+      assertEquals(403, push.sendOver(socket).status());
+      state.revoke(tenant);
+      Await.until("the key has ended", BY_THE_FEED, () -> status.getAsInt() == 401);
+    }
+  }
+
+  private static List<String> groupsMaxTold() {
+    return bench.broker.last().header("x-queen-max-groups");
   }
 
   @Test

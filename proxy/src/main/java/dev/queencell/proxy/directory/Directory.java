@@ -36,6 +36,9 @@ public final class Directory {
   /** A first contact: a name, and the kind of name that it is. */
   private record Question(Function<Names, Set<String>> kind, String name) {}
 
+  /** The {@link #revision} while the change feed is not followed: nothing may be remembered. */
+  public static final long NO_REVISION = -1;
+
   /** A cluster with two keys takes 1.7 KB, so a full directory takes a good half of the heap. */
   private static final long CLUSTERS_MAX = Runtime.getRuntime().maxMemory() / 3_000;
 
@@ -102,6 +105,11 @@ public final class Directory {
             (_, _) -> {});
     // Apart: what a session asks, and how that fails, is up to whoever sent it.
     sessions = new Remembered<>(times, SESSIONS_MAX, clock, new Absence(clock, times.retryMs()));
+  }
+
+  /** Clusters and keys that were looked up after this call hold while it gives the same number. */
+  public long revision() {
+    return freshness.revision();
   }
 
   public Optional<ClusterView> clusterBySlug(String slug, boolean mayAsk) {

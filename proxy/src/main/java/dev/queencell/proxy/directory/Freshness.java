@@ -2,6 +2,7 @@ package dev.queencell.proxy.directory;
 
 import com.github.benmanes.caffeine.cache.Ticker;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Whether what the directory holds is still true. While the change feed is followed, an entry is
@@ -9,7 +10,7 @@ import java.util.concurrent.TimeUnit;
  * for the time to live, and usable for the grace beyond it. A gap in the feed begins a new
  * generation, and entries of older generations are usable but not fresh.
  *
- * <p>Thread-safe. The feed's thread is the only one that changes it.
+ * <p>Thread-safe. Any thread may {@link #revise}; all other changes are the feed's.
  */
 final class Freshness {
   /** When an entry was read from the tenant state, and in which generation. */
@@ -21,6 +22,7 @@ final class Freshness {
   private final Ticker clock;
   private final long ttlMs;
   private final long usableMs;
+  private final AtomicLong revision = new AtomicLong();
   private volatile long generation;
   private volatile boolean following;
   private volatile boolean renewing;
@@ -61,6 +63,15 @@ final class Freshness {
     return stamp.generation() == generation;
   }
 
+  /** Ends what readers remember: an entry has just changed, or was read though it is doubted. */
+  void revise() {
+    revision.incrementAndGet();
+  }
+
+  long revision() {
+    return following ? revision.get() : Directory.NO_REVISION;
+  }
+
   /** The feed has answered, and all its changes are applied. */
   void confirmed() {
     confirmedNs = clock.read();
@@ -84,6 +95,7 @@ final class Freshness {
     }
     renewing = true;
     generation++;
+    revise();
   }
 
   /** No entry from before the gap is left. */

@@ -66,12 +66,16 @@ final class Replica<V> {
     this.freshness = freshness;
     this.absence = absence;
     this.source = source;
-    this.listener = listener;
+    this.listener =
+        (name, before) -> {
+          freshness.revise();
+          listener.changed(name, before);
+        };
     this.entries =
         Caffeine.newBuilder()
             .maximumSize(entriesMax)
             .executor(Runnable::run)
-            .<String, Entry<V>>evictionListener((name, _, _) -> listener.changed(name, null))
+            .<String, Entry<V>>evictionListener((name, _, _) -> this.listener.changed(name, null))
             .build();
   }
 
@@ -87,6 +91,7 @@ final class Replica<V> {
       return Optional.of(entry.value());
     }
     if (entry != null && freshness.isUsable(entry.stamp())) {
+      freshness.revise();
       if (!absence.leaveAlone()) {
         var _ = ask(name);
       }

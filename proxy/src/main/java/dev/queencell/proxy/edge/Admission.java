@@ -65,7 +65,7 @@ final class Admission {
     }
     ClusterView cluster;
     try {
-      cluster = edge.gatekeeper.admit(exchange, false);
+      cluster = edge.gatekeeper.admitAtOnce(exchange);
     } catch (NotRememberedException | HttpProblem e) {
       return false;
     }

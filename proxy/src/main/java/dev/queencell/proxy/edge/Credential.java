@@ -1,13 +1,11 @@
 package dev.queencell.proxy.edge;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.queencell.http.Headers;
 import dev.queencell.http.server.BrowserHeaders;
 import dev.queencell.http.server.HttpExchange;
 import dev.queencell.platform.token.Sha256;
 import dev.queencell.proxy.route.RouteClassifier;
-import java.security.MessageDigest;
 
 /**
  * Who a request says that it comes from. Only the hash of a key leaves this class, and the key
@@ -25,22 +23,12 @@ record Credential(String keyHash, String session) {
   private static final int KEY_CHARS_MAX = 512;
   private static final int SESSION_CHARS_MAX = 4096;
 
-  /** The last key of a connection. Its hash is all that is decided once. */
-  private static final class LastKey {
-    private final String authorization;
-    private final Credential credential;
-
-    LastKey(String authorization, Credential credential) {
-      this.authorization = authorization;
-      this.credential = credential;
-    }
-  }
-
   /** The credential of a request; a key that its connection has sent before is not hashed again. */
   static Credential of(HttpExchange http, boolean reads, boolean pops) {
     var authorization = http.header("Authorization");
-    // Compared in constant time: behind a reverse proxy tenants share connections.
-    if (http.remembered() instanceof LastKey last && isSame(last.authorization, authorization)) {
+    if (authorization != null
+        && http.remembered() instanceof LastKey last
+        && last.isSentAs(authorization)) {
       return last.credential;
     }
     var credential = of(http.headers(), http.path(), reads, pops);
@@ -48,11 +36,6 @@ record Credential(String keyHash, String session) {
       http.remember(new LastKey(authorization, credential));
     }
     return credential;
-  }
-
-  private static boolean isSame(String known, String sent) {
-    return sent != null
-        && MessageDigest.isEqual(known.getBytes(ISO_8859_1), sent.getBytes(ISO_8859_1));
   }
 
   /**

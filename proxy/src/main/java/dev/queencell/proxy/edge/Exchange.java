@@ -8,6 +8,7 @@ import dev.queencell.http.server.HttpServer;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.body.BodyMemory;
 import dev.queencell.proxy.directory.ClusterView;
+import dev.queencell.proxy.directory.KeyView;
 import dev.queencell.proxy.limit.Allowance;
 import dev.queencell.proxy.limit.Deadline;
 import java.io.IOException;
@@ -57,8 +58,8 @@ final class Exchange {
   /** The URL-encoded name of the key or person; empty until the request is admitted. */
   String callerName = "";
 
-  /** The id of the key; null for a session. */
-  String keyId;
+  /** Null for a session. */
+  KeyView key;
 
   /** Whether the broker may park the request, and for how long. */
   PopQuery waiting;

@@ -53,6 +53,39 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
     }
   }
 
+  /**
+   * Like {@link #admit} on the selector's thread, where a connection remembers its key's tenant
+   * until the directory changes. Refusals come in any order, so none may reach the client.
+   */
+  ClusterView admitAtOnce(Exchange exchange) {
+    if (!(exchange.wire == NativeWire.INSTANCE
+        && exchange.http.remembered() instanceof LastKey last
+        && last.credential.equals(exchange.credential)
+        && !exchange.headers.contains(ACT_CLUSTER))) {
+      return admit(exchange, false);
+    }
+    var host = exchange.headers.get("Host");
+    long revision = directory.revision();
+    var known = last.tenant;
+    if (known == null || known.revision() != revision || !known.host().equals(host)) {
+      var cluster = admit(exchange, false);
+      boolean lasts = revision != Directory.NO_REVISION;
+      last.tenant = lasts ? new LastKey.Tenant(host, revision, exchange.key, cluster) : null;
+      return cluster;
+    }
+    refuseByStatus(known.cluster(), exchange.route, () -> true);
+    refuseByRoute(known.cluster(), exchange.route);
+    authorize(new Principal(known.key(), null), exchange.route.routeClass());
+    noteKey(exchange, known.key());
+    return known.cluster();
+  }
+
+  private void noteKey(Exchange exchange, KeyView key) {
+    exchange.callerName = key.encodedName();
+    exchange.key = key;
+    usedKeys.note(key.id());
+  }
+
   /** The cluster that a host names, or null. */
   ClusterView clusterAt(String host, boolean mayAsk) {
     var label = HostName.label(host);
@@ -165,9 +198,7 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
     }
     authorize(principal, exchange.route.routeClass());
     if (principal.key() != null) {
-      exchange.callerName = principal.key().encodedName();
-      exchange.keyId = principal.key().id();
-      usedKeys.note(principal.key().id());
+      noteKey(exchange, principal.key());
       // The host's view is the one that the change feed keeps fresh by its slug.
       return named;
     }
@@ -182,7 +213,7 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
             .keyByHash(exchange.credential.keyHash(), mayAsk)
             .filter(sqs::isSignedBy)
             .orElseThrow(SqsErrors::unknownPair);
-    usedKeys.note(key.id());
+    noteKey(exchange, key);
     var principal = new Principal(key, null);
     var cluster = clusterOf(principal, mayAsk);
     var host = HostName.whole(exchange.headers.get("Host"));
@@ -204,8 +235,6 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
     } else if (key.scopes().stream().allMatch(Scope.READ::equals)) {
       throw Refusals.missingScope("the scope produce, consume or admin");
     }
-    exchange.callerName = key.encodedName();
-    exchange.keyId = key.id();
     return cluster;
   }
 

@@ -34,7 +34,7 @@ record SessionCalls(Edge edge) {
     var note =
         Json.object()
             .put("token", exchange.credential.session())
-            .put("key_id", exchange.keyId)
+            .put("key_id", exchange.key == null ? null : exchange.key.id())
             .put("cluster", cellWide ? null : exchange.cluster().id())
             .put("call", call)
             .put("body", start.isBlank() ? null : printable(start));
