@@ -206,13 +206,15 @@ final class LinkClient extends LinkEnd implements Transport {
   }
 
   private static void addFields(HttpFields.Mutable fields, ByteBuffer content, int bytes) {
-    var text = new byte[bytes];
-    content.get(text);
-    // A separator of two characters would compile a regular expression for each answer.
-    for (var line : new String(text, StandardCharsets.ISO_8859_1).split("\n", -1)) {
-      int colon = line.indexOf(':');
-      if (colon > 0) {
-        fields.add(line.substring(0, colon), line.substring(colon + 1).strip());
+    int start = content.arrayOffset() + content.position();
+    var text = new String(content.array(), start, bytes, StandardCharsets.ISO_8859_1);
+    content.position(content.position() + bytes);
+    for (int from = 0, to; from < bytes; from = to + 1) {
+      to = text.indexOf('\n', from);
+      to = to < 0 ? bytes : to;
+      int colon = text.indexOf(':', from, to);
+      if (colon > from) {
+        fields.add(text.substring(from, colon), text.substring(colon + 1, to).strip());
       }
     }
   }

@@ -1,6 +1,5 @@
 package dev.queencell.proxy.edge;
 
-
 import dev.queencell.http.Headers;
 import dev.queencell.http.server.BrowserHeaders;
 import dev.queencell.http.server.HttpExchange;

@@ -4,7 +4,10 @@ import dev.queencell.api.json.Members;
 import dev.queencell.platform.Numbers;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -20,27 +23,20 @@ record PopQuery(boolean waits, long timeoutMs) {
 
   static final PopQuery AT_ONCE = new PopQuery(false, 0);
 
+  private static final Set<String> TRUE = Set.of("true", "1", "yes", "on");
+
   // The broker's defaults and bound.
   private static final long BATCH_DEFAULT = 200;
   private static final long AUTOPILOT_BATCH_DEFAULT = 100;
   private static final long BATCH_MAX = 10_000;
 
   static PopQuery of(String query) {
-    if (query == null || (!query.contains("wait=") && query.indexOf('%') < 0)) {
+    if (!isSet(query, "wait")) {
       return AT_ONCE;
     }
-    boolean waits = false;
     long timeoutMs = -1;
-    for (var pair : query.split("&", -1)) {
-      var name = name(pair);
-      if (name.equals("wait")) {
-        waits |= isTrue(value(pair));
-      } else if (name.equals("timeout")) {
-        timeoutMs = Numbers.parse(value(pair).strip(), timeoutMs, Long.MAX_VALUE).orElse(timeoutMs);
-      }
-    }
-    if (!waits) {
-      return AT_ONCE;
+    for (var value : values(query, "timeout")) {
+      timeoutMs = Numbers.parse(value.strip(), timeoutMs, Long.MAX_VALUE).orElse(timeoutMs);
     }
     return new PopQuery(true, timeoutMs < 0 ? TIMEOUT_DEFAULT_MS : timeoutMs);
   }
@@ -62,15 +58,12 @@ record PopQuery(boolean waits, long timeoutMs) {
 
   /** Whether a pop with this query acknowledges its messages itself; null is no query. */
   static boolean autoAcks(String query) {
-    return query != null
-        && Stream.of(query.split("&", -1))
-            .anyMatch(pair -> name(pair).equals("autoAck") && isTrue(value(pair)));
+    return isSet(query, "autoAck");
   }
 
   /** Whether a query has a parameter; null is no query. */
   static boolean has(String query, String parameter) {
-    return query != null
-        && Stream.of(query.split("&", -1)).anyMatch(pair -> name(pair).equals(parameter));
+    return !values(query, parameter).isEmpty();
   }
 
   /** The same query with another timeout. */
@@ -80,18 +73,16 @@ record PopQuery(boolean waits, long timeoutMs) {
 
   /** The most messages that a pop with this query may get; null is no query. */
   static long batch(String query, boolean isEphemeral) {
-    long fallback = isEphemeral ? 1 : BATCH_DEFAULT;
     long requested = 0;
-    for (var pair : query == null ? new String[0] : query.split("&", -1)) {
-      var name = name(pair);
-      if (name.equals("batch") && !value(pair).isEmpty()) {
-        requested =
-            Math.max(requested, Numbers.parse(value(pair).strip(), 1, Long.MAX_VALUE).orElse(1));
-      } else if (name.equals("autopilot") && isTrue(value(pair))) {
-        fallback = Math.min(fallback, AUTOPILOT_BATCH_DEFAULT);
+    for (var value : values(query, "batch")) {
+      if (!value.isEmpty()) {
+        requested = Math.max(requested, Numbers.parse(value.strip(), 1, Long.MAX_VALUE).orElse(1));
       }
     }
-    return requested == 0 ? fallback : Math.min(requested, BATCH_MAX);
+    if (requested > 0 || isEphemeral) {
+      return Math.clamp(requested, 1, BATCH_MAX);
+    }
+    return isSet(query, "autopilot") ? AUTOPILOT_BATCH_DEFAULT : BATCH_DEFAULT;
   }
 
   /** The same query with another batch. */
@@ -110,16 +101,28 @@ record PopQuery(boolean waits, long timeoutMs) {
     return decode(equals < 0 ? pair : pair.substring(0, equals));
   }
 
-  private static String value(String pair) {
-    int equals = pair.indexOf('=');
-    return equals < 0 ? "" : decode(pair.substring(equals + 1));
+  /** The decoded values of a parameter. Pairs that can't have its name are not copied. */
+  private static List<String> values(String query, String parameter) {
+    var values = new ArrayList<String>(1);
+    boolean hasEscapes = query != null && query.indexOf('%') >= 0;
+    for (int from = 0, to; query != null && from < query.length(); from = to + 1) {
+      to = query.indexOf('&', from);
+      to = to < 0 ? query.length() : to;
+      var pair = hasEscapes || query.startsWith(parameter, from) ? query.substring(from, to) : "";
+      if (name(pair).equals(parameter)) {
+        values.add(pair.indexOf('=') < 0 ? "" : decode(pair.substring(pair.indexOf('=') + 1)));
+      }
+    }
+    return values;
   }
 
-  private static boolean isTrue(String value) {
-    return switch (value.strip().toLowerCase(Locale.ROOT)) {
-      case "true", "1", "yes", "on" -> true;
-      default -> false;
-    };
+  private static boolean isSet(String query, String parameter) {
+    for (var value : values(query, parameter)) {
+      if (TRUE.contains(value.strip().toLowerCase(Locale.ROOT))) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private static String decode(String text) {
