@@ -18,7 +18,11 @@ import org.slf4j.LoggerFactory;
 public final class UsedKeys implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(UsedKeys.class);
   private static final long INTERVAL_MS = 30_000;
-  private static final int BATCH_MAX = 1000;
+
+  /** Between two batches of usage, which take the same CPU. */
+  private static final long FIRST_MS = 40_000;
+
+  private static final int BATCH_MAX = 250;
 
   /** After each batch, so that thousands of keys don't take the CPU at once. */
   private static final long PAUSE_MS = 200;
@@ -31,7 +35,7 @@ public final class UsedKeys implements AutoCloseable {
 
   public UsedKeys(StateClient service) {
     this.service = service;
-    telling.every("tell which keys were used", INTERVAL_MS, INTERVAL_MS, this::flush);
+    telling.every("tell which keys were used", FIRST_MS, INTERVAL_MS, this::flush);
   }
 
   /** Costs one lookup for a key that was noted already. */

@@ -42,6 +42,7 @@ public final class Meter implements AutoCloseable {
 
   private static final int FULL_FILES_MAX = 64;
   private static final long PAUSE_MS_MAX = 200;
+  private static final long SPREAD_FACTOR = 8;
   private static final long MINUTE_MS = 60_000;
 
   /** Batches that may fail while others are sealed; more look like a tenant state that is ill. */
@@ -79,7 +80,7 @@ public final class Meter implements AutoCloseable {
       int batchRows,
       long drainMs) {
     this.spool = new UsageSpool(folder, batchRows);
-    this.sender = new UsageSender(spool, sink, this::pause);
+    this.sender = new UsageSender(spool, sink, batchMs -> pause(batchMs, intervalMs));
     this.clock = clock;
     this.drainMs = drainMs;
     this.current = spool.next();
@@ -225,9 +226,13 @@ public final class Meter implements AutoCloseable {
     return Stream.concat(full.stream(), Stream.of(current)).toList();
   }
 
-  /** Leaves the CPU to the requests between two batches, unless the process stops. */
-  private void pause(long batchMs) {
-    Interrupts.await(
-        () -> closing.await(Math.min(2 * batchMs, PAUSE_MS_MAX), TimeUnit.MILLISECONDS));
+  /**
+   * Leaves the CPU to the requests between two batches, unless the process stops. A few batches are
+   * spread over the interval; many follow each other more closely, so that they all get through.
+   */
+  private void pause(long batchMs, long intervalMs) {
+    long spreadMs = Math.min(SPREAD_FACTOR * batchMs, intervalMs / (SPREAD_FACTOR + spool.size()));
+    long pauseMs = Math.max(spreadMs, Math.min(2 * batchMs, PAUSE_MS_MAX));
+    Interrupts.await(() -> closing.await(pauseMs, TimeUnit.MILLISECONDS));
   }
 }
