@@ -96,11 +96,7 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
   List<Setting> flags() {
     var flags = new ArrayList<Setting>();
     add(flags, "-Xmx", mib(heapBytes), "the heap's ceiling: " + name + "'s part of the memory");
-    add(
-        flags,
-        "-Xms",
-        mib(Math.min(heapBytes, Math.max(heapBytes / 4, 32 * MIB))),
-        "starts small, so that an idle cell stays small, and needs no growing at once");
+    addInitialHeap(flags);
     add(
         flags,
         "-XX:MaxDirectMemorySize=",
@@ -143,6 +139,19 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
         "a service that ran out of memory is restarted, not kept half alive");
     add(flags, "-XX:-UsePerfData", "", "its mapped file makes a pause wait for the disk");
     return List.copyOf(flags);
+  }
+
+  /** Each young collection of a proxy copies all waiting pops, so it should come seldom. */
+  private void addInitialHeap(List<Setting> flags) {
+    boolean needsYoung = name.equals("proxy") && isSerial();
+    add(
+        flags,
+        "-Xms",
+        mib(Math.min(heapBytes, Math.max(heapBytes / (needsYoung ? 2 : 4), 32 * MIB))),
+        "starts small, so that an idle cell stays small, and needs no growing at once");
+    if (needsYoung) {
+      add(flags, "-XX:NewSize=", mib(heapBytes / 4), "most waiting pops end before a collection");
+    }
   }
 
   /**
