@@ -10,6 +10,7 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.util.List;
 import java.util.Random;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -97,14 +98,25 @@ class BothWaysTest {
         for (int requests = 1 + random.nextInt(4); requests > 0; requests--) {
           sent.append(request(random));
         }
+        boolean isCut = random.nextInt(5) == 0;
+        sent.setLength(isCut ? 1 + random.nextInt(sent.length()) : sent.length());
         var bytes = sent.toString().getBytes(ISO_8859_1);
+        UnaryOperator<String> certain = isCut ? BothWaysTest::withoutLastRefusal : text -> text;
         assertEquals(
-            answers(jetty, bytes, random),
-            answers(direct, bytes, random),
+            certain.apply(answers(jetty, bytes, random)),
+            certain.apply(answers(direct, bytes, random)),
             "seed %d, connection %d".formatted(seed, i));
       }
       assertTrue(3 * direct.requestsOnThreads() < 2 * jetty.requestsOnThreads());
     }
+  }
+
+  /**
+   * Jetty writes the 400 for a head that breaks off on one thread while it ends the output on
+   * another, so either way the client may get none.
+   */
+  private static String withoutLastRefusal(String answers) {
+    return answers.replaceFirst("(?s)HTTP/1\\.1 400 (?!.*HTTP/1\\.1 ).*", "");
   }
 
   private static HttpServer start(boolean isDirect) {
