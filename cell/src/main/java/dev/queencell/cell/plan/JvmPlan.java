@@ -186,6 +186,11 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
           processors <= 1
               ? "one CPU: parallel collection would only spend the quota faster"
               : "a small heap: one thread collects it in milliseconds, without barriers");
+      add(
+          flags,
+          "-XX:SweeperThreshold=",
+          "75",
+          "by default new compiled code starts a full collection, in the first minute of load");
       return;
     }
     int threads = Math.min(processors, COLLECTOR_THREADS_MAX);
