@@ -2,10 +2,10 @@ package dev.queencell.proxy;
 
 import dev.queencell.api.warmup.WarmUp;
 import dev.queencell.http.server.Listener;
+import dev.queencell.http.server.TrustedProxies;
 import dev.queencell.platform.Settings;
 import dev.queencell.proxy.directory.Directory;
 import dev.queencell.proxy.edge.EdgePolicy;
-import dev.queencell.proxy.edge.TrustedProxies;
 import dev.queencell.proxy.meter.Meter;
 import java.net.URI;
 import java.net.URISyntaxException;

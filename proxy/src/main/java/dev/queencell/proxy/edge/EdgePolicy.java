@@ -1,5 +1,6 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.http.server.TrustedProxies;
 import java.util.Set;
 
 /**

@@ -3,6 +3,7 @@ package dev.queencell.proxy.edge;
 import dev.queencell.http.Headers;
 import dev.queencell.http.server.BrowserHeaders;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.http.server.TrustedProxies;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.directory.StateClient;

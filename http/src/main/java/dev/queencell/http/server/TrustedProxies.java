@@ -1,7 +1,6 @@
-package dev.queencell.proxy.edge;
+package dev.queencell.http.server;
 
 import dev.queencell.http.Headers;
-import dev.queencell.http.server.HttpExchange;
 import java.net.InetAddress;
 import java.util.Arrays;
 import java.util.List;
@@ -67,7 +66,7 @@ public final class TrustedProxies {
   }
 
   /** The client's address, by who holds the connection and the headers of the request. */
-  InetAddress client(InetAddress peer, Headers headers) {
+  public InetAddress client(InetAddress peer, Headers headers) {
     return networks.isEmpty()
         ? peer
         : client(peer, headers.all("X-Forwarded-For"), headers.get("X-Real-IP"));
@@ -102,13 +101,13 @@ public final class TrustedProxies {
   }
 
   /** The address of a request's client, as a text. */
-  String clientOf(HttpExchange http) {
+  public String clientOf(HttpExchange http) {
     var peer = http.peer();
     return peer == null ? "unknown" : client(peer, http.headers()).getHostAddress();
   }
 
   /** The scheme that a request's client has used. */
-  String schemeOf(HttpExchange http) {
+  public String schemeOf(HttpExchange http) {
     var said = networks.isEmpty() ? null : http.header("X-Forwarded-Proto");
     boolean isTold = said != null && http.peer() != null && contains(http.peer());
     boolean isSecure = isTold ? said.regionMatches(true, 0, "https", 0, 5) : http.isSecure();

@@ -1,4 +1,4 @@
-package dev.queencell.proxy.edge;
+package dev.queencell.http.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
