@@ -131,9 +131,7 @@ public final class BrokerApi implements AutoCloseable {
     firing.measure(meters);
     ephemeral.measure(meters);
     var async = new AsyncMessages(engine, messages, tenancy, bodies, refusals, pops);
-    var actions =
-        new Actions(
-            engine, new SqsCalls(calls), new Schedules(store), gates.maintenance(), gates.cipher());
+    var actions = sqsActions(engine, calls, store, gates);
     var sqs = new SqsFront(engine, actions, gates.access(), tenancy, bodies, refusals);
     Consumer<RoutesConfig> all =
         routes -> {
@@ -172,6 +170,12 @@ public final class BrokerApi implements AutoCloseable {
         pruning::close,
         sqsPruning::close,
         analytics::close);
+  }
+
+  private static Actions sqsActions(
+      Engine engine, WriterCalls calls, EntryStore store, Gates gates) {
+    return new Actions(
+        engine, new SqsCalls(calls), new Schedules(store), gates.maintenance(), gates.cipher());
   }
 
   /** In this order: foreign pages, SQS, the console, tokens, and paths without a row. */
