@@ -12,7 +12,7 @@ Usage: tools/neighbours.sh [OPTIONS] [KIND…]
 For each kind of heavy neighbour, or the named ones: makes a tenant on a stock plan, lets it load the
 cell, and meanwhile measures three quiet tenants. Prints a line for each kind and a verdict, and leaves
 neighbours.json and report.html. It deletes its tenants again, and touches no others. All kinds take
-about seven minutes. Not for a cell that serves anybody.
+about eight minutes. Not for a cell that serves anybody.
 
   --list              only print the kinds
   --seconds N         length of each kind's load                        (default 10)

@@ -62,4 +62,17 @@ final class Bodies {
                     .formatted(queue, keyPrefix + "-" + n, delayMs, encoded));
     return "{\"operations\":" + timers + "}";
   }
+
+  /** The operations that set schedules with the payload {@code {}}; their keys are numbers. */
+  static String schedules(String queue, int count, String cron) {
+    var schedules =
+        array(
+            count,
+            n ->
+                """
+        {"op":"schedule","queue":"%s","timerKey":"%d","cron":"%s","payload":"e30="}\
+        """
+                    .formatted(queue, n, cron));
+    return "{\"operations\":" + schedules + "}";
+  }
 }

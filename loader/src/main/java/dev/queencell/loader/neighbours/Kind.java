@@ -14,7 +14,12 @@ record Kind(String name, String does, Function<Trial, Runnable> prepare) {
   static final Kind NONE = new Kind("none", "no neighbour: the machine's own noise", _ -> () -> {});
 
   static List<Kind> all() {
-    return Stream.of(List.of(NONE), HeavyWriters.KINDS, HeavyReaders.KINDS, BadClients.KINDS)
+    return Stream.of(
+            List.of(NONE),
+            HeavyWriters.KINDS,
+            List.of(Midnight.KIND),
+            HeavyReaders.KINDS,
+            BadClients.KINDS)
         .flatMap(List::stream)
         .toList();
   }

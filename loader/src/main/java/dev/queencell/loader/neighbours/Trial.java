@@ -56,6 +56,11 @@ final class Trial implements AutoCloseable {
     return System.nanoTime() - endNanos >= 0;
   }
 
+  /** Counts a status that the heavy tenant got, or another outcome of its load. */
+  void count(String outcome) {
+    answers.merge(outcome, 1, Integer::sum);
+  }
+
   /** How often the heavy tenant got each status. */
   Map<String, Integer> answers() {
     return Map.copyOf(answers);
@@ -82,7 +87,7 @@ final class Trial implements AutoCloseable {
           int number = next++;
           threads.execute(
               () -> {
-                answers.merge(call.apply(number), 1, Integer::sum);
+                count(call.apply(number));
                 places.release();
               });
           long due = start + (long) (next * 1e9 / perSecond);
