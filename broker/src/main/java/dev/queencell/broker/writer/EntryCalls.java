@@ -22,8 +22,8 @@ public record EntryCalls(Term term) {
   }
 
   /**
-   * Waits at most so long for due entries of a kind, and takes their tenants off the schedule, the
-   * earliest first. The caller reads their rows, and calls {@link #schedule} for each.
+   * Waits at most so long for due entries of a kind, and takes some of their tenants off the
+   * schedule. The caller reads their rows, and calls {@link #schedule} for each.
    *
    * @param lateMicros how long due entries may gather
    */
@@ -33,9 +33,9 @@ public record EntryCalls(Term term) {
     return term.writer.entries.nextDue(kind).take(tenantsMax, lateMicros, waitMicrosMax);
   }
 
-  /** Notes that a durable entry of a tenant may be due at an instant. */
+  /** Notes when a tenant that has had its turn may have a due entry again. */
   public void schedule(EntryKey.Kind kind, UUID tenant, long atMicros) {
-    term.writer.entries.nextDue(kind).notAfter(tenant, atMicros);
+    term.writer.entries.nextDue(kind).again(tenant, atMicros);
   }
 
   /** The earliest instant on the schedule; {@link Entry#NEVER} without one. */

@@ -1,7 +1,6 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.store.Entry;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -10,6 +9,7 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * For each tenant the earliest instant at which an entry of one kind may be due. Pending timers and
@@ -17,7 +17,12 @@ import java.util.concurrent.TimeUnit;
  * the first one and reads the due rows. Thread-safe.
  */
 final class NextDue {
-  private record Look(long atMicros, UUID tenant) {}
+  /**
+   * @param leftBehind the tenant has had a turn, and still had due entries after it
+   */
+  private record Look(long atMicros, UUID tenant, boolean leftBehind) {}
+
+  private static final UUID LAST_TENANT = new UUID(Long.MAX_VALUE, Long.MAX_VALUE);
 
   private final MessageClock clock;
   private final Map<UUID, Look> byTenant = new HashMap<>();
@@ -30,6 +35,15 @@ final class NextDue {
 
   /** A durable entry of a tenant may be due at this instant. */
   synchronized void notAfter(UUID tenant, long micros) {
+    bringForward(tenant, micros, false);
+  }
+
+  /** The same for a tenant that was taken, and has had its turn. */
+  synchronized void again(UUID tenant, long micros) {
+    bringForward(tenant, micros, micros <= clock.now());
+  }
+
+  private void bringForward(UUID tenant, long micros, boolean leftBehind) {
     var before = byTenant.get(tenant);
     if (micros >= (before == null ? Entry.NEVER : before.atMicros)) {
       return;
@@ -37,7 +51,7 @@ final class NextDue {
     if (before != null) {
       byTime.remove(before);
     }
-    var look = new Look(micros, tenant);
+    var look = new Look(micros, tenant, leftBehind);
     byTenant.put(tenant, look);
     byTime.add(look);
     if (byTime.first().equals(look)) {
@@ -51,8 +65,11 @@ final class NextDue {
   }
 
   /**
-   * Waits for the first instant, at most so long, and returns the tenants whose instant has come,
-   * the earliest first. The caller reads their rows, and names their next instants.
+   * Waits for the first instant, at most so long, and returns tenants whose instant has come. The
+   * caller reads their rows, and names their next instants.
+   *
+   * <p>Up to half of the places go to the tenants that fell due last and have had no turn yet, so a
+   * single timer does not wait for a crowd's midnight. The other places go to the earliest.
    *
    * @param lateMicros how long due entries may gather
    */
@@ -66,11 +83,13 @@ final class NextDue {
       long untilDue = Math.min(end, firstMicros()) - now + lateMicros;
       TimeUnit.MICROSECONDS.timedWait(this, Math.min(end - now, untilDue));
     }
-    var tenants = new ArrayList<UUID>();
-    while (tenants.size() < tenantsMax && firstMicros() <= clock.now()) {
-      tenants.add(byTime.removeFirst().tenant);
-      byTenant.remove(tenants.getLast());
+    var due = byTime.headSet(new Look(clock.now(), LAST_TENANT, false), true);
+    var newest = due.reversed().stream().filter(look -> !look.leftBehind).limit(tenantsMax / 2);
+    var taken = Stream.concat(newest, due.stream()).distinct().limit(tenantsMax).toList();
+    for (var look : taken) {
+      byTime.remove(look);
+      byTenant.remove(look.tenant);
     }
-    return tenants;
+    return taken.stream().map(Look::tenant).toList();
   }
 }
