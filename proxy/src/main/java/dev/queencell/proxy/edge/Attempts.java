@@ -1,5 +1,7 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.api.plan.PlanHeaders;
+import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.api.route.Operation;
 import dev.queencell.api.route.Repeat;
 import dev.queencell.api.route.Route;
