@@ -4,6 +4,8 @@ import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.Settings;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -11,8 +13,9 @@ import org.slf4j.LoggerFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Runs a service's rehearsal once, beside the service. Clients are served meanwhile, and their own
- * traffic ends the rehearsal. A rehearsal that fails costs only speed. Thread-safe.
+ * Runs a service's rehearsal beside the service. Clients are served meanwhile, and their traffic
+ * interrupts the rehearsal; it gets the rest of its time when they have been quiet for a while. A
+ * rehearsal that fails costs only speed. Thread-safe.
  */
 public final class WarmUp implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(WarmUp.class);
@@ -22,6 +25,9 @@ public final class WarmUp implements AutoCloseable {
   /** So many requests are traffic, and not only consumers that have come back to wait. */
   private static final int CLIENT_REQUESTS_MAX = 100;
 
+  /** A service is idle when it has had no traffic in so long a time. */
+  private static final Duration QUIET = Duration.ofSeconds(10);
+
   /** Sends {@link SampleTraffic} through a copy of the service that holds no tenant's data. */
   @FunctionalInterface
   public interface Rehearsal {
@@ -30,6 +36,8 @@ public final class WarmUp implements AutoCloseable {
   }
 
   private final int limitMs;
+  private final Duration quiet;
+  private final CountDownLatch closed = new CountDownLatch(1);
   private volatile boolean over;
   private volatile Thread thread;
 
@@ -37,6 +45,11 @@ public final class WarmUp implements AutoCloseable {
    * @param limitMs 0 for no warm-up
    */
   public WarmUp(int limitMs) {
+    this(limitMs, QUIET);
+  }
+
+  WarmUp(int limitMs, Duration quiet) {
+    this.quiet = quiet;
     this.limitMs = limitMs;
     this.over = limitMs == 0;
   }
@@ -54,16 +67,19 @@ public final class WarmUp implements AutoCloseable {
   }
 
   private void run(LongSupplier clientRequests, Rehearsal rehearsal) {
-    long startNanos = System.nanoTime();
-    LongSupplier passedMs = () -> (System.nanoTime() - startNanos) / 1_000_000;
-    BooleanSupplier goesOn =
-        () ->
-            !over
-                && passedMs.getAsLong() < limitMs
-                && clientRequests.getAsLong() < CLIENT_REQUESTS_MAX;
     try {
-      int rounds = goesOn.getAsBoolean() ? rehearsal.run(goesOn) : 0;
-      LOG.info("warm-up: {} rounds in {} ms", rounds, passedMs.getAsLong());
+      long leftMs = rehearse(rehearsal, clientRequests, 0, limitMs);
+      over = true;
+      while (leftMs > 0) {
+        long before = clientRequests.getAsLong();
+        if (closed.await(quiet.toMillis(), TimeUnit.MILLISECONDS)) {
+          return;
+        }
+        long after = clientRequests.getAsLong();
+        if (after - before < CLIENT_REQUESTS_MAX) {
+          leftMs = rehearse(rehearsal, clientRequests, after, leftMs);
+        }
+      }
     } catch (Exception e) {
       LOG.warn(
           "no warm-up, so the first requests will be slow: {} {}",
@@ -74,7 +90,22 @@ public final class WarmUp implements AutoCloseable {
     }
   }
 
-  /** Marks a health answer until the warm-up is over. */
+  /** Returns the time that is left if clients have interrupted the rehearsal, and else 0. */
+  private long rehearse(
+      Rehearsal rehearsal, LongSupplier clientRequests, long requestsBefore, long leftMs)
+      throws Exception {
+    long startNanos = System.nanoTime();
+    LongSupplier passedMs = () -> (System.nanoTime() - startNanos) / 1_000_000;
+    BooleanSupplier hasTraffic =
+        () -> clientRequests.getAsLong() - requestsBefore >= CLIENT_REQUESTS_MAX;
+    BooleanSupplier goesOn =
+        () -> closed.getCount() > 0 && passedMs.getAsLong() < leftMs && !hasTraffic.getAsBoolean();
+    int rounds = goesOn.getAsBoolean() ? rehearsal.run(goesOn) : 0;
+    LOG.info("warm-up: {} rounds in {} ms", rounds, passedMs.getAsLong());
+    return hasTraffic.getAsBoolean() ? leftMs - passedMs.getAsLong() : 0;
+  }
+
+  /** Marks a health answer until the warm-up is over, or is first interrupted. */
   public ObjectNode addTo(ObjectNode health) {
     return over ? health : health.put("warming", true);
   }
@@ -82,6 +113,7 @@ public final class WarmUp implements AutoCloseable {
   /** Ends the rehearsal, and gives it a moment to clear its files away. */
   @Override
   public void close() {
+    closed.countDown();
     over = true;
     if (thread != null) {
       Interrupts.await(() -> thread.join(Duration.ofMillis(CLOSE_MS)));

@@ -6,13 +6,21 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.platform.Json;
 import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
 class WarmUpTest {
   private final WarmUp warmUp = new WarmUp(Integer.MAX_VALUE);
+
+  @AfterEach
+  void close() {
+    warmUp.close();
+  }
 
   private boolean isWarming() {
     return warmUp.addTo(Json.object()).has("warming");
@@ -40,6 +48,27 @@ class WarmUpTest {
 
     awaitEnd();
     assertEquals(100, requests.get());
+  }
+
+  @Test
+  void anInterruptedOneGoesOnWhenTheClientsAreQuiet() throws InterruptedException {
+    var requests = new AtomicLong(100);
+    var runs = new LinkedBlockingQueue<Boolean>();
+    try (var resumed = new WarmUp(Integer.MAX_VALUE, Duration.ofMillis(1))) {
+      resumed.start(
+          requests::get,
+          goesOn -> {
+            if (requests.get() == 100) {
+              requests.addAndGet(100);
+            }
+            runs.add(goesOn.getAsBoolean());
+            return 0;
+          });
+
+      assertFalse(runs.take(), "the clients come back");
+      assertTrue(runs.take(), "and leave again");
+      assertFalse(resumed.addTo(Json.object()).has("warming"));
+    }
   }
 
   @Test
