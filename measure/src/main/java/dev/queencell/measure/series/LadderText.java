@@ -2,6 +2,7 @@ package dev.queencell.measure.series;
 
 import dev.queencell.cell.output.TextTable;
 import dev.queencell.measure.file.Numbers;
+import dev.queencell.measure.point.HeldRate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -14,13 +15,14 @@ final class LadderText {
 
   /** One line on a step that has just been measured. */
   static String line(Rung rung) {
-    return "delivered %s/s, p99 %s ms, %s cores, %s CPU µs/msg: %s"
+    return "delivered %s/s, p99 %s ms, %s cores, %s CPU µs/msg: %s; %s"
         .formatted(
             Metric.DELIVERED.text(rung.point()),
             Metric.P99.text(rung.point()),
             Metric.CELL_CORES.text(rung.point()),
             Metric.CELL_CPU.text(rung.point()),
-            rung.passes() ? "passed" : rung.failure());
+            rung.passes() ? "passed" : rung.failure(),
+            HeldRate.of(rung.point()).text());
   }
 
   static String table(Ladder ladder) {
@@ -58,7 +60,7 @@ final class LadderText {
     return table.render();
   }
 
-  /** Where the ceiling is and what it is made of. */
+  /** Where the ceiling is, what it is made of, and whether it was held: a step passes with shed. */
   static String ceiling(Ladder ladder) {
     var ceiling = ladder.ceiling();
     var limit = ladder.limit();
@@ -73,6 +75,7 @@ final class LadderText {
         Stream.concat(ceiling.stream(), limit.stream())
             .anyMatch(rung -> rung.point().flag("loaderSaturated"));
     var text = found.orElse("no rate passed") + ", " + why.orElse("and no higher rate was tried");
+    text += ceiling.map(rung -> "; at the ceiling: " + HeldRate.of(rung.point()).text()).orElse("");
     return saturated ? text + "; the loader was saturated, so latencies are partly its own" : text;
   }
 

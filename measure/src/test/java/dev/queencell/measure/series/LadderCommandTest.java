@@ -30,7 +30,8 @@ class LadderCommandTest {
     assertEquals("500 rate-500\n", run("next"));
     Points.write(folder, "rate-500", Points.passing(500));
     assertEquals(
-        "delivered 500/s, p99 20.0 ms, 0.50 cores, 1000 CPU µs/msg: passed\n",
+        "delivered 500/s, p99 20.0 ms, 0.50 cores, 1000 CPU µs/msg: passed;"
+            + " rate held (achieved 100.0% of offered, shed 0.0%, p99 20.0 ms)\n",
         run("add", "--rate=500"));
     assertEquals("1000 rate-1000\n", run("next"));
     Points.write(folder, "rate-1000", Points.falling(1000, 0.5));

@@ -117,7 +117,10 @@ class LadderTest {
     assertEquals(Optional.empty(), ladder().next());
     assertEquals(4000.0, ladder().ceiling().orElseThrow().ratePerSec());
     assertEquals("", ladder().limitedBy());
-    assertEquals("ceiling 4000/s, and no higher rate was tried", LadderText.ceiling(ladder()));
+    assertEquals(
+        "ceiling 4000/s, and no higher rate was tried; at the ceiling:"
+            + " rate held (achieved 100.0% of offered, shed 0.0%, p99 20.0 ms)",
+        LadderText.ceiling(ladder()));
   }
 
   @Test
@@ -131,11 +134,22 @@ class LadderTest {
   }
 
   @Test
+  void aCeilingWithShedMessagesSaysThatItsRateWasNotHeld() {
+    var point = Points.falling(500, 0.98);
+    point.withObject("/steadyTotals").put("shed", 100);
+    measured(500, point);
+    var notHeld = "RATE NOT HELD (achieved 98.0% of offered, shed 2.0%, p99 20.0 ms)";
+    assertTrue(LadderText.line(rungs.getFirst()).endsWith("passed; " + notHeld));
+    assertTrue(LadderText.ceiling(ladder()).endsWith("at the ceiling: " + notHeld));
+  }
+
+  @Test
   void aSaturatedLoaderIsTold() {
     measured(500, Points.passing(500));
     measured(1000, Points.falling(1000, 0.5).put("loaderSaturated", true));
     assertEquals(
         "ceiling 500/s, limited by cpu-cap: at 1000/s achieved 50.0% of offered, 90.0% throttled;"
+            + " at the ceiling: rate held (achieved 100.0% of offered, shed 0.0%, p99 20.0 ms);"
             + " the loader was saturated, so latencies are partly its own",
         LadderText.ceiling(ladder()));
   }

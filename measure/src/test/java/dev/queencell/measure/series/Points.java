@@ -27,6 +27,7 @@ final class Points {
             .put("loaderCores", 0.3)
             .put("loaderSaturated", false)
             .put("limitedBy", "nothing");
+    summary.put("steadySeconds", 10).putObject("steadyTotals").put("shed", 0);
     summary.putObject("latencyMs").put("p50", 5.0).put("p99", 20.0).put("p999", 40.0);
     return summary;
   }
