@@ -149,14 +149,14 @@ public final class ProxyMain implements AutoCloseable {
             metrics);
     var reconciler =
         opened(new Reconciler(state, directory, inventory, cell, config.reconcileMs()));
-    follow(follower, edge, reconciler, snapshot, metrics);
+    follow(follower, edge, reconciler, snapshot, early);
     metrics.gauge("reconcile_rounds", "Rounds over changed inventories", reconciler::rounds);
     metrics.gauges(
         "quota_used_ratio",
         "The used share of a cluster's quota",
         all -> rows(all ? state.allQuotas() : reconciler.quotas()));
     var tls = config.tlsCert() == null ? null : opened(new Tls(config.tlsCert(), config.tlsKey()));
-    addAlertGauges(metrics, tls, directory);
+    addAlertGauges(metrics, tls, directory, follower);
     BooleanSupplier knowsTenants = () -> follower.wasConnectedWithin(config.known().graceMs());
     var accepted = early.finish();
     int waitingClients = accepted.size();
@@ -177,8 +177,7 @@ public final class ProxyMain implements AutoCloseable {
                 tls,
                 BuildIdentity.read(),
                 warmUp));
-    warmUp.start(
-        () -> Math.max(waitingClients, metrics.requestCount()), new ProxyRehearsal(config));
+    warmUp.start(() -> waitingClients + metrics.requestCount(), new ProxyRehearsal(config));
   }
 
   private static void follow(
@@ -186,7 +185,7 @@ public final class ProxyMain implements AutoCloseable {
       Edge edge,
       Reconciler reconciler,
       Snapshot snapshot,
-      EdgeMetrics metrics) {
+      EarlyAcceptor early) {
     Runnable afterPage =
         () -> {
           snapshot.touch();
@@ -197,15 +196,16 @@ public final class ProxyMain implements AutoCloseable {
           edge.changed(kind, clusterId);
           reconciler.changed(kind, clusterId);
         };
-    follower.start(both, afterPage);
+    follower.start(both, afterPage, early::hasClients);
+  }
+
+  private static void addAlertGauges(
+      EdgeMetrics metrics, Tls tls, Directory directory, ChangeFollower follower) {
     metrics.stateAges(follower::ages);
     metrics.gauge(
         "change_feed_connected",
         "1 while the tenant state's changes are followed",
         () -> follower.isConnected() ? 1 : 0);
-  }
-
-  private static void addAlertGauges(EdgeMetrics metrics, Tls tls, Directory directory) {
     if (tls != null) {
       metrics.gauge(
           "tls_certificate_expiry_timestamp_seconds",

@@ -77,6 +77,7 @@ class KilledProxyIT {
       Files.copy(folder.resolve("spool/" + FILE), copy.resolve(FILE));
       var known = new Directory(client, times, Ticker.systemTicker());
       try (var _ = new Snapshot(copy, TenantState.EDGE_TOKEN, known)) {
+        known.recall();
         return known.keys() == tenants && known.clusters() == tenants;
       }
     } catch (NoSuchFileException e) {

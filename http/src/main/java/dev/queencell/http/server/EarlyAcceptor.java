@@ -32,6 +32,11 @@ public final class EarlyAcceptor implements AutoCloseable {
         Thread.ofPlatform().daemon().name("early-accept").start(() -> run(socket, connectionsMax));
   }
 
+  /** Whether a client waits for the service. */
+  public boolean hasClients() {
+    return !accepted.isEmpty();
+  }
+
   /** Stops accepting, and returns the connections, oldest first, for a {@link Listener}. */
   public Queue<SocketChannel> finish() {
     isFinished = true;

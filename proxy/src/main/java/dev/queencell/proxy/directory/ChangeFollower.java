@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,13 +47,15 @@ public final class ChangeFollower implements AutoCloseable {
 
   private static final long START_PAUSE_MS = 200;
 
-  /** The start waits so long for a true directory; the rest is loaded beside the requests. */
+  /** A start without clients loads for so long; the rest is loaded beside the requests. */
   private static final long START_LOAD_MS = 3_000;
 
   private static final long POLL_MS_MAX = 10_000;
 
-  /** The poll between two pages, which leaves the CPU to the requests. */
   private static final long POLL_MS_MIN = 200;
+
+  /** The poll after a page is so many times as long as the page took: requests get the CPU. */
+  private static final long PAUSE_FACTOR = 6;
 
   /** A page of the feed with so many changes is followed by another. */
   private static final int CHANGES_MAX = 1_000;
@@ -69,6 +72,10 @@ public final class ChangeFollower implements AutoCloseable {
   private volatile long lostAtNanos = System.nanoTime();
   private volatile DatabaseAges ages = DatabaseAges.NONE;
   private Cursor loading = FIRST_PAGE;
+
+  /** What the last page took. The first guess lets the clients of a restart go first. */
+  private long pageMs = 1_000;
+
   private boolean behind;
   private boolean settingsKnown;
 
@@ -90,6 +97,7 @@ public final class ChangeFollower implements AutoCloseable {
       try {
         return Optional.of(service.feed(null, directory.position, 0));
       } catch (StateAwayException e) {
+        directory.recall();
         if (directory.clusters() > 0) {
           LOG.warn("{}; starting with what was known before", e.getMessage());
           return Optional.empty();
@@ -107,13 +115,14 @@ public final class ChangeFollower implements AutoCloseable {
    * Brings the directory up to date if the service is there, and follows the feed from then on.
    *
    * @param afterPage runs whenever a page of the feed is applied
+   * @param clientsWait ends the load before the start; their names are then asked for
    */
-  public void start(Listener told, Runnable afterPage) {
+  public void start(Listener told, Runnable afterPage, BooleanSupplier clientsWait) {
     listener = told;
     applied = afterPage;
     directory.listen(told);
     connected = firstPage.isPresent();
-    firstPage.ifPresent(page -> guarded(() -> catchUp(page)));
+    firstPage.ifPresent(page -> guarded(() -> catchUp(page, clientsWait)));
     thread.start();
   }
 
@@ -142,16 +151,19 @@ public final class ChangeFollower implements AutoCloseable {
     }
   }
 
-  private void catchUp(StateClient.Feed first) {
+  private void catchUp(StateClient.Feed first, BooleanSupplier clientsWait) {
     long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(START_LOAD_MS);
+    boolean isRestored = directory.clusters() > 0;
     take(first);
+    boolean holdsDoubted = isRestored && directory.freshness.isRenewing();
+    boolean loads;
     do {
-      if (directory.freshness.isRenewing() && loading != null) {
+      loads = loading != null && (holdsDoubted || !clientsWait.getAsBoolean());
+      if (loads) {
         loadPage();
       }
       take(service.feed(id, directory.position, 0));
-    } while ((behind || (directory.freshness.isRenewing() && loading != null))
-        && System.nanoTime() - deadlineNs < 0);
+    } while ((behind || loads) && System.nanoTime() - deadlineNs < 0);
   }
 
   private void follow() {
@@ -161,24 +173,22 @@ public final class ChangeFollower implements AutoCloseable {
   }
 
   private void step() {
-    if (connected && loading != null) {
-      loadPage();
-    }
     take(service.feed(id, directory.position, pollMs()));
     if (!connected) {
       connected = true;
       LOG.info("the tenant state is back; following its changes");
     }
+    if (loading != null) {
+      loadPage();
+    }
   }
 
   /** Short against the time to live, since entries age from the feed's last answer. */
   private long pollMs() {
-    if (behind || !connected) {
-      return 0;
-    }
-    return loading != null
-        ? POLL_MS_MIN
-        : Math.clamp(directory.times.ttlMs() / 3, POLL_MS_MIN, POLL_MS_MAX);
+    long pauseMs = loading == null ? POLL_MS_MAX : Math.min(POLL_MS_MAX, PAUSE_FACTOR * pageMs);
+    return behind || !connected
+        ? 0
+        : Math.max(POLL_MS_MIN, Math.min(pauseMs, directory.times.ttlMs() / 3));
   }
 
   private void guarded(Runnable work) {
@@ -242,16 +252,19 @@ public final class ChangeFollower implements AutoCloseable {
   /** A page that fails is tried again after the next poll: it must not hold up the feed. */
   private void loadPage() {
     var from = loading;
+    long beganNs = System.nanoTime();
     var stamp = directory.freshness.stamp(0);
     try {
       var page = service.directoryPage(from.afterSlug(), from.afterHash());
       if (page.isEmpty()) {
         // An older tenant state: each name is asked for when it is used.
+        directory.recall();
         loading = null;
         return;
       }
       var listing = Listing.of(page.get());
       directory.take(listing, stamp);
+      pageMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs);
       if (page.get().path("more").asBoolean(false)) {
         loading =
             new Cursor(
@@ -266,6 +279,7 @@ public final class ChangeFollower implements AutoCloseable {
       }
     } catch (StateAwayException e) {
       LOG.debug("a page of the directory is loaded later: {}", e.getMessage());
+      directory.recall();
     }
   }
 
@@ -275,6 +289,7 @@ public final class ChangeFollower implements AutoCloseable {
       lostAtNanos = System.nanoTime();
       connected = false;
       LOG.warn("{}; working from memory", e.getMessage());
+      directory.recall();
     }
   }
 }

@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -56,6 +56,12 @@ public final class Directory {
   /** Up to where the feed is applied; null while that is not known. */
   volatile StateClient.Position position;
 
+  /** Whether all clusters and keys have been loaded once. */
+  volatile boolean isLoaded;
+
+  /** Hears of all changes; null for a directory that is not kept on disk. */
+  volatile Snapshot snapshot;
+
   /** The hashes of keys by their ids. Whether a key is live is decided in {@link #keys} alone. */
   private final Replica<String> keyHashes;
 
@@ -69,7 +75,6 @@ public final class Directory {
       Caffeine.newBuilder().maximumSize(TERMS_MAX).executor(Runnable::run).build();
 
   private volatile ChangeFollower.Listener listener = (_, _) -> {};
-  private volatile Consumer<Consumer<Names>> recorder = _ -> {};
 
   public Directory(StateClient service, Times times, Ticker clock) {
     this.service = service;
@@ -89,7 +94,7 @@ public final class Directory {
                     .ask(new Question(Names::keyHashes, hash))
                     .thenApply(found -> Optional.ofNullable(found.keys().get(hash))),
             (hash, before) -> {
-              recorder.accept(changed -> changed.keyHashes().add(hash));
+              record(Names::keyHashes, hash);
               if (before != null) {
                 listener.changed("key", before.clusterId());
               }
@@ -101,7 +106,7 @@ public final class Directory {
             absence,
             id ->
                 CompletableFuture.supplyAsync(
-                    () -> service.keyHash(id), Thread::startVirtualThread),
+                    () -> orRecall(() -> service.keyHash(id)), Thread::startVirtualThread),
             (_, _) -> {});
     // Apart: what a session asks, and how that fails, is up to whoever sent it.
     sessions = new Remembered<>(times, SESSIONS_MAX, clock, new Absence(clock, times.retryMs()));
@@ -211,20 +216,40 @@ public final class Directory {
   void renew(Names changed) {
     changed.keyHashes().forEach(keys::forget);
     var stamp = freshness.stamp(0);
-    Listing found;
     try {
-      found = service.lookUp(changed);
+      var found = service.lookUp(changed);
+      take(found, stamp);
+      noteAbsent(bySlug, changed.slugs(), found.bySlug(), stamp);
+      noteAbsent(byId, changed.ids(), found.byId(), stamp);
+      noteAbsent(keys, changed.keyHashes(), found.keys(), stamp);
     } catch (StateAwayException e) {
       forget(changed);
       throw e;
+    } finally {
+      if (snapshot != null) {
+        snapshot.note(changed);
+      }
     }
-    take(found, stamp);
-    noteAbsent(bySlug, changed.slugs(), found.bySlug(), stamp);
-    noteAbsent(byId, changed.ids(), found.byId(), stamp);
-    noteAbsent(keys, changed.keyHashes(), found.keys(), stamp);
   }
 
-  void forget(Names names) {
+  /** Has the snapshot stand in for what is not loaded yet. Takes seconds in a large cell. */
+  public void recall() {
+    if (snapshot != null) {
+      snapshot.recall();
+    }
+  }
+
+  /** Takes in what an earlier process knew, but for the names that have changed since. */
+  synchronized void restore(Listing kept, Freshness.Stamp stamp, Names changed) {
+    if (!isLoaded) {
+      kept.bySlug().forEach((slug, one) -> bySlug.restore(slug, one, stamp, changed.slugs()));
+      kept.byId().forEach((id, one) -> byId.restore(id, one, stamp, changed.ids()));
+      kept.keys().forEach((hash, key) -> keys.restore(hash, key, stamp, changed.keyHashes()));
+      kept.keys().forEach((hash, key) -> keyHashes.restore(key.id(), hash, stamp, Set.of()));
+    }
+  }
+
+  private void forget(Names names) {
     names.slugs().forEach(bySlug::forget);
     names.ids().forEach(byId::forget);
     names.keyHashes().forEach(keys::forget);
@@ -249,7 +274,8 @@ public final class Directory {
   }
 
   /** All clusters and keys have been loaded since the last doubt. */
-  void renewed() {
+  synchronized void renewed() {
+    isLoaded = true;
     List.of(bySlug, byId, keys, keyHashes).forEach(Replica::forgetOutdated);
     freshness.renewed();
   }
@@ -259,9 +285,19 @@ public final class Directory {
     listener = changes;
   }
 
-  /** From now on the recorder gets, for each change, a step that notes the changed name. */
-  void recordBy(Consumer<Consumer<Names>> changes) {
-    recorder = changes;
+  private void record(Function<Names, Set<String>> kind, String name) {
+    if (snapshot != null) {
+      snapshot.note(kind, name);
+    }
+  }
+
+  private <T> T orRecall(Supplier<T> question) {
+    try {
+      return question.get();
+    } catch (StateAwayException e) {
+      recall();
+      throw e;
+    }
   }
 
   private Replica<ClusterView> clusters(
@@ -276,7 +312,7 @@ public final class Directory {
                 .thenApply(found -> Optional.ofNullable(index.apply(found).get(name)))
                 .thenApply(found -> found.map(this::shared)),
         (name, before) -> {
-          recorder.accept(changed -> kind.apply(changed).add(name));
+          record(kind, name);
           if (before != null) {
             listener.changed("cluster", before.id());
           }
@@ -286,11 +322,11 @@ public final class Directory {
   private Function<Question, Listing> lookUp(List<Question> batch) {
     var names = new Names();
     batch.forEach(question -> question.kind().apply(names).add(question.name()));
-    var found = service.lookUp(names);
+    var found = orRecall(() -> service.lookUp(names));
     return _ -> found;
   }
 
-  private ClusterView shared(ClusterView cluster) {
+  ClusterView shared(ClusterView cluster) {
     return byTerms
         .get(cluster.terms(), _ -> cluster)
         .named(cluster.id(), cluster.slug(), cluster.brokerTenantUuid());

@@ -108,6 +108,11 @@ final class Replica<V> {
     try {
       return await(ask(name));
     } catch (StateAwayException e) {
+      // The failure may have had the snapshot read.
+      entry = entries.getIfPresent(name);
+      if (entry != null && freshness.isUsable(entry.stamp())) {
+        return Optional.of(entry.value());
+      }
       if (noneStandsIn) {
         return Optional.empty();
       }
@@ -129,6 +134,13 @@ final class Replica<V> {
     var old = before == null ? null : before.value();
     if (!Objects.equals(old, value)) {
       listener.changed(name, old);
+    }
+  }
+
+  /** Takes in the value that an earlier process knew, unless this one knows better. */
+  synchronized void restore(String name, V value, Freshness.Stamp stamp, Set<String> changed) {
+    if (!changed.contains(name) && absent.getIfPresent(name) == null) {
+      entries.asMap().putIfAbsent(name, new Entry<>(value, stamp));
     }
   }
 

@@ -55,9 +55,10 @@ final class SealedLog implements AutoCloseable {
   /**
    * Hands over the records in order. A last record that a crash has cut off is left out.
    *
+   * @param lastOnly opens only the last record, which costs next to nothing
    * @param firstFormat gets the whole text of a file of the first format
    */
-  void read(Consumer<byte[]> records, Consumer<byte[]> firstFormat)
+  void read(boolean lastOnly, Consumer<byte[]> records, Consumer<byte[]> firstFormat)
       throws IOException, GeneralSecurityException {
     try (var in = new DataInputStream(new BufferedInputStream(Files.newInputStream(file)))) {
       if (!Arrays.equals(MARK, in.readNBytes(MARK.length))) {
@@ -69,8 +70,11 @@ final class SealedLog implements AutoCloseable {
       }
       lastNonce = MARK;
       readBytes = MARK.length;
-      for (var record = next(in); record != null; record = next(in)) {
-        records.accept(opened(record, lastNonce));
+      for (byte[] record = next(in), following; record != null; record = following) {
+        following = next(in);
+        if (!lastOnly || following == null) {
+          records.accept(opened(record, lastNonce));
+        }
         lastNonce = Arrays.copyOf(record, NONCE_BYTES);
         readBytes += Integer.BYTES + record.length;
       }
@@ -129,7 +133,7 @@ final class SealedLog implements AutoCloseable {
   private static byte[] next(DataInputStream in) throws IOException {
     try {
       int length = in.readInt();
-      if (length < 0 || length > RECORD_BYTES_MAX) {
+      if (length < NONCE_BYTES || length > RECORD_BYTES_MAX) {
         throw new IOException("a record has no usable length");
       }
       var record = new byte[length];

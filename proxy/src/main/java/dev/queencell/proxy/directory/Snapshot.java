@@ -11,7 +11,9 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Gatherers;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,10 +22,12 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The directory on disk. A restarted proxy reads it and asks the change feed for what it has
- * missed; while the tenant state is away, it knows its tenants, and those that are stopped stay
- * stopped. The file holds hashes of keys and never keys. Since it also holds the cells' credentials
- * and the secrets of SQS pairs, it is a {@link SealedLog}.
+ * The directory on disk: while the tenant state is away, a restarted proxy knows its tenants, and
+ * those that are stopped stay stopped. The file holds hashes of keys and never keys. Since it also
+ * holds the cells' credentials and the secrets of SQS pairs, it is a {@link SealedLog}.
+ *
+ * <p>A start reads only the feed's position, and the changes from there on keep the file true. The
+ * rest is read only if the tenant state fails before the directory is loaded.
  *
  * <p>A write appends the clusters and keys that have changed, and then a record that says how far
  * the feed was applied, and when all entries were last known to be true. The file is written anew
@@ -47,6 +51,12 @@ public final class Snapshot implements AutoCloseable {
   private final Directory directory;
   private final Thread thread;
 
+  /** The stamp of the entries that an earlier process has written. */
+  private final Freshness.Stamp inherited;
+
+  /** Whether the file has entries that the directory may lack. Changed under the log's monitor. */
+  private volatile boolean isUnread;
+
   // Guarded by the monitor.
   private Names changed = new Names();
   private boolean due;
@@ -55,13 +65,27 @@ public final class Snapshot implements AutoCloseable {
   /** The size at which the file is written anew; 0 has the next write do that. */
   private long rewriteAtBytes;
 
-  /** Has the directory know what an earlier process knew, and writes from now on. */
+  /** Has the directory resume the feed where an earlier process stopped, and writes from now on. */
   public Snapshot(Path folder, String edgeToken, Directory directory) {
     this.log = new SealedLog(folder.resolve(FILE), edgeToken);
     this.directory = directory;
-    restore();
-    directory.recordBy(this::note);
-    this.thread = Thread.ofVirtual().name("snapshot").start(this::run);
+    this.inherited = directory.freshness.stamp(Freshness.NEVER_MS);
+    read(true, this::takeStanding);
+    isUnread = rewriteAtBytes > 0;
+    // Without a whole last record, the position is somewhere before it.
+    var kept = isUnread ? new Listing() : read(false, this::takeStanding);
+    if (directory.freshness.isUsable(directory.freshness.ageOfAllMs())) {
+      directory.restore(kept, inherited, changed);
+    } else {
+      directory.position = null;
+      isUnread = false;
+    }
+    if (directory.position == null) {
+      directory.doubtAll();
+      rewriteAtBytes = isUnread ? rewriteAtBytes : 0;
+    }
+    directory.snapshot = this;
+    this.thread = Thread.ofPlatform().daemon().name("snapshot").start(this::run);
   }
 
   /** The feed has answered: its position and the time are to be written. */
@@ -79,15 +103,47 @@ public final class Snapshot implements AutoCloseable {
     Interrupts.await(() -> thread.join(Duration.ofSeconds(2)));
   }
 
-  private synchronized void note(Consumer<Names> change) {
-    change.accept(changed);
-    touch();
+  /** The feed has named these, whether the directory holds them or not. */
+  synchronized void note(Names names) {
+    changed.slugs().addAll(names.slugs());
+    changed.ids().addAll(names.ids());
+    changed.keyHashes().addAll(names.keyHashes());
+  }
+
+  /** The directory's entry has changed. An unread file already has what is only being loaded. */
+  synchronized void note(Function<Names, Set<String>> kind, String name) {
+    if (!isUnread) {
+      kind.apply(changed).add(name);
+      touch();
+    }
+  }
+
+  /** Reads the file into the directory, unless that is done or needless. */
+  void recall() {
+    if (isUnread) {
+      synchronized (log) {
+        var kept = isUnread ? read(false, _ -> {}) : null;
+        // A fault in the file may hide a revocation that the feed will not repeat.
+        if (isUnread) {
+          directory.restore(kept, inherited, changed);
+          endUnread();
+        }
+      }
+    }
+  }
+
+  /** Across a gap in the feed the file has missed changes. */
+  private void endUnread() {
+    isUnread = false;
+    rewriteAtBytes = directory.freshness.isCurrent(inherited) ? rewriteAtBytes : 0;
   }
 
   private void run() {
     try (log) {
       while (awaitDue()) {
-        write();
+        synchronized (log) {
+          write();
+        }
         pause();
       }
     } catch (IOException e) {
@@ -123,12 +179,15 @@ public final class Snapshot implements AutoCloseable {
   private void write() {
     // Before the entries are read, so that they are at least as new as this record says.
     var standing = standing();
+    if (isUnread && directory.isLoaded) {
+      endUnread();
+    }
     var names = takeChanged();
     try {
       if (rewriteAtBytes > 0) {
         log.resume();
       }
-      boolean anew = rewriteAtBytes == 0 || log.sizeBytes() > rewriteAtBytes;
+      boolean anew = rewriteAtBytes == 0 || (!isUnread && log.sizeBytes() > rewriteAtBytes);
       if (anew) {
         log.begin();
         names = new Names(directory.bySlug.names(), directory.byId.names(), directory.keys.names());
@@ -143,6 +202,7 @@ public final class Snapshot implements AutoCloseable {
       }
     } catch (IOException | GeneralSecurityException e) {
       rewriteAtBytes = 0;
+      isUnread = false;
       LOG.warn("what is known of the tenants can't be kept on disk: {}", e.toString());
     }
   }
@@ -194,34 +254,35 @@ public final class Snapshot implements AutoCloseable {
     return all.stream().gather(Gatherers.windowFixed(RECORD_NAMES_MAX)).toList();
   }
 
-  private void restore() {
+  /** The entries of the records up to the first fault, which has the file written anew. */
+  private Listing read(boolean lastOnly, Consumer<JsonNode> eachRecord) {
+    var kept = new Listing();
     try {
       log.read(
-          record -> restore(Json.mapper().readTree(record)),
+          lastOnly,
+          record -> eachRecord.accept(replay(Json.mapper().readTree(record), kept)),
           whole -> restoreFirstFormat(Json.mapper().readTree(whole)));
     } catch (NoSuchFileException e) {
       LOG.debug("nothing is known from before");
     } catch (IOException | GeneralSecurityException | JacksonException e) {
-      // The records before the fault stand, like those before a cut.
       LOG.warn("what was known of the tenants can't be read: {}", e.toString());
       rewriteAtBytes = 0;
+      isUnread = false;
     }
-    if (!directory.freshness.isUsable(directory.freshness.ageOfAllMs())) {
-      directory.position = null;
-      directory.forget(
-          new Names(directory.bySlug.names(), directory.byId.names(), directory.keys.names()));
-    }
-    if (directory.position == null) {
-      directory.doubtAll();
-      rewriteAtBytes = 0;
-    }
+    return kept;
   }
 
-  private void restore(JsonNode record) {
-    record.path("gone_ids").forEach(id -> directory.byId.forget(id.stringValue()));
-    record.path("gone_slugs").forEach(slug -> directory.bySlug.forget(slug.stringValue()));
-    record.path("gone_keys").forEach(hash -> directory.keys.forget(hash.stringValue()));
-    directory.take(Listing.of(record), directory.freshness.stamp(Freshness.NEVER_MS));
+  private JsonNode replay(JsonNode record, Listing kept) {
+    record.path("gone_ids").forEach(id -> kept.byId().remove(id.stringValue()));
+    record.path("gone_slugs").forEach(slug -> kept.bySlug().remove(slug.stringValue()));
+    record.path("gone_keys").forEach(hash -> kept.keys().remove(hash.stringValue()));
+    var listed = Listing.of(record);
+    listed.byId().values().forEach(cluster -> kept.add(directory.shared(cluster)));
+    kept.keys().putAll(listed.keys());
+    return record;
+  }
+
+  private void takeStanding(JsonNode record) {
     if (record.has("true_at_ms")) {
       directory.freshness.restored(System.currentTimeMillis() - record.get("true_at_ms").asLong());
       directory.position = record.has("epoch") ? StateClient.Position.of(record) : null;

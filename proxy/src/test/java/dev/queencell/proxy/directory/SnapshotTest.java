@@ -2,17 +2,22 @@ package dev.queencell.proxy.directory;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.github.benmanes.caffeine.cache.Ticker;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.token.Sha256;
+import dev.queencell.proxy.upstream.HttpCalls;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Ports;
+import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Set;
 import javax.crypto.Cipher;
 import javax.crypto.spec.GCMParameterSpec;
@@ -27,6 +32,7 @@ class SnapshotTest {
       {"id":"c1","slug":"acme","broker_tenant_uuid":"t1","status":"suspended",
        "limits":{"max_queues":3},"cell":{"slug":"one","base_url":"http://127.0.0.1:1"}}""";
   private static final KeyView KEY = new KeyView("k1", "c1", Set.of(), "loader", "5ec2e7");
+  private static final Directory.Times TIMES = new Directory.Times(30_000, 600_000, 0);
 
   @TempDir private Path folder;
 
@@ -58,6 +64,7 @@ class SnapshotTest {
     Files.write(file(), cut);
     var second = directory();
     try (var snapshot = new Snapshot(folder, TOKEN, second)) {
+      second.recall();
       second.keys.forget("hash9");
       second.position = new StateClient.Position("e", 9);
       snapshot.touch();
@@ -69,6 +76,68 @@ class SnapshotTest {
     assertEquals(new StateClient.Position("e", 9), third.position);
     assertEquals(1_999, third.keys());
     assertNull(third.keys.held("hash9"));
+  }
+
+  @Test
+  void aStartReadsOnlyThePositionAndKeepsTheUnreadFileTrue() throws Exception {
+    writeThenRevoke(directory());
+    var second = directory();
+    try (var snapshot = new Snapshot(folder, TOKEN, second)) {
+      assertEquals(new StateClient.Position("e", 8), second.position);
+      assertEquals(0, second.keys());
+      snapshot.note(new Names(Set.of(), Set.of(), Set.of("hash9")));
+      second.position = new StateClient.Position("e", 9);
+      snapshot.touch();
+    }
+    var third = restored(TOKEN);
+    assertEquals(1_998, third.keys());
+    assertNull(third.keys.held("hash9"));
+  }
+
+  @Test
+  void aQuestionThatFailsHasTheFileReadWithoutWhatChangedSinceTheStart() throws Exception {
+    writeThenRevoke(directory());
+    try (var calls = new HttpCalls()) {
+      var away = new StateClient(calls, URI.create("http://127.0.0.1:" + Ports.free()), TOKEN);
+      var second = new Directory(away, TIMES, Ticker.systemTicker());
+      try (var _ = new Snapshot(folder, TOKEN, second)) {
+        var revoked = new Names(Set.of(), Set.of(), Set.of("hash9"));
+        assertThrows(StateAwayException.class, () -> second.renew(revoked));
+
+        assertEquals(KEY, second.keyByHash("hash1", true).orElseThrow());
+        assertThrows(StateAwayException.class, () -> second.keyByHash("hash9", true));
+        assertEquals(1_998, second.keys());
+      }
+    }
+  }
+
+  @Test
+  void anUnreadFileIsWrittenAnewOnlyWhenTheLoadAfterAGapIsComplete() throws Exception {
+    writeThenRevoke(directory());
+    for (boolean completes : List.of(false, true)) {
+      var next = directory();
+      try (var snapshot = new Snapshot(folder, TOKEN, next)) {
+        next.doubtAll();
+        next.position = new StateClient.Position("other", 1);
+        next.keys.put("hash1", KEY, next.freshness.stamp(0));
+        next.freshness.confirmed();
+        if (completes) {
+          next.renewed();
+        }
+        snapshot.touch();
+      }
+      assertEquals(completes ? 1 : 1_999, restored(TOKEN).keys());
+      assertEquals(completes ? next.position : null, restored(TOKEN).position);
+    }
+  }
+
+  @Test
+  void aFaultBeforeTheLastRecordBringsNoRevokedKeyBack() throws Exception {
+    int wholeBytes = (int) writeThenRevoke(directory());
+    var bytes = Files.readAllBytes(file());
+    bytes[wholeBytes + 20] ^= 1;
+    Files.write(file(), bytes);
+    assertNull(restored(TOKEN).keys.held("hash7"));
   }
 
   @Test
@@ -135,11 +204,12 @@ class SnapshotTest {
   private Directory restored(String token) {
     var directory = directory();
     new Snapshot(folder, token, directory).close();
+    directory.recall();
     return directory;
   }
 
   private static Directory directory() {
-    return new Directory(null, new Directory.Times(30_000, 600_000, 0), Ticker.systemTicker());
+    return new Directory(null, TIMES, Ticker.systemTicker());
   }
 
   private Path file() {
