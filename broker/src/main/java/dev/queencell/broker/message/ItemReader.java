@@ -43,6 +43,7 @@ final class ItemReader {
     "transactionId",
     "data",
     "traceId",
+    "delaySeconds",
     "headers",
     "traceparent",
     "tracestate"

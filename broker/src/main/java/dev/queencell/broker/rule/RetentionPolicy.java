@@ -53,4 +53,12 @@ public record RetentionPolicy(
   private static int smallestPositive(int a, int b) {
     return a == 0 || b == 0 ? Math.max(a, b) : Math.min(a, b);
   }
+
+  /** Why a message with a delay is refused: it would go before it is due. Null when it is not. */
+  public String delayRefusal(int delaySeconds) {
+    int kept = allSeconds();
+    return kept == 0 || delaySeconds < kept
+        ? null
+        : "delaySeconds must be less than %d: the queue keeps no message longer".formatted(kept);
+  }
 }

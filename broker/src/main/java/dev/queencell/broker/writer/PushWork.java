@@ -159,10 +159,9 @@ final class PushWork extends WriterWork<List<PushOutcome>> {
 
   /** Why a queue refuses an item now; null when the queue accepts it. */
   private static Failure refusalOf(Writer writer, Queue queue, PushItem item) {
-    int kept = queue.retention.allSeconds();
-    if (kept > 0 && item.delaySeconds() >= kept) {
-      return Failure.refused(
-          "delaySeconds must be less than %d: the queue keeps no message longer".formatted(kept));
+    var tooLate = queue.retention.delayRefusal(item.delaySeconds());
+    if (tooLate != null) {
+      return Failure.refused(tooLate);
     }
     if (queue.options.paused().pushes()) {
       return PushOutcome.QUEUE_PAUSED;

@@ -150,6 +150,10 @@ final class TransactionWork extends WriterWork<Outcome> {
     for (var item : items) {
       var queue = item == null ? null : writer.directory.find(tenant, item.queue());
       var problem = queue == null ? null : writer.commit.sealing.refusal(queue.options);
+      problem =
+          problem == null && queue != null
+              ? queue.retention.delayRefusal(item.delaySeconds())
+              : problem;
       if (queue != null && queue.options.paused().pushes()) {
         refusal = Outcome.refused(Reason.QUEUE_PAUSED, PushOutcome.QUEUE_PAUSED.text());
         return Step.REFUSED;
@@ -285,6 +289,9 @@ final class TransactionWork extends WriterWork<Outcome> {
         var partition = writer.directory.partition(tenant, item.queue(), item.partition(), null);
         var id = writer.commit.mint();
         results[i] = new Result(true, id, false, null, false, partition.nextOffset);
+        if (item.delaySeconds() > 0) {
+          writer.directory.delaysMessages(partition.queue);
+        }
         writer.append(partition, id, item, traceId, keys[i]);
         touched.add(partition.queue);
         writer.history.pushed(partition.queue, 1);
