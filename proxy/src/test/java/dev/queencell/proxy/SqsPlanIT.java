@@ -218,7 +218,10 @@ class SqsPlanIT extends EdgeFixture {
 
     assertEquals(0, receive().size());
     var pop = call("GET", "/api/v1/pop/queue/q").header("x-queen-max-open-messages", "9");
-    assertEquals(204, pop.send().status());
+    var limited = pop.send();
+    assertEquals(204, limited.status());
+    assertEquals("max_open_messages", limited.header("x-queen-limited"));
+    Await.until("the pop counts as a refusal", () -> refusals("open_messages") >= 1);
     served("DeleteMessage", "{'QueueUrl':'q','ReceiptHandle':'%s'}".formatted(handle));
     assertEquals(200, pop.send().status());
   }

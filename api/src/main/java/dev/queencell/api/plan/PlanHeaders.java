@@ -16,6 +16,12 @@ public final class PlanHeaders {
   /** {@link PlanLimit#MAX_SCHEDULES}; missing while no such cap is enforced. */
   public static final String SCHEDULES_MAX = "x-queen-max-schedules";
 
+  /** {@link PlanLimit#MAX_RETAINED_BYTES}, with a pop: it bounds the rows of deferred messages. */
+  public static final String RETAINED_BYTES_MAX = "x-queen-max-retained-bytes";
+
+  /** In the answer to a pop that got nothing because of {@link PlanLimit#MAX_OPEN_MESSAGES}. */
+  public static final String LIMITED = "x-queen-limited";
+
   /** The code of the plan, which labels the tenant's series of metrics. */
   public static final String CODE = "x-queen-plan";
 

@@ -11,8 +11,20 @@ import java.util.function.Function;
  * @param passesDelayed on a {@code shared} queue, a message whose own delay is not over is set
  *     aside; false for partitions whose messages fall due in order
  * @param redrive null for none
+ * @param deferredBytesMax what the tenant's messages that wait outside of memory may take in all
  */
-public record MessageTerms(int openMax, int leaseSeconds, boolean passesDelayed, Redrive redrive) {
+public record MessageTerms(
+    int openMax, int leaseSeconds, boolean passesDelayed, Redrive redrive, long deferredBytesMax) {
+  /** Terms without a bound on deferred messages. */
+  public MessageTerms(int openMax, int leaseSeconds, boolean passesDelayed, Redrive redrive) {
+    this(openMax, leaseSeconds, passesDelayed, redrive, Long.MAX_VALUE);
+  }
+
+  /** The same terms for a tenant whose deferred messages may take so many stored bytes. */
+  public MessageTerms deferring(long bytesMax) {
+    return new MessageTerms(openMax, leaseSeconds, passesDelayed, redrive, bytesMax);
+  }
+
   /** The lease of an ordinary pop: the request's, or else the queue's. */
   public static final int QUEUE_LEASE = -1;
 

@@ -20,6 +20,10 @@ public record PopResult(UUID leaseId, List<Claim> claims, Policy policy, int wid
 
   public static final PopResult EMPTY = new PopResult(null, List.of());
 
+  /** No messages, since the tenant has as many open messages as it may. */
+  public static final PopResult LIMITED =
+      new PopResult(null, List.of(), new Policy(false, false, true), 0, 0);
+
   public PopResult(UUID leaseId, List<Claim> claims) {
     this(leaseId, claims, Policy.PLAIN, 0, 0);
   }
@@ -38,13 +42,18 @@ public record PopResult(UUID leaseId, List<Claim> claims, Policy policy, int wid
   public record Repeated(PopResult result, boolean leaseIdFree) {}
 
   /**
-   * The stored policy of the groups that were asked.
+   * The stored policy of the groups that were asked, and their lack of room.
    *
    * @param conflation one of them takes only the newest message of a partition
    * @param conflict one of them has another policy than the pop asked for
+   * @param limited the bound of open messages has kept messages from the pop
    */
-  public record Policy(boolean conflation, boolean conflict) {
+  public record Policy(boolean conflation, boolean conflict, boolean limited) {
     public static final Policy PLAIN = new Policy(false, false);
+
+    public Policy(boolean conflation, boolean conflict) {
+      this(conflation, conflict, false);
+    }
 
     public Policy and(boolean conflates, PopRequest request) {
       boolean differs = conflates != request.conflation();

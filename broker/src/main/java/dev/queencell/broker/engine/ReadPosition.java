@@ -3,6 +3,7 @@ package dev.queencell.broker.engine;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
+import java.util.function.LongPredicate;
 
 /** How far a group is in a partition. The status of each message follows from it. */
 public sealed interface ReadPosition {
@@ -41,12 +42,16 @@ public sealed interface ReadPosition {
    *
    * @param offsets of the open messages, ascending
    * @param heldUntilMicros for each of them the end of its lease; 0 without a live lease
+   * @param deferred tells the offsets of further open messages, which wait outside of memory
    */
-  record Open(String group, long handedOut, long[] offsets, long[] heldUntilMicros)
+  record Open(
+      String group, long handedOut, long[] offsets, long[] heldUntilMicros, LongPredicate deferred)
       implements ReadPosition {
     @Override
     public boolean hasCompleted(long offset) {
-      return offset <= handedOut && Arrays.binarySearch(offsets, offset) < 0;
+      return offset <= handedOut
+          && Arrays.binarySearch(offsets, offset) < 0
+          && !deferred.test(offset);
     }
 
     @Override

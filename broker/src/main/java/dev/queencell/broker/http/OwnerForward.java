@@ -69,6 +69,7 @@ public record OwnerForward(
           Tenancy.HEADER,
           GroupLimit.HEADER,
           OpenLimit.HEADER,
+          PlanHeaders.RETAINED_BYTES_MAX,
           PlanHeaders.CODE,
           PlanHeaders.DEFAULT_RETENTION_SECONDS,
           PlanHeaders.PARTITIONS_MAX,

@@ -83,6 +83,7 @@ public final class OpenRows {
             longs(rows, OpenRow::dueAtMicros),
             ints(rows, OpenRow::deliveries),
             ints(rows, OpenRow::failures),
-            longs(rows, OpenRow::firstDeliveredMicros)));
+            longs(rows, OpenRow::firstDeliveredMicros),
+            longs(rows, row -> row.deferred() ? row.dueAtMicros() : 0)));
   }
 }

@@ -114,7 +114,7 @@ final class PostgresSnapshot implements Snapshot {
     tx.visit("load/open_messages", row -> each.accept(openMessage(row)));
   }
 
-  private static OpenRow openMessage(ResultSet row) throws SQLException {
+  static OpenRow openMessage(ResultSet row) throws SQLException {
     return new OpenRow(
         row.getLong("partition_id"),
         row.getLong("group_id"),
@@ -131,7 +131,8 @@ final class PostgresSnapshot implements Snapshot {
         row.getInt("deliveries"),
         row.getInt("failures"),
         row.getLong("first_delivered_micros"),
-        row.getInt("copy_bytes"));
+        row.getInt("copy_bytes"),
+        row.getBoolean("deferred"));
   }
 
   @Override

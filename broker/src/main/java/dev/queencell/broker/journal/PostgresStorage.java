@@ -1,11 +1,13 @@
 package dev.queencell.broker.journal;
 
 import dev.queencell.broker.store.Database;
+import dev.queencell.broker.store.DeferredRows;
 import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.FencedSession;
 import dev.queencell.broker.store.KeyReader;
+import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.SegmentReader;
 import dev.queencell.broker.store.StoredKeys;
 import dev.queencell.broker.store.StoredSegments;
@@ -60,6 +62,11 @@ public record PostgresStorage(Database database, CommitWatch watch) implements S
     }
 
     @Override
+    public DeferredRows deferred(long partitionId, long groupId) {
+      return new CursorRows(new Tx(session, SQL), partitionId, groupId);
+    }
+
+    @Override
     public List<Entry> entries(List<EntryKey> keys) throws SQLException {
       return new Tx(session, SQL)
           .list(
@@ -74,6 +81,33 @@ public record PostgresStorage(Database database, CommitWatch watch) implements S
     @Override
     public void close() {
       Database.close(session);
+    }
+  }
+
+  private record CursorRows(Tx tx, long partitionId, long groupId) implements DeferredRows {
+    private static final Tx.Row<OpenRow> ROW = PostgresSnapshot::openMessage;
+
+    @Override
+    public List<OpenRow> byTime(Place after, long nowMicros, int dueRowsMax) throws SQLException {
+      return tx.list(
+          "deferred/by_time",
+          ROW,
+          partitionId,
+          groupId,
+          after.dueMicros(),
+          after.offset(),
+          nowMicros,
+          dueRowsMax);
+    }
+
+    @Override
+    public List<OpenRow> byOffsets(List<Long> offsets) throws SQLException {
+      return tx.list("deferred/by_offsets", ROW, partitionId, groupId, offsets);
+    }
+
+    @Override
+    public List<OpenRow> byKeys(List<Long> highs, List<Long> lows) throws SQLException {
+      return tx.list("deferred/by_keys", ROW, partitionId, groupId, highs, lows);
     }
   }
 }

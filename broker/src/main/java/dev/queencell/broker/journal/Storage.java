@@ -1,5 +1,6 @@
 package dev.queencell.broker.journal;
 
+import dev.queencell.broker.store.DeferredRows;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.SegmentReader.Source;
@@ -29,6 +30,9 @@ public interface Storage {
 
     /** The transaction keys of one partition. */
     StoredKeys keys(Source partition) throws SQLException;
+
+    /** The deferred messages of one cursor. */
+    DeferredRows deferred(long partitionId, long groupId) throws SQLException;
 
     /** Those of the entries that exist. Only entries whose value decides something carry it. */
     List<Entry> entries(List<EntryKey> keys) throws SQLException;

@@ -36,7 +36,7 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopAnswer.
       Query query,
       UUID leaseId,
       int groupsMax,
-      int openMax,
+      MessageTerms terms,
       Caller caller,
       ApiConfig config) {
     MissingFeatures.refuse(query);
@@ -89,7 +89,7 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopAnswer.
             leaseId,
             groupsMax,
             caller,
-            MessageTerms.ordinary(openMax));
+            terms);
     return new PopQuery(request, longPoll, timeoutMs, chosen);
   }
 

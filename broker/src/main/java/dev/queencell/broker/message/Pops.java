@@ -1,8 +1,10 @@
 package dev.queencell.broker.message;
 
+import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.GroupLimit;
+import dev.queencell.broker.engine.MessageTerms;
 import dev.queencell.broker.engine.OpenLimit;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PopTicket;
@@ -17,6 +19,7 @@ import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.broker.store.Caller;
 import dev.queencell.http.selector.ClientWatch;
+import dev.queencell.platform.Numbers;
 import dev.queencell.platform.Waits;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -96,7 +99,14 @@ public final class Pops implements AutoCloseable {
     var lease = leaseId == null ? null : Uuids.parse(leaseId);
     int groupsMax = GroupLimit.parse(header.apply(GroupLimit.HEADER));
     int openMax = OpenLimit.parse(header.apply(OpenLimit.HEADER));
-    return PopQuery.of(tenant, queue, partition, query, lease, groupsMax, openMax, caller, config);
+    var bytesMax = header.apply(PlanHeaders.RETAINED_BYTES_MAX);
+    var terms =
+        MessageTerms.ordinary(openMax)
+            .deferring(
+                bytesMax == null
+                    ? Long.MAX_VALUE
+                    : Numbers.parse(bytesMax, 0, Long.MAX_VALUE).orElse(0));
+    return PopQuery.of(tenant, queue, partition, query, lease, groupsMax, terms, caller, config);
   }
 
   /** The reply while an operator has paused pops; else null. Only conflating consumers are told. */
@@ -285,6 +295,9 @@ public final class Pops implements AutoCloseable {
       var paused = paused(query);
       if (paused != null) {
         return paused;
+      }
+      if (policy.limited()) {
+        return Reply.LIMITED;
       }
       return policy.conflation() || policy.conflict()
           ? Reply.ok(PopAnswer.empty(policy, queue, query.request().group()))

@@ -1,5 +1,7 @@
 package dev.queencell.broker.message;
 
+import dev.queencell.api.plan.PlanHeaders;
+import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.broker.http.Answer;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.share.Shares;
@@ -15,9 +17,17 @@ import java.io.IOException;
  *
  * @param json its first {@code length} bytes are the body; null for none
  * @param count the messages that a proxy bills; null leaves the counting to the proxy
+ * @param limited the answer is {@link #LIMITED}
  */
-record Reply(int status, byte[] json, int length, MessageCount count) {
+record Reply(int status, byte[] json, int length, MessageCount count, boolean limited) {
+  Reply(int status, byte[] json, int length, MessageCount count) {
+    this(status, json, length, count, false);
+  }
+
   static final Reply NOTHING = new Reply(204, null, 0, null);
+
+  /** Nothing, with a header that names the bound of open messages as the reason. */
+  static final Reply LIMITED = new Reply(204, null, 0, null, true);
 
   static Reply of(int status, JsonOut json) {
     return of(status, json, json.marked());
@@ -56,6 +66,9 @@ record Reply(int status, byte[] json, int length, MessageCount count) {
 
   void send(Context ctx) throws IOException {
     if (json == null) {
+      if (limited) {
+        ctx.header(PlanHeaders.LIMITED, PlanLimit.MAX_OPEN_MESSAGES.column());
+      }
       Answer.nothing(ctx);
     } else {
       Answer.send(ctx, status, json, length);
@@ -64,6 +77,9 @@ record Reply(int status, byte[] json, int length, MessageCount count) {
 
   void send(AsyncExchange exchange, Runnable onFailed) {
     if (json == null) {
+      if (limited) {
+        exchange.answerHeader(PlanHeaders.LIMITED, PlanLimit.MAX_OPEN_MESSAGES.column());
+      }
       exchange.sendNothing();
     } else {
       exchange.answerCount(count);

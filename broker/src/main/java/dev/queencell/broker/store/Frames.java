@@ -240,7 +240,7 @@ public final class Frames {
     }
 
     /** A copy of the frame as the only one of a segment. */
-    byte[] alone() {
+    public byte[] alone() {
       var copy = Arrays.copyOfRange(frames, at, nextAt);
       copy[FLAGS_AT] =
           (byte) (delaySeconds > 0 ? flags | FLAG_SOME_DELAY : flags & ~FLAG_SOME_DELAY);

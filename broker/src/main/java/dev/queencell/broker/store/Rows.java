@@ -108,6 +108,7 @@ public final class Rows {
    * @param leaseHigh with {@code leaseLow} its last lease; both 0 for none
    * @param dueAtMicros the end of its lease if it is {@code leased}, else of its wait
    * @param copyBytes the size of a straggler's copy, which only a {@link CopyRow} writes; or 0
+   * @param deferred the message waits in its row alone, and a term does not load it
    */
   public record OpenRow(
       long partitionId,
@@ -125,7 +126,8 @@ public final class Rows {
       int deliveries,
       int failures,
       long firstDeliveredMicros,
-      int copyBytes) {}
+      int copyBytes,
+      boolean deferred) {}
 
   /** A straggler's copy of its frame. */
   public record CopyRow(long partitionId, long groupId, long offset, byte[] frame) {}

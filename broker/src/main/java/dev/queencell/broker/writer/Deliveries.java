@@ -116,10 +116,22 @@ final class Deliveries {
         if (cursor.isGathering() && cursor.pending() >= WINDOW_MESSAGES) {
           endSuspension(cursor);
         }
-        ready(cursor);
+        follow(cursor);
       }
     }
     listener.appended(partition.queue);
+  }
+
+  /**
+   * Follows a cursor's new head: it may be ready, or a matter for the cursor's {@link LookAhead}.
+   */
+  private void follow(GroupCursor cursor) {
+    if (cursor instanceof MessageCursor messages
+        && cursor.partition.queue.options.delaysMessages()) {
+      messages.settle();
+    } else {
+      ready(cursor);
+    }
   }
 
   /** Puts a cursor into its group's ready list, if it has anything to deliver. */
@@ -201,7 +213,7 @@ final class Deliveries {
     for (var partition : group.queue.partitions.values()) {
       var cursor = partition.cursor(group);
       if (cursor != null) {
-        ready(cursor);
+        follow(cursor);
       }
     }
     group.sortReady(Map.of());

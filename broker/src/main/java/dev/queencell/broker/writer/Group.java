@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.MessageTerms;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.store.Rows.GroupRow;
 import java.util.ArrayDeque;
@@ -82,6 +83,15 @@ final class Group {
 
   /** Open messages in all partitions, see {@link OpenBudget}. */
   int openMessages;
+
+  /** Cursors that wait for room in the {@link OpenBudget}. */
+  int starvedCursors;
+
+  /** What the group's last pop has asked for; null before the term's first. */
+  MessageTerms terms;
+
+  /** The group defers no message before this time, since a seek is under way. */
+  long defersFromMicros;
 
   Group(Queue queue, GroupRow row) {
     this.queue = queue;

@@ -153,6 +153,14 @@ public record GroupCalls(WriterCalls calls) {
     }
     var seek =
         new OpenSeek(since, ends.stream().anyMatch(end -> starts.get(end.partition) <= end.passed));
+    var _ =
+        DeferredSweep.run(
+            calls,
+            tenant,
+            queue,
+            group,
+            found -> starts.containsKey(found.id) ? starts.get(found.id) - 1 : null,
+            seek);
     var all = List.copyOf(starts.entrySet());
     int moved = 0;
     // Some partitions at a time, so that others are served between.

@@ -6,8 +6,8 @@ import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Segment;
 import java.util.List;
-import java.util.Set;
 import java.util.UUID;
+import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
  * How far a group has come in a partition, and who holds which messages. Each mode of delivery is
@@ -50,7 +50,7 @@ abstract class GroupCursor {
   long skipTo;
 
   /**
-   * The delivery of the oldest message that is not completed.
+   * The delivery of the message of {@link #firstPending}.
    *
    * @param leaseId null without a lease
    * @param holder who popped; null without a lease, and for a lease of an earlier term
@@ -157,9 +157,12 @@ abstract class GroupCursor {
     return partition.queue.options.sqs() == null;
   }
 
-  /** The open messages whose segments retention has removed. */
-  Set<Long> copiedOffsets() {
-    return Set.of();
+  /** Adds the offsets of open messages that may have copies; others may be among them. */
+  void addCopiedOffsets(Roaring64NavigableMap offsets) {}
+
+  /** When the message of {@link #firstPending} is due; 0 when only its segment knows. */
+  long firstDueMicros() {
+    return 0;
   }
 
   // Position and counts.
@@ -182,7 +185,7 @@ abstract class GroupCursor {
   /** Messages that are leased and not completed. */
   abstract long processing();
 
-  /** The oldest message that is not completed; the partition's end without one. */
+  /** The message by which the group's lag is judged; the partition's end without one. */
   abstract long firstPending();
 
   abstract boolean isPending(long offset);

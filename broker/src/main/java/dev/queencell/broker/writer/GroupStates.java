@@ -58,22 +58,33 @@ record GroupStates(Writer writer) {
         completed,
         cursor.wasDelivered() && completed > 0,
         new GroupState.Open(
-            cursor.openCount(),
-            cursor.processing(),
-            cursor.waitingCount(),
-            cachedDueAt(cursor, cursor.nextWanted())),
+            cursor.openCount(), cursor.processing(), cursor.waitingCount(), nextDueAt(cursor)),
         head.leaseId() != null || cursor.hasPending()
             ? delivery(cursor, head)
             : GroupState.Delivery.NONE);
   }
 
   private static Instant dueAt(GroupCursor cursor, GroupCursor.Head head) {
+    long known = cursor.firstDueMicros();
+    if (known != 0) {
+      return instant(known);
+    }
     long first = cursor.firstPending();
     var cached = cachedDueAt(cursor, first);
     // Only a straggler has outlived its segment.
     return cached == null && first < cursor.partition.firstOffset
         ? instant(head.sinceMicros())
         : cached;
+  }
+
+  /** When the next message that no consumer has is due, as far as memory knows. */
+  private static Instant nextDueAt(GroupCursor cursor) {
+    var ofNew = cachedDueAt(cursor, cursor.nextWanted());
+    if (cursor instanceof MessageCursor messages && messages.dueDeferredCount() > 0) {
+      var ofDeferred = instant(messages.deferred().first().dueAtMicros());
+      return ofNew == null || ofDeferred.isBefore(ofNew) ? ofDeferred : ofNew;
+    }
+    return ofNew;
   }
 
   private static Instant cachedDueAt(GroupCursor cursor, long offset) {

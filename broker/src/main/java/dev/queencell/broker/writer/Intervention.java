@@ -2,6 +2,7 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.GroupCommands.Outcome;
 import dev.queencell.broker.engine.GroupCommands.Place;
+import java.util.List;
 import java.util.UUID;
 
 /**
@@ -54,6 +55,9 @@ abstract class Intervention extends WriterWork<Outcome> {
     void actOn(Writer writer, GroupCursor cursor) {
       if (!cursor.mayGiveUp(offset) || offset >= cursor.partition.nextOffset) {
         finish(writer, Outcome.NOT_FIRST);
+      } else if (cursor instanceof MessageCursor messages && messages.isDeferred(offset)) {
+        messages.deferred().loadAt(List.of(offset), () -> writer.resume(this));
+        writer.hold(this);
       } else if (filing.reads(writer.delivery, cursor, offset, () -> writer.resume(this))) {
         writer.hold(this);
       } else if (filing.holds(offset)) {

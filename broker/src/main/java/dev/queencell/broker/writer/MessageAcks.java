@@ -13,11 +13,13 @@ import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.AckGroup.Step;
 import dev.queencell.broker.writer.OpenMessage.State;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeSet;
 import java.util.UUID;
 
 /**
@@ -46,6 +48,9 @@ final class MessageAcks implements Acks {
 
   /** The messages that become dead letters, by offset; an empty segment for a deleted message. */
   private final Map<Long, Segment> letters = new HashMap<>(0);
+
+  /** The acknowledgements whose message was looked for among the deferred ones, in vain. */
+  private final BitSet notDeferred = new BitSet(0);
 
   private long letterBytes;
 
@@ -87,6 +92,9 @@ final class MessageAcks implements Acks {
     var lookup = request.lookedUp();
     var named = new HashMap<Name, OpenMessage>();
     deciding.clear();
+    if (cursor.deferredCount() > 0 && loadsDeferred(writer, waiter, now)) {
+      return Step.READING;
+    }
     for (int i = 0; i < messages.length; i++) {
       messages[i] = find(i, named, now);
       verdicts[i] = messages[i] == null ? whyNot(i, lookup, now) : Verdict.DONE;
@@ -121,6 +129,47 @@ final class MessageAcks implements Acks {
       }
     }
     return Step.READY;
+  }
+
+  /** Loads the deferred messages that the call may name; true when the work waits for that. */
+  private boolean loadsDeferred(Writer writer, WriterWork<?> waiter, long now) {
+    var offsets = new TreeSet<Long>();
+    var byKey = new ArrayList<Integer>(0);
+    for (int i = 0; i < messages.length; i++) {
+      long offset = items.get(i).offset();
+      boolean mayBeDeferred =
+          offset >= 0 ? cursor.isDeferred(offset) : !notDeferred.get(i) && isNotInMemory(i);
+      if (mayBeDeferred && !isOver(leaseIds[i], now)) {
+        var _ = offset >= 0 ? offsets.add(offset) : byKey.add(i);
+      }
+    }
+    if (!offsets.isEmpty()) {
+      cursor.deferred().loadAt(List.copyOf(offsets), () -> writer.resume(waiter));
+    } else if (!byKey.isEmpty()) {
+      var keys = byKey.stream().map(index -> request.keys[index]).distinct().toList();
+      cursor
+          .deferred()
+          .loadByKeys(
+              keys,
+              () -> {
+                byKey.stream().filter(this::isNotInMemory).forEach(notDeferred::set);
+                writer.resume(waiter);
+              });
+    } else {
+      return false;
+    }
+    writer.hold(waiter);
+    return true;
+  }
+
+  private boolean isNotInMemory(int index) {
+    return cursor.open.withKey(request.keys[index], -1) == null;
+  }
+
+  /** Whether a lease holds no message here any more; false for none. */
+  private boolean isOver(UUID leaseId, long now) {
+    var ofLease = leaseId == null ? null : cursor.open.anyOf(leaseId);
+    return leaseId != null && (ofLease == null || !ofLease.isHeld(now));
   }
 
   private boolean waitsForNextCommit(Writer writer, WriterWork<?> waiter) {
@@ -183,8 +232,7 @@ final class MessageAcks implements Acks {
       boolean unseen = leaseIds[index] == null && atOffset.deliveries == 0;
       return atOffset.hasKey(key) && !unseen ? Verdict.NOT_HELD : Verdict.UNKNOWN;
     }
-    var ofLease = leaseIds[index] == null ? null : cursor.open.anyOf(leaseIds[index]);
-    if (leaseIds[index] != null && (ofLease == null || !ofLease.isHeld(now))) {
+    if (isOver(leaseIds[index], now)) {
       return Verdict.NOT_HELD;
     }
     if (offset < 0 && lookup == null) {

@@ -4,6 +4,7 @@ import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.ReadPosition;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.rule.DeliveryLog;
+import dev.queencell.broker.store.Rows.CopyRow;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.OpenKey;
 import dev.queencell.broker.store.Rows.OpenRow;
@@ -13,18 +14,21 @@ import dev.queencell.broker.writer.OpenMessage.State;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Set;
 import java.util.UUID;
+import java.util.function.LongPredicate;
+import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
  * A cursor with a lease for each message. It knows the highest offset that was handed out, and the
- * {@link OpenMessages}; what was handed out and is not open is completed. {@link #committed} stays
- * the offset up to which no segment is needed.
+ * {@link OpenMessages}, of which those of a {@code shared} queue that wait long are {@link
+ * DeferredMessages}; what was handed out and is not open is completed. {@link #committed} stays the
+ * offset up to which no segment is needed.
  *
  * <p>Whoever changes open messages calls {@link #settle} after the last change. The cursor has one
  * alarm, at the earliest instant at which something changes by itself.
  */
-abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, OrderedCursor {
+abstract sealed class MessageCursor extends GroupCursor
+    implements DeferredMessages.Owner, LookAhead.Owner permits SharedCursor, OrderedCursor {
   static final long MICROS = 1_000_000;
 
   OpenMessages open = OpenMessages.NONE;
@@ -42,6 +46,15 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
    * Deadlines have passed that {@link OpenChores} handles with a later commit, without an alarm.
    */
   boolean overdue;
+
+  /** No waiting message is deferred before this time, since the budget has refused one. */
+  long defersFromMicros;
+
+  /** Null while no message is deferred. */
+  private DeferredMessages deferred;
+
+  /** Null until the queue has had a message with a delay. */
+  private LookAhead lookAhead;
 
   private long handedOut = -1;
   private List<OpenMessage> unwritten = List.of();
@@ -87,17 +100,45 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
 
   @Override
   int openCount() {
-    return open.size();
+    return open.size() + deferredCount();
+  }
+
+  /** Whether messages that wait long leave memory. In order, a partition has few open messages. */
+  boolean defers() {
+    return !keepsOrder() && partition.queue.options.sqs() == null;
+  }
+
+  int deferredCount() {
+    return deferred == null ? 0 : deferred.count();
+  }
+
+  /** The deferred messages that are known to be due. */
+  int dueDeferredCount() {
+    return deferred == null ? 0 : deferred.dueCount();
+  }
+
+  boolean isDeferred(long offset) {
+    return deferred != null && deferred.contains(offset);
+  }
+
+  DeferredMessages deferred() {
+    if (deferred == null) {
+      deferred = new DeferredMessages(this, this, delivery.commit, delivery.reader);
+    }
+    return deferred;
   }
 
   @Override
-  Set<Long> copiedOffsets() {
-    return open.below(partition.firstOffset);
+  void addCopiedOffsets(Roaring64NavigableMap offsets) {
+    open.below(partition.firstOffset).forEach(offsets::addLong);
+    if (deferred != null) {
+      deferred.addOffsetsTo(offsets);
+    }
   }
 
   @Override
   int waitingCount() {
-    return open.waitingCount();
+    return open.waitingCount() + deferredCount() - dueDeferredCount();
   }
 
   @Override
@@ -107,12 +148,59 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
 
   @Override
   long firstPending() {
-    return open.size() == 0 ? nextWanted() : open.after(-1).offset;
+    var first = first();
+    return first == null ? nextWanted() : first.offset;
+  }
+
+  @Override
+  long firstDueMicros() {
+    var first = keepsOrder() ? null : first();
+    if (first == null) {
+      return 0;
+    }
+    boolean waitedForItsTime =
+        first.state == State.WAITING || (first.deferred && first.deliveries == 0);
+    return waitedForItsTime ? first.dueMicros : 0;
+  }
+
+  /**
+   * The open message by which lag is judged; null for the first new message. Without order that is
+   * the oldest one that is due, and while none is due the one that comes next.
+   */
+  private OpenMessage first() {
+    if (keepsOrder()) {
+      return open.after(-1);
+    }
+    var row = deferred == null ? null : deferred.first();
+    var outside = row == null ? null : new OpenMessage(row);
+    var first = open.firstNotWaiting();
+    if (outside != null && outside.dueMicros <= delivery.nowMicros()) {
+      outside.state = State.VISIBLE;
+      first = first == null || since(outside) < since(first) ? outside : first;
+    }
+    long newDueMicros = lookAhead == null ? 0 : lookAhead.headDueMicros();
+    if (first != null) {
+      return newDueMicros != 0 && newDueMicros < since(first) ? null : first;
+    }
+    var inside = open.waiting().isEmpty() ? null : open.waiting().first();
+    first =
+        inside == null || (outside != null && outside.dueMicros < inside.dueMicros)
+            ? outside
+            : inside;
+    return first == null || (undelivered() > 0 && newDueMicros < first.dueMicros) ? null : first;
+  }
+
+  private long since(OpenMessage message) {
+    return message.sinceMicros(!keepsOrder() && partition.queue.options.delaysMessages());
   }
 
   @Override
   boolean isPending(long offset) {
-    return offset >= nextWanted() || open.at(offset) != null;
+    return offset >= nextWanted() || isOpen(offset);
+  }
+
+  private boolean isOpen(long offset) {
+    return open.at(offset) != null || isDeferred(offset);
   }
 
   @Override
@@ -128,12 +216,13 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
 
   @Override
   boolean isIdle(long nowMicros) {
-    return open.size() == 0 && log.isOver(nowMicros, rateWindowMicros());
+    return openCount() == 0 && log.isOver(nowMicros, rateWindowMicros());
   }
 
   @Override
   long deliverable() {
     long messages = returned().hasNext() ? open.visible().size() : 0;
+    messages += starved ? 0 : dueDeferredCount();
     if (!starved && headDueMicros == 0 && admitsNew()) {
       messages += undelivered();
     }
@@ -180,6 +269,60 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
     changed(message);
   }
 
+  /** Opens a new message whose due time is set, and defers it. */
+  void addDeferred(OpenMessage message, Segment alone) {
+    message.state = State.WAITING;
+    message.openedAtMicros = delivery.nowMicros();
+    writeCopy(message, alone);
+    storeDeferred(message);
+  }
+
+  @Override
+  public void passDeferred(OpenMessage message, Segment alone) {
+    addDeferred(message, alone);
+    headDueMicros = 0;
+    pass(message.offset);
+  }
+
+  @Override
+  public long deferralPauseMicros(int bytes) {
+    return delivery.budget.defers(group, bytes).pauseMicros;
+  }
+
+  @Override
+  public void chargeDeferred(long moreBytes) {
+    delivery.budget.deferred(this, moreBytes);
+  }
+
+  /** Defers a waiting message that has a copy. */
+  void defer(OpenMessage waiting) {
+    release(waiting);
+    storeDeferred(waiting);
+  }
+
+  private void storeDeferred(OpenMessage message) {
+    message.deferred = true;
+    changed(message);
+    deferred().add(message.toRow(this));
+  }
+
+  /** Gives the row of a message in memory a copy, so that the message's segment may go. */
+  void copy(OpenMessage message, Segment alone) {
+    partition.queue.copyBytes += alone.frames().length - message.copyBytes;
+    writeCopy(message, alone);
+  }
+
+  private void writeCopy(OpenMessage message, Segment alone) {
+    message.copyBytes = alone.frames().length;
+    delivery
+        .commit
+        .rows()
+        .open
+        .copies
+        .add(new CopyRow(partition.id, group.id, message.offset, alone.frames()));
+    delivery.commit.dirty(this);
+  }
+
   private void keep(OpenMessage message) {
     if (open.size() == 0) {
       open = new OpenMessages();
@@ -196,8 +339,16 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
     message.state = state;
     message.leaseId = leaseId;
     message.dueMicros = dueMicros;
+    message.deferred = false;
     list(message);
     changed(message);
+  }
+
+  /** Makes a waiting message visible. Its row needs no update, since it has the due time. */
+  void show(OpenMessage waiting) {
+    unlist(waiting);
+    waiting.state = State.VISIBLE;
+    list(waiting);
   }
 
   /** Completes an open message. */
@@ -217,9 +368,14 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
   }
 
   private void forget(OpenMessage message) {
+    release(message);
+    message.state = State.CLOSED;
+  }
+
+  /** Takes a message out of memory. */
+  private void release(OpenMessage message) {
     unlist(message);
     open.remove(message);
-    message.state = State.CLOSED;
     delivery.budget.closed(this);
     partition.queue.copyBytes -= message.copyBytes;
   }
@@ -228,11 +384,17 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
     if (message.state == State.LEASED && open.anyOf(message.leaseId) == null) {
       delivery.leases.add(message.leaseId, this);
     }
+    if (message.state == State.WAITING) {
+      delivery.budget.waiting(this, 1);
+    }
     open.list(message);
   }
 
   private void unlist(OpenMessage message) {
     open.unlist(message);
+    if (message.state == State.WAITING) {
+      delivery.budget.waiting(this, -1);
+    }
     if (message.state == State.LEASED && open.anyOf(message.leaseId) == null) {
       delivery.leases.remove(message.leaseId, this);
     }
@@ -250,11 +412,16 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
   }
 
   /** After open messages have changed: advances the committed offset, sets alarm and readiness. */
-  void settle() {
+  @Override
+  public void settle() {
+    if (gone) {
+      return;
+    }
     advance();
     var nextDue = overdue ? null : open.nextDue();
     long at = Math.min(nextDue == null ? Long.MAX_VALUE : nextDue.dueMicros, OpenChores.due(this));
     at = headDueMicros == 0 ? at : Math.min(at, headDueMicros);
+    at = defers() ? Math.min(at, deferralDueMicros()) : at;
     if (at != Long.MAX_VALUE && (alarm == null || at < alarmMicros)) {
       cancelAlarm();
       alarmMicros = at;
@@ -264,6 +431,24 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
       open = OpenMessages.NONE;
     }
     delivery.ready(this);
+  }
+
+  /** When messages are next to be deferred, or the deferred ones reviewed. */
+  private long deferralDueMicros() {
+    long now = delivery.nowMicros();
+    deferred = deferred == null || deferred.isIdle() ? null : deferred;
+    long at = deferred == null ? Long.MAX_VALUE : deferred.dueMicros(now);
+    if (!inChore && !open.waiting().isEmpty() && waitsLong(open.waiting().last(), now)) {
+      at = Math.min(at, defersFromMicros);
+    }
+    if (lookAhead == null && partition.queue.options.delaysMessages()) {
+      lookAhead = new LookAhead(this, this, delivery.commit, delivery.reader);
+    }
+    return lookAhead == null ? at : Math.min(at, lookAhead.dueMicros());
+  }
+
+  static boolean waitsLong(OpenMessage message, long nowMicros) {
+    return message.dueMicros > nowMicros + DeferredMessages.WAIT_MICROS_MIN;
   }
 
   private void cancelAlarm() {
@@ -277,6 +462,12 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
     alarm = null;
     headDueMicros = headDueMicros <= delivery.nowMicros() ? 0 : headDueMicros;
     delivery.chores.begin(this);
+    if (deferred != null) {
+      deferred.review(delivery.nowMicros());
+    }
+    if (lookAhead != null) {
+      lookAhead.look(delivery.nowMicros());
+    }
     settle();
   }
 
@@ -332,7 +523,7 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
 
   @Override
   boolean mayGiveUp(long offset) {
-    return offset == nextWanted() || open.at(offset) != null;
+    return offset == nextWanted() || isOpen(offset);
   }
 
   @Override
@@ -365,8 +556,30 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
         close(message);
       }
     }
+    if (deferred != null) {
+      boolean keepsNone = !seek.keeps(seek.sinceMicros() != Long.MAX_VALUE, place > passed);
+      deferred.closeAbove(keepsNone ? -1 : handedOut, offset -> !closeUnwritten(offset));
+    }
     committed = Math.min(committed, handedOut);
+    lookAnew();
+  }
+
+  /** Completes a deferred message whose row the open commit has yet to write; false for others. */
+  private boolean closeUnwritten(long offset) {
+    for (var message : unwritten) {
+      if (message.offset == offset && message.state != State.CLOSED) {
+        message.state = State.CLOSED;
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private void lookAnew() {
     headDueMicros = 0;
+    if (lookAhead != null) {
+      lookAhead.forget();
+    }
     settle();
   }
 
@@ -375,6 +588,9 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
     gone = true;
     delivery.budget.unstarve(this);
     List.copyOf(open.all()).forEach(message -> forget(message));
+    if (deferred != null) {
+      deferred.clear();
+    }
     cancelAlarm();
   }
 
@@ -385,21 +601,49 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
       close(message);
       message = open.after(message.offset);
     }
-    headDueMicros = 0;
-    settle();
+    lookAnew();
   }
 
   @Override
   Head head() {
     int rate = partition.queue.options.partitionRate();
     boolean usedUp = rate > 0 && log.room(delivery.nowMicros(), rate, rateWindowMicros()) == 0;
-    boolean limited = pending() > processing() && (starved || usedUp || concurrencyRoom() == 0);
-    return open.head(delivery.nowMicros(), limited);
+    boolean limited = pending() > processing() && (lacksRoom() || usedUp || concurrencyRoom() == 0);
+    var first = first();
+    if (first == null) {
+      return new Head(null, null, 0, 0, 0, 0, 0, limited);
+    }
+    long leftNanos = Math.max(0, first.dueMicros - delivery.nowMicros()) * 1_000;
+    boolean leased = first.state == State.LEASED;
+    boolean retries = first.state == State.WAITING && first.deliveries > 0;
+    return new Head(
+        leased ? first.leaseId : null,
+        leased ? first.holder : null,
+        leased ? leftNanos : 0,
+        first.deliveries,
+        first.failures,
+        retries ? leftNanos : 0,
+        keepsOrder() ? first.createdAtMicros : since(first),
+        limited);
+  }
+
+  /** Whether the bound of open messages holds messages back, also between two tries. */
+  private boolean lacksRoom() {
+    return starved
+        || (group.terms != null
+            && undelivered() + dueDeferredCount() > 0
+            && delivery.budget.room(group, group.terms) == 0);
   }
 
   @Override
   ReadPosition position() {
-    return open.position(group.name, passed(), delivery.nowMicros());
+    LongPredicate isDeferred = _ -> false;
+    if (deferred != null) {
+      var offsets = new Roaring64NavigableMap(false, false);
+      deferred.addOffsetsTo(offsets);
+      isDeferred = offsets::contains;
+    }
+    return open.position(group.name, passed(), isDeferred, delivery.nowMicros());
   }
 
   @Override
@@ -431,8 +675,17 @@ abstract sealed class MessageCursor extends GroupCursor permits SharedCursor, Or
     handedOut = row.leaseEnd();
   }
 
-  /** Loads an open message; its deadline is capped, in case the wall clock has gone back. */
   void load(OpenRow row, long nowMicros) {
+    if (row.deferred()) {
+      deferred().add(row);
+    } else {
+      keep(row, nowMicros);
+    }
+  }
+
+  /** Takes a row into memory; its deadline is capped, in case the wall clock has gone back. */
+  @Override
+  public void keep(OpenRow row, long nowMicros) {
     var message = new OpenMessage(row);
     if (message.state == State.LEASED) {
       long latest = nowMicros + Limits.LEASE_SECONDS_MAX * MICROS;

@@ -11,9 +11,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What one {@link MessageCursor} has for one pop: first the open messages that came back, then new
- * ones, within the partition's limits and the {@link OpenBudget}. Nothing is leased before {@link
- * #take}.
+ * What one {@link MessageCursor} has for one pop: first the open messages that came back, then
+ * deferred ones that are due, then new ones, within the partition's limits and the {@link
+ * OpenBudget}. Nothing is leased before {@link #take}.
  */
 final class MessageOffer implements PopClaims.Offer {
   /** A cold read fetches at least this many messages, because the next pops will want them. */
@@ -25,6 +25,9 @@ final class MessageOffer implements PopClaims.Offer {
   /** A redelivered message at this index of its segment or beyond gets a copy of its frame. */
   private static final int WALK_FRAMES_MAX = 64;
 
+  /** Due deferred messages that are loaded for the next pops, while half of the room is free. */
+  private static final int LOAD_AHEAD_MESSAGES = 32;
+
   private final MessageCursor cursor;
   private final PopClaims claims;
   private final Deliveries delivery;
@@ -32,6 +35,7 @@ final class MessageOffer implements PopClaims.Offer {
   private final boolean autoAck;
   private final List<Piece> pieces = new ArrayList<>(1);
   private final List<OpenMessage> setAside = new ArrayList<>(0);
+  private final List<Piece> toDefer = new ArrayList<>(0);
   private final List<OpenMessage> tooOld = new ArrayList<>(0);
   private final List<Segment> seen = new ArrayList<>(1);
 
@@ -77,6 +81,9 @@ final class MessageOffer implements PopClaims.Offer {
     }
     var end = addReturned();
     tooOld.forEach(message -> cursor.close(message));
+    if (end == End.EXHAUSTED && !cursor.starved && cursor.dueDeferredCount() > 0) {
+      end = loadDeferred();
+    }
     // Pinned pops get here while the partition is not ready; two would alternate reads for ever.
     boolean newOnesWait = cursor.starved || cursor.headDueMicros != 0;
     if (end == End.EXHAUSTED && cursor.admitsNew() && !newOnesWait) {
@@ -181,8 +188,29 @@ final class MessageOffer implements PopClaims.Offer {
     return End.READING;
   }
 
+  private int room() {
+    return delivery.budget.room(cursor.group, claims.pop.request.terms()) - claims.opening;
+  }
+
+  /** Loads due deferred messages, which the pop then finds among the returned ones. */
+  private End loadDeferred() {
+    int room = room();
+    starved = room <= 0 && !autoAck;
+    if (starved || !pieces.isEmpty() || !wantsMore()) {
+      return End.COMPLETE;
+    }
+    int ahead =
+        room - left > delivery.budget.held(cursor.group) + 2 * LOAD_AHEAD_MESSAGES
+            ? LOAD_AHEAD_MESSAGES
+            : 0;
+    int messages = Math.min(autoAck ? left : Math.min(left, room), READ_AHEAD_MESSAGES) + ahead;
+    cursor.beginFetch();
+    cursor.deferred().loadDue(messages, () -> delivery.fetched(cursor));
+    return End.READING;
+  }
+
   private End addNew() {
-    places = delivery.budget.room(cursor.group, claims.pop.request.terms()) - claims.opening;
+    places = room();
     while (wantsMore() && next < cursor.partition.nextOffset && headDueMicros == 0 && !starved) {
       var segment = segmentAt(next);
       if (segment != null) {
@@ -222,7 +250,7 @@ final class MessageOffer implements PopClaims.Offer {
       var message = new OpenMessage(next, TransactionKey.of(frame), segment.createdAtMicros());
       message.dueMicros = segment.createdAtMicros() + frame.delaySeconds() * MessageCursor.MICROS;
       if (message.dueMicros > visible.nowMicros()) {
-        if (!setsAside(message)) {
+        if (!setsAside(message, segment, frame)) {
           return;
         }
       } else if (!visible.isExpired(segment.createdAtMicros(), frame.delaySeconds())) {
@@ -243,19 +271,31 @@ final class MessageOffer implements PopClaims.Offer {
   }
 
   /**
-   * Passes a message whose own delay is not over, or stops before it. Delayed messages are set
-   * aside only while half of the room is free, so they never keep due messages from a lease.
+   * Passes a message whose own delay is not over, or stops before it. A short wait is spent in
+   * memory while half of the room is free, so that it never keeps due messages from a lease.
    */
-  private boolean setsAside(OpenMessage delayed) {
+  private boolean setsAside(OpenMessage delayed, Segment segment, Frames.Reader frame) {
+    long now = visible.nowMicros();
     if (cursor.keepsOrder() || !claims.pop.request.terms().passesDelayed()) {
       headDueMicros = delayed.dueMicros;
-    } else if (setAside.size() == Limits.BATCH_MAX) {
-      headDueMicros = visible.nowMicros() + 1;
-    } else if (places - 1 <= delivery.budget.held(cursor.group) + claims.opening) {
-      headDueMicros = Math.min(delayed.dueMicros, visible.nowMicros() + NO_ROOM_MICROS);
-    } else {
-      opens(1);
+      return false;
+    }
+    boolean fitsMemory =
+        setAside.size() < Limits.BATCH_MAX
+            && places - 1 > delivery.budget.held(cursor.group) + claims.opening + setAside.size();
+    var deferral =
+        !cursor.defers() || (fitsMemory && !MessageCursor.waitsLong(delayed, now))
+            ? OpenBudget.Deferral.NO
+            : delivery.budget.defers(cursor.group, frame.sizeBytes());
+    if (deferral == OpenBudget.Deferral.NOW) {
+      var alone = new Segment(delayed.offset, 1, segment.createdAtMicros(), frame.alone());
+      toDefer.add(new Piece(delayed, alone, true));
+    } else if (deferral == OpenBudget.Deferral.LATER) {
+      headDueMicros = Math.min(delayed.dueMicros, now + deferral.pauseMicros);
+    } else if (fitsMemory) {
       setAside.add(delayed);
+    } else {
+      headDueMicros = Math.min(delayed.dueMicros, now + NO_ROOM_MICROS);
     }
     return headDueMicros == 0;
   }
@@ -267,6 +307,8 @@ final class MessageOffer implements PopClaims.Offer {
       cursor.add(message);
     }
     setAside.clear();
+    toDefer.forEach(piece -> cursor.addDeferred(piece.message(), piece.segment()));
+    toDefer.clear();
     if (next > cursor.nextWanted()) {
       PopTtl.complete(delivery, cursor, next);
     }
@@ -275,6 +317,7 @@ final class MessageOffer implements PopClaims.Offer {
     }
     if (starved) {
       delivery.budget.starve(cursor);
+      claims.pop.limited = true;
     }
     cursor.settle();
   }

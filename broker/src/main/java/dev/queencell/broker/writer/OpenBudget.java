@@ -3,17 +3,23 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.MessageTerms;
 import dev.queencell.platform.process.BudgetUse;
+import dev.queencell.platform.share.Pace;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.SequencedSet;
 import java.util.UUID;
+import java.util.function.Predicate;
 
 /**
  * Bounds the number of open messages: of a group, of a tenant by its plan, and of all tenants by an
  * eighth of the heap, of which a tenant may hold as much as is still free. A bound only keeps new
- * messages from being opened; open ones are always delivered again and completed.
+ * messages from being opened; open ones are always delivered again and completed. A message that
+ * waits for its time does not count towards the plan.
+ *
+ * <p>{@link DeferredMessages} hold no memory. Their rows are bounded by the tenant's storage quota,
+ * since each group makes rows of its own, and are written at a pace for each tenant.
  *
  * <p>A cursor without room <em>starves</em>: it leaves its group's turns until its tenant closes a
  * message. Used by the writer's thread.
@@ -29,6 +35,33 @@ final class OpenBudget {
 
   private static final int RETRY_CURSORS = 64;
 
+  /** About 2,000 small messages at once, and 20,000 a second. */
+  private static final int DEFERRAL_BURST_BYTES = 768 * 1024;
+
+  private static final int DEFERRAL_BYTES_PER_SECOND = 10 * DEFERRAL_BURST_BYTES;
+
+  /** The bound until a pop of the group has named the tenant's quota. */
+  private static final long DEFERRED_BYTES_WITHOUT_TERMS = 256L * 1024 * 1024;
+
+  /** Whether a message may be deferred. */
+  enum Deferral {
+    NOW(0),
+    /** The tenant is ahead of its pace, or a seek is under way. */
+    LATER(100_000),
+    /** The tenant's quota or the disk is full. */
+    NO(10_000_000);
+
+    /** The wait before the next try. */
+    final long pauseMicros;
+
+    Deferral(long pauseMicros) {
+      this.pauseMicros = pauseMicros;
+    }
+  }
+
+  /** Is set once, by {@link Term}: whether a full disk refuses new data of a tenant. */
+  Predicate<UUID> lacksDisk = _ -> false;
+
   private final Deliveries delivery;
   private final long capacity;
   private final Map<UUID, Account> accounts = new HashMap<>();
@@ -37,6 +70,14 @@ final class OpenBudget {
   private static final class Account {
     final Map<Group, SequencedSet<MessageCursor>> starved = new LinkedHashMap<>();
     int open;
+
+    /** Those of the open messages that wait for their time. */
+    int waiting;
+
+    long deferredBytes;
+
+    /** Null before the first deferral. */
+    Pace deferrals;
 
     /** Messages that were closed since starved cursors were last woken. */
     int freed;
@@ -67,15 +108,53 @@ final class OpenBudget {
 
   /** How many more messages a group may open. */
   int room(Group group, MessageTerms terms) {
-    int held = held(group);
+    var account = accounts.get(group.queue.key.tenant());
+    int held = account == null ? 0 : account.open;
+    long ofPlan = (long) terms.openMax() - held + (account == null ? 0 : account.waiting);
     int ofGroup = Limits.OPEN_MESSAGES_MAX - group.openMessages;
-    long ofTenant = Math.min(terms.openMax() - held, share(capacity, total, held));
+    long ofTenant = Math.min(ofPlan, share(capacity, total, held));
     return (int) Math.max(0, Math.min(ofGroup, ofTenant));
   }
 
   /** How many more messages a tenant may open before it holds as many as remain free. */
   static long share(long capacity, int total, int held) {
     return Math.max((capacity - total - held) / 2, TENANT_MESSAGES_MIN - held);
+  }
+
+  /** Whether a group may defer a message of some bytes; {@code NOW} charges the pace. */
+  Deferral defers(Group group, int bytes) {
+    var tenant = group.queue.key.tenant();
+    var account = accounts.get(tenant);
+    long bytesMax =
+        group.terms == null ? DEFERRED_BYTES_WITHOUT_TERMS : group.terms.deferredBytesMax();
+    if ((account == null ? 0 : account.deferredBytes) >= bytesMax || lacksDisk.test(tenant)) {
+      return Deferral.NO;
+    }
+    if (delivery.nowMicros() < group.defersFromMicros) {
+      return Deferral.LATER;
+    }
+    account = accounts.computeIfAbsent(tenant, _ -> new Account());
+    long now = delivery.clock.nanoTime();
+    if (account.deferrals == null) {
+      account.deferrals = new Pace(DEFERRAL_BYTES_PER_SECOND, DEFERRAL_BURST_BYTES, now);
+    }
+    if (account.deferrals.waitNanos(now) > 0) {
+      return Deferral.LATER;
+    }
+    account.deferrals.take((long) bytes + DeferredMessages.ROW_OVERHEAD_BYTES, now);
+    return Deferral.NOW;
+  }
+
+  /** Counts stored bytes of deferred messages; fewer for a negative number. */
+  void deferred(MessageCursor cursor, long moreBytes) {
+    var account = account(cursor);
+    account.deferredBytes += moreBytes;
+    forgetIfEmpty(cursor, account);
+  }
+
+  /** Counts open messages that begin to wait for their time; fewer for a negative number. */
+  void waiting(MessageCursor cursor, int more) {
+    account(cursor).waiting += more;
   }
 
   void opened(MessageCursor cursor) {
@@ -109,13 +188,14 @@ final class OpenBudget {
   }
 
   private void forgetIfEmpty(MessageCursor cursor, Account account) {
-    if (account.open == 0 && account.starved.isEmpty()) {
+    if (account.open == 0 && account.deferredBytes == 0 && account.starved.isEmpty()) {
       accounts.remove(cursor.group.queue.key.tenant());
     }
   }
 
   void starve(MessageCursor cursor) {
     var account = account(cursor);
+    cursor.group.starvedCursors += cursor.starved ? 0 : 1;
     cursor.starved = true;
     account.starved.computeIfAbsent(cursor.group, _ -> new LinkedHashSet<>()).add(cursor);
     retrySoon(account);
@@ -124,6 +204,7 @@ final class OpenBudget {
   void unstarve(MessageCursor cursor) {
     if (cursor.starved) {
       cursor.starved = false;
+      cursor.group.starvedCursors--;
       var account = account(cursor);
       var ofGroup = account.starved.get(cursor.group);
       if (ofGroup.remove(cursor) && ofGroup.isEmpty()) {

@@ -5,20 +5,20 @@ import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.store.QueueCount;
-import dev.queencell.broker.store.Rows.CopyRow;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.OpenMessage.State;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.BiConsumer;
 
 /**
  * What happens to open messages without an acknowledgement: leases and waits end, a spent message
- * becomes a dead letter, a straggler's row takes a copy, a redrive moves a message to another
- * queue. For the last three the messages are read beside the writer, some at a time, and may be
- * closed by the time they arrive. Used by the writer's thread.
+ * becomes a dead letter, a straggler's row takes a copy, a message that waits long is deferred, a
+ * redrive moves a message to another queue. For the last four the messages are read beside the
+ * writer, some at a time, and may be closed by the time they arrive. Used by the writer's thread.
  *
  * <p>Retention frees only the head of a partition, so one open message would keep all segments
  * behind it. A message that has been open for five minutes is a <em>straggler</em>: its row takes a
@@ -91,7 +91,7 @@ final class OpenChores {
       if (message.state == State.LEASED) {
         expire(cursor, message);
       } else {
-        cursor.open.show(message);
+        cursor.show(message);
       }
       message = cursor.open.nextDue();
     }
@@ -180,8 +180,12 @@ final class OpenChores {
     var due = new ArrayList<OpenMessage>();
     cursor.open.spent().stream().limit(ScatteredRead.MESSAGES_MAX).forEach(due::add);
     BiConsumer<OpenMessage, Segment> chore = (message, alone) -> giveUp(cursor, message, alone);
+    if (due.isEmpty() && cursor.defers() && cursor.defersFromMicros <= now) {
+      chore = (message, alone) -> defer(cursor, message, alone);
+      collectLongWaits(cursor, now, due);
+    }
     if (due.isEmpty()) {
-      chore = (message, alone) -> copy(cursor, message, alone);
+      chore = cursor::copy;
       var next = cursor.open.after(cursor.committed);
       while (copyDue(cursor, next) <= now && due.size() < ScatteredRead.MESSAGES_MAX) {
         due.add(next);
@@ -206,9 +210,11 @@ final class OpenChores {
         found -> {
           for (int i = 0; i < found.size(); i++) {
             var message = messages.get(i);
-            if (message.state != State.CLOSED && found.get(i).count() == 0) {
+            // The message may have been closed, or deferred, during the read.
+            boolean isOpen = message.equals(cursor.open.at(message.offset));
+            if (isOpen && found.get(i).count() == 0) {
               cursor.close(message);
-            } else if (message.state != State.CLOSED) {
+            } else if (isOpen) {
               chore.accept(message, found.get(i));
             }
           }
@@ -230,13 +236,29 @@ final class OpenChores {
     cursor.close(message);
   }
 
-  private void copy(MessageCursor cursor, OpenMessage message, Segment alone) {
-    var partition = cursor.partition;
-    partition.queue.copyBytes += alone.frames().length - message.copyBytes;
-    message.copyBytes = alone.frames().length;
-    var row = new CopyRow(partition.id, cursor.group.id, message.offset, alone.frames());
-    delivery.commit.rows().open.copies.add(row);
-    delivery.commit.dirty(cursor);
+  /** Collects some of the messages that wait longest, by offset. */
+  private static void collectLongWaits(MessageCursor cursor, long now, List<OpenMessage> into) {
+    cursor.open.waiting().descendingSet().stream()
+        .takeWhile(message -> MessageCursor.waitsLong(message, now))
+        .limit(ScatteredRead.MESSAGES_MAX)
+        .forEach(into::add);
+    into.sort(Comparator.comparingLong(message -> message.offset));
+  }
+
+  private void defer(MessageCursor cursor, OpenMessage message, Segment alone) {
+    long now = delivery.nowMicros();
+    if (message.state != State.WAITING || !MessageCursor.waitsLong(message, now)) {
+      return;
+    }
+    long pauseMicros = cursor.deferralPauseMicros(alone.frames().length);
+    if (pauseMicros > 0) {
+      cursor.defersFromMicros = now + pauseMicros;
+      return;
+    }
+    if (message.copyBytes == 0) {
+      cursor.copy(message, alone);
+    }
+    cursor.defer(message);
   }
 
   /**

@@ -47,6 +47,9 @@ final class OpenMessage {
   /** The size of the copy in a straggler's row; 0 without a copy. */
   int copyBytes;
 
+  /** The row says that the message is deferred; it says so until the message changes. */
+  boolean deferred;
+
   /** Leases in a row that have expired. In memory only, like the following fields. */
   int unanswered;
 
@@ -87,6 +90,7 @@ final class OpenMessage {
     deliveries = row.deliveries();
     failures = row.failures();
     copyBytes = row.copyBytes();
+    deferred = row.deferred();
     stored = true;
   }
 
@@ -97,6 +101,18 @@ final class OpenMessage {
   /** Whether the message was never delivered, and waits for a time that is not before this one. */
   boolean isScheduledAfter(long micros) {
     return state == State.WAITING && deliveries == 0 && dueMicros >= micros;
+  }
+
+  /**
+   * Since when the message counts as waiting for a consumer.
+   *
+   * @param mayBeDelayed its queue has had messages with a delay of their own
+   */
+  long sinceMicros(boolean mayBeDelayed) {
+    if (deliveries == 0) {
+      return Math.max(createdAtMicros, dueMicros);
+    }
+    return mayBeDelayed ? Math.max(createdAtMicros, firstDeliveredMicros) : createdAtMicros;
   }
 
   void forgetDeliveries() {
@@ -129,6 +145,7 @@ final class OpenMessage {
         deliveries,
         failures,
         firstDeliveredMicros,
-        copyBytes);
+        copyBytes,
+        deferred);
   }
 }

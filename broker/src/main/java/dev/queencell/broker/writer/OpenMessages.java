@@ -2,14 +2,15 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.ReadPosition;
 import dev.queencell.broker.engine.TransactionKey;
-import dev.queencell.broker.writer.GroupCursor.Head;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.LongPredicate;
 
 /**
  * The open messages of one cursor, in every order in which they are looked for. A step costs the
@@ -27,9 +28,8 @@ final class OpenMessages {
   private final TreeSet<OpenMessage> byKey = new TreeSet<>(OpenMessages::byKey);
   private final TreeSet<OpenMessage> leased = new TreeSet<>(OpenMessages::byLease);
 
-  /** The leased and the waiting messages. */
-  private final TreeSet<OpenMessage> hidden = new TreeSet<>(OpenMessages::byDueTime);
-
+  private final TreeSet<OpenMessage> deadlines = new TreeSet<>(OpenMessages::byDueTime);
+  private final TreeSet<OpenMessage> waiting = new TreeSet<>(OpenMessages::byDueTime);
   private final TreeSet<OpenMessage> visible = new TreeSet<>(OpenMessages::byOffset);
   private final TreeSet<OpenMessage> spent = new TreeSet<>(OpenMessages::byOffset);
 
@@ -86,16 +86,10 @@ final class OpenMessages {
     }
   }
 
-  /** Makes a waiting message visible. Its row needs no update, since it has the due time. */
-  void show(OpenMessage waiting) {
-    unlist(waiting);
-    waiting.state = OpenMessage.State.VISIBLE;
-    list(waiting);
-  }
-
   private Collection<OpenMessage> setOf(OpenMessage message) {
     return switch (message.state) {
-      case LEASED, WAITING -> hidden;
+      case LEASED -> deadlines;
+      case WAITING -> waiting;
       case VISIBLE -> visible;
       case SPENT -> spent;
       case CLOSED -> throw new IllegalStateException("offset " + message.offset + " is closed");
@@ -111,7 +105,7 @@ final class OpenMessages {
   }
 
   int waitingCount() {
-    return hidden.size() - leased.size();
+    return waiting.size();
   }
 
   /** All messages by offset; a view. */
@@ -142,7 +136,25 @@ final class OpenMessages {
 
   /** The leased or waiting message that is due first, or null. */
   OpenMessage nextDue() {
-    return hidden.isEmpty() ? null : hidden.first();
+    var lease = deadlines.isEmpty() ? null : deadlines.first();
+    return waiting.isEmpty() || (lease != null && byDueTime(lease, waiting.first()) < 0)
+        ? lease
+        : waiting.first();
+  }
+
+  /** The waiting messages by due time; a view. */
+  NavigableSet<OpenMessage> waiting() {
+    return waiting;
+  }
+
+  /** The first message that is leased or may be delivered, or null. */
+  OpenMessage firstNotWaiting() {
+    return size() == waiting.size()
+        ? null
+        : all().stream()
+            .filter(one -> one.state != OpenMessage.State.WAITING)
+            .findFirst()
+            .orElse(null);
   }
 
   /** The first message above an offset that has a transaction key, or null. */
@@ -176,30 +188,8 @@ final class OpenMessages {
     return messages;
   }
 
-  /** The lease, attempts and retry time of the oldest open message. */
-  Head head(long nowMicros, boolean limited) {
-    var first = after(-1);
-    if (first == null) {
-      return new Head(null, null, 0, 0, 0, 0, 0, limited);
-    }
-    long leftNanos = Math.max(0, first.dueMicros - nowMicros) * 1_000;
-    boolean leased = first.state == OpenMessage.State.LEASED;
-    boolean retries = first.state == OpenMessage.State.WAITING && first.deliveries > 0;
-    return new Head(
-        leased ? first.leaseId : null,
-        leased ? first.holder : null,
-        leased ? leftNanos : 0,
-        first.deliveries,
-        first.failures,
-        retries ? leftNanos : 0,
-        first.deliveries == 0 && first.state == OpenMessage.State.WAITING
-            ? first.dueMicros
-            : first.createdAtMicros,
-        limited);
-  }
-
   /** An immutable snapshot from which browsing derives the status of each message. */
-  ReadPosition position(String group, long handedOut, long nowMicros) {
+  ReadPosition position(String group, long handedOut, LongPredicate deferred, long nowMicros) {
     var offsets = new long[size()];
     var heldUntilMicros = new long[offsets.length];
     int at = 0;
@@ -207,7 +197,7 @@ final class OpenMessages {
       offsets[at] = message.offset;
       heldUntilMicros[at++] = message.isHeld(nowMicros) ? message.dueMicros : 0;
     }
-    return new ReadPosition.Open(group, handedOut, offsets, heldUntilMicros);
+    return new ReadPosition.Open(group, handedOut, offsets, heldUntilMicros, deferred);
   }
 
   private OpenMessage leasedAfter(UUID leaseId, TransactionKey key, long above) {

@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
+import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
  * A partition in memory: its watermarks, the segments of it that are cached, and the cursors of the
@@ -297,10 +298,13 @@ final class Partition {
 
   /** The messages that are stored: in segments, or only as the copies of stragglers. */
   long retained() {
-    if (queue.copyBytes == 0) {
+    if (queue.copyBytes == 0 || firstOffset == 0) {
       return nextOffset - firstOffset;
     }
-    var copied = Arrays.stream(cursors()).flatMap(cursor -> cursor.copiedOffsets().stream());
-    return nextOffset - firstOffset + (cursors().length == 1 ? copied : copied.distinct()).count();
+    var copied = new Roaring64NavigableMap(false, false);
+    for (var cursor : cursors) {
+      cursor.addCopiedOffsets(copied);
+    }
+    return nextOffset - firstOffset + copied.rankLong(firstOffset - 1);
   }
 }

@@ -172,13 +172,21 @@ final class PopWork extends Work implements PopTicket {
     return messages;
   }
 
-  /** Notes a group's conflation policy, which every answer of the pop shows. */
+  /** The bound of open messages has kept messages from the pop. */
+  volatile boolean limited;
+
+  /** Notes a group's conflation policy and its lack of room, which the pop's answer shows. */
   void asks(Group asked) {
     policy = policy.and(asked.conflation, request);
+    limited |= asked.starvedCursors > 0;
+    asked.terms = request.terms();
   }
 
   /** The answer without messages. */
   PopResult nothing() {
+    if (limited) {
+      return PopResult.LIMITED;
+    }
     return policy.equals(PopResult.Policy.PLAIN)
         ? PopResult.EMPTY
         : new PopResult(null, List.of(), policy, 0, 0);

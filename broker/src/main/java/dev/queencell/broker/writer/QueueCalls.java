@@ -96,7 +96,15 @@ public record QueueCalls(WriterCalls calls) {
     if (names == null) {
       return OptionalLong.empty();
     }
-    long deleted = 0;
+    long deleted =
+        DeferredSweep.run(
+            calls,
+            tenant,
+            queue,
+            null,
+            found ->
+                partition == null || partition.equals(found.name) ? found.nextOffset - 1 : null,
+            OpenSeek.TO_THE_END);
     for (int from = 0; from < names.size(); ) {
       var some = names.subList(from, Math.min(names.size(), from + PARTITIONS_PER_COMMIT));
       var step =

@@ -105,6 +105,7 @@ public final class Term {
 
     this.writer =
         new Writer(this, storage, journal, new MessageClock(clock, ids.createdAtMicros()), config);
+    writer.delivery.budget.lacksDisk = disk::refuses;
   }
 
   /** Gives the writer work; refused at once when the term is over. */

@@ -61,7 +61,7 @@ FROM queen.cursors;
 -- name: open_messages
 SELECT partition_id, group_id, message_offset, key_high, key_low, created_at_micros, opened_at_micros,
   lease_high, lease_low, leased, leased_at_micros, due_at_micros, deliveries, failures, first_delivered_micros,
-  coalesce(octet_length(frame), 0) AS copy_bytes
+  coalesce(octet_length(frame), 0) AS copy_bytes, deferred_until_micros IS NOT NULL AS deferred
 FROM queen.open_messages;
 
 -- name: rates

@@ -7,24 +7,26 @@ WHERE o.partition_id = ANY (ARRAY[n.partition_id]) AND o.group_id = n.group_id A
 -- name: insert
 -- Spares each delivery a look-up, so the primary key refuses a second row only beside one of the first generation.
 INSERT INTO queen.open_messages (partition_id, group_id, message_offset, lease_high, lease_low, leased,
-  leased_at_micros, due_at_micros, deliveries, failures, first_delivered_micros,
+  leased_at_micros, due_at_micros, deliveries, failures, first_delivered_micros, deferred_until_micros,
   key_high, key_low, created_at_micros, opened_at_micros)
 SELECT unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[]),
   unnest(?::boolean[]), unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::integer[]), unnest(?::integer[]),
-  unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[])
+  unnest(?::bigint[]), nullif(unnest(?::bigint[]), 0),
+  unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[])
 
 -- name: update
 -- Reads the primary key backwards to each row's newest version.
 UPDATE queen.open_messages o
 SET lease_high = n.lease_high, lease_low = n.lease_low, leased = n.leased, leased_at_micros = n.leased_at_micros,
   due_at_micros = n.due_at_micros, deliveries = n.deliveries, failures = n.failures,
-  first_delivered_micros = n.first_delivered_micros, generation = queen.next_generation(o.generation, o.ctid)
+  first_delivered_micros = n.first_delivered_micros, deferred_until_micros = nullif(n.deferred_until_micros, 0),
+  generation = queen.next_generation(o.generation, o.ctid)
 FROM (
   SELECT unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[]),
     unnest(?::boolean[]), unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::integer[]), unnest(?::integer[]),
-    unnest(?::bigint[])
+    unnest(?::bigint[]), unnest(?::bigint[])
 ) AS n (partition_id, group_id, message_offset, lease_high, lease_low, leased, leased_at_micros, due_at_micros,
-  deliveries, failures, first_delivered_micros)
+  deliveries, failures, first_delivered_micros, deferred_until_micros)
 WHERE o.ctid = (
   SELECT ctid FROM queen.open_messages
   WHERE partition_id = n.partition_id AND group_id = n.group_id AND message_offset = n.message_offset

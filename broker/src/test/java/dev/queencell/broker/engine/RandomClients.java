@@ -70,7 +70,7 @@ final class RandomClients {
             .put("leaseTime", LEASE_SECONDS)
             .put("retryLimit", 1_000)
             .put("dedupWindowSeconds", 604_800)
-            .put("retryDelay", pick(List.of(0, 0, 700)))
+            .put("retryDelay", pick(List.of(0, 0, 700, 5_500)))
             .put("delayedProcessing", pick(List.of(0, 0, 0, 1)));
     if (random.nextBoolean()) {
       options.put("retentionEnabled", true).put("completedRetentionSeconds", 3);
@@ -101,7 +101,7 @@ final class RandomClients {
       if (pushed.isEmpty() || random.nextInt(8) > 0) {
         var partition = pick(PARTITIONS);
         var text = prefix(partition) + pushed.size();
-        int delaySeconds = random.nextInt(12) == 0 ? 2 : 0;
+        int delaySeconds = random.nextInt(12) == 0 ? pick(List.of(2, 6)) : 0;
         var payload = Slice.utf8('"' + text + '"');
         pushed.add(
             new PushItem(QUEUE, partition, Slice.utf8(text), null, payload, null, delaySeconds));

@@ -98,27 +98,7 @@ record MemorySnapshot(MemoryTables tables, long wallMicros) implements Snapshot 
 
   @Override
   public void openMessages(Consumer<OpenRow> each) {
-    for (var row : tables.openMessages.values()) {
-      var copy = tables.copies.get(MemoryTables.keyOf(row));
-      each.accept(
-          new OpenRow(
-              row.partitionId(),
-              row.groupId(),
-              row.offset(),
-              row.keyHigh(),
-              row.keyLow(),
-              row.createdAtMicros(),
-              row.openedAtMicros(),
-              row.leaseHigh(),
-              row.leaseLow(),
-              row.leased(),
-              row.leasedAtMicros(),
-              row.dueAtMicros(),
-              row.deliveries(),
-              row.failures(),
-              row.firstDeliveredMicros(),
-              copy == null ? 0 : copy.length));
-    }
+    tables.openMessages.values().stream().map(tables::withCopyBytes).forEach(each);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.queencell.broker.journal;
 
+import dev.queencell.broker.store.DeferredRows;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.OwnershipLostException;
@@ -113,6 +114,12 @@ public final class MemoryStorage implements Storage {
       requireAlive();
       var index = indexes.computeIfAbsent(partition.partitionId(), _ -> new MemoryKeys.Index());
       return new MemoryKeys(tables, partition, index);
+    }
+
+    @Override
+    public DeferredRows deferred(long partitionId, long groupId) throws SQLException {
+      requireAlive();
+      return new MemoryDeferredRows(tables, partitionId, groupId);
     }
 
     @Override

@@ -134,6 +134,29 @@ final class MemoryTables {
     rows.rates.forEach(row -> rates.put(new CursorKey(row.partitionId(), row.groupId()), row));
   }
 
+  /** A row as a read returns it. */
+  OpenRow withCopyBytes(OpenRow row) {
+    var copy = copies.get(keyOf(row));
+    return new OpenRow(
+        row.partitionId(),
+        row.groupId(),
+        row.offset(),
+        row.keyHigh(),
+        row.keyLow(),
+        row.createdAtMicros(),
+        row.openedAtMicros(),
+        row.leaseHigh(),
+        row.leaseLow(),
+        row.leased(),
+        row.leasedAtMicros(),
+        row.dueAtMicros(),
+        row.deliveries(),
+        row.failures(),
+        row.firstDeliveredMicros(),
+        copy == null ? 0 : copy.length,
+        row.deferred());
+  }
+
   static OpenKey keyOf(OpenRow row) {
     return new OpenKey(row.partitionId(), row.groupId(), row.offset());
   }

@@ -13,6 +13,7 @@ import dev.queencell.broker.journal.Snapshot.EntrySum;
 import dev.queencell.broker.journal.Snapshot.StoredPartition;
 import dev.queencell.broker.journal.Snapshot.TraceSum;
 import dev.queencell.broker.store.Database;
+import dev.queencell.broker.store.DeferredRows;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.OwnershipLostException;
@@ -23,6 +24,7 @@ import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Rows.HashRow;
 import dev.queencell.broker.store.Rows.HighestIds;
 import dev.queencell.broker.store.Rows.OpenKey;
+import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Rows.RateRow;
@@ -221,6 +223,31 @@ abstract class StorageContract extends StorageFixture {
                     commit -> commit.open.opened.add(open(2, 1, 0))));
     assertTrue(Database.rowsRefused(twice));
     assertEquals(2, storedCursor().revision());
+  }
+
+  @Test
+  void deferredRowsAreFoundByTimeByOffsetAndByKey() throws SQLException {
+    var rows =
+        List.of(deferred(1, 7, 300), deferred(2, 8, 100), deferred(3, 7, 100), deferred(4, 9, 900));
+    write(
+        commit -> commit.cursor(cursor(1, -1, 0)),
+        commit -> commit.open.opened.addAll(rows),
+        commit -> commit.open.opened.addAll(List.of(open(0, 1, 0), open(5, 1, 0))));
+    var stored = reader.deferred(id, id);
+
+    assertEquals(
+        List.of(rows.get(1), rows.get(2), rows.get(3)),
+        stored.byTime(DeferredRows.Place.START, 300, 2));
+    assertEquals(
+        List.of(rows.get(2), rows.get(0)), stored.byTime(new DeferredRows.Place(100, 2), 299, 5));
+    assertEquals(List.of(rows.get(0), rows.get(3)), stored.byOffsets(List.of(4L, 0L, 1L, 6L)));
+    assertEquals(List.of(rows.get(0)), stored.byKeys(List.of(7L, 1L), List.of(7L, 2L)));
+
+    write(
+        commit -> commit.cursor(cursor(2, -1, 0)),
+        commit -> commit.open.changed.addAll(List.of(open(4, 1, 0), deferred(5, 1, 950))));
+    var later = stored.byTime(new DeferredRows.Place(300, 1), 999, 5);
+    assertEquals(List.of(5L), later.stream().map(OpenRow::offset).toList());
   }
 
   @Test

@@ -154,7 +154,14 @@ abstract class StorageFixture {
         n,
         50 + n,
         60 + n,
-        copyBytes);
+        copyBytes,
+        false);
+  }
+
+  /** A deferred message, with its key and its due time. */
+  OpenRow deferred(long offset, long key, long dueMicros) {
+    return new OpenRow(
+        id, id, offset, key, key, start, 3, 0, 0, false, 0, dueMicros, 0, 0, 0, 0, true);
   }
 
   List<OpenRow> storedOpen() throws SQLException {

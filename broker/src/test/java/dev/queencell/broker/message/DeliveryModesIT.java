@@ -420,7 +420,7 @@ class DeliveryModesIT {
     assertEquals(
         List.of(3, 1, 1),
         Stream.of("pending", "processing", "ready").map(key -> depth.get(key).intValue()).toList());
-    assertEquals(openBefore + 2, openMessages());
+    Await.until("only the leased message is in memory", () -> openMessages() == openBefore + 1);
   }
 
   private static long openMessages() {

@@ -61,7 +61,7 @@ class GroupAlarmsTest {
     queue.pop(1);
     assertEquals("none", alarmAfter(10));
     queue.push("due");
-    assertEquals("behind", alarmAfter(2));
+    assertEquals("no_consumer", alarmAfter(2));
   }
 
   @Test

@@ -74,7 +74,7 @@ final class Invariants {
       for (var partition : queue.partitions.values()) {
         var cursor = partition.cursor(group);
         fetching += cursor != null && cursor.fetching ? 1 : 0;
-        open += cursor == null ? 0 : cursor.openCount();
+        open += cursor instanceof MessageCursor messages ? messages.open.size() : 0;
       }
       require(open == group.openMessages, "a group's open messages add up", group.name);
       openMessages += open;
@@ -137,8 +137,25 @@ final class Invariants {
     var partition = cursor.partition;
     var stored = storedOpen.getOrDefault(List.of(partition.id, cursor.group.id), Map.of());
     require(
-        stored.size() == cursor.open.size(),
+        stored.size() == cursor.openCount(),
         "each open message has a row, and no other",
+        partition);
+    int due = 0;
+    for (var row : stored.values()) {
+      boolean isDeferred = cursor.isDeferred(row.offset());
+      require(
+          isDeferred == (cursor.open.at(row.offset()) == null),
+          "an open message is in memory or deferred",
+          row);
+      require(
+          !isDeferred || (row.deferred() && row.copyBytes() > 0 && row.offset() <= cursor.passed()),
+          "a deferred message was handed out, and has a copy",
+          row);
+      due += isDeferred && row.dueAtMicros() <= writer.delivery.nowMicros() ? 1 : 0;
+    }
+    require(
+        cursor.dueDeferredCount() <= due + 1,
+        "deferred messages count as due at their time",
         partition);
     int leased = 0;
     for (var message : cursor.open.all()) {

@@ -122,27 +122,6 @@ class OpenMessagesTest {
   }
 
   @Test
-  void aDelayedMessageIsSetAsideWhileHalfOfTheRoomIsFree() {
-    var four = MessageTerms.ordinary(4);
-    queue.pushTo("p", 30, "later");
-    queue.push("now");
-    queue.pushTo("p", 30, "later too", "no room");
-    queue.push("behind");
-
-    var got = queue.pop(10, null, four);
-    assertEquals(List.of("now"), texts(got));
-    queue.ack(got, COMPLETED);
-    simulation.kill();
-    assertEquals(List.of(), queue.pop(10, null, four));
-    assertEquals(2, queue.cursor().open().waiting());
-
-    pass(30);
-    got = queue.pop(10, null, four);
-    assertEquals(List.of("later", "later too", "no room", "behind"), texts(got));
-    assertTrue(got.stream().allMatch(message -> message.deliveries() == 1));
-  }
-
-  @Test
   void aPopThatWaitsAtTheBoundIsServedWhenAnotherQueueOfItsTenantCompletes() {
     var one = MessageTerms.ordinary(1);
     var other =

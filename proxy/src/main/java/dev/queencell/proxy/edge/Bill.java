@@ -1,5 +1,6 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.api.route.Operation;
 import dev.queencell.api.route.Route;
 import dev.queencell.http.Headers;
@@ -55,6 +56,14 @@ final class Bill {
     long bytes = said == null ? 0 : Numbers.parse(said, 0, Long.MAX_VALUE).orElse(0);
     if (bytes > 0) {
       edge.meter.add(exchange.limits.use().clusterUuid(), UsageClass.SCANNED, 0, 0, 0, bytes);
+    }
+  }
+
+  /** Meters a pop that the bound of open messages has left empty as a refusal. */
+  void limited(Headers answerHeaders) {
+    if (exchange.route.pops() && answerHeaders.contains(PlanHeaders.LIMITED)) {
+      edge.meter.add(
+          exchange.limits.use().clusterUuid(), UsageClass.REFUSED_OPEN_MESSAGES, 1, 0, 0, 0);
     }
   }
 

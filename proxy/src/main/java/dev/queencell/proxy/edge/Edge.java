@@ -124,11 +124,7 @@ public final class Edge implements ChangeFollower.Listener {
     boolean isEnforced = enforcement.isOn();
     if (known == null || known.isEnforced() != isEnforced || !known.cluster().equals(cluster)) {
       var ofAll = RequestBytes.encode(head -> tellTenant(cluster, head));
-      var ofPop =
-          RequestBytes.encode(
-              head ->
-                  tellLimit(
-                      cluster, PlanLimit.MAX_OPEN_MESSAGES, SqsHeaders.OPEN_MESSAGES_MAX, head));
+      var ofPop = RequestBytes.encode(head -> tellBounds(cluster, head));
       var ofWrite = RequestBytes.encode(head -> tellPlan(cluster, head));
       known = new TenantHeaders(cluster, isEnforced, ofAll, ofPop, ofWrite);
       use.headers = known;
@@ -140,6 +136,12 @@ public final class Edge implements ChangeFollower.Listener {
     cluster.identify(policy.tenantHeader(), head::header);
     // On every call: the broker knows which of them make a group.
     tellLimit(cluster, PlanLimit.MAX_GROUPS, ForwardedHeaders.GROUPS_MAX, head);
+  }
+
+  /** What bounds a tenant's open messages, in memory and in their rows. */
+  private void tellBounds(ClusterView cluster, RequestBytes head) {
+    tellLimit(cluster, PlanLimit.MAX_OPEN_MESSAGES, SqsHeaders.OPEN_MESSAGES_MAX, head);
+    tellLimit(cluster, PlanLimit.MAX_RETAINED_BYTES, PlanHeaders.RETAINED_BYTES_MAX, head);
   }
 
   private void tellPlan(ClusterView cluster, RequestBytes head) {

@@ -56,6 +56,7 @@ final class ForwardedHeaders {
           PlanHeaders.CODE,
           PlanHeaders.DEFAULT_RETENTION_SECONDS,
           PlanHeaders.PARTITIONS_MAX,
+          PlanHeaders.RETAINED_BYTES_MAX,
           PlanHeaders.SCHEDULES_MAX,
           SqsHeaders.OPEN_MESSAGES_MAX,
           Gatekeeper.ACT_CLUSTER,

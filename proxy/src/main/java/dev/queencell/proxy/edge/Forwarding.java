@@ -238,6 +238,7 @@ final class Forwarding implements AnswerReceiver {
     var counter = Status.isSuccess(status) ? exchange.wire.counter(exchange, headers) : null;
     var bill = new Bill(edge, exchange, counter);
     bill.scanned(headers);
+    bill.limited(headers);
     answer = new Relay(exchange, status, headers, lengthBytes, bill);
     returnLease = attempts.mayLease(status) ? attempts::returnLease : null;
     if (!answer.isInOnePiece()) {

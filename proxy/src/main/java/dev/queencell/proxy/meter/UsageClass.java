@@ -25,7 +25,8 @@ public enum UsageClass {
   REFUSED_SIZE(15),
   REFUSED_MONTHLY(16),
   REFUSED_SHARE(17),
-  REFUSED_MESSAGE_GROUPS(18);
+  REFUSED_MESSAGE_GROUPS(18),
+  REFUSED_OPEN_MESSAGES(19);
 
   private final long code;
 

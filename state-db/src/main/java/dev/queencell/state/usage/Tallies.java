@@ -30,6 +30,7 @@ public final class Tallies {
           REFUSED + "queues",
           REFUSED + "partitions",
           REFUSED + "message_groups",
+          REFUSED + "open_messages",
           REFUSED + "retention",
           REFUSED + "storage",
           REFUSED + "size",

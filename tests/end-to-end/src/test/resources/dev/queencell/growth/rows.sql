@@ -128,7 +128,7 @@ BEGIN
   INSERT INTO queen.segments SELECT n, i, 1, 0, 0, i, '7' FROM r;
   INSERT INTO queen.transaction_hashes SELECT n, i, 0, i, uuid_send(id) FROM r;
   INSERT INTO queen.transaction_keys SELECT n, i::text::bytea, 0, i, i FROM r;
-  INSERT INTO queen.open_messages SELECT n, n, i, i, i, i, i, 7, 7, i, i, i, 1, 0, true, '7' FROM r;
+  INSERT INTO queen.open_messages SELECT n, n, i, i, i, i, i, 7, 7, i, i, i, 1, 0, true, '7', 0, i FROM r;
   INSERT INTO queen.dead_letters
     (id, queue_id, partition_id, group_name, message_offset, message_id, transaction_id, payload, error, retry_count, failed_at)
   SELECT id, n, n, '7', i, id, i::text::bytea, '', '', 0, at FROM r;

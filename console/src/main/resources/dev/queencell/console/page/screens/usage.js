@@ -39,6 +39,7 @@ const REFUSED_FOR = {
   queues: "max_queues",
   partitions: "max_partitions_per_queue",
   message_groups: "max_message_groups",
+  open_messages: "max_open_messages",
   retention: "max_retention_seconds",
   storage: "max_retained_bytes",
   monthly: "monthly_msgs_quota",
