@@ -16,7 +16,7 @@ public final class NewMessage {
   final byte[] payload;
   final String partition;
   final String transactionId;
-  final long delaySeconds;
+  private final long delaySeconds;
   private final Map<String, String> headers;
 
   private NewMessage(

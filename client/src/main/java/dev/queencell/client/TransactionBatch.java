@@ -48,16 +48,8 @@ public final class TransactionBatch extends Batch {
     return this;
   }
 
-  /**
-   * Adds a push that may have headers.
-   *
-   * @throws IllegalArgumentException when the message has a delay; a transaction delays a message
-   *     by a {@link TimerOperation}
-   */
+  /** Adds a push that may have headers and a delay. */
   public TransactionBatch push(NewMessage message) {
-    if (message.delaySeconds > 0) {
-      throw new IllegalArgumentException("a push in a transaction takes no delay; use a timer");
-    }
     var json = next().raw(PUSH).string(message.queue).raw(message.optionalFields());
     if (message.partition != null) {
       json.raw(PARTITION).string(message.partition);

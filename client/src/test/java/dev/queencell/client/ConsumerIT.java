@@ -383,6 +383,9 @@ class ConsumerIT {
   void aDelayedMessageWaitsAndARefusedOneThrows() throws Exception {
     queen.send(NewMessage.of("q", "say \"now\""));
     queen.send(NewMessage.of("q", "later").delay(Duration.ofHours(1)));
+    var inTransaction = NewMessage.of("next", "later").delay(Duration.ofHours(1));
+    assertTrue(queen.transaction(new TransactionBatch().push(inTransaction)).committed());
+    assertEquals(0, queen.pop(PopRequest.fromQueue("next")).size());
     var popped = queen.pop(PopRequest.fromQueue("q"));
     assertEquals(1, popped.size());
     assertEquals("say \"now\"", popped.message(0).decode(Codec.TEXT));
