@@ -26,6 +26,7 @@ import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.io.ManagedSelector;
 import org.eclipse.jetty.io.SelectorManager;
 import org.eclipse.jetty.io.SocketChannelEndPoint;
+import org.eclipse.jetty.io.ssl.SslConnection;
 import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
@@ -155,6 +156,17 @@ public final class SelectorConnector extends ServerConnector {
 
   public boolean hasClients() {
     return getConnectedEndPoints().stream().anyMatch(ClientEndPoint.class::isInstance);
+  }
+
+  /** True while a client is accepted whose first request has not arrived. */
+  public boolean hasClientsWithoutRequest() {
+    return opening.get() > 0
+        || getConnectedEndPoints().stream()
+            .filter(ClientEndPoint.class::isInstance)
+            .map(
+                end ->
+                    end.getConnection() instanceof SslConnection tls ? tls.getSslEndPoint() : end)
+            .anyMatch(end -> end.getConnection().getMessagesIn() == 0);
   }
 
   /** Leaves new connections in the accept queue of the shared listener, for the next process. */

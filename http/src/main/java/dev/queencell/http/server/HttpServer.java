@@ -27,6 +27,7 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.zip.ZipException;
 import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
@@ -215,7 +216,8 @@ public final class HttpServer implements AutoCloseable {
   /**
    * Begins a stop that no client notices, if the next process inherits the listening socket. For a
    * second every answer closes its connection, so that busy clients keep none. From then on new
-   * connections wait for the next process, and {@link #close()} refuses no request.
+   * connections wait for the next process, and those that were just accepted get another second to
+   * send their request. {@link #close()} then refuses no request.
    */
   public void handOver() {
     var connector = connector();
@@ -225,12 +227,17 @@ public final class HttpServer implements AutoCloseable {
     isHandedOver = true;
     connector.endKeepAlive();
     try {
-      for (long ms = 0; ms < HAND_OVER_MS && connector.hasClients(); ms += HAND_OVER_POLL_MS) {
-        Thread.sleep(HAND_OVER_POLL_MS);
-      }
+      waitWhile(connector::hasClients);
       connector.handOver();
+      waitWhile(connector::hasClientsWithoutRequest);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+    }
+  }
+
+  private static void waitWhile(BooleanSupplier condition) throws InterruptedException {
+    for (long ms = 0; ms < HAND_OVER_MS && condition.getAsBoolean(); ms += HAND_OVER_POLL_MS) {
+      Thread.sleep(HAND_OVER_POLL_MS);
     }
   }
 

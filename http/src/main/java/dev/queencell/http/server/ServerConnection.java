@@ -265,7 +265,7 @@ final class ServerConnection extends AbstractConnection {
   void endExchange(boolean closes) {
     exchange = null;
     dispatcher.ended();
-    endRequest(closes || connector.isShutdown());
+    endRequest(closes);
   }
 
   private void endRequest(boolean closes) {
