@@ -10,7 +10,8 @@ Usage: vm-cell.sh try|up|down|rollback|status|logs|psql [OPTIONS]
   try      up (a new cell gets 1 CPU and 4 GiB), make tenants, measure one point, print the verdict
            and the console's address; takes the options of up; exit 3 when the verdict is FAIL
   up       build what is missing, start the five processes under one cap, print the status;
-           on a cell that is up: change only what differs
+           on a cell that is up: change only what differs (caps, --enforce, settings, jars),
+           while the tenants' port stays open
   down     stop them in reverse order; the data stays
   rollback after an upgrade that failed: put back the data from before it, for the former release
   status   caps in force, processes, settings; exit 0 all well, 3 something is not, 4 nothing is up

@@ -79,7 +79,7 @@ echo "$HTTP_BODY"
 queencell down
 END
   exits 0
-  has 'runs the former release until: systemctl restart queencell@default'
+  has 'runs the former release until: systemctl reload queencell@default'
   has 'from before'
 }
 

@@ -6,6 +6,7 @@
 load kit
 load cells
 load quick-java
+load sender
 
 # One cell for all tests here that only look at one or change one and back.
 setup_file() {
@@ -149,16 +150,38 @@ teardown() {
   exits 0
 }
 
-@test "--enforce restarts the proxy alone" {
-  broker=$(pid_of broker) proxy=$(pid_of proxy)
+@test "caps, --enforce and settings, a wrong one too, restart only what they must, and a tenant that pushes meets no failure" {
+  broker=$(pid_of broker) proxy=$(pid_of proxy) state=$(pid_of state)
+  begin_sending "$CELL_HOME"
+  if capped; then kit up --cell-cpus 1.5; fi
   run kit up --enforce 1
   exits 0
   has 'restart queencell-proxy with --enforce 1'
   has 'enforce: what is over a limit is refused'
   [[ $(pid_of broker) == "$broker" && $(pid_of proxy) != "$proxy" ]]
+
+  echo QUEEN_PROXY_RECONCILE_MS=soon >"$CELL_HOME/conf/proxy.local.env"
+  run kit up --enforce 0
+  rm "$CELL_HOME/conf/proxy.local.env"
+  exits 1
+  has "QUEEN_PROXY_RECONCILE_MS is 'soon'"
+  has 'the cell runs with its former settings'
+  [[ $(http_get $((BASE + 4)) /healthz) == *'"enforce":true'* ]]
+
+  echo 'work_mem = 5MB' >"$CELL_HOME/conf/pg.local.env"
+  run kit up
+  exits 0
+  has 'restart queencell-pg, queencell-broker, queencell-proxy with conf/pg.local.env'
+  [[ $(kit psql <<<'SHOW work_mem;') == *5MB* && $(pid_of state) == "$state" ]]
+  if capped; then kit up --cell-cpus 1; fi
+  end_sending
+
   run kit up --enforce 0
   exits 0
   has 'shadow: what is over a limit is counted and passes'
+  # Each proxy has sent its usage at its end.
+  run "$ROOT/tools/tenant.sh" --home "$CELL_HOME" usage steady --json
+  has "\"msgs\" : $(pushes_sent),"
 }
 
 @test "what can't change while it runs is refused, naming the way" {

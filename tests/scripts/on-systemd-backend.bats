@@ -127,6 +127,11 @@ another() { local pid && pid=$(shown MainPID) && [[ $pid != 0 && $pid != "$1" ]]
   [[ $(<"$HOME_FOLDER/run/broker.backoff") == 0\ * ]]
 }
 
+@test "backend: a unit that another one is ordered after starts again with a new command" {
+  as_up 'start_unit broker; start_unit proxy; stop_unit broker; build_java_unit() { UNIT_ARGV=(/bin/sleep 601); }; start_unit broker'
+  [[ $(tr '\0' ' ' <"/proc/$(shown MainPID)/cmdline") == '/bin/sleep 601 ' ]]
+}
+
 @test "backend: a secret among the settings reaches the unit unchanged, and systemctl does not show it" {
   secret='PG_PASSWORD=sesame "a" ${b}\c %n `d` ü'\'
   printf '%s\n' "$secret" HOME=/mine >"$HOME_FOLDER/conf/broker.local.env"
@@ -137,7 +142,7 @@ another() { local pid && pid=$(shown MainPID) && [[ $pid != 0 && $pid != "$1" ]]
   lacks sesame
 }
 
-@test "backend: the proxy's port stays open while its process is stopped or killed, and closes with the unit" {
+@test "backend: the proxy's port stays open while its process is stopped, killed or replaced, and closes with the unit" {
   local UNIT=queencell29000-proxy.service signal before
   # Tells each client of the socket on standard input its process id.
   PROGRAM='exec perl -e "while (accept(C, STDIN)) { syswrite(C, getpgrp); close(C) }"'
@@ -152,6 +157,12 @@ another() { local pid && pid=$(shown MainPID) && [[ $pid != 0 && $pid != "$1" ]]
     eventually 30 gone "$before"
     [[ $(answer) =~ ^[0-9]+$ ]]
   done
+  # A client waits through a pause for the next command.
+  held 127.0.0.1 'pause_unit proxy'
+  exec 5</dev/tcp/127.0.0.1/29004
+  PROGRAM='exec perl -e "while (accept(C, STDIN)) { syswrite(C, q(next 100% \$HOME)); close(C) }"' held 127.0.0.1 'unit_paused proxy; start_unit proxy'
+  [[ $(timeout 60 cat <&5) == 'next 100% $HOME' ]]
+  exec 5<&-
   # Somebody stops the service alone, and `up` starts it again.
   systemctl stop "$UNIT"
   held 0.0.0.0 'unit_stopped proxy; start_unit proxy'

@@ -16,7 +16,7 @@ teardown() {
 
 # supervise STOP-STEPS COMMAND…
 supervise() {
-  "$SUPERVISE" "$RUN" unit "$@" >"$RUN/log" 2>&1 3>&- &
+  "$SUPERVISE" "$RUN" unit "$@" <"${INPUT:-/dev/null}" >"$RUN/log" 2>&1 3>&- &
   SUPERVISOR=$!
   eventually 5 test -s "$RUN/unit.restarts"
 }
@@ -95,6 +95,21 @@ restarts_at_least() { (($(cat "$RUN/unit.restarts") >= $1)); }
   eventually 5 gone "$SUPERVISOR"
   gone "$pid"
   [[ ! -e $RUN/unit.pid && ! -e $RUN/unit.supervisor ]]
+}
+
+@test "while paused it ends only the process, and then becomes the next script with the same standard input" {
+  echo 'the socket' >"$RUN/input"
+  INPUT=$RUN/input supervise "TERM:5 KILL:1" sleep 600
+  eventually 5 runs_sleep
+  pid=$(running_pid)
+  touch "$RUN/unit.paused"
+  kill -TERM "$SUPERVISOR"
+  eventually 5 test -s "$RUN/unit.paused"
+  gone "$pid"
+  echo 'exec cat' >"$RUN/draft"
+  mv "$RUN/draft" "$RUN/unit.next"
+  eventually 5 gone "$SUPERVISOR"
+  grep -qx 'the socket' "$RUN/log"
 }
 
 @test "it sends the next signal when one is ignored" {

@@ -4,6 +4,7 @@
 load kit
 load cells
 load quick-java
+load sender
 
 # later SQL: makes that release in LATER.
 later() {
@@ -25,7 +26,7 @@ setup() {
 
 teardown() { own down --purge >/dev/null 2>&1 || true; }
 
-@test "a failed upgrade can be undone, a good one keeps the messages, and the former release then refuses" {
+@test "a failed upgrade can be undone, a good one keeps the messages and fails no push, and the former release then refuses" {
   base=$(free_port_base)
   own up --port-base "$base" --cell-cpus 1 --cell-mem 1
   curl -fsS "127.0.0.1:$((base + 3))/api/v1/push" -d '{"items":[{"queue":"q","payload":"from before"}]}'
@@ -44,10 +45,17 @@ teardown() { own down --purge >/dev/null 2>&1 || true; }
   own rollback
   [[ $(cd "$OWN_HOME" && find pg statepg lib/*.jar -type f -exec cksum {} + | sort) == "$before" ]]
 
-  later 'CREATE TABLE later (n int);'
+  later 'CREATE TABLE public.later (n int);'
+  own up
+  begin_sending "$OWN_HOME"
   ROOT=$LATER run own up
   exits 0
   has 'keep a way back: '
+  [[ $(own psql statepg <<<"SELECT 'rows ' || count(*) FROM public.later;") == *'rows 0'* ]]
+  run own up
+  exits 1
+  has 'is newer than this release'
+  end_sending
   run curl -fsS "127.0.0.1:$((base + 3))/api/v1/pop/queue/q"
   has 'from before'
   own down

@@ -11,18 +11,67 @@ SUPERVISED_KILL_MS=$((5000 * PATIENCE))
 # supervised_start NAME: starts what build_unit described. Returns when it runs.
 supervised_start() {
   local name=$1 begin_ms=$SUPERVISED_BEGIN_MS
-  local -a LAUNCHER=()
+  local -a LAUNCHER=() supervisor=(bash "$QUEENCELL_HOME/lib/supervise.sh" "$QUEENCELL_HOME/run" "$name" "$UNIT_STOP_STEPS" "${UNIT_ARGV[@]}")
   rm -f -- "$QUEENCELL_HOME/run/$name".{exit,restarts,pid,started,wait}
-  if [[ -n ${UNIT_HELD_PORT:-} ]]; then
-    LAUNCHER=("$JAVA" "${CELL_JVM[@]}" -XX:-UsePerfData --enable-native-access=ALL-UNNAMED -cp "$(cell_jar_path)" "$HOLD_PORT_CLASS" "$UNIT_HELD_HOST" "$UNIT_HELD_PORT")
-    begin_ms=$UNIT_READY_DEADLINE_MS
+  if unit_paused "$name"; then
+    replace_supervisor "$name" "${supervisor[@]}"
+  else
+    rm -f -- "$QUEENCELL_HOME/run/$name".{paused,next}
+    if [[ -n ${UNIT_HELD_PORT:-} ]]; then
+      hold_port "$(cell_jar_path)" "${UNIT_HELD_HOST:-}" "$UNIT_HELD_PORT"
+      begin_ms=$UNIT_READY_DEADLINE_MS
+    fi
+    SUPERVISED_LAUNCHING=$name
+    launch "$(unit_log "$name")" "$(cgroup_procs_files "$name")" "${supervisor[@]}"
+    SUPERVISED_LAUNCHED[$name]=$!
+    SUPERVISED_LAUNCHING=''
   fi
-  SUPERVISED_LAUNCHING=$name
-  launch "$(unit_log "$name")" "$(cgroup_procs_files "$name")" \
-    bash "$QUEENCELL_HOME/lib/supervise.sh" "$QUEENCELL_HOME/run" "$name" "$UNIT_STOP_STEPS" "${UNIT_ARGV[@]}"
-  SUPERVISED_LAUNCHED[$name]=$!
-  SUPERVISED_LAUNCHING=''
   wait_until "$begin_ms" supervised_begun "$name"
+}
+
+# hold_port JAR ARGUMENT…: sets LAUNCHER to the program that makes a listening socket its standard input.
+hold_port() { LAUNCHER=("$JAVA" "${CELL_JVM[@]}" -XX:-UsePerfData --enable-native-access=ALL-UNNAMED -cp "$1" "$HOLD_PORT_CLASS" "${@:2}"); }
+
+# supervised_pause NAME: returns when a supervisor waits with the socket.
+supervised_pause() {
+  local supervisor
+  recorded "$1" supervisor || return 1
+  supervisor=$RECORDED_PID
+  if [[ $(run_record "$1" supervisor) == *pauses ]]; then
+    send_signal TERM "$supervisor"
+  else
+    relieve_supervisor "$1" "$supervisor"
+    supervisor=$!
+  fi
+  wait_until $(($(stop_deadline_ms) + SUPERVISED_BEGIN_MS)) pause_settled "$1" "$supervisor" && [[ -s $(pause_mark "$1") ]]
+}
+
+pause_settled() { [[ -s $(pause_mark "$1") ]] || is_gone "$2"; }
+
+# relieve_supervisor NAME PID: a supervisor of an older release can't pause. A new one, whose process is $! then,
+# copies its socket, ends it and pauses in its place. Only who may trace the older one gets the socket.
+relieve_supervisor() {
+  local -a LAUNCHER=()
+  install_file "$QUEENCELL_ROOT/tools/lib/supervise.sh" "$QUEENCELL_HOME/lib/supervise.sh"
+  hold_port "$(tools_jar_path)" --from "$2"
+  # shellcheck disable=SC2016 # expanded by the new supervisor
+  launch "$(unit_log "$1")" "$(cgroup_procs_files "$1")" \
+    bash -c 'kill "$0"; while [[ -e $2/$3.supervisor ]]; do sleep 0.05; done; exec bash "$@"' "$2" \
+    "$QUEENCELL_HOME/lib/supervise.sh" "$QUEENCELL_HOME/run" "$1" "$UNIT_STOP_STEPS"
+}
+
+# replace_supervisor NAME COMMAND…: the paused supervisor becomes the command, with UNIT_ENV. It keeps its
+# user, its groups, its log and its socket.
+replace_supervisor() {
+  local next=$QUEENCELL_HOME/run/$1.next
+  # shellcheck disable=SC2016 # expanded by the supervisor, and by the shell that writes as the services' user
+  {
+    printf 'rm -f -- %q %q\n' "$next" "$(pause_mark "$1")"
+    declare -f pass_environment
+    printf '%q ' pass_environment "${UNIT_ENV[@]}"
+    printf '\nexec "${WITH_ENVIRONMENT[@]}"'
+    printf ' %q' "${@:2}"
+  } | as_account bash -c 'umask 077 && cat >"$0.draft" && mv -- "$0.draft" "$0"' "$next"
 }
 
 # launch LOG GROUP-FILES COMMAND…: runs it with UNIT_ENV as the services' user, in a session of its own. Its
@@ -102,12 +151,12 @@ supervised_exit() { run_record "$1" exit; }
 # supervised_stop NAME: asks the supervisor, which ends its process step by step; what is left after
 # all deadlines is killed. A process that lost its supervisor is ended here.
 supervised_stop() {
-  local name=$1 one deadline_ms=1000
-  for one in $UNIT_STOP_STEPS; do deadline_ms=$((deadline_ms + ${one#*:} * 1000)); done
+  local name=$1 one
+  rm -f -- "$QUEENCELL_HOME/run/$name".{paused,next}
   await_launched "$name"
   if recorded "$name" supervisor; then
     send_signal TERM "$RECORDED_PID"
-    wait_until "$deadline_ms" process_gone "$RECORDED_PID" "$RECORDED_TICKS" || send_signal KILL "$RECORDED_PID"
+    wait_until "$(stop_deadline_ms)" process_gone "$RECORDED_PID" "$RECORDED_TICKS" || send_signal KILL "$RECORDED_PID"
   fi
   for one in $UNIT_STOP_STEPS; do
     if ! recorded "$name" started; then break; fi

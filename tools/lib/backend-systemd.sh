@@ -81,6 +81,10 @@ systemd_start() {
   # Every user can read the properties of a unit, and its environment may hold secrets.
   printf '%s\n' "${UNIT_ENV[@]}" | sed 's/["\$`]/\\&/g; s/=/="/; s/$/"/' |
     write_file "$(systemd_environment_file "$name")" 0600 || return 1
+  if unit_paused "$name"; then
+    systemd_resume "$name" >>"$(unit_log "$name")" 2>&1 9>&-
+    return
+  fi
   listen=$(systemd_listen_stream)
   if [[ -n $listen ]]; then
     if ! systemd_is_others "$name"; then systemd_close_socket "$name"; fi
@@ -88,12 +92,39 @@ systemd_start() {
     properties+=(StandardInput=socket)
   fi
   sd reset-failed "$(systemd_unit "$name")" 2>/dev/null || true
-  rm -f -- "$QUEENCELL_HOME/run/$name".{backoff,wait}
+  rm -f -- "$QUEENCELL_HOME/run/$name".{backoff,wait,paused}
+  # A stopped unit stays loaded while another one is ordered after it.
+  if [[ $name != proxy && $(systemd_property "$name" FragmentPath) == /*/transient/* ]] && ! systemd_is_others "$name"; then
+    systemd_resume "$name" >>"$(unit_log "$name")" 2>&1 9>&-
+    return
+  fi
   {
     "${run[@]}" "${properties[@]/#/--property=}" -- "${UNIT_ARGV[@]}" &&
       # With a socket, systemd-run starts only the socket.
       if [[ -n $listen ]]; then sd start "$(systemd_unit "$name")"; fi
   } >>"$(unit_log "$name")" 2>&1 9>&-
+}
+
+# systemd_pause NAME: restarts the unit as far as backoff.sh, which waits. The home may have an older backoff.sh.
+systemd_pause() {
+  install_file "$QUEENCELL_ROOT/tools/lib/backoff.sh" "$QUEENCELL_HOME/lib/backoff.sh"
+  rm -f -- "$QUEENCELL_HOME/run/$1.backoff"
+  sd restart --no-block "$(systemd_unit "$1")" 2>/dev/null && wait_until "$(stop_deadline_ms)" unit_paused "$1"
+}
+
+# systemd_resume NAME: a transient unit can't be defined anew while it is loaded, so a drop-in gives it the
+# new command. The drop-in lies beside the unit's file, and systemd removes both together.
+systemd_resume() {
+  local file word command=''
+  file=$(systemd_property "$1" FragmentPath)
+  for word in "${UNIT_ARGV[@]}"; do
+    word=${word//\\/\\\\} word=${word//\"/\\\"} word=${word//%/%%}
+    command+=" \"${word//\$/\$\$}\""
+  done
+  [[ $file == /* ]] && mkdir -p -- "$file.d" &&
+    printf '[Service]\nExecStart=\nExecStart=%s\n' "${command# }" | write_file "$file.d/command.conf" 0644 &&
+    sd daemon-reload && sd reset-failed "$(systemd_unit "$1")" &&
+    rm -f -- "$(pause_mark "$1")" && sd start "$(systemd_unit "$1")"
 }
 
 # systemd_listen_stream: the held port as a socket unit takes it; nothing for none, or for a host's name.
@@ -166,7 +197,7 @@ systemd_stop() {
     if wait_until $((${one#*:} * 1000)) unit_stopped "$1"; then break; fi
   done
   sd reset-failed "$(systemd_unit "$1")" 2>/dev/null || true
-  rm -f -- "$(systemd_environment_file "$1")"
+  rm -f -- "$(systemd_environment_file "$1")" "$(pause_mark "$1")"
 }
 
 # systemd_is_others NAME: whether another home has started the unit; on the same ports it has the same name.

@@ -10,6 +10,8 @@
 # failures in a row there were, and at which second since boot the unit was last let go; whoever
 # starts a unit anew removes it. RUN-DIR/NAME.wait tells how long the wait is while it lasts. Empties
 # RUN-DIR/NAME.tmp. Always ends well: a unit is never kept down by this.
+#
+# It also waits while RUN-DIR/NAME.paused exists. The unit's socket stays open meanwhile, and no client starts the unit.
 set -uo pipefail
 
 BACKOFF_FIRST_MS=200
@@ -42,6 +44,7 @@ if read -r failures let_go_s 2>/dev/null <"$file" && [[ $failures =~ ^[0-9]{1,6}
   fi
 fi
 rm -f -- "$wait_file"
+while [[ -e $1/$2.paused ]]; do sleep 0.05; done
 # A killed service leaves its unpacked native libraries behind.
 rm -rf -- "$1/$2.tmp"/*
 printf '%d %d\n' "$failures" "$(uptime_s)" >"$file"

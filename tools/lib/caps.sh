@@ -54,7 +54,8 @@ default_mem() {
 # offer_cap: has systemd take the cap where it can and may; else `cell.jar prepare` tries control groups.
 offer_cap() {
   QUEENCELL_CAP='' CAP_WHY='' QUEENCELL_CGROUP=''
-  if [[ $QUEENCELL_CAP_WANTED == @(auto|systemd) ]]; then
+  # A supervisor that holds the tenants' port can't hand it to systemd.
+  if [[ $QUEENCELL_CAP_WANTED == @(auto|systemd) && ${PORT_HELD:-}/${BACKEND:-} != 1/supervised ]]; then
     if systemd_usable; then
       QUEENCELL_CAP=systemd
       systemd_apply_caps

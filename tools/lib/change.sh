@@ -1,15 +1,22 @@
 # `vm-cell.sh up` on a cell that is up: changes only what differs, and says what.
+#
+# Whatever must restart, the proxy ends first and starts last, and its port stays open. So no request meets a
+# service that is away: clients wait in the kernel's accept queue. Two proxies never run at once, since the usage
+# spool and the remembered directory have one owner.
+
+declare -gA DATABASE_USER=([pg]=broker [statepg]=state)
 
 change_running_cell() {
   local changed=''
   refuse_what_needs_a_restart
+  adopt_applied_settings
+  if [[ -n $(newer_jars) ]]; then
+    change_release
+    return
+  fi
   start_what_is_down
   change_caps
-  change_enforcement
-  if [[ -n $(newer_jars) ]]; then
-    note "the jars of $(newer_jars)were built since this cell came up; to run them: down, then up"
-  fi
-  note_changed_settings
+  change_settings
   if [[ -z $changed ]]; then say "the cell in $QUEENCELL_HOME is up already; nothing differs"; fi
 }
 
@@ -43,20 +50,20 @@ same_pg() (
   [[ $(pg_get "$1" MODE) == "${mode:-embedded}" && $(pg_get "$1" JDBC_URL) == "$url" ]]
 )
 
-# note_changed_settings: files that the owner of the home wrote since the cell came up.
-note_changed_settings() {
+# adopt_applied_settings: an older release kept no copy. A file from before its `up` is in force.
+adopt_applied_settings() {
   local name
   for name in $(cell_units); do
-    if [[ $QUEENCELL_HOME/conf/$name.local.env -nt $QUEENCELL_HOME/up ]]; then
-      note "conf/$name.local.env was written since this cell came up; to have it in force: down, then up"
-    fi
+    if [[ ! -e $(applied_settings "$name") && ! $(own_settings "$name") -nt $QUEENCELL_HOME/up ]]; then keep_applied_settings "$name"; fi
   done
 }
+
+has_new_settings() { [[ ! -e $(applied_settings "$1") || $(own_settings_text "$1" | cksum) != "$(cksum <"$(applied_settings "$1")")" ]]; }
 
 start_what_is_down() {
   local name
   for name in $(cell_units); do
-    if ! unit_stopped "$name"; then continue; fi
+    if ! unit_stopped "$name" && ! unit_paused "$name"; then continue; fi
     refuse_during_point
     step "start queencell-$name, which was down" start_all "$name"
     changed=1
@@ -78,16 +85,63 @@ change_caps() {
   fi
 }
 
-change_enforcement() {
-  if [[ -z $OPT_ENFORCE || $OPT_ENFORCE == "$QUEENCELL_ENFORCE" ]]; then return 0; fi
+# change_settings: restarts the units with new settings, and those that need them.
+change_settings() {
+  local name why='' wanted=' ' names
+  for name in $(cell_units); do
+    if has_new_settings "$name"; then why+="${why:+, }conf/$name.local.env" wanted+="$name ${DATABASE_USER[$name]:-} "; fi
+  done
+  if is_change "$OPT_ENFORCE" "$QUEENCELL_ENFORCE"; then why+="${why:+, }--enforce $OPT_ENFORCE" QUEENCELL_ENFORCE=$OPT_ENFORCE; fi
+  if [[ -z $why ]]; then return 0; fi
   refuse_during_point
-  QUEENCELL_ENFORCE=$OPT_ENFORCE
-  step "restart queencell-proxy with --enforce $OPT_ENFORCE" restart_unit proxy
+  for name in $(cell_units); do
+    if [[ $name == proxy || $wanted == *" $name "* ]]; then RESTARTED_UNITS+=("$name"); fi
+  done
+  printf -v names ', queencell-%s' "${RESTARTED_UNITS[@]}"
+  step "restart ${names#, } with $why" restart_units
   write_cell_env
-  changed=1
+  RESTARTED_UNITS=() STARTED_UNITS=() changed=1
 }
 
-restart_unit() {
-  stop_unit "$1"
-  start_all "$1"
+# change_release: as `down` and `up`, but for the tenants' port. begin_upgrade stops the cell once nothing is refused.
+change_release() {
+  refuse_during_point
+  say "the jars of $(newer_jars)differ from those that run"
+  PGSS=$QUEENCELL_PGSS take_settings
+  bring_up stop_for_release
+}
+
+stop_for_release() {
+  mapfile -t RESTARTED_UNITS < <(cell_units)
+  step 'stop the former release' stop_restarted_units
+}
+
+# stop_restarted_units: sets PORT_HELD when the tenants' port stays open.
+stop_restarted_units() {
+  local i address
+  address=$(held_address) PORT_HELD=''
+  if [[ -n $address && $address == "$(AS_BEFORE=1 held_address)" ]] && pause_unit proxy; then
+    PORT_HELD=1 STEP_NOTE="the tenants' port stays open"
+  else
+    STEP_NOTE="the tenants' port could not stay open"
+    stop_unit proxy
+  fi
+  for ((i = ${#RESTARTED_UNITS[@]} - 2; i >= 0; i--)); do stop_unit "${RESTARTED_UNITS[i]}"; done
+}
+
+restart_units() {
+  local name
+  stop_restarted_units
+  for name in "${RESTARTED_UNITS[@]}"; do start_all "$name"; done
+}
+
+# undo_restart: a mistake in a setting leaves the cell running as before.
+undo_restart() {
+  STARTED_UNITS=()
+  if (load_cell_env && AS_BEFORE=1 restart_units); then
+    note 'the cell runs with its former settings'
+  elif unit_paused proxy; then
+    # Nobody would answer those who wait.
+    stop_unit proxy
+  fi
 }

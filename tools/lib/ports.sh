@@ -34,6 +34,7 @@ port_owner() {
 need_free_ports() {
   local name port owner taken=''
   for name in "${PORT_NAMES[@]}"; do
+    if [[ $name == PROXY && -n ${PORT_HELD:-} ]]; then continue; fi
     port=QUEENCELL_PORT_$name port=${!port}
     if [[ $(pg_get "$name" MODE) != external ]] && port_taken "$port"; then
       owner=$(port_owner "$port")

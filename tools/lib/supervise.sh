@@ -8,7 +8,7 @@
 # STOP-STEPS is what to do on SIGTERM: `SIGNAL:SECONDS` pairs, each signal sent when the one before
 # has not ended the process in its time ("INT:20 QUIT:5 KILL:5"). In RUN-DIR it keeps, per process:
 #
-#   NAME.supervisor   its own pid and that process's start time (in clock ticks since boot)
+#   NAME.supervisor   its own pid, that process's start time (in clock ticks since boot), and the word `pauses`
 #   NAME.pid          the process's pid; gone while there is none
 #   NAME.started      pid, start time in ticks and wall-clock second of the running process
 #   NAME.restarts     how often it was started again
@@ -18,6 +18,10 @@
 #
 # A status of 0 is a wish to end, as for systemd's Restart=on-failure; any other status is a failure.
 # The process gets the supervisor's standard input. A listening socket there stays open between starts.
+#
+# The socket can also outlive this script. While the file NAME.paused exists, no process is started, and SIGTERM
+# ends only the process. The supervisor then writes its pid into that file, waits for the script NAME.next, and
+# becomes that script.
 set -uo pipefail
 
 BACKOFF_FIRST_MS=200
@@ -87,11 +91,11 @@ await_child() {
 }
 
 restarts=0 backoff_ms=$BACKOFF_FIRST_MS
-record supervisor "$$ $(start_ticks $$)"
+record supervisor "$$ $(start_ticks $$) pauses"
 record restarts 0
 rm -f -- "$run_dir/$name".{exit,wait}
 
-until $stopping; do
+until $stopping || [[ -e $run_dir/$name.paused ]]; do
   # A killed service leaves its unpacked native libraries behind.
   rm -rf -- "$run_dir/$name.tmp"/*
   began_s=$EPOCHSECONDS
@@ -112,4 +116,13 @@ until $stopping; do
   backoff_ms=$((backoff_ms * 2 > BACKOFF_MAX_MS ? BACKOFF_MAX_MS : backoff_ms * 2))
   if ! $stopping; then record restarts "$((++restarts))"; fi
 done
+
+if [[ -e $run_dir/$name.paused ]]; then
+  stopping=false
+  record paused "$$"
+  until $stopping; do
+    if [[ -e $run_dir/$name.next ]]; then exec bash -- "$run_dir/$name.next"; fi
+    pause_ms 50
+  done
+fi
 rm -f -- "$run_dir/$name.supervisor"

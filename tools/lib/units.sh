@@ -44,13 +44,24 @@ build_unit() {
   esac
 }
 
+# own_settings NAME: the file that the owner of the home wrote. applied_settings NAME: a private copy of it as the
+# unit last started well with; empty when there was no such file.
+own_settings() { printf '%s/conf/%s.local.env' "$QUEENCELL_HOME" "$1"; }
+applied_settings() { printf '%s/conf/%s.unit.applied' "$QUEENCELL_HOME" "$1"; }
+
+own_settings_text() { if [[ -e $(own_settings "$1") ]]; then cat -- "$(own_settings "$1")"; fi; }
+keep_applied_settings() { own_settings_text "$1" | write_file "$(applied_settings "$1")" 0600; }
+
 # add_settings NAME: what the plan gives the unit, and what the owner of the home wrote, which wins over all
 # else. For a PostgreSQL server names in small letters are its own settings. A service is told where
-# each came from, so that it can name the line of one that it does not know.
+# each came from, so that it can name the line of one that it does not know. With AS_BEFORE set, the
+# applied settings take the place of the owner's file.
 add_settings() {
-  local file i lines=''
+  local file own i lines=''
+  own=$(own_settings "$1")
+  if [[ -n ${AS_BEFORE:-} && -e $(applied_settings "$1") ]]; then own=$(applied_settings "$1"); fi
   rm -f -- "$(pg_settings_file "$1")"
-  for file in "$QUEENCELL_HOME/conf/$1.plan.env" "$QUEENCELL_HOME/conf/$1.local.env"; do
+  for file in "$QUEENCELL_HOME/conf/$1.plan.env" "$own"; do
     if [[ ! -e $file ]]; then continue; fi
     read_settings "$file"
     for i in "${!SETTING_NAMES[@]}"; do
@@ -174,6 +185,23 @@ choose_held_port() {
   if [[ -z $UNIT_HELD_HOST || ! $UNIT_HELD_PORT =~ ^[1-9][0-9]{3,4}$ ]] || ((UNIT_HELD_PORT < 1024 || UNIT_HELD_PORT > 65535)); then UNIT_HELD_PORT=''; fi
 }
 
+held_address() (
+  build_unit proxy
+  add_settings proxy
+  choose_held_port proxy
+  printf '%s' "${UNIT_HELD_PORT:+$UNIT_HELD_HOST:$UNIT_HELD_PORT}"
+)
+
+pause_mark() { printf '%s/run/%s.paused' "$QUEENCELL_HOME" "$1"; }
+unit_paused() { [[ -e $(pause_mark "$1") && $("${BACKEND}_state" "$1") == restarting ]]; }
+
+# pause_unit NAME: ends its process, and leaves its socket open until start_unit or stop_unit. Fails where it can't.
+pause_unit() {
+  if unit_paused "$1"; then return 0; fi
+  build_unit "$1"
+  ! unit_stopped "$1" && rm -f -- "$(pause_mark "$1")" && as_account touch -- "$(pause_mark "$1")" && "${BACKEND}_pause" "$1"
+}
+
 # start_unit NAME: hands it to the backend. The one place where a process of the cell begins.
 start_unit() {
   local log
@@ -222,7 +250,10 @@ of_units() { "$1" "$2" $(cell_units); }
 start_all() {
   local name
   for name in "$@"; do start_unit "$name"; done
-  for name in "$@"; do await_unit "$name"; done
+  for name in "$@"; do
+    await_unit "$name"
+    if [[ -z ${AS_BEFORE:-} ]]; then keep_applied_settings "$name"; fi
+  done
 }
 
 # await_warm_up: broker and proxy serve while they warm up, so one that takes too long fails nothing.
@@ -232,6 +263,13 @@ is_warm() {
   http GET "$QUEENCELL_PORT_PROXY_ADMIN" /healthz
   if [[ $HTTP_BODY != *'"warming"'* ]]; then http GET "$(endpoint "$QUEENCELL_BROKER_URL")" /live; fi
   [[ $HTTP_BODY != *'"warming"'* ]]
+}
+
+# stop_deadline_ms: the time of all of UNIT_STOP_STEPS.
+stop_deadline_ms() {
+  local one deadline_ms=1000
+  for one in $UNIT_STOP_STEPS; do deadline_ms=$((deadline_ms + ${one#*:} * 1000)); done
+  printf '%d' "$deadline_ms"
 }
 
 stop_unit() {

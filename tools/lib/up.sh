@@ -1,4 +1,4 @@
-# `vm-cell.sh up`: from nothing to a running cell, or from a running cell to one with other caps.
+# `vm-cell.sh up`: from nothing to a running cell, or from a running cell to one with other caps, settings or jars.
 # Reads vm-cell.sh's OPT_… variables (empty: not given).
 
 OPERATOR_EMAIL=operator@localhost
@@ -33,7 +33,7 @@ ensure_up() {
   # A new one below a link is known by its own path only once it is there.
   resolve_home "$QUEENCELL_HOME"
   lock_home
-  STARTED_UNITS=() TRAINED_PIDS=() FRESH='' PREPARE_PID=''
+  STARTED_UNITS=() RESTARTED_UNITS=() PORT_HELD='' TRAINED_PIDS=() FRESH='' PREPARE_PID=''
   load_cell_env || true
   exec {UP_STDERR}>&2
   trap 'exit 130' INT TERM HUP
@@ -134,12 +134,14 @@ take_settings() {
   QUEENCELL_ADMIN_TOKEN_FILE=$(secret_file admin-token)
 }
 
+# bring_up [STOP]: STOP is the function that stops a cell that is up.
+# shellcheck disable=SC2120 # change.sh passes it
 bring_up() {
   if [[ -n ${OPT_RESTORE:-} ]]; then mark_unfinished_restore; fi
   check_network
   # An interrupted rollback has emptied a data folder, and begin_upgrade says so.
   if [[ ! -e $(way_back)/restoring ]]; then refuse_missing_data; fi
-  begin_upgrade
+  begin_upgrade "$@"
   mark_unfinished_up
   FRESH=1
   # Each start of a service empties its own temporary folder; a home may also have one that all shared.
@@ -177,7 +179,11 @@ bring_up() {
     end_restore
   fi
   if [[ $QUEENCELL_PGSS == 1 ]]; then step 'add pg_stat_statements' create_pgss; fi
-  if aot_wanted; then step 'train the JVMs for fast starts, once per build' train_aot; fi
+  if aot_wanted && [[ -n $PORT_HELD ]]; then
+    note 'training the JVMs for fast starts would keep the tenants waiting; the next up after a down does it'
+  elif aot_wanted; then
+    step 'train the JVMs for fast starts, once per build' train_aot
+  fi
   step 'start queencell-state and queencell-broker' start_all state broker
   step 'register the cell' register_cell
   step 'make the operator'\''s account' make_operator
@@ -268,7 +274,7 @@ make_operator() {
 }
 
 # Runs at every exit from `up`: what a failed one started is stopped again, so that nothing is left
-# half up. A cell that was up before loses only what this call added.
+# half up. A cell that was up before loses only what this call added, unless its jars were replaced.
 undo_failed_up() {
   local status=$? i IFS=$' \t\n'
   # A signal may have come inside of a command that had its own IFS and its errors put away.
@@ -282,6 +288,8 @@ undo_failed_up() {
   SAY_STEP=''
   break_off_training
   if [[ -n $PREPARE_PID ]]; then wait_until "$UNIT_READY_DEADLINE_MS" is_gone "$PREPARE_PID"; fi
+  if [[ -z $FRESH ]] && ((${#RESTARTED_UNITS[@]} > 0)); then undo_restart; fi
+  if [[ -n $FRESH && -n $PORT_HELD ]]; then stop_unit proxy; fi
   for ((i = ${#STARTED_UNITS[@]} - 1; i >= 0; i--)); do stop_unit "${STARTED_UNITS[i]}"; done
   if [[ -n $FRESH && -e $QUEENCELL_HOME/up ]]; then
     remove_cap

@@ -9,9 +9,17 @@ WAY_BACK_FOLDERS=(pg statepg run spool)
 way_back() { printf '%s/before-upgrade' "$QUEENCELL_HOME"; }
 way_back_time() { date -u -r "$(way_back)/made" '+%F %T UTC'; }
 
-# begin_upgrade: before anything in the home changes.
+# begin_upgrade [STOP]: before anything in the home changes. A cell that is up is stopped by STOP, after all refusals.
 begin_upgrade() {
-  local changes
+  local changes='' size=0
+  local -a folders=()
+  check_upgrade
+  "$@"
+  if [[ -n $changes && -z ${OPT_NO_WAY_BACK:-} ]]; then step 'keep a way back' keep_way_back; fi
+}
+
+# check_upgrade: sets begin_upgrade's `changes` to the migrations that the new jars bring.
+check_upgrade() {
   if [[ -e $(way_back)/restoring ]]; then die "a rollback was interrupted; finish it with: $(cell_command rollback)"; fi
   # With the former jars still in place, the former release may have stored more since the copy.
   if same_file {"$(way_back)","$QUEENCELL_HOME/lib"}/broker.jar && same_file {"$(way_back)","$QUEENCELL_HOME/lib"}/state-db.jar; then
@@ -26,20 +34,15 @@ begin_upgrade() {
   if [[ -z $changes ]]; then return 0; fi
   say "$changes"
   note_external_data 'no copy is made of a database that somebody else runs: its own backup is the way back'
-  if [[ -z ${OPT_NO_WAY_BACK:-} ]]; then step 'keep a way back' keep_way_back; fi
+  if [[ -z ${OPT_NO_WAY_BACK:-} && ! -d $(way_back) ]]; then measure_way_back; fi
 }
 
 note_external_data() { if [[ ${QUEENCELL_PG_MODE:-}/${QUEENCELL_STATEPG_MODE:-} == *external* ]]; then note "$1"; fi; }
 
-keep_way_back() {
-  local draft one size free
-  local -a folders=()
-  if [[ -d $(way_back) ]]; then
-    STEP_NOTE="the copy of $(way_back_time) stays"
-    return 0
-  fi
-  draft=$(way_back).draft
-  rm -rf -- "$draft"
+# measure_way_back: sets begin_upgrade's `folders` and `size`, and refuses a copy that can't be made.
+measure_way_back() {
+  local one free
+  rm -rf -- "$(way_back).draft"
   for one in "${WAY_BACK_FOLDERS[@]/#/"$QUEENCELL_HOME"/}"; do
     if [[ -L $one/pg_wal ]]; then die "$one/pg_wal is a link, which a copy would not follow; make a backup, and upgrade with --no-way-back"; fi
     if [[ -d $one ]]; then folders+=("$one/"); fi
@@ -48,6 +51,15 @@ keep_way_back() {
   if ((free < size + DISK_FREE_MIN_MB)); then
     die "the copy and the cell need $((size + DISK_FREE_MIN_MB)) MiB, and $free MiB are free; make room, or upgrade with --no-way-back"
   fi
+}
+
+keep_way_back() {
+  local draft
+  if [[ -d $(way_back) ]]; then
+    STEP_NOTE="the copy of $(way_back_time) stays"
+    return 0
+  fi
+  draft=$(way_back).draft
   tell_progress size_text "$draft" "$size"
   mkdir -m 0700 -- "$draft"
   cp -a --reflink=auto -- "${folders[@]}" "$QUEENCELL_HOME/cell.env" "$draft/"

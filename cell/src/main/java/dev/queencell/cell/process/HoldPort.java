@@ -2,6 +2,7 @@ package dev.queencell.cell.process;
 
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -31,15 +32,25 @@ public final class HoldPort {
   private static final Path DESCRIPTORS = Path.of("/proc/self/fd");
   private static final int F_SETFD = 2;
   private static final int FD_CLOEXEC = 1;
+  private static final long SYS_PIDFD_OPEN = 434;
+  private static final long SYS_PIDFD_GETFD = 438;
 
   private HoldPort() {}
 
-  /** Takes a host, a port, and the command with its arguments. */
+  /**
+   * Takes a host and a port, or {@code --from} and a process whose standard input is the socket;
+   * then the command with its arguments.
+   */
   @SuppressWarnings("SystemOut")
   public static void main(String[] arguments) throws Throwable {
     var command = List.of(arguments).subList(2, arguments.length);
     try (var socket = ServerSocketChannel.open()) {
-      listen(socket, arguments[0], Integer.parseInt(arguments[1]));
+      if (!arguments[0].equals("--from")) {
+        listen(socket, arguments[0], Integer.parseInt(arguments[1]));
+      } else if (!copyStandardInput(Long.parseLong(arguments[1]))) {
+        System.err.println("the kernel refuses to copy the socket of process " + arguments[1]);
+        System.exit(1);
+      }
       exec(command);
     }
     System.err.println("can't run " + command.getFirst());
@@ -66,6 +77,18 @@ public final class HoldPort {
         }
       }
     }
+  }
+
+  /** Needs Linux 5.6, and the right to trace that process. */
+  private static boolean copyStandardInput(long pid) throws Throwable {
+    var syscall =
+        function(
+            "syscall",
+            List.of(JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG),
+            Linker.Option.firstVariadicArg(1));
+    long process = (int) syscall.invokeExact(SYS_PIDFD_OPEN, pid, 0L, 0L);
+    int copy = (int) syscall.invokeExact(SYS_PIDFD_GETFD, process, 0L, 0L);
+    return copy >= 0 && (int) function("dup2", List.of(JAVA_INT, JAVA_INT)).invoke(copy, 0) == 0;
   }
 
   /** Returns only if the command can't be run. */
