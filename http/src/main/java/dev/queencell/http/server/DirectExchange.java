@@ -11,7 +11,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.eclipse.jetty.http.HttpFields;
-import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.util.BufferUtil;
 import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.thread.Invocable.InvocationType;
@@ -306,13 +305,6 @@ final class DirectExchange extends HttpExchange {
       isOver = true;
       reader = null;
       connection.endExchange(answer.closesConnection());
-      // With unread bytes, a close would reset the connection and could take the answer with it.
-      if (isSurplus()
-          && HttpStatus.isClientError(answer.status)
-          && bodyBytesLeft == 0
-          && connection.input.isEmpty()) {
-        connection.close();
-      }
       if (onOver != null) {
         onOver.run();
       }

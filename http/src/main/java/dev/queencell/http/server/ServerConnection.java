@@ -58,9 +58,6 @@ final class ServerConnection extends AbstractConnection {
   /** See {@link HttpExchange#remember}. */
   volatile Object remembered;
 
-  /** See {@link HttpExchange#isSurplus}. */
-  volatile boolean isSurplus;
-
   private final ClientEndPoint socket;
   private final Dispatcher dispatcher;
   private final HttpConfiguration http;
