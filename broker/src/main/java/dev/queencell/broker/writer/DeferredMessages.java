@@ -47,6 +47,10 @@ final class DeferredMessages {
   private final OpenCommit commit;
   private final ColdReader reader;
   private final Roaring64NavigableMap offsets = new Roaring64NavigableMap(false, false);
+
+  /** The messages that are {@link OpenMessage#alone}, which no row says. */
+  private final Roaring64NavigableMap alone = new Roaring64NavigableMap(false, false);
+
   private final List<Read> reads = new ArrayList<>(0);
   private int count;
   private long bytes;
@@ -90,7 +94,7 @@ final class DeferredMessages {
   /** What the cursor does for its deferred messages. */
   interface Owner {
     /** Takes a row into memory. */
-    void keep(OpenRow row, long nowMicros);
+    OpenMessage keep(OpenRow row, long nowMicros);
 
     /** Counts stored bytes towards the tenant's bound; fewer for a negative number. */
     void chargeDeferred(long moreBytes);
@@ -152,7 +156,10 @@ final class DeferredMessages {
   }
 
   /** Takes on a row that is stored, or that the open commit stores. */
-  void add(OpenRow row) {
+  void add(OpenRow row, boolean comesAlone) {
+    if (comesAlone) {
+      alone.addLong(row.offset());
+    }
     offsets.addLong(row.offset());
     if (++additions % 4_096 == 0) {
       offsets.runOptimize();
@@ -181,6 +188,7 @@ final class DeferredMessages {
 
   private void remove(OpenRow row) {
     offsets.removeLong(row.offset());
+    alone.removeLong(row.offset());
     charge(-row.copyBytes() - ROW_OVERHEAD_BYTES);
     dueCount -= Place.of(row).compareTo(counted) <= 0 ? 1 : 0;
     outdated |= row.offset() == first(row).offset();
@@ -198,6 +206,7 @@ final class DeferredMessages {
   /** Forgets all messages, and writes nothing. */
   void clear() {
     offsets.clear();
+    alone.clear();
     charge(-bytes);
     count = 0;
     dueCount = 0;
@@ -230,6 +239,7 @@ final class DeferredMessages {
     var closed = offsetsAt(countBelow(offset + 1), count);
     for (long each : closed) {
       offsets.removeLong(each);
+      alone.removeLong(each);
       if (hasRow.test(each)) {
         deleteRow(each);
       }
@@ -271,8 +281,9 @@ final class DeferredMessages {
   }
 
   private void load(OpenRow row) {
+    boolean comesAlone = alone.contains(row.offset());
     remove(row);
-    owner.keep(row, commit.createdAtMicros());
+    owner.keep(row, commit.createdAtMicros()).alone = comesAlone;
   }
 
   /** Reads the rows of those offsets that are still deferred when the read ends. */

@@ -200,7 +200,7 @@ public record GroupCalls(WriterCalls calls) {
         .map(
             found -> {
               var cursor = group == null ? null : found.cursor(group);
-              long passed = cursor == null ? -1 : cursor.passed();
+              long passed = cursor == null ? -1 : cursor.passedByPops();
               return new Ends(queue.id, found.id, found.firstOffset, found.nextOffset, passed);
             })
         .toList();

@@ -170,6 +170,11 @@ abstract class GroupCursor {
   /** The offset up to which every message is completed or open. */
   abstract long passed();
 
+  /** The same without the delayed messages that no pop has come upon yet. */
+  long passedByPops() {
+    return passed();
+  }
+
   /** Moves {@link #passed} on; the messages between that are not open count as completed. */
   abstract void pass(long last);
 

@@ -239,6 +239,9 @@ final class MessageAcks implements Acks {
       return null;
     }
     long found = offset < 0 ? lookup.resolve(key, cursor.passed(), true) : offset;
+    if (found >= 0 && cursor.isDeferred(found)) {
+      return Verdict.NOT_HELD;
+    }
     if (found == AckRules.BELOW_CURSOR || (found >= 0 && found <= cursor.passed())) {
       return status(index) == AckStatus.COMPLETED ? Verdict.DONE_BEFORE : Verdict.TOO_LATE;
     }

@@ -47,7 +47,7 @@ abstract sealed class MessageCursor extends GroupCursor
    */
   boolean overdue;
 
-  /** No waiting message is deferred before this time, since the budget has refused one. */
+  /** No waiting message is deferred before this time, after a refusal or a load. */
   long defersFromMicros;
 
   /** Null while no message is deferred. */
@@ -55,6 +55,9 @@ abstract sealed class MessageCursor extends GroupCursor
 
   /** Null until the queue has had a message with a delay. */
   private LookAhead lookAhead;
+
+  /** Where the cursor stood before its {@link LookAhead} moved it; else the largest number. */
+  private long beforeLookAhead = Long.MAX_VALUE;
 
   private long handedOut = -1;
   private List<OpenMessage> unwritten = List.of();
@@ -87,6 +90,7 @@ abstract sealed class MessageCursor extends GroupCursor
   @Override
   void pass(long last) {
     handedOut = last;
+    beforeLookAhead = Long.MAX_VALUE;
     advance();
   }
 
@@ -281,7 +285,14 @@ abstract sealed class MessageCursor extends GroupCursor
   public void passDeferred(OpenMessage message, Segment alone) {
     addDeferred(message, alone);
     headDueMicros = 0;
+    long before = passedByPops();
     pass(message.offset);
+    beforeLookAhead = before;
+  }
+
+  @Override
+  long passedByPops() {
+    return Math.min(beforeLookAhead, passed());
   }
 
   @Override
@@ -303,7 +314,7 @@ abstract sealed class MessageCursor extends GroupCursor
   private void storeDeferred(OpenMessage message) {
     message.deferred = true;
     changed(message);
-    deferred().add(message.toRow(this));
+    deferred().add(message.toRow(this), message.alone);
   }
 
   /** Gives the row of a message in memory a copy, so that the message's segment may go. */
@@ -561,6 +572,7 @@ abstract sealed class MessageCursor extends GroupCursor
       deferred.closeAbove(keepsNone ? -1 : handedOut, offset -> !closeUnwritten(offset));
     }
     committed = Math.min(committed, handedOut);
+    beforeLookAhead = Long.MAX_VALUE;
     lookAnew();
   }
 
@@ -630,6 +642,7 @@ abstract sealed class MessageCursor extends GroupCursor
   /** Whether the bound of open messages holds messages back, also between two tries. */
   private boolean lacksRoom() {
     return starved
+        || (headDueMicros != 0 && defers() && delivery.budget.isFull(group))
         || (group.terms != null
             && undelivered() + dueDeferredCount() > 0
             && delivery.budget.room(group, group.terms) == 0);
@@ -677,7 +690,7 @@ abstract sealed class MessageCursor extends GroupCursor
 
   void load(OpenRow row, long nowMicros) {
     if (row.deferred()) {
-      deferred().add(row);
+      deferred().add(row, false);
     } else {
       keep(row, nowMicros);
     }
@@ -685,7 +698,7 @@ abstract sealed class MessageCursor extends GroupCursor
 
   /** Takes a row into memory; its deadline is capped, in case the wall clock has gone back. */
   @Override
-  public void keep(OpenRow row, long nowMicros) {
+  public OpenMessage keep(OpenRow row, long nowMicros) {
     var message = new OpenMessage(row);
     if (message.state == State.LEASED) {
       long latest = nowMicros + Limits.LEASE_SECONDS_MAX * MICROS;
@@ -693,8 +706,12 @@ abstract sealed class MessageCursor extends GroupCursor
     } else if (message.dueMicros <= nowMicros || message.leaseId != null) {
       // An unleased row that still has a lease id was written when that lease expired.
       message.state = State.VISIBLE;
+    } else if (row.deferred()) {
+      // A transaction needs all of its messages in memory at once.
+      defersFromMicros = nowMicros + DeferredMessages.WAIT_MICROS_MIN;
     }
     keep(message);
+    return message;
   }
 
   void load(RateRow row, long nowMicros) {

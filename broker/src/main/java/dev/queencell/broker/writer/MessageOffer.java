@@ -204,8 +204,16 @@ final class MessageOffer implements PopClaims.Offer {
             ? LOAD_AHEAD_MESSAGES
             : 0;
     int messages = Math.min(autoAck ? left : Math.min(left, room), READ_AHEAD_MESSAGES) + ahead;
+    delivery.budget.loading(cursor, messages);
     cursor.beginFetch();
-    cursor.deferred().loadDue(messages, () -> delivery.fetched(cursor));
+    cursor
+        .deferred()
+        .loadDue(
+            messages,
+            () -> {
+              delivery.budget.loading(cursor, -messages);
+              delivery.fetched(cursor);
+            });
     return End.READING;
   }
 

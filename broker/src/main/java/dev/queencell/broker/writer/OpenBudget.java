@@ -74,6 +74,9 @@ final class OpenBudget {
     /** Those of the open messages that wait for their time. */
     int waiting;
 
+    /** Deferred messages that are being read into memory. */
+    int loading;
+
     long deferredBytes;
 
     /** Null before the first deferral. */
@@ -109,7 +112,7 @@ final class OpenBudget {
   /** How many more messages a group may open. */
   int room(Group group, MessageTerms terms) {
     var account = accounts.get(group.queue.key.tenant());
-    int held = account == null ? 0 : account.open;
+    int held = account == null ? 0 : account.open + account.loading;
     long ofPlan = (long) terms.openMax() - held + (account == null ? 0 : account.waiting);
     int ofGroup = Limits.OPEN_MESSAGES_MAX - group.openMessages;
     long ofTenant = Math.min(ofPlan, share(capacity, total, held));
@@ -123,17 +126,13 @@ final class OpenBudget {
 
   /** Whether a group may defer a message of some bytes; {@code NOW} charges the pace. */
   Deferral defers(Group group, int bytes) {
-    var tenant = group.queue.key.tenant();
-    var account = accounts.get(tenant);
-    long bytesMax =
-        group.terms == null ? DEFERRED_BYTES_WITHOUT_TERMS : group.terms.deferredBytesMax();
-    if ((account == null ? 0 : account.deferredBytes) >= bytesMax || lacksDisk.test(tenant)) {
+    if (isFull(group)) {
       return Deferral.NO;
     }
     if (delivery.nowMicros() < group.defersFromMicros) {
       return Deferral.LATER;
     }
-    account = accounts.computeIfAbsent(tenant, _ -> new Account());
+    var account = accounts.computeIfAbsent(group.queue.key.tenant(), _ -> new Account());
     long now = delivery.clock.nanoTime();
     if (account.deferrals == null) {
       account.deferrals = new Pace(DEFERRAL_BYTES_PER_SECOND, DEFERRAL_BURST_BYTES, now);
@@ -143,6 +142,22 @@ final class OpenBudget {
     }
     account.deferrals.take((long) bytes + DeferredMessages.ROW_OVERHEAD_BYTES, now);
     return Deferral.NOW;
+  }
+
+  /** Whether the quota of a group's tenant, or the disk, takes no more deferred messages. */
+  boolean isFull(Group group) {
+    var tenant = group.queue.key.tenant();
+    var account = accounts.get(tenant);
+    long bytesMax =
+        group.terms == null ? DEFERRED_BYTES_WITHOUT_TERMS : group.terms.deferredBytesMax();
+    return (account == null ? 0 : account.deferredBytes) >= bytesMax || lacksDisk.test(tenant);
+  }
+
+  /** Keeps room for deferred messages that are being read; a negative number gives it back. */
+  void loading(MessageCursor cursor, int more) {
+    var account = account(cursor);
+    account.loading += more;
+    forgetIfEmpty(cursor, account);
   }
 
   /** Counts stored bytes of deferred messages; fewer for a negative number. */
@@ -188,7 +203,10 @@ final class OpenBudget {
   }
 
   private void forgetIfEmpty(MessageCursor cursor, Account account) {
-    if (account.open == 0 && account.deferredBytes == 0 && account.starved.isEmpty()) {
+    if (account.open == 0
+        && account.loading == 0
+        && account.deferredBytes == 0
+        && account.starved.isEmpty()) {
       accounts.remove(cursor.group.queue.key.tenant());
     }
   }

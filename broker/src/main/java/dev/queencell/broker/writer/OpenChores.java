@@ -247,7 +247,9 @@ final class OpenChores {
 
   private void defer(MessageCursor cursor, OpenMessage message, Segment alone) {
     long now = delivery.nowMicros();
-    if (message.state != State.WAITING || !MessageCursor.waitsLong(message, now)) {
+    if (message.state != State.WAITING
+        || cursor.defersFromMicros > now
+        || !MessageCursor.waitsLong(message, now)) {
       return;
     }
     long pauseMicros = cursor.deferralPauseMicros(alone.frames().length);

@@ -122,6 +122,39 @@ class DeferredMessagesTest {
   }
 
   @Test
+  void theJobsOfAFailedBatchComeAgainOneByOne() {
+    queue.push("good", "bad");
+    queue.ack(queue.pop(2), FAILED);
+    assertEquals(0, inMemory());
+    pass(60);
+
+    assertEquals(List.of("good"), texts(queue.pop(2)));
+    assertEquals(List.of("bad"), texts(queue.pop(2)));
+  }
+
+  @Test
+  void aTransactionCompletesJobsInBackoffOfSeveralPartitions() {
+    var acks = new ArrayList<Transactions.Operation>();
+    for (var partition : List.of("a", "b", "c", "d")) {
+      queue.pushTo(partition, 0, "job");
+      var job = queue.pop(1).getFirst();
+      queue.ack(job, FAILED);
+      var item =
+          new AckItem(
+              job.frame().transactionId(),
+              job.handle().partitionId().toString(),
+              COMPLETED,
+              null,
+              null);
+      acks.add(new Transactions.Ack(PopRequest.QUEUE_MODE, item));
+    }
+    new TransactionCalls(simulation.engine().calls())
+        .execute(new Transactions.Request(queue.tenant(), acks, List.of()), List.of());
+
+    assertEquals(0, queue.view().pending());
+  }
+
+  @Test
   void aPopThatTheBoundLeavesEmptyIsToldSo() {
     queue.push("a", "b", "c", "d", "e");
     var request = PopRequest.ofMessages(queue.tenant(), "q", 4, 0, null, Caller.UNKNOWN, FOUR);
