@@ -167,6 +167,11 @@ final class DirectExchange extends HttpExchange {
     }
   }
 
+  /** Whether a piece of the answer waits for the client. */
+  boolean isWriting() {
+    return isWriting;
+  }
+
   void onClosed() {
     if (reader != null) {
       endBody();
@@ -268,6 +273,7 @@ final class DirectExchange extends HttpExchange {
                 .soonest(
                     () -> {
                       isWriting = false;
+                      connection.readOn();
                       selector().addUnwritten(-lentBytes);
                       next.run();
                     });

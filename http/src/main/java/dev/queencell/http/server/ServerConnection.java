@@ -173,9 +173,18 @@ final class ServerConnection extends AbstractConnection {
     }
   }
 
+  /** Watches the client again, after a piece of its answer had to wait. */
+  void readOn() {
+    if (wantsBytes() && getEndPoint().isOpen()) {
+      awaitBytes();
+    }
+  }
+
   private boolean wantsBytes() {
     return !input.hasEnded()
         && state != State.JETTY_READS
+        // Each read would begin the time-out of a stalled answer anew.
+        && !(state == State.DIRECT && exchange.isWriting())
         && (input.hasRoom() || (state == State.HEAD && head.headBytes() == unreadBytes()));
   }
 
