@@ -151,6 +151,9 @@ final class Replica<V> {
     var before = entries.asMap().remove(name);
     if (before != null) {
       listener.changed(name, before.value());
+    } else {
+      // A connection may remember an entry that was evicted.
+      freshness.revise();
     }
   }
 
