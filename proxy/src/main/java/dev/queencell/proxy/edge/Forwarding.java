@@ -294,6 +294,9 @@ final class Forwarding implements AnswerReceiver {
   public void ends() {
     if (answer.isRefusal()) {
       guarded(this::refused);
+    } else if (attempts.mayHaveStored() && answer.status() >= 400 && !answer.isBegun()) {
+      answer = null;
+      guarded(() -> giveUp(Trouble.IN_DOUBT, Refusals.brokerBrokeOff()));
     } else if (crossesClientEnd()) {
       withhold();
     } else {
