@@ -294,7 +294,7 @@ final class Forwarding implements AnswerReceiver {
   public void ends() {
     if (answer.isRefusal()) {
       guarded(this::refused);
-    } else if (attempts.mayHaveStored() && answer.status() >= 400 && !answer.isBegun()) {
+    } else if (answer.isInOnePiece() && answer.status() >= 400 && attempts.mayHaveStored()) {
       answer = null;
       guarded(() -> giveUp(Trouble.IN_DOUBT, Refusals.brokerBrokeOff()));
     } else if (crossesClientEnd()) {
