@@ -53,7 +53,11 @@ public record GroupState(
       long completed,
       boolean consumed,
       Open open,
-      Delivery delivery) {}
+      Delivery delivery,
+      Oldest oldest) {}
+
+  /** The oldest open message of a cursor whose lag follows another message, which is due. */
+  public record Oldest(long offset, Instant dueAt, Delivery delivery) {}
 
   /**
    * The open messages of a cursor. A span has leased messages, and no open ones.

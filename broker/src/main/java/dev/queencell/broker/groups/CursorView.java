@@ -44,6 +44,9 @@ public final class CursorView {
   private final long completed;
   private final GroupState.Delivery delivery;
 
+  /** Null when the next message is the oldest one. */
+  private final GroupState.Oldest oldest;
+
   /** Why a cursor's next message is not completed yet. */
   enum Reason {
     LEASED,
@@ -81,7 +84,11 @@ public final class CursorView {
     completed = cursor.completed();
     consumed = cursor.consumed();
     delivery = cursor.delivery();
-    failure = delivery.failure();
+    oldest = cursor.oldest();
+    failure =
+        delivery.failure() == null && oldest != null
+            ? oldest.delivery().failure()
+            : delivery.failure();
   }
 
   /** Takes the due time from the next message's segment, which knows a message's own delay. */
@@ -162,16 +169,19 @@ public final class CursorView {
     return group.options.delaysMessages() || group.options.delayedProcessing() > 0;
   }
 
+  /** The oldest message that is not completed, also while it waits. */
   Document delivery() {
+    var head = oldest == null ? new GroupState.Oldest(nextOffset, dueAt, delivery) : oldest;
+    var held = head.delivery();
     return Document.of("partition", partition)
-        .put("dueAt", dueAt)
-        .put("leaseExpiresAt", delivery.leaseExpiresAt())
-        .put("attempts", delivery.attempts())
-        .put("failures", delivery.failures())
-        .put("retryAt", delivery.retryAt())
-        .put("offset", nextOffset)
-        .put("workerId", delivery.leaseId())
-        .put("holder", delivery.holder() == null ? null : delivery.holder().shown())
+        .put("dueAt", head.dueAt())
+        .put("leaseExpiresAt", held.leaseExpiresAt())
+        .put("attempts", held.attempts())
+        .put("failures", held.failures())
+        .put("retryAt", held.retryAt())
+        .put("offset", head.offset())
+        .put("workerId", held.leaseId())
+        .put("holder", held.holder() == null ? null : held.holder().shown())
         .put("lastError", lastError());
   }
 

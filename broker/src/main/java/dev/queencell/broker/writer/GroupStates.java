@@ -61,7 +61,18 @@ record GroupStates(Writer writer) {
             cursor.openCount(), cursor.processing(), cursor.waitingCount(), nextDueAt(cursor)),
         head.leaseId() != null || cursor.hasPending()
             ? delivery(cursor, head)
-            : GroupState.Delivery.NONE);
+            : GroupState.Delivery.NONE,
+        cursor instanceof MessageCursor messages ? oldest(messages) : null);
+  }
+
+  private GroupState.Oldest oldest(MessageCursor cursor) {
+    var message = cursor.oldestBesideFirst();
+    return message == null
+        ? null
+        : new GroupState.Oldest(
+            message.offset,
+            instant(message.sinceMicros(false)),
+            delivery(cursor, cursor.head(message)));
   }
 
   private static Instant dueAt(GroupCursor cursor, GroupCursor.Head head) {

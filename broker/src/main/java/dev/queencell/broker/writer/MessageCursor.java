@@ -618,10 +618,27 @@ abstract sealed class MessageCursor extends GroupCursor
 
   @Override
   Head head() {
+    return head(first());
+  }
+
+  /**
+   * The oldest open message, unless lag follows that one too; else null. The deferred message that
+   * falls due first stands for all deferred ones.
+   */
+  OpenMessage oldestBesideFirst() {
+    var row = deferred == null ? null : deferred.first();
+    var oldest = open.after(-1);
+    if (row != null && (oldest == null || row.offset() < oldest.offset)) {
+      oldest = new OpenMessage(row);
+    }
+    return oldest == null || oldest.offset == firstPending() ? null : oldest;
+  }
+
+  /** The delivery of an open message, or for null of the first new one. */
+  Head head(OpenMessage first) {
     int rate = partition.queue.options.partitionRate();
     boolean usedUp = rate > 0 && log.room(delivery.nowMicros(), rate, rateWindowMicros()) == 0;
     boolean limited = pending() > processing() && (lacksRoom() || usedUp || concurrencyRoom() == 0);
-    var first = first();
     if (first == null) {
       return new Head(null, null, 0, 0, 0, 0, 0, limited);
     }

@@ -181,6 +181,7 @@ class DeferredMessagesTest {
     var pushedAt = queue.cursor().dueAt();
     assertFalse(pushedAt.isAfter(now().plusMillis(1)));
     assertEquals(3, queue.cursor().open().waiting());
+    assertEquals(1, queue.cursor().oldest().offset());
     pass(700);
     assertEquals(pushedAt, queue.cursor().dueAt());
     assertEquals(0, queue.cursor().open().waiting());
