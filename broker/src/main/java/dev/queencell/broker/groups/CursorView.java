@@ -101,6 +101,11 @@ public final class CursorView {
     return dueAt == null ? 0 : group.secondsSince(dueAt);
   }
 
+  /** When the oldest message that is not completed was, or is, first due. */
+  Instant oldestDueAt() {
+    return oldest == null ? dueAt : oldest.dueAt();
+  }
+
   boolean isLeased() {
     return delivery.leaseId() != null;
   }

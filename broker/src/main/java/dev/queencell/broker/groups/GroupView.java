@@ -103,7 +103,12 @@ public final class GroupView {
 
   /** The group's row in the list, with the reason why it stands still and the facts behind that. */
   Document document(boolean cellPaused) {
-    var head = oldest(lagging());
+    var due = oldest(lagging());
+    var head =
+        lagging()
+            .min(
+                Comparator.comparing(
+                    CursorView::oldestDueAt, Comparator.nullsLast(Comparator.naturalOrder())));
     boolean paused = cellPaused || options.paused().pops();
     var subscription = Optional.ofNullable(state.subscription());
     var pausedBy = cellPaused ? "cell" : "queue";
@@ -123,7 +128,7 @@ public final class GroupView {
         .put("conflation", conflation)
         .put(
             "reason",
-            paused ? "paused" : head.map(cursor -> cursor.reason().word()).orElse("caught_up"))
+            paused ? "paused" : due.map(cursor -> cursor.reason().word()).orElse("caught_up"))
         .put("alarm", paused ? head.map(_ -> CursorView.Alarm.PAUSED.word()) : alarm())
         .put("alarmAt", alarming().filter(one -> !paused && one != head.get()).map(this::facts))
         .put("pausedBy", paused ? pausedBy : null)

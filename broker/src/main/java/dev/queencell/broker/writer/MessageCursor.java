@@ -622,8 +622,8 @@ abstract sealed class MessageCursor extends GroupCursor
   }
 
   /**
-   * The oldest open message, unless lag follows that one too; else null. The deferred message that
-   * falls due first stands for all deferred ones.
+   * The oldest open message, unless lag follows the age of that one too; else null. The deferred
+   * message that falls due first stands for all deferred ones.
    */
   OpenMessage oldestBesideFirst() {
     var row = deferred == null ? null : deferred.first();
@@ -631,7 +631,9 @@ abstract sealed class MessageCursor extends GroupCursor
     if (row != null && (oldest == null || row.offset() < oldest.offset)) {
       oldest = new OpenMessage(row);
     }
-    return oldest == null || oldest.offset == firstPending() ? null : oldest;
+    boolean retries =
+        oldest != null && !keepsOrder() && oldest.state == State.WAITING && oldest.deliveries > 0;
+    return oldest == null || (oldest.offset == firstPending() && !retries) ? null : oldest;
   }
 
   /** The delivery of an open message, or for null of the first new one. */
