@@ -224,10 +224,11 @@ class HotStatementsIT {
     var ones = "array_fill(1, ARRAY[10])";
     var keys = String.join(", ", ones, ones, ids());
     var leased = "array_fill(true, ARRAY[10])";
+    var notDeferred = "array_fill(0::bigint, ARRAY[10])";
     explain(
         statement,
         "open_messages_update",
-        String.join(", ", keys, ones, ones, leased, ones, ones, ones, ones, ones));
+        String.join(", ", keys, ones, ones, leased, ones, ones, ones, ones, ones, notDeferred));
     explain(statement, "open_messages_delete", keys);
   }
 
