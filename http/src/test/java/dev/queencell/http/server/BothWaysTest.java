@@ -8,7 +8,9 @@ import dev.queencell.http.selector.AsyncRoutes;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
@@ -93,6 +95,7 @@ class BothWaysTest {
     var random = new Random(seed);
     try (var direct = start(true);
         var jetty = start(false)) {
+      int compared = 0;
       for (int i = 0; i < CONNECTIONS; i++) {
         var sent = new StringBuilder();
         for (int requests = 1 + random.nextInt(4); requests > 0; requests--) {
@@ -102,11 +105,17 @@ class BothWaysTest {
         sent.setLength(isCut ? 1 + random.nextInt(sent.length()) : sent.length());
         var bytes = sent.toString().getBytes(ISO_8859_1);
         UnaryOperator<String> certain = isCut ? BothWaysTest::withoutLastRefusal : text -> text;
-        assertEquals(
-            certain.apply(answers(jetty, bytes, random)),
-            certain.apply(answers(direct, bytes, random)),
-            "seed %d, connection %d".formatted(seed, i));
+        var ofJetty = answers(jetty, bytes, new Random(random.nextLong()));
+        var ofDirect = answers(direct, bytes, new Random(random.nextLong()));
+        if (ofJetty.isPresent() && ofDirect.isPresent()) {
+          assertEquals(
+              ofJetty.map(certain),
+              ofDirect.map(certain),
+              "seed %d, connection %d".formatted(seed, i));
+          compared++;
+        }
       }
+      assertTrue(compared > CONNECTIONS / 2, compared + " connections were compared");
       assertTrue(3 * direct.requestsOnThreads() < 2 * jetty.requestsOnThreads());
     }
   }
@@ -143,7 +152,12 @@ class BothWaysTest {
     return random.nextInt(6) > 0 ? usual : odd.get(random.nextInt(odd.size()));
   }
 
-  private static String answers(HttpServer server, byte[] bytes, Random random) throws IOException {
+  /**
+   * All answers on a connection. Empty after a reset: a server that has refused a request may close
+   * while the client still sends, and the kernel then drops what the client has not read.
+   */
+  private static Optional<String> answers(HttpServer server, byte[] bytes, Random random)
+      throws IOException {
     try (var client = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
       client.setTcpNoDelay(true);
       for (int at = 0; at < bytes.length; ) {
@@ -153,7 +167,9 @@ class BothWaysTest {
       }
       client.shutdownOutput();
       var text = new String(client.getInputStream().readAllBytes(), ISO_8859_1);
-      return text.replaceAll("Date: [^\r]*", "Date");
+      return Optional.of(text.replaceAll("Date: [^\r]*", "Date"));
+    } catch (SocketException e) {
+      return Optional.empty();
     }
   }
 }
