@@ -7,11 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.Engine.Role;
-import dev.queencell.broker.engine.GroupLimit;
 import dev.queencell.broker.engine.MessageTerms;
-import dev.queencell.broker.engine.OpenLimit;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.http.Tenancy;
 import java.io.ByteArrayInputStream;
@@ -151,9 +150,9 @@ class BrokerApiTest {
             PopRequest.Width.DEFAULT,
             false,
             null,
-            GroupLimit.NONE,
+            PlanHeaders.NO_LIMIT,
             plain.caller(),
-            MessageTerms.ordinary(OpenLimit.NONE)),
+            MessageTerms.ordinary(PlanHeaders.NO_LIMIT)),
         plain);
     var full =
         popped(
@@ -177,9 +176,9 @@ class BrokerApiTest {
             PopRequest.Width.SENT,
             false,
             null,
-            GroupLimit.NONE,
+            PlanHeaders.NO_LIMIT,
             plain.caller(),
-            MessageTerms.ordinary(OpenLimit.NONE)),
+            MessageTerms.ordinary(PlanHeaders.NO_LIMIT)),
         full);
   }
 
@@ -204,9 +203,9 @@ class BrokerApiTest {
             PopRequest.Width.DEFAULT,
             false,
             null,
-            GroupLimit.NONE,
+            PlanHeaders.NO_LIMIT,
             discovery.caller(),
-            MessageTerms.ordinary(OpenLimit.NONE)),
+            MessageTerms.ordinary(PlanHeaders.NO_LIMIT)),
         discovery);
     assertTrue(
         popped("/api/v1/pop/queue/q?consumerGroup=g&subscriptionMode=all&subscriptionFrom=now")

@@ -1,8 +1,11 @@
 package dev.queencell.api.plan;
 
+import dev.queencell.platform.HttpProblem;
+import java.util.function.UnaryOperator;
+
 /**
- * The headers in which a proxy tells a broker the terms for a tenant's new queues, partitions and
- * schedules. They come with every request that may make one.
+ * The headers in which a proxy tells a broker the terms of a tenant's plan. Each header comes with
+ * every request that its term may bound.
  */
 public final class PlanHeaders {
   /**
@@ -16,6 +19,12 @@ public final class PlanHeaders {
   /** {@link PlanLimit#MAX_SCHEDULES}; missing while no such cap is enforced. */
   public static final String SCHEDULES_MAX = "x-queen-max-schedules";
 
+  /** {@link PlanLimit#MAX_GROUPS}, with a pop or a seek. */
+  public static final String GROUPS_MAX = "x-queen-max-groups";
+
+  /** {@link PlanLimit#MAX_OPEN_MESSAGES}, with a pop. */
+  public static final String OPEN_MESSAGES_MAX = "x-queen-max-open-messages";
+
   /** {@link PlanLimit#MAX_RETAINED_BYTES}, with a pop: it bounds the rows of deferred messages. */
   public static final String RETAINED_BYTES_MAX = "x-queen-max-retained-bytes";
 
@@ -28,5 +37,24 @@ public final class PlanHeaders {
   /** The longest code that a proxy tells. */
   public static final int CODE_CHARS_MAX = 64;
 
+  /** The value of a limit whose header is missing. */
+  public static final int NO_LIMIT = Integer.MAX_VALUE;
+
   private PlanHeaders() {}
+
+  /**
+   * Reads the limit in one of a request's headers.
+   *
+   * @throws HttpProblem 400 when the value is no number from 0 on
+   */
+  public static int limit(UnaryOperator<String> headers, String name) {
+    var value = headers.apply(name);
+    try {
+      return value == null
+          ? NO_LIMIT
+          : (int) Math.min(NO_LIMIT, Long.parseUnsignedLong(value) & Long.MAX_VALUE);
+    } catch (NumberFormatException e) {
+      throw HttpProblem.badRequest("invalid " + name + " header (must be a number from 0 on)");
+    }
+  }
 }

@@ -1,5 +1,7 @@
 package dev.queencell.api.sqs;
 
+import dev.queencell.api.plan.PlanHeaders;
+
 /**
  * The names of the header fields of SQS, and of those between proxy and broker. The proxy tells the
  * broker what the signature and the plan say; the broker tells the proxy what to meter, so that the
@@ -34,7 +36,7 @@ public final class SqsHeaders {
   public static final String PAYLOAD_BYTES_MAX = "x-queen-max-payload-bytes";
   public static final String RETENTION_SECONDS_MAX = "x-queen-max-retention-seconds";
   public static final String MESSAGE_GROUPS_MAX = "x-queen-max-message-groups";
-  public static final String OPEN_MESSAGES_MAX = "x-queen-max-open-messages";
+  public static final String OPEN_MESSAGES_MAX = PlanHeaders.OPEN_MESSAGES_MAX;
 
   /** Of an answer: the messages that were stored or delivered, or that a move task will move. */
   public static final String MESSAGES = "x-queen-sqs-messages";

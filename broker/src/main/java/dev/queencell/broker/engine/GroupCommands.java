@@ -1,5 +1,6 @@
 package dev.queencell.broker.engine;
 
+import dev.queencell.platform.HttpProblem;
 import java.util.List;
 import java.util.UUID;
 
@@ -44,4 +45,13 @@ public interface GroupCommands {
    * @param groups each with its most often delivered cursors; empty without a backlog
    */
   record QueueBacklog(UUID tenant, long messages, long deadLetters, List<GroupState> groups) {}
+
+  /** The refusal of a pop or a seek that would make a group beyond the plan's limit. */
+  static HttpProblem tooManyGroups(int groupsMax) {
+    return new HttpProblem(
+        403,
+        "consumer group limit reached (%d); use a group that exists, or delete one"
+            .formatted(groupsMax),
+        "quota_exceeded");
+  }
 }

@@ -6,7 +6,7 @@ import java.util.function.Function;
 /**
  * What a pop asks of a queue with a lease for each message. A queue that leases spans ignores it.
  *
- * @param openMax the pop opens no message beyond so many of its tenant, see {@link OpenLimit}
+ * @param openMax the pop opens no message beyond so many of its tenant
  * @param leaseSeconds the exact length of the leases, also 0; or {@link #QUEUE_LEASE}
  * @param passesDelayed on a {@code shared} queue, a message whose own delay is not over is set
  *     aside; false for partitions whose messages fall due in order

@@ -13,12 +13,11 @@ import java.util.function.UnaryOperator;
 public record PlanTerms(int retentionSeconds, int partitionsMax, String code) {
   /** The terms in a request's headers; null when the request names none. */
   public static PlanTerms of(UnaryOperator<String> headers) {
-    var seconds = headers.apply(PlanHeaders.DEFAULT_RETENTION_SECONDS);
-    return seconds == null
+    return headers.apply(PlanHeaders.DEFAULT_RETENTION_SECONDS) == null
         ? null
         : new PlanTerms(
-            GroupLimit.parse(PlanHeaders.DEFAULT_RETENTION_SECONDS, seconds),
-            GroupLimit.parse(PlanHeaders.PARTITIONS_MAX, headers.apply(PlanHeaders.PARTITIONS_MAX)),
+            PlanHeaders.limit(headers, PlanHeaders.DEFAULT_RETENTION_SECONDS),
+            PlanHeaders.limit(headers, PlanHeaders.PARTITIONS_MAX),
             code(headers.apply(PlanHeaders.CODE)));
   }
 

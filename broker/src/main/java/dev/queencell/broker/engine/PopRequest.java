@@ -1,5 +1,6 @@
 package dev.queencell.broker.engine;
 
+import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.store.Caller;
 import java.time.Instant;
 import java.util.UUID;
@@ -22,7 +23,7 @@ import java.util.UUID;
  * @param conflation whether a group that is new here takes only the newest message of a partition
  * @param leaseId what its lease is to be called; null: the writer mints an id. Asking again by the
  *     same id gives back what was leased for an answer that got lost
- * @param groupsMax the pop makes no group beyond so many of its tenant, see {@link GroupLimit}
+ * @param groupsMax the pop makes no group beyond so many of its tenant
  * @param caller who will hold the lease
  */
 public record PopRequest(
@@ -75,7 +76,7 @@ public record PopRequest(
         Width.SENT,
         false,
         leaseId,
-        GroupLimit.NONE,
+        PlanHeaders.NO_LIMIT,
         caller,
         terms);
   }

@@ -1,7 +1,7 @@
 package dev.queencell.broker.groups;
 
+import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.GroupCommands;
-import dev.queencell.broker.engine.GroupLimit;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
@@ -81,7 +81,7 @@ public record GroupRoutes(Groups groups, Maintenance maintenance) {
     var queue = request.queueName();
     var time = seekTime(request.utf8Json(), partition != null);
     var from = time == null ? null : Times.checked(time, "timestamp");
-    int groupsMax = GroupLimit.parse(request.ctx.header(GroupLimit.HEADER));
+    int groupsMax = PlanHeaders.limit(request.ctx::header, PlanHeaders.GROUPS_MAX);
     var place = new GroupCommands.Place(tenant, group, queue, partition);
     int moved = groups.commands().seek(place, from, groupsMax);
 

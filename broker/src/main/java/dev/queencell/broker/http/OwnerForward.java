@@ -5,8 +5,6 @@ import dev.queencell.api.route.Operation;
 import dev.queencell.api.route.Route;
 import dev.queencell.api.sqs.SqsHeaders;
 import dev.queencell.broker.engine.Engine;
-import dev.queencell.broker.engine.GroupLimit;
-import dev.queencell.broker.engine.OpenLimit;
 import dev.queencell.broker.http.BodyBudget.Body;
 import dev.queencell.broker.store.Caller;
 import dev.queencell.http.TraceContext;
@@ -67,8 +65,8 @@ public record OwnerForward(
           "Content-Type",
           "Accept",
           Tenancy.HEADER,
-          GroupLimit.HEADER,
-          OpenLimit.HEADER,
+          PlanHeaders.GROUPS_MAX,
+          PlanHeaders.OPEN_MESSAGES_MAX,
           PlanHeaders.RETAINED_BYTES_MAX,
           PlanHeaders.CODE,
           PlanHeaders.DEFAULT_RETENTION_SECONDS,

@@ -3,9 +3,7 @@ package dev.queencell.broker.message;
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Engine;
-import dev.queencell.broker.engine.GroupLimit;
 import dev.queencell.broker.engine.MessageTerms;
-import dev.queencell.broker.engine.OpenLimit;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PopTicket;
 import dev.queencell.broker.http.ApiConfig;
@@ -97,8 +95,8 @@ public final class Pops implements AutoCloseable {
       Caller caller) {
     var leaseId = header.apply(OwnerForward.LEASE_HEADER);
     var lease = leaseId == null ? null : Uuids.parse(leaseId);
-    int groupsMax = GroupLimit.parse(header.apply(GroupLimit.HEADER));
-    int openMax = OpenLimit.parse(header.apply(OpenLimit.HEADER));
+    int groupsMax = PlanHeaders.limit(header, PlanHeaders.GROUPS_MAX);
+    int openMax = PlanHeaders.limit(header, PlanHeaders.OPEN_MESSAGES_MAX);
     var bytesMax = header.apply(PlanHeaders.RETAINED_BYTES_MAX);
     var terms =
         MessageTerms.ordinary(openMax)

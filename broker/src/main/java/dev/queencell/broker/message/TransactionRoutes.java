@@ -1,6 +1,6 @@
 package dev.queencell.broker.message;
 
-import dev.queencell.broker.engine.ScheduleLimit;
+import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.Transactions;
 import dev.queencell.broker.engine.Transactions.Ack;
 import dev.queencell.broker.engine.Transactions.Operation;
@@ -71,7 +71,7 @@ public final class TransactionRoutes {
               body.bytes(), producer, TraceContext.ofRequest(ApiRequest.headersOf(ctx)));
 
       var request = new Transactions.Request(tenant, parsed.operations(), parsed.requiredLeases());
-      int schedulesMax = ScheduleLimit.of(ctx::header);
+      int schedulesMax = PlanHeaders.limit(ctx::header, PlanHeaders.SCHEDULES_MAX);
       try (var riders = new Riders(store, maintenance, tenant, producer, schedulesMax, parsed)) {
         var outcome = transactions.execute(request, riders.all());
         if (outcome.reason() == null) {

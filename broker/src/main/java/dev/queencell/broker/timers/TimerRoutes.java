@@ -1,6 +1,6 @@
 package dev.queencell.broker.timers;
 
-import dev.queencell.broker.engine.ScheduleLimit;
+import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.entries.EntryPage;
 import dev.queencell.broker.entries.EntryStore;
 import dev.queencell.broker.entries.Range;
@@ -59,7 +59,7 @@ public record TimerRoutes(EntryStore store, Maintenance maintenance) {
         new TimerBatch(
             tenant,
             AccessGate.subject(request.ctx),
-            ScheduleLimit.of(request.ctx::header),
+            PlanHeaders.limit(request.ctx::header, PlanHeaders.SCHEDULES_MAX),
             operations);
     if (batch.schedules() && maintenance.paused(Switches.Kind.TIMERS_SCHEDULE)) {
       throw Refusal.paused("timers");

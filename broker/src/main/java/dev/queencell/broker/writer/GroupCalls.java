@@ -1,10 +1,10 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.GroupCommands;
 import dev.queencell.broker.engine.GroupCommands.ListedBacklogs;
 import dev.queencell.broker.engine.GroupCommands.Outcome;
 import dev.queencell.broker.engine.GroupCommands.Place;
 import dev.queencell.broker.engine.GroupCommands.QueueBacklog;
-import dev.queencell.broker.engine.GroupLimit;
 import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.store.SegmentReader;
 import java.time.Instant;
@@ -175,7 +175,7 @@ public record GroupCalls(WriterCalls calls) {
                               tenant, writer.directory.find(tenant, queue), group, groupsMax)
                           ? Optional.of(move(writer, tenant, queue, group, some, seek))
                           : Optional.empty())
-              .orElseThrow(() -> GroupLimit.refusal(groupsMax));
+              .orElseThrow(() -> GroupCommands.tooManyGroups(groupsMax));
       done += step.taken();
       moved += step.found();
     }

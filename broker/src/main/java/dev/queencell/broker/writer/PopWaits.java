@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.engine.GroupLimit;
+import dev.queencell.api.plan.PlanHeaders;
+import dev.queencell.broker.engine.GroupCommands;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.rule.DeliveryOptions;
 import dev.queencell.broker.store.QueueCount;
@@ -31,8 +32,8 @@ final class PopWaits {
       return;
     }
     var request = pop.request;
-    if (request.groupsMax() != GroupLimit.NONE && !findsGroup(request)) {
-      pop.reject(GroupLimit.refusal(request.groupsMax()));
+    if (request.groupsMax() != PlanHeaders.NO_LIMIT && !findsGroup(request)) {
+      pop.reject(GroupCommands.tooManyGroups(request.groupsMax()));
       return;
     }
     if (request.queue() == null) {

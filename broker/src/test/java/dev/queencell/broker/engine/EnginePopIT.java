@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.engine.EngineFixture.Got;
 import dev.queencell.broker.engine.PopRequest.Width;
@@ -75,9 +76,9 @@ class EnginePopIT {
         Width.DEFAULT,
         true,
         null,
-        GroupLimit.NONE,
+        PlanHeaders.NO_LIMIT,
         Caller.UNKNOWN,
-        MessageTerms.ordinary(OpenLimit.NONE));
+        MessageTerms.ordinary(PlanHeaders.NO_LIMIT));
   }
 
   private List<Got> pop(long waitMs) throws Exception {

@@ -3,6 +3,7 @@ package dev.queencell.broker.engine;
 import static dev.queencell.broker.engine.EngineFixture.TENANT;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.store.Caller;
@@ -135,7 +136,7 @@ class PartitionMemoryIT {
 
   private static CompletableFuture<PopResult> popOne(EngineFixture cell) {
     var caller = new Caller("o".repeat(1_000), "u".repeat(1_000));
-    var terms = MessageTerms.ordinary(OpenLimit.NONE);
+    var terms = MessageTerms.ordinary(PlanHeaders.NO_LIMIT);
     return cell.engine
         .pop(PopRequest.ofMessages(TENANT, "open", 1, 30_000, null, caller, terms))
         .result();

@@ -1,5 +1,6 @@
 package dev.queencell.broker.engine;
 
+import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.store.Caller;
 import java.time.Instant;
 import java.util.UUID;
@@ -40,9 +41,9 @@ public final class PopRequests {
         PopRequest.Width.SENT,
         false,
         null,
-        GroupLimit.NONE,
+        PlanHeaders.NO_LIMIT,
         Caller.UNKNOWN,
-        MessageTerms.ordinary(OpenLimit.NONE));
+        MessageTerms.ordinary(PlanHeaders.NO_LIMIT));
   }
 
   /** The same pop of a tenant whose plan bounds its open messages. */
@@ -88,8 +89,8 @@ public final class PopRequests {
         PopRequest.Width.SENT,
         false,
         UUID.randomUUID(),
-        GroupLimit.NONE,
+        PlanHeaders.NO_LIMIT,
         Caller.UNKNOWN,
-        MessageTerms.ordinary(OpenLimit.NONE));
+        MessageTerms.ordinary(PlanHeaders.NO_LIMIT));
   }
 }

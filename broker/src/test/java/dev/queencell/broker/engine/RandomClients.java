@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.EngineFixture.Got;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.platform.Json;
@@ -54,7 +55,7 @@ final class RandomClients {
     this.random = random;
     this.tenant = tenant;
     this.delivery = delivery;
-    this.openMax = pick(List.of(OpenLimit.NONE, OpenLimit.NONE, 6));
+    this.openMax = pick(List.of(PlanHeaders.NO_LIMIT, PlanHeaders.NO_LIMIT, 6));
     var promises = configure();
     for (var partition : PARTITIONS) {
       stored.put(partition, new LinkedHashSet<>());

@@ -4,6 +4,7 @@ import static dev.queencell.broker.engine.EngineFixture.TENANT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.GatesFixture;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.entries.EntryStore;
@@ -121,7 +122,7 @@ final class StateModel {
     return new TimerBatch(
         TENANT,
         null,
-        ScheduleLimit.NONE,
+        PlanHeaders.NO_LIMIT,
         fields(
             Json.object()
                 .put("op", op)

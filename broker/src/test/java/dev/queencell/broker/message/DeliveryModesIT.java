@@ -5,13 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.WireClient;
 import dev.queencell.broker.WireClient.Message;
 import dev.queencell.broker.WireNeighbour;
 import dev.queencell.broker.engine.AckOutcome;
-import dev.queencell.broker.engine.OpenLimit;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.SkippingHost;
@@ -348,7 +348,7 @@ class DeliveryModesIT {
     var request =
         api.request("/api/v1/pop/queue/q")
             .header("x-queen-tenant", client.tenant().toString())
-            .header(OpenLimit.HEADER, Integer.toString(openMax));
+            .header(PlanHeaders.OPEN_MESSAGES_MAX, Integer.toString(openMax));
     var answer = api.send(request);
     return answer.status() == 204
         ? List.of()

@@ -10,9 +10,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.HandleOutcome;
 import dev.queencell.broker.engine.MessageTerms;
-import dev.queencell.broker.engine.OpenLimit;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.Received;
@@ -40,7 +40,7 @@ class MessageLeasesTest {
   }
 
   private static MessageTerms lease(int seconds) {
-    return new MessageTerms(OpenLimit.NONE, seconds, false, null);
+    return new MessageTerms(PlanHeaders.NO_LIMIT, seconds, false, null);
   }
 
   private MessageLeases leases() {
@@ -156,7 +156,7 @@ class MessageLeasesTest {
               var text = Slice.utf8(message.payload().text() + message.deliveries());
               return new PushItem("dead", "p", null, null, text, message.frame().id());
             });
-    var terms = new MessageTerms(OpenLimit.NONE, 0, false, redrive);
+    var terms = new MessageTerms(PlanHeaders.NO_LIMIT, 0, false, redrive);
     ordered.push("a", "b");
     var id = ordered.pop(1, null, terms).getFirst().frame().id();
     ordered.pop(1, null, terms);

@@ -2,14 +2,13 @@ package dev.queencell.broker.writer;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.GroupCommands.Place;
-import dev.queencell.broker.engine.GroupLimit;
 import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.engine.MessageTerms;
-import dev.queencell.broker.engine.OpenLimit;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PushItem;
@@ -26,7 +25,7 @@ import tools.jackson.databind.node.ObjectNode;
 
 /** One queue of a tenant in a {@link Simulation}, read in queue mode. A payload is its text. */
 record SimulatedQueue(Simulation simulation, UUID tenant, String name) {
-  static final MessageTerms ORDINARY = MessageTerms.ordinary(OpenLimit.NONE);
+  static final MessageTerms ORDINARY = MessageTerms.ordinary(PlanHeaders.NO_LIMIT);
 
   /** Sets options, written with apostrophes. */
   SimulatedQueue configure(String options) {
@@ -87,7 +86,7 @@ record SimulatedQueue(Simulation simulation, UUID tenant, String name) {
             PopRequest.Width.SENT,
             false,
             null,
-            GroupLimit.NONE,
+            PlanHeaders.NO_LIMIT,
             Caller.UNKNOWN,
             ORDINARY);
     return simulation.engine().pop(request).result().thenApply(SimulatedQueue::messages);
@@ -122,7 +121,7 @@ record SimulatedQueue(Simulation simulation, UUID tenant, String name) {
   /** Seeks to the end of all partitions; returns their number. */
   int seekToEnd() {
     var place = new Place(tenant, PopRequest.QUEUE_MODE, name, null);
-    return new GroupCalls(simulation.engine().calls()).seek(place, null, GroupLimit.NONE);
+    return new GroupCalls(simulation.engine().calls()).seek(place, null, PlanHeaders.NO_LIMIT);
   }
 
   QueueView view() {
