@@ -6,8 +6,8 @@ import java.util.UUID;
 
 /** The arguments and outcomes of the commands on consumer groups. */
 public interface GroupCommands {
-  /** A group's cursor in a partition, by names. */
-  record Place(UUID tenant, String group, String queue, String partition) {}
+  /** The names that identify a group's cursor in a partition. */
+  record CursorKey(UUID tenant, String group, String queue, String partition) {}
 
   /** What became of a person's action on a cursor; only {@link #DONE} has changed anything. */
   enum Outcome {

@@ -52,7 +52,7 @@ public record MessageTerms(
           : new Redrive(
               policy.target(),
               policy.maxReceiveCount(),
-              message -> new MessagePast(queueName, message).redriven(policy.target()));
+              message -> new RedriveHistory(queueName, message).redriven(policy.target()));
     }
   }
 }

@@ -9,15 +9,15 @@ import java.util.UUID;
  * @param logStart the oldest offset that is kept
  */
 public record PartitionWrite(
-    Place place, UUID id, long lastOffset, long logStart, long writtenMicros) {
+    SortKey place, UUID id, long lastOffset, long logStart, long writtenMicros) {
 
   /** In place of a time: all partitions, ordered by name. */
   public static final long BY_NAME = -1;
 
-  /** A place in the list: by the time of the last write, or {@link #BY_NAME}, then by name. */
-  public record Place(long micros, String name) implements Comparable<Place> {
+  /** The order of the list: by the time of the last write, or {@link #BY_NAME}, then by name. */
+  public record SortKey(long micros, String name) implements Comparable<SortKey> {
     @Override
-    public int compareTo(Place other) {
+    public int compareTo(SortKey other) {
       return micros == other.micros
           ? name.compareTo(other.name)
           : Long.compare(micros, other.micros);

@@ -32,7 +32,7 @@ public record Received(
   public record Handle(UUID partitionId, long offset, UUID leaseId) {}
 
   /** A new deadline for a message, in seconds from now; 0 makes the message visible. */
-  public record Hiding(Handle handle, int seconds) {}
+  public record VisibilityChange(Handle handle, int seconds) {}
 
   /**
    * The messages of a result.

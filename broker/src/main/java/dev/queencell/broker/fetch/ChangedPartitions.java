@@ -3,7 +3,7 @@ package dev.queencell.broker.fetch;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.LogView;
 import dev.queencell.broker.engine.PartitionWrite;
-import dev.queencell.broker.engine.PartitionWrite.Place;
+import dev.queencell.broker.engine.PartitionWrite.SortKey;
 import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.MissingFeatures;
 import dev.queencell.broker.http.Times;
@@ -48,15 +48,15 @@ record ChangedPartitions(LogCalls logs) {
   }
 
   /** A place in a list as a text: the cursor of a page. */
-  private static String cursor(Place place) {
+  private static String cursor(SortKey place) {
     return Base64.getUrlEncoder()
         .encodeToString((place.micros() + ":" + place.name()).getBytes(StandardCharsets.UTF_8));
   }
 
   /** The place that an entry starts behind; null for a cursor of no such list. */
-  private static Place before(Entry entry) {
+  private static SortKey before(Entry entry) {
     if (entry.after().isEmpty()) {
-      return new Place(Long.MIN_VALUE, "");
+      return new SortKey(Long.MIN_VALUE, "");
     }
     try {
       var parts =
@@ -67,7 +67,7 @@ record ChangedPartitions(LogCalls logs) {
           parts.length == 2
               && (micros == PartitionWrite.BY_NAME)
                   == (entry.sinceMicros() == PartitionWrite.BY_NAME);
-      return fits ? new Place(micros, parts[1]) : null;
+      return fits ? new SortKey(micros, parts[1]) : null;
     } catch (IllegalArgumentException e) {
       return null;
     }

@@ -82,7 +82,7 @@ public record GroupRoutes(Groups groups, Maintenance maintenance) {
     var time = seekTime(request.utf8Json(), partition != null);
     var from = time == null ? null : Times.checked(time, "timestamp");
     int groupsMax = PlanHeaders.limit(request.ctx::header, PlanHeaders.GROUPS_MAX);
-    var place = new GroupCommands.Place(tenant, group, queue, partition);
+    var place = new GroupCommands.CursorKey(tenant, group, queue, partition);
     int moved = groups.commands().seek(place, from, groupsMax);
 
     var names = Document.of("consumerGroup", group).put("queueName", queue);

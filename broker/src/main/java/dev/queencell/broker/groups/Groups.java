@@ -2,7 +2,7 @@ package dev.queencell.broker.groups;
 
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.Engine;
-import dev.queencell.broker.engine.GroupCommands.Place;
+import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.rule.Visibility;
@@ -91,7 +91,8 @@ public record Groups(WriterCalls calls) {
 
   /** As {@link GroupCalls#seek}, without a limit of groups. */
   public int seek(UUID tenant, String group, String queue, String partition, Instant from) {
-    return commands().seek(new Place(tenant, group, queue, partition), from, PlanHeaders.NO_LIMIT);
+    return commands()
+        .seek(new CursorKey(tenant, group, queue, partition), from, PlanHeaders.NO_LIMIT);
   }
 
   /** As {@link GroupCalls#delete}. */

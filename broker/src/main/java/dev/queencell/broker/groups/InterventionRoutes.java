@@ -1,7 +1,7 @@
 package dev.queencell.broker.groups;
 
+import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.GroupCommands.Outcome;
-import dev.queencell.broker.engine.GroupCommands.Place;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
@@ -41,12 +41,12 @@ public record InterventionRoutes(GroupCalls groups) {
     return answer(place, groups.endLease(place, leaseId));
   }
 
-  private static Place place(ApiRequest request) {
-    return new Place(
+  private static CursorKey place(ApiRequest request) {
+    return new CursorKey(
         request.tenant(), request.path("group"), request.queueName(), request.path("partition"));
   }
 
-  private static Document answer(Place place, Outcome outcome) {
+  private static Document answer(CursorKey place, Outcome outcome) {
     return switch (outcome) {
       case DONE ->
           Document.success()

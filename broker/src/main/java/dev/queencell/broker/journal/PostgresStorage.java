@@ -88,7 +88,7 @@ public record PostgresStorage(Database database, CommitWatch watch) implements S
     private static final Tx.Row<OpenRow> ROW = PostgresSnapshot::openMessage;
 
     @Override
-    public List<OpenRow> byTime(Place after, long nowMicros, int dueRowsMax) throws SQLException {
+    public List<OpenRow> byTime(DueKey after, long nowMicros, int dueRowsMax) throws SQLException {
       return tx.list(
           "deferred/by_time",
           ROW,

@@ -1,8 +1,8 @@
 package dev.queencell.broker.sqs;
 
-import dev.queencell.broker.engine.MessagePast;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.Received;
+import dev.queencell.broker.engine.RedriveHistory;
 import dev.queencell.broker.engine.SqsCommands;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -12,12 +12,12 @@ import java.util.Map;
 final class Delivery {
   private final String queueName;
   private final Received received;
-  private final MessagePast past;
+  private final RedriveHistory past;
 
   Delivery(String queueName, Received received) {
     this.queueName = queueName;
     this.received = received;
-    this.past = new MessagePast(queueName, received);
+    this.past = new RedriveHistory(queueName, received);
   }
 
   /** The queue that has redriven the message; null for a message that was sent here. */

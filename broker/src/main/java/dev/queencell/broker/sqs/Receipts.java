@@ -6,7 +6,7 @@ import static dev.queencell.api.sqs.SqsError.RECEIPT_HANDLE_IS_INVALID;
 import dev.queencell.api.sqs.SqsException;
 import dev.queencell.broker.engine.HandleOutcome;
 import dev.queencell.broker.engine.Received.Handle;
-import dev.queencell.broker.engine.Received.Hiding;
+import dev.queencell.broker.engine.Received.VisibilityChange;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.writer.SqsCalls;
 import java.nio.ByteBuffer;
@@ -84,13 +84,13 @@ record Receipts(SqsCalls calls) {
     return parse(queue.name(), entry.required("ReceiptHandle"));
   }
 
-  private static Hiding hiding(SqsQueue queue, Parameters entry) {
+  private static VisibilityChange hiding(SqsQueue queue, Parameters entry) {
     var timeout = Attribute.VISIBILITY_TIMEOUT;
     int seconds = entry.number(timeout.wireName, timeout.min, timeout.max, -1);
     if (seconds < 0) {
       throw Parameters.missing(timeout.wireName);
     }
-    return new Hiding(handle(queue, entry), seconds);
+    return new VisibilityChange(handle(queue, entry), seconds);
   }
 
   private static void answer(

@@ -6,24 +6,24 @@ import java.util.List;
 
 /** The durable rows of one cursor's deferred messages, without their copies. */
 public interface DeferredRows {
-  /** A place in the order in which deferred messages fall due. */
-  record Place(long dueMicros, long offset) implements Comparable<Place> {
-    public static final Place START = new Place(0, -1);
+  /** The order in which deferred messages fall due. */
+  record DueKey(long dueMicros, long offset) implements Comparable<DueKey> {
+    public static final DueKey START = new DueKey(0, -1);
 
-    public static Place of(OpenRow row) {
-      return new Place(row.dueAtMicros(), row.offset());
+    public static DueKey of(OpenRow row) {
+      return new DueKey(row.dueAtMicros(), row.offset());
     }
 
     @Override
-    public int compareTo(Place other) {
+    public int compareTo(DueKey other) {
       return dueMicros == other.dueMicros
           ? Long.compare(offset, other.offset)
           : Long.compare(dueMicros, other.dueMicros);
     }
   }
 
-  /** The first rows behind a place that are due at a time, and the first row that is not due. */
-  List<OpenRow> byTime(Place after, long nowMicros, int dueRowsMax) throws SQLException;
+  /** The first rows after a key that are due at a time, and the first row that is not due. */
+  List<OpenRow> byTime(DueKey after, long nowMicros, int dueRowsMax) throws SQLException;
 
   /** The rows at some offsets, by offset. */
   List<OpenRow> byOffsets(List<Long> offsets) throws SQLException;

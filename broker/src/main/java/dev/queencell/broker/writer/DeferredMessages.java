@@ -2,7 +2,7 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.store.DeferredRows;
-import dev.queencell.broker.store.DeferredRows.Place;
+import dev.queencell.broker.store.DeferredRows.DueKey;
 import dev.queencell.broker.store.Rows.OpenKey;
 import dev.queencell.broker.store.Rows.OpenRow;
 import java.sql.SQLException;
@@ -56,8 +56,8 @@ final class DeferredMessages {
   private long bytes;
   private int additions;
 
-  private Place loaded = Place.START;
-  private Place counted = Place.START;
+  private DueKey loaded = DueKey.START;
+  private DueKey counted = DueKey.START;
   private int dueCount;
 
   /** The first row up to {@link #counted}; valid while {@link #dueCount} is above 0. */
@@ -175,7 +175,7 @@ final class DeferredMessages {
   }
 
   private static OpenRow earlier(OpenRow one, OpenRow other) {
-    return one == null || (other != null && Place.of(other).compareTo(Place.of(one)) < 0)
+    return one == null || (other != null && DueKey.of(other).compareTo(DueKey.of(one)) < 0)
         ? other
         : one;
   }
@@ -190,7 +190,7 @@ final class DeferredMessages {
     offsets.removeLong(row.offset());
     alone.removeLong(row.offset());
     charge(-row.copyBytes() - ROW_OVERHEAD_BYTES);
-    dueCount -= Place.of(row).compareTo(counted) <= 0 ? 1 : 0;
+    dueCount -= DueKey.of(row).compareTo(counted) <= 0 ? 1 : 0;
     outdated |= row.offset() == first(row).offset();
     if (--count == 0) {
       clear();
@@ -199,7 +199,7 @@ final class DeferredMessages {
 
   /** The first row on a row's side of {@link #counted}. */
   private OpenRow first(OpenRow row) {
-    var first = Place.of(row).compareTo(counted) <= 0 ? firstDue : upcoming;
+    var first = DueKey.of(row).compareTo(counted) <= 0 ? firstDue : upcoming;
     return first == null ? row : first;
   }
 
@@ -310,7 +310,7 @@ final class DeferredMessages {
   }
 
   /** Counts the due rows behind a place, loads the first of them, and notes the first rows left. */
-  private void readByTime(Place after, int rowsMax, int loadsMax, Runnable then) {
+  private void readByTime(DueKey after, int rowsMax, int loadsMax, Runnable then) {
     long now = commit.createdAtMicros();
     boolean fromFirst = after.equals(loaded);
     read(
@@ -335,8 +335,8 @@ final class DeferredMessages {
 
   private void countDue(Read read, List<OpenRow> due) {
     for (var row : due) {
-      if (Place.of(row).compareTo(counted) > 0) {
-        counted = Place.of(row);
+      if (DueKey.of(row).compareTo(counted) > 0) {
+        counted = DueKey.of(row);
         if (read.isCurrent(row) && dueCount++ == 0) {
           firstDue = row;
         }
@@ -355,7 +355,7 @@ final class DeferredMessages {
       if (read.isCurrent(row)) {
         load(row);
       }
-      loaded = Place.of(row).compareTo(loaded) > 0 ? Place.of(row) : loaded;
+      loaded = DueKey.of(row).compareTo(loaded) > 0 ? DueKey.of(row) : loaded;
     }
     outdated = !isWhole && count > 0;
   }

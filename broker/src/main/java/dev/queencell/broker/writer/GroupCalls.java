@@ -1,9 +1,9 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.GroupCommands;
+import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.GroupCommands.ListedBacklogs;
 import dev.queencell.broker.engine.GroupCommands.Outcome;
-import dev.queencell.broker.engine.GroupCommands.Place;
 import dev.queencell.broker.engine.GroupCommands.QueueBacklog;
 import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.store.SegmentReader;
@@ -86,7 +86,7 @@ public record GroupCalls(WriterCalls calls) {
    * ends the partition's lease. A conflating group delivers its newest message, so there every
    * pending offset is accepted, and completes the offsets below it.
    */
-  public Outcome deadLetter(Place place, long offset, String cause) {
+  public Outcome deadLetter(CursorKey place, long offset, String cause) {
     return intervene(place, () -> new Intervention.DeadLetter(place, offset, cause));
   }
 
@@ -95,11 +95,11 @@ public record GroupCalls(WriterCalls calls) {
    *
    * @param leaseId null for whichever lease there is
    */
-  public Outcome endLease(Place place, UUID leaseId) {
+  public Outcome endLease(CursorKey place, UUID leaseId) {
     return intervene(place, () -> new Intervention.LeaseRelease(place, leaseId));
   }
 
-  private Outcome intervene(Place place, Supplier<Intervention> intervention) {
+  private Outcome intervene(CursorKey place, Supplier<Intervention> intervention) {
     return WriterCalls.joined(calls.start(place.tenant(), term -> term.start(intervention.get())));
   }
 
@@ -128,7 +128,7 @@ public record GroupCalls(WriterCalls calls) {
    * @param groupsMax refuses a seek that would make a group beyond so many
    * @return the number of partitions; 0 when the queue or the partition is missing
    */
-  public int seek(Place place, Instant from, int groupsMax) {
+  public int seek(CursorKey place, Instant from, int groupsMax) {
     var tenant = place.tenant();
     var group = place.group();
     var queue = place.queue();

@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.GroupCommands.Outcome;
-import dev.queencell.broker.engine.GroupCommands.Place;
 import java.util.List;
 import java.util.UUID;
 
@@ -11,9 +11,9 @@ import java.util.UUID;
  * person saw, so a repeated or late request never hits the next message or consumer.
  */
 abstract class Intervention extends WriterWork<Outcome> {
-  private final Place place;
+  private final CursorKey place;
 
-  private Intervention(Place place) {
+  private Intervention(CursorKey place) {
     super(place.tenant());
     this.place = place;
   }
@@ -45,7 +45,7 @@ abstract class Intervention extends WriterWork<Outcome> {
     private final String cause;
     private final DeadLetterFiling filing = new DeadLetterFiling();
 
-    DeadLetter(Place place, long offset, String cause) {
+    DeadLetter(CursorKey place, long offset, String cause) {
       super(place);
       this.offset = offset;
       this.cause = cause;
@@ -76,7 +76,7 @@ abstract class Intervention extends WriterWork<Outcome> {
   static final class LeaseRelease extends Intervention {
     private final UUID leaseId;
 
-    LeaseRelease(Place place, UUID leaseId) {
+    LeaseRelease(CursorKey place, UUID leaseId) {
       super(place);
       this.leaseId = leaseId;
     }

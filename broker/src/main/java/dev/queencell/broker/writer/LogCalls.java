@@ -4,7 +4,7 @@ import dev.queencell.broker.engine.LogView;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PartitionState;
 import dev.queencell.broker.engine.PartitionWrite;
-import dev.queencell.broker.engine.PartitionWrite.Place;
+import dev.queencell.broker.engine.PartitionWrite.SortKey;
 import dev.queencell.broker.engine.Readers;
 import dev.queencell.broker.engine.Scope;
 import dev.queencell.broker.store.Segment;
@@ -210,18 +210,19 @@ public record LogCalls(WriterCalls calls) {
    * @param sinceMicros or {@link PartitionWrite#BY_NAME}
    */
   public Optional<List<PartitionWrite>> writtenSince(
-      UUID tenant, String queue, long sinceMicros, Place after, int count) {
+      UUID tenant, String queue, long sinceMicros, SortKey after, int count) {
     return calls.onQueue(tenant, queue, found -> first(found, sinceMicros, after, count));
   }
 
   /** One pass over the partitions: an index by time would cost every push. */
-  private static List<PartitionWrite> first(Queue queue, long sinceMicros, Place after, int count) {
+  private static List<PartitionWrite> first(
+      Queue queue, long sinceMicros, SortKey after, int count) {
 
-    var rows = new TreeMap<Place, PartitionWrite>();
+    var rows = new TreeMap<SortKey, PartitionWrite>();
     for (var partition : queue.partitions.values()) {
       long written = Math.max(partition.createdAtMicros, partition.newestAtMicros);
       var place =
-          new Place(
+          new SortKey(
               sinceMicros == PartitionWrite.BY_NAME ? PartitionWrite.BY_NAME : written,
               partition.name);
       if (written >= sinceMicros

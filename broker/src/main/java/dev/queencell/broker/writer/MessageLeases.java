@@ -5,7 +5,7 @@ import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopResult.Repeated;
 import dev.queencell.broker.engine.Received.Handle;
-import dev.queencell.broker.engine.Received.Hiding;
+import dev.queencell.broker.engine.Received.VisibilityChange;
 import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.writer.OpenMessage.State;
 import java.util.List;
@@ -30,7 +30,7 @@ record MessageLeases(WriterCalls calls) {
    * @param sinceDeliverySecondsMax how long after its delivery a deadline may be
    */
   CompletableFuture<List<HandleOutcome>> hide(
-      UUID tenant, String queue, List<Hiding> changes, int sinceDeliverySecondsMax) {
+      UUID tenant, String queue, List<VisibilityChange> changes, int sinceDeliverySecondsMax) {
     return start(tenant, () -> new DeadlineChange(tenant, queue, changes, sinceDeliverySecondsMax));
   }
 
@@ -133,11 +133,11 @@ record MessageLeases(WriterCalls calls) {
   }
 
   private static final class DeadlineChange extends ByHandles {
-    private final List<Hiding> changes;
+    private final List<VisibilityChange> changes;
     private final long sinceDeliveryMicrosMax;
 
-    DeadlineChange(UUID tenant, String queueName, List<Hiding> changes, int secondsMax) {
-      super(tenant, queueName, changes.stream().map(Hiding::handle).toList());
+    DeadlineChange(UUID tenant, String queueName, List<VisibilityChange> changes, int secondsMax) {
+      super(tenant, queueName, changes.stream().map(VisibilityChange::handle).toList());
       this.changes = changes;
       this.sinceDeliveryMicrosMax = secondsMax * MessageCursor.MICROS;
     }

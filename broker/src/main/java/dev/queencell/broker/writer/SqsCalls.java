@@ -4,7 +4,7 @@ import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.HandleOutcome;
 import dev.queencell.broker.engine.PopResult.Repeated;
 import dev.queencell.broker.engine.Received.Handle;
-import dev.queencell.broker.engine.Received.Hiding;
+import dev.queencell.broker.engine.Received.VisibilityChange;
 import dev.queencell.broker.engine.SqsCommands.Change;
 import dev.queencell.broker.engine.SqsCommands.Counts;
 import dev.queencell.broker.engine.SqsCommands.Creation;
@@ -150,7 +150,7 @@ public record SqsCalls(WriterCalls calls) {
    * @param secondsMax no deadline lies further behind its receive
    */
   public CompletableFuture<List<HandleOutcome>> hide(
-      SqsQueue queue, List<Hiding> changes, int secondsMax) {
+      SqsQueue queue, List<VisibilityChange> changes, int secondsMax) {
     return new MessageLeases(calls).hide(queue.tenant(), queue.name(), changes, secondsMax);
   }
 

@@ -21,14 +21,14 @@ record MemoryDeferredRows(MemoryTables tables, long partitionId, long groupId)
   }
 
   @Override
-  public List<OpenRow> byTime(Place after, long nowMicros, int dueRowsMax) {
+  public List<OpenRow> byTime(DueKey after, long nowMicros, int dueRowsMax) {
     var due =
         all()
-            .filter(row -> row.dueAtMicros() <= nowMicros && Place.of(row).compareTo(after) > 0)
-            .sorted(Comparator.comparing(Place::of))
+            .filter(row -> row.dueAtMicros() <= nowMicros && DueKey.of(row).compareTo(after) > 0)
+            .sorted(Comparator.comparing(DueKey::of))
             .limit(dueRowsMax);
     var next =
-        all().filter(row -> row.dueAtMicros() > nowMicros).min(Comparator.comparing(Place::of));
+        all().filter(row -> row.dueAtMicros() > nowMicros).min(Comparator.comparing(DueKey::of));
     return Stream.concat(due, next.stream()).map(tables::withCopyBytes).toList();
   }
 

@@ -237,16 +237,16 @@ abstract class StorageContract extends StorageFixture {
 
     assertEquals(
         List.of(rows.get(1), rows.get(2), rows.get(3)),
-        stored.byTime(DeferredRows.Place.START, 300, 2));
+        stored.byTime(DeferredRows.DueKey.START, 300, 2));
     assertEquals(
-        List.of(rows.get(2), rows.get(0)), stored.byTime(new DeferredRows.Place(100, 2), 299, 5));
+        List.of(rows.get(2), rows.get(0)), stored.byTime(new DeferredRows.DueKey(100, 2), 299, 5));
     assertEquals(List.of(rows.get(0), rows.get(3)), stored.byOffsets(List.of(4L, 0L, 1L, 6L)));
     assertEquals(List.of(rows.get(0)), stored.byKeys(List.of(7L, 1L), List.of(7L, 2L)));
 
     write(
         commit -> commit.cursor(cursor(2, -1, 0)),
         commit -> commit.open.changed.addAll(List.of(open(4, 1, 0), deferred(5, 1, 950))));
-    var later = stored.byTime(new DeferredRows.Place(300, 1), 999, 5);
+    var later = stored.byTime(new DeferredRows.DueKey(300, 1), 999, 5);
     assertEquals(List.of(5L), later.stream().map(OpenRow::offset).toList());
   }
 

@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.AckItem;
+import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.GroupCommands.Outcome;
-import dev.queencell.broker.engine.GroupCommands.Place;
 import dev.queencell.broker.engine.MessageTerms;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopResult;
@@ -65,8 +65,8 @@ class DeferredMessagesTest {
     return QueueTasks.instant(simulation.engine().calls().term().nowMicros());
   }
 
-  private Place place(String partition) {
-    return new Place(queue.tenant(), PopRequest.QUEUE_MODE, "q", partition);
+  private CursorKey place(String partition) {
+    return new CursorKey(queue.tenant(), PopRequest.QUEUE_MODE, "q", partition);
   }
 
   private GroupCalls groups() {

@@ -55,7 +55,7 @@ class MessageLeasesTest {
   }
 
   private HandleOutcome hide(SimulatedQueue queue, Received message, int seconds) {
-    var change = List.of(new Received.Hiding(message.handle(), seconds));
+    var change = List.of(new Received.VisibilityChange(message.handle(), seconds));
     return leases().hide(queue.tenant(), queue.name(), change, 100).join().getFirst();
   }
 

@@ -6,7 +6,7 @@ import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.AckStatus;
-import dev.queencell.broker.engine.GroupCommands.Place;
+import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.engine.MessageTerms;
 import dev.queencell.broker.engine.PopRequest;
@@ -120,7 +120,7 @@ record SimulatedQueue(Simulation simulation, UUID tenant, String name) {
 
   /** Seeks to the end of all partitions; returns their number. */
   int seekToEnd() {
-    var place = new Place(tenant, PopRequest.QUEUE_MODE, name, null);
+    var place = new CursorKey(tenant, PopRequest.QUEUE_MODE, name, null);
     return new GroupCalls(simulation.engine().calls()).seek(place, null, PlanHeaders.NO_LIMIT);
   }
 

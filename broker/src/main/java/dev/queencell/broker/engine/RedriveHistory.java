@@ -15,7 +15,7 @@ import tools.jackson.databind.node.ObjectNode;
  * into its payload, and native consumers see that past too. A native push may set these headers to
  * anything, so what can't be read counts as absent.
  */
-public final class MessagePast {
+public final class RedriveHistory {
   private static final String SOURCE = "sqs-source-queue";
   private static final String RECEIVES = "sqs-receives";
   private static final String SENT_MS = "sqs-sent-ms";
@@ -29,7 +29,7 @@ public final class MessagePast {
   private final ObjectNode headers;
 
   /** The past of a message that is in the named queue now. */
-  public MessagePast(String queueName, Received received) {
+  public RedriveHistory(String queueName, Received received) {
     this.queueName = queueName;
     this.received = received;
     var stored = received.headers();
