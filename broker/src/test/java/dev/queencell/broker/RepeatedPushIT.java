@@ -77,7 +77,16 @@ class RepeatedPushIT {
     var id = new IdMint().next(1_000, PushTag.of(name, 0, null));
     var spooled =
         new PushItem(
-            "q", "Default", Slice.utf8(id.toString()), null, Slice.utf8("1"), id, 0, null, false);
+            "q",
+            "Default",
+            Slice.utf8(id.toString()),
+            null,
+            Slice.utf8("1"),
+            id,
+            0,
+            null,
+            false,
+            null);
     var replayed = cell.engine.push(wire.tenant(), List.of(spooled));
 
     assertEquals(PushOutcome.Status.DUPLICATE, replayed.getFirst().status());

@@ -30,19 +30,7 @@ public record PushItem(
   /** The partition of an item that names none. */
   public static final String DEFAULT_PARTITION = "Default";
 
-  public PushItem(
-      String queue,
-      String partition,
-      Slice transactionId,
-      Slice producer,
-      Slice payload,
-      UUID id,
-      int delaySeconds,
-      Slice headers,
-      boolean sqs) {
-    this(queue, partition, transactionId, producer, payload, id, delaySeconds, headers, sqs, null);
-  }
-
+  /** A native message without a tag. */
   public PushItem(
       String queue,
       String partition,
@@ -52,28 +40,14 @@ public record PushItem(
       UUID id,
       int delaySeconds,
       Slice headers) {
-    this(queue, partition, transactionId, producer, payload, id, delaySeconds, headers, false);
+    this(
+        queue, partition, transactionId, producer, payload, id, delaySeconds, headers, false, null);
   }
 
-  public PushItem(
-      String queue,
-      String partition,
-      Slice transactionId,
-      Slice producer,
-      Slice payload,
-      UUID id,
-      int delaySeconds) {
-    this(queue, partition, transactionId, producer, payload, id, delaySeconds, null);
-  }
-
-  public PushItem(
-      String queue, String partition, Slice transactionId, Slice producer, Slice payload, UUID id) {
-    this(queue, partition, transactionId, producer, payload, id, 0);
-  }
-
+  /** A native message without a promised id, a delay or headers. */
   public PushItem(
       String queue, String partition, Slice transactionId, Slice producer, Slice payload) {
-    this(queue, partition, transactionId, producer, payload, null);
+    this(queue, partition, transactionId, producer, payload, null, 0, null);
   }
 
   /** The same message with these headers, which may be null. */

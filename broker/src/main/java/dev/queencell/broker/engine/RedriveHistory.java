@@ -93,6 +93,7 @@ public final class RedriveHistory {
         id,
         0,
         newHeaders.isEmpty() ? null : Slice.of(Json.bytes(newHeaders)),
-        received.frame().isSqs());
+        received.frame().isSqs(),
+        null);
   }
 }

@@ -136,7 +136,8 @@ record Sends(SqsCalls calls, Maintenance maintenance) {
               null,
               delaySeconds,
               null,
-              true);
+              true,
+              null);
       boolean byGroup = queue.isFifo() && !Attribute.DEDUPLICATION_SCOPE.isDefaultIn(queue);
       var send = new Send(item, deduplicationId, byGroup ? groupId : null);
       return new Checked(send, Digests.md5(body), attributes.md5(), sentSystem.md5());

@@ -95,13 +95,14 @@ record CycleBody(
 
   private static PushItem push(Fields item, Slice producer) {
     return new PushItem(
-            item.name("queue"),
-            isGiven(item, "partition") ? item.name("partition") : Names.DEFAULT_PARTITION,
-            transactionId(item),
-            producer,
-            json(item, item.raw("payload") == null ? "data" : "payload", Limits.MESSAGE_BYTES_MAX),
-            isGiven(item, "messageId") ? StateAddress.uuid(item, "messageId") : null)
-        .withHeaders(item.headers());
+        item.name("queue"),
+        isGiven(item, "partition") ? item.name("partition") : Names.DEFAULT_PARTITION,
+        transactionId(item),
+        producer,
+        json(item, item.raw("payload") == null ? "data" : "payload", Limits.MESSAGE_BYTES_MAX),
+        isGiven(item, "messageId") ? StateAddress.uuid(item, "messageId") : null,
+        0,
+        item.headers());
   }
 
   private static Slice transactionId(Fields item) {

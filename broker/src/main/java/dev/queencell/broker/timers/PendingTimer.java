@@ -101,13 +101,14 @@ record PendingTimer(
   PushItem message(String queue, Slice payload, Schedule.Due runs, PayloadCipher cipher) {
     var opened = headers == null ? null : cipher.opened(Slice.utf8(headers));
     return new PushItem(
-            queue,
-            partition,
-            Slice.utf8(runs == null ? txn : txnOfRun(runs.plannedSeconds())),
-            producerSub == null ? null : Slice.utf8(producerSub),
-            payload,
-            messageId)
-        .withHeaders(runs == null ? opened : MessageHeaders.prepended(headersOf(runs), opened));
+        queue,
+        partition,
+        Slice.utf8(runs == null ? txn : txnOfRun(runs.plannedSeconds())),
+        producerSub == null ? null : Slice.utf8(producerSub),
+        payload,
+        messageId,
+        0,
+        runs == null ? opened : MessageHeaders.prepended(headersOf(runs), opened));
   }
 
   private String txnOfRun(long plannedSeconds) {

@@ -56,7 +56,8 @@ final class Sealing {
         item.id(),
         item.delaySeconds(),
         item.headers() == null ? null : sealed(item.headers()),
-        item.sqs());
+        item.sqs(),
+        null);
   }
 
   /**

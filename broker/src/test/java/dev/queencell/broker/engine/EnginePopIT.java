@@ -186,7 +186,7 @@ class EnginePopIT {
       int delaySeconds = i == 20 ? 2 * 86_400 : 0;
       var text = Slice.utf8("\"m" + i + '"');
       cell.engine.push(
-          TENANT, List.of(new PushItem(queue, "p", null, null, text, null, delaySeconds)));
+          TENANT, List.of(new PushItem(queue, "p", null, null, text, null, delaySeconds, null)));
     }
     cell.neighbour.push(queue, "p");
     configure("{\"ttl\":3600}");
@@ -208,7 +208,7 @@ class EnginePopIT {
     for (int i = 0; i < 3; i++) {
       items.add(
           new PushItem(
-              queue, "p", null, null, Slice.utf8("\"m" + i + '"'), null, i == 1 ? 3_600 : 0));
+              queue, "p", null, null, Slice.utf8("\"m" + i + '"'), null, i == 1 ? 3_600 : 0, null));
     }
     cell.engine.push(TENANT, items);
     cell.neighbour.push(queue, "p");

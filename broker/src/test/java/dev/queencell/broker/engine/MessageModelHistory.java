@@ -148,7 +148,8 @@ final class MessageModelHistory {
               null,
               Slice.utf8('"' + text + '"'),
               null,
-              delaySeconds));
+              delaySeconds,
+              null));
       model.push(text, nowMs + 1_000L * delaySeconds);
     }
     commits

@@ -105,7 +105,8 @@ final class RandomClients {
         int delaySeconds = random.nextInt(12) == 0 ? pick(List.of(2, 6)) : 0;
         var payload = Slice.utf8('"' + text + '"');
         pushed.add(
-            new PushItem(QUEUE, partition, Slice.utf8(text), null, payload, null, delaySeconds));
+            new PushItem(
+                QUEUE, partition, Slice.utf8(text), null, payload, null, delaySeconds, null));
         items.add(pushed.getLast());
       } else {
         items.add(pick(pushed));

@@ -40,7 +40,14 @@ class SpoolTest {
   static PushItem item(String text) {
     var id = UUID.nameUUIDFromBytes(text.getBytes(StandardCharsets.UTF_8));
     return new PushItem(
-        "q", "p", Slice.utf8("id-" + text), Slice.utf8("ann"), Slice.utf8('"' + text + '"'), id);
+        "q",
+        "p",
+        Slice.utf8("id-" + text),
+        Slice.utf8("ann"),
+        Slice.utf8('"' + text + '"'),
+        id,
+        0,
+        null);
   }
 
   private Spool open(PayloadCipher cipher, int recordsPerFile) {

@@ -275,7 +275,7 @@ class DeferredMessagesTest {
 
   @Test
   void aTransactionHonoursADelay() {
-    var item = new PushItem("q", "p", null, null, Slice.utf8("later"), null, 3_600);
+    var item = new PushItem("q", "p", null, null, Slice.utf8("later"), null, 3_600, null);
     var request =
         new Transactions.Request(
             queue.tenant(), List.of(new Transactions.Push(item, null)), List.of());

@@ -154,7 +154,7 @@ class MessageLeasesTest {
             2,
             message -> {
               var text = Slice.utf8(message.payload().text() + message.deliveries());
-              return new PushItem("dead", "p", null, null, text, message.frame().id());
+              return new PushItem("dead", "p", null, null, text, message.frame().id(), 0, null);
             });
     var terms = new MessageTerms(PlanHeaders.NO_LIMIT, 0, false, redrive);
     ordered.push("a", "b");

@@ -77,7 +77,7 @@ class OpenMessagesCallsTest {
     var id = Slice.utf8("same");
     for (int delaySeconds : new int[] {30, 0}) {
       var payload = Slice.utf8("after " + delaySeconds);
-      var item = new PushItem("q", "p", id, null, payload, null, delaySeconds);
+      var item = new PushItem("q", "p", id, null, payload, null, delaySeconds, null);
       simulation.engine().push(queue.tenant(), List.of(item));
     }
     var partitionId = queue.pop(10).getFirst().handle().partitionId().toString();

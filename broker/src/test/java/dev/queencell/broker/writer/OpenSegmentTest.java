@@ -72,6 +72,7 @@ class OpenSegmentTest {
         producer == null ? null : Slice.utf8(producer),
         Slice.utf8(payload),
         null,
-        delay);
+        delay,
+        null);
   }
 }

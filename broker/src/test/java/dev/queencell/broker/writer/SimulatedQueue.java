@@ -45,7 +45,7 @@ record SimulatedQueue(Simulation simulation, UUID tenant, String name) {
             .map(
                 text ->
                     new PushItem(
-                        name, partition, null, null, Slice.utf8(text), null, delaySeconds));
+                        name, partition, null, null, Slice.utf8(text), null, delaySeconds, null));
     simulation.engine().push(tenant, items.toList());
   }
 

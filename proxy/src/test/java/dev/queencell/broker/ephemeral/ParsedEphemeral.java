@@ -11,7 +11,10 @@ public final class ParsedEphemeral {
   public static List<PushItem> messages(byte[] body) {
     var push = new EphemeralBody(body);
     return push.payloads().stream()
-        .map(bytes -> new PushItem(push.queue, push.partition, null, null, Slice.of(bytes), null))
+        .map(
+            bytes ->
+                new PushItem(
+                    push.queue, push.partition, null, null, Slice.of(bytes), null, 0, null))
         .toList();
   }
 }

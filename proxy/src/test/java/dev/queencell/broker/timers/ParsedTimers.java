@@ -22,7 +22,8 @@ public final class ParsedTimers {
       if (TimerOperation.read(new UUID(0, 0), fields) instanceof TimerOperation.Put timer) {
         var payload = Slice.of(timer.payload());
         messages.add(
-            new PushItem(timer.key().space(), timer.partition(), null, null, payload, null));
+            new PushItem(
+                timer.key().space(), timer.partition(), null, null, payload, null, 0, null));
       }
     }
     return messages;
