@@ -49,7 +49,7 @@ record AckByCount(StreamAck ack) {
     boolean held =
         cursor != null
             && cursor.lease != null
-            && cursor.lease.id.equals(AckGroup.leaseId(ack.leaseId()));
+            && cursor.lease.id.equals(AckBatch.leaseId(ack.leaseId()));
     return held ? cursor : null;
   }
 

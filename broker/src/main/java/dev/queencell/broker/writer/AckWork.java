@@ -4,18 +4,18 @@ import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.WorkKind;
-import dev.queencell.broker.writer.AckGroup.LeaseRule;
-import dev.queencell.broker.writer.AckGroup.Step;
+import dev.queencell.broker.writer.AckBatch.LeaseRule;
+import dev.queencell.broker.writer.AckBatch.Step;
 import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 
 /**
  * The acknowledgements of one call that name the same partition and the same lease; they succeed or
- * fail on their own. See {@link AckGroup} for how they are decided.
+ * fail on their own. See {@link AckBatch} for how they are decided.
  */
 final class AckWork extends WriterWork<AckOutcome[]> {
-  private final AckGroup group;
+  private final AckBatch group;
 
   AckWork(
       UUID tenant,
@@ -25,7 +25,7 @@ final class AckWork extends WriterWork<AckOutcome[]> {
       FailedBatches failed) {
     super(tenant);
 
-    group = new AckGroup(tenant, partitionId, groupName, LeaseRule.NONE, items, failed);
+    group = new AckBatch(tenant, partitionId, groupName, LeaseRule.NONE, items, failed);
   }
 
   @Override

@@ -3,16 +3,16 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.rule.AckRules.Verdict;
 
-/** The decision on an {@link AckGroup}, by the rules of its cursor's mode of delivery. */
+/** The decision on an {@link AckBatch}, by the rules of its cursor's mode of delivery. */
 sealed interface Acks permits SpanAcks, MessageAcks {
-  static Acks of(GroupCursor cursor, AckGroup request) {
+  static Acks of(GroupCursor cursor, AckBatch request) {
     return cursor instanceof MessageCursor perMessage
         ? new MessageAcks(perMessage, request)
         : new SpanAcks((SpanCursor) cursor, request);
   }
 
   /** Decides and changes nothing; called anew after each read, against what is true by then. */
-  AckGroup.Step prepare(Writer writer, WriterWork<?> waiter);
+  AckBatch.Step prepare(Writer writer, WriterWork<?> waiter);
 
   /** What becomes of an item; after a {@link #prepare} that was ready, like the next two. */
   Verdict verdict(int index);

@@ -6,14 +6,14 @@ package dev.queencell.broker.writer;
  */
 final class Consumers implements Deliveries.Listener {
   final Deliveries delivery;
-  final PopWaits pops;
+  final ParkedPops pops;
   final PopDiscovery discovery;
   final RoomWaits rooms;
   final PopMatch match;
 
   Consumers(Deliveries delivery, int pollHoldMs) {
     this.delivery = delivery;
-    this.pops = new PopWaits(this);
+    this.pops = new ParkedPops(this);
     this.discovery = new PopDiscovery(this);
     this.rooms = new RoomWaits(this);
     this.match = new PopMatch(this, pollHoldMs);

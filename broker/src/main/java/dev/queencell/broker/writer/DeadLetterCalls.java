@@ -27,7 +27,7 @@ public record DeadLetterCalls(Term term) {
 
   /** A letter's stored payload or headers as their producer sent them; null stays null. */
   public Slice opened(Slice stored) {
-    return stored == null ? null : term.writer.commit.sealing.opened(stored);
+    return stored == null ? null : term.writer.commit.encryption.opened(stored);
   }
 
   /** Removes rows of one queue; returns how many. */

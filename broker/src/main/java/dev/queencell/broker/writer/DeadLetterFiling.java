@@ -91,13 +91,13 @@ final class DeadLetterFiling {
             offset,
             frame.id(),
             frame.transactionId().toBytes(),
-            commit.sealing.moved(frame.payload(), partition.queue.options).toBytes(),
+            commit.encryption.moved(frame.payload(), partition.queue.options).toBytes(),
             storable(cause),
             failures,
             segment.createdAtMicros(),
             frame.traceId(),
             producer == null ? null : producer.toBytes(),
-            commit.sealing.movedHeaders(frame.headers(), partition.queue.options)));
+            commit.encryption.movedHeaders(frame.headers(), partition.queue.options)));
     delivery.history.deadLettered(partition.queue);
   }
 

@@ -22,7 +22,7 @@ final class DedupBudget {
   /** A window stops growing here: doubling it holds the writer up and needs both sizes at once. */
   private static final long WINDOW_BYTES_MAX = 8_000_000L * DedupWindow.ENTRY_BYTES;
 
-  private final HeapShare share;
+  private final CacheBudget share;
   private final ToLongFunction<Partition> sinceMicros;
   private final ObjLongConsumer<Partition> forgot;
   private final LinkedHashSet<Partition> byUse = new LinkedHashSet<>();
@@ -37,7 +37,7 @@ final class DedupBudget {
    * @param forgot hears that a window has forgotten its keys from an offset on
    */
   DedupBudget(
-      HeapShare share, ToLongFunction<Partition> sinceMicros, ObjLongConsumer<Partition> forgot) {
+      CacheBudget share, ToLongFunction<Partition> sinceMicros, ObjLongConsumer<Partition> forgot) {
     this.share = share;
     this.sinceMicros = sinceMicros;
     this.forgot = forgot;

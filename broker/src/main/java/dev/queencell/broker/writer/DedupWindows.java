@@ -33,12 +33,12 @@ final class DedupWindows {
   private final OpenCommit commit;
   private final ColdReader reader;
   final DedupBudget budget;
-  private final DedupReadLine line;
-  private final Map<Partition, List<Waiter>> waiting = new HashMap<>();
+  private final DedupReadQueue wholeReads;
+  private final Map<Partition, List<PendingLookup>> waiting = new HashMap<>();
   private final Map<Work, Needs> needs = new HashMap<>();
   private final Map<Asked, Verdict> verdicts = new HashMap<>();
 
-  private record Waiter(Runnable then, List<TransactionKey> keys) {}
+  private record PendingLookup(Runnable then, List<TransactionKey> keys) {}
 
   /** The windows and verdicts that stay for a work. */
   private record Needs(Set<Partition> windows, Set<Asked> verdicts) {}
@@ -65,11 +65,11 @@ final class DedupWindows {
     }
   }
 
-  DedupWindows(OpenCommit commit, ColdReader reader, HeapShare share) {
+  DedupWindows(OpenCommit commit, ColdReader reader, CacheBudget share) {
     this.commit = commit;
     this.reader = reader;
     this.budget = new DedupBudget(share, this::since, this::forgot);
-    this.line = new DedupReadLine(budget::readKeysMax);
+    this.wholeReads = new DedupReadQueue(budget::readKeysMax);
   }
 
   /**
@@ -123,7 +123,9 @@ final class DedupWindows {
         verdicts.computeIfAbsent(asked, none -> new Verdict()).works++;
       }
     }
-    waiting.computeIfAbsent(partition, none -> new ArrayList<>()).add(new Waiter(then, keys));
+    waiting
+        .computeIfAbsent(partition, none -> new ArrayList<>())
+        .add(new PendingLookup(then, keys));
     if (!partition.windowLoading) {
       readNext(partition);
     }
@@ -151,7 +153,7 @@ final class DedupWindows {
     partition.windowRead = true;
     Runnable admit =
         () -> {
-          line.leave(read.deferredKeys());
+          wholeReads.leave(read.deferredKeys());
           budget.admit(partition, read.window());
           resume(partition);
         };
@@ -162,7 +164,7 @@ final class DedupWindows {
             admit.run();
           } else {
             read.planDeferred();
-            line.enter(read.deferredKeys(), () -> run(read, admit));
+            wholeReads.enter(read.deferredKeys(), () -> run(read, admit));
           }
         });
   }
@@ -172,8 +174,8 @@ final class DedupWindows {
     long since = since(partition);
     var read = new DedupRead(partition, since);
     var asked = new HashMap<TransactionKey, Verdict>();
-    for (var waiter : waiting.get(partition)) {
-      waiter.keys().forEach(key -> asked.put(key, verdict(partition, key)));
+    for (var lookup : waiting.get(partition)) {
+      lookup.keys().forEach(key -> asked.put(key, verdict(partition, key)));
     }
     var forgotten = new HashSet<TransactionKey>();
     asked.forEach(
@@ -202,7 +204,7 @@ final class DedupWindows {
   }
 
   private void resume(Partition partition) {
-    waiting.remove(partition).forEach(waiter -> waiter.then().run());
+    waiting.remove(partition).forEach(lookup -> lookup.then().run());
     readNext(partition);
   }
 

@@ -17,7 +17,7 @@ final class DeferredSweep extends WriterWork<DeferredSweep.Swept> {
   private static final long REST_MICROS = 5 * MessageCursor.MICROS;
 
   private final Target target;
-  private final OpenSeek seek;
+  private final Seek seek;
   private final long below;
   private Swept swept;
 
@@ -32,7 +32,7 @@ final class DeferredSweep extends WriterWork<DeferredSweep.Swept> {
    */
   record Swept(long below, long copies) {}
 
-  private DeferredSweep(UUID tenant, Target target, OpenSeek seek, long below) {
+  private DeferredSweep(UUID tenant, Target target, Seek seek, long below) {
     super(tenant);
     this.target = target;
     this.seek = seek;
@@ -53,7 +53,7 @@ final class DeferredSweep extends WriterWork<DeferredSweep.Swept> {
       String queue,
       String group,
       Function<Partition, Long> committed,
-      OpenSeek seek) {
+      Seek seek) {
     var targets = calls.onQueue(tenant, queue, found -> targets(found, group, committed));
     var copies = new HashMap<Long, Long>();
     for (var target : targets.orElse(List.of())) {
@@ -111,7 +111,7 @@ final class DeferredSweep extends WriterWork<DeferredSweep.Swept> {
     long place = Math.max(target.committed, partition.firstOffset - 1);
     long end = deferred.countBelow(below);
     long first = seek.back() ? Math.min(end, deferred.countBelow(place + 1)) : 0;
-    long from = Math.max(first, end - OpenChores.COMMIT_MESSAGES_MAX);
+    long from = Math.max(first, end - MessageTimeouts.COMMIT_MESSAGES_MAX);
     var offsets = deferred.offsetsAt(from, end);
     if (seek.back()) {
       group.defersFromMicros = writer.delivery.nowMicros() + REST_MICROS;
@@ -142,7 +142,7 @@ final class DeferredSweep extends WriterWork<DeferredSweep.Swept> {
     }
     if (repeatsFrom != Long.MAX_VALUE) {
       // Without this, a message whose row is gone would count as completed.
-      writer.delivery.move(cursor, repeatsFrom - 1, new OpenSeek(Long.MAX_VALUE, true));
+      writer.delivery.move(cursor, repeatsFrom - 1, new Seek(Long.MAX_VALUE, true));
     }
     cursor.settle();
     return copies;

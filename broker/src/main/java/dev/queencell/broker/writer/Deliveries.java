@@ -33,7 +33,7 @@ final class Deliveries {
   final Leases leases = new Leases(this);
   final RecentErrors errors = new RecentErrors();
   final OpenBudget budget = new OpenBudget(this, Runtime.getRuntime().maxMemory());
-  final OpenChores chores;
+  final MessageTimeouts chores;
   final Overload overload;
   final TenantShares answers;
   final Clock clock;
@@ -48,7 +48,7 @@ final class Deliveries {
   Deliveries(
       OpenCommit commit,
       MessageClock messageClock,
-      OpenChores.Appender appender,
+      MessageTimeouts.Appender appender,
       Alarms<Runnable> alarms,
       ColdReader reader,
       QueueDirectory directory,
@@ -58,7 +58,7 @@ final class Deliveries {
     this.clock = config.clock();
     this.commit = commit;
     this.messageClock = messageClock;
-    this.chores = new OpenChores(this, appender);
+    this.chores = new MessageTimeouts(this, appender);
     this.overload = new Overload(alarms, counters, config);
     this.alarms = alarms;
     this.reader = reader;
@@ -178,7 +178,7 @@ final class Deliveries {
    * Places a cursor anew, as if nothing had been delivered from there on; its leases and its
    * suspension end.
    */
-  void move(GroupCursor cursor, long committed, OpenSeek seek) {
+  void move(GroupCursor cursor, long committed, Seek seek) {
     endSuspension(cursor);
     reader.drop(cursor);
     cursor.skipTo = 0;

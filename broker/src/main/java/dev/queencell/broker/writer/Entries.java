@@ -24,7 +24,7 @@ final class Entries {
   private final long epoch;
   private final OpenCommit commit;
   private final MessageClock clock;
-  private final Map<EntryKey.Kind, NextDue> nextDue = new EnumMap<>(EntryKey.Kind.class);
+  private final Map<EntryKey.Kind, EntrySchedule> schedule = new EnumMap<>(EntryKey.Kind.class);
   private final Map<Holder, Long> dueInCommit = new HashMap<>();
 
   /** The versions of the entries of the kind {@code SCHEDULES} that this term has written. */
@@ -40,7 +40,7 @@ final class Entries {
     this.clock = clock;
     this.cache = cache;
     for (var kind : EntryKey.Kind.values()) {
-      nextDue.put(kind, new NextDue(clock));
+      schedule.put(kind, new EntrySchedule(clock));
     }
   }
 
@@ -52,7 +52,7 @@ final class Entries {
       sums.add(row.tenant(), kind, new EntrySum(row.entries(), row.bytes()));
       if (isWorkedOff(kind)) {
         // A new term knows no instant, so that it looks at once.
-        nextDue(kind).notAfter(row.tenant(), clock.now());
+        schedule(kind).notAfter(row.tenant(), clock.now());
       }
     }
   }
@@ -149,15 +149,16 @@ final class Entries {
   /** All changes are durable. */
   void committed() {
     if (!dueInCommit.isEmpty()) {
-      dueInCommit.forEach((holder, micros) -> nextDue(holder.kind).notAfter(holder.tenant, micros));
+      dueInCommit.forEach(
+          (holder, micros) -> schedule(holder.kind).notAfter(holder.tenant, micros));
       dueInCommit.clear();
     }
     cache.committed();
   }
 
   /** Read from anywhere. */
-  NextDue nextDue(EntryKey.Kind kind) {
-    return nextDue.get(kind);
+  EntrySchedule schedule(EntryKey.Kind kind) {
+    return schedule.get(kind);
   }
 
   /** The time by which entries are due; read from anywhere. */

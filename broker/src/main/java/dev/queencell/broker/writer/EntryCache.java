@@ -30,12 +30,12 @@ final class EntryCache {
   private static final int OVERHEAD_BYTES = 336;
 
   private final ColdReader reader;
-  private final HeapShare share;
+  private final CacheBudget share;
 
   /** Least recently used first; null for an absent key. */
   private final Map<EntryKey, Entry> known = new LinkedHashMap<>(16, 0.75f, true);
 
-  private final ArrayDeque<Waiter> waiting = new ArrayDeque<>();
+  private final ArrayDeque<PendingRead> waiting = new ArrayDeque<>();
 
   /** All keys of the works whose read is under way. */
   private final Set<EntryKey> pinned = new HashSet<>();
@@ -46,9 +46,9 @@ final class EntryCache {
   private long bytes;
   private volatile long bytesAtCommit;
 
-  private record Waiter(List<EntryKey> keys, Runnable then) {}
+  private record PendingRead(List<EntryKey> keys, Runnable then) {}
 
-  EntryCache(ColdReader reader, HeapShare share) {
+  EntryCache(ColdReader reader, CacheBudget share) {
     this.reader = reader;
     this.share = share;
   }
@@ -57,7 +57,7 @@ final class EntryCache {
   boolean knows(List<EntryKey> keys, Runnable then) {
     boolean all = known.keySet().containsAll(keys);
     if (!all) {
-      waiting.add(new Waiter(keys, then));
+      waiting.add(new PendingRead(keys, then));
     }
     return all;
   }
@@ -139,7 +139,7 @@ final class EntryCache {
   }
 
   private void startRead() {
-    var served = new ArrayList<Waiter>();
+    var served = new ArrayList<PendingRead>();
     while (!waiting.isEmpty()
         && (served.isEmpty() || pinned.size() + waiting.peek().keys().size() <= READ_KEYS)) {
       served.add(waiting.remove());
@@ -152,7 +152,7 @@ final class EntryCache {
         found -> {
           unknown.forEach(key -> put(key, null));
           found.forEach(entry -> put(entry.key(), entry));
-          served.forEach(waiter -> waiter.then().run());
+          served.forEach(read -> read.then().run());
           pinned.clear();
         });
   }

@@ -30,16 +30,16 @@ public record EntryCalls(Term term) {
   public List<UUID> awaitDue(
       EntryKey.Kind kind, int tenantsMax, long lateMicros, long waitMicrosMax)
       throws InterruptedException {
-    return term.writer.entries.nextDue(kind).take(tenantsMax, lateMicros, waitMicrosMax);
+    return term.writer.entries.schedule(kind).take(tenantsMax, lateMicros, waitMicrosMax);
   }
 
   /** Notes when a tenant that has had its turn may have a due entry again. */
   public void schedule(EntryKey.Kind kind, UUID tenant, long atMicros) {
-    term.writer.entries.nextDue(kind).again(tenant, atMicros);
+    term.writer.entries.schedule(kind).again(tenant, atMicros);
   }
 
   /** The earliest instant on the schedule; {@link Entry#NEVER} without one. */
   public long firstDueMicros(EntryKey.Kind kind) {
-    return term.writer.entries.nextDue(kind).firstMicros();
+    return term.writer.entries.schedule(kind).firstMicros();
   }
 }

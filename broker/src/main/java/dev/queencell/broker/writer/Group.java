@@ -74,7 +74,7 @@ final class Group {
   final Set<PopWork> impatient = new LinkedHashSet<>();
 
   /** Holds waiting pops for fuller batches. */
-  final PopFill fill = new PopFill();
+  final BatchLinger fill = new BatchLinger();
 
   final EmptyPolls polls = new EmptyPolls();
 

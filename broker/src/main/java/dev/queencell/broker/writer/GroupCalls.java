@@ -152,7 +152,7 @@ public record GroupCalls(WriterCalls calls) {
       }
     }
     var seek =
-        new OpenSeek(since, ends.stream().anyMatch(end -> starts.get(end.partition) <= end.passed));
+        new Seek(since, ends.stream().anyMatch(end -> starts.get(end.partition) <= end.passed));
     var _ =
         DeferredSweep.run(
             calls,
@@ -213,11 +213,13 @@ public record GroupCalls(WriterCalls calls) {
       String queueName,
       String name,
       List<Map.Entry<Long, Long>> starts,
-      OpenSeek seek) {
+      Seek seek) {
     var queue = writer.directory.find(tenant, queueName);
     int moved = 0;
     int taken = 0;
-    for (int ended = 0; taken < starts.size() && ended < OpenChores.COMMIT_MESSAGES_MAX; taken++) {
+    for (int ended = 0;
+        taken < starts.size() && ended < MessageTimeouts.COMMIT_MESSAGES_MAX;
+        taken++) {
       var start = starts.get(taken);
       var partition = queue == null ? null : queue.partitionsById.get(start.getKey());
       if (partition != null) {

@@ -236,7 +236,7 @@ abstract class GroupCursor {
   abstract void giveUp(long offset);
 
   /** Ends all leases and counts, and starts behind an offset; see {@link Deliveries#move}. */
-  abstract void reset(long newCommitted, OpenSeek seek);
+  abstract void reset(long newCommitted, Seek seek);
 
   /** Follows a load, new options, or a partition whose start has moved; takes the next turn. */
   abstract void reconsider();

@@ -2,7 +2,7 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.rule.AckRules.Verdict;
-import dev.queencell.broker.writer.AckGroup.LeaseRule;
+import dev.queencell.broker.writer.AckBatch.LeaseRule;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -50,7 +50,7 @@ final class Leases {
       return;
     }
     delivery.counters.leasesExpired.increment();
-    LeaseEnd.expired(delivery, cursor);
+    LeaseExpiry.expired(delivery, cursor);
   }
 
   /** Writes all relaxed leases that are in memory only, before a clean stop or a move. */

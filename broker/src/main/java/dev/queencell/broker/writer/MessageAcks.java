@@ -10,7 +10,7 @@ import dev.queencell.broker.rule.AckRules.Verdict;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.store.Segment;
-import dev.queencell.broker.writer.AckGroup.Step;
+import dev.queencell.broker.writer.AckBatch.Step;
 import dev.queencell.broker.writer.OpenMessage.State;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -34,7 +34,7 @@ final class MessageAcks implements Acks {
   private static final int COMMIT_LETTERS_MAX = 1_000;
 
   private final MessageCursor cursor;
-  private final AckGroup request;
+  private final AckBatch request;
   private final List<AckItem> items;
   private final UUID[] leaseIds;
 
@@ -72,7 +72,7 @@ final class MessageAcks implements Acks {
   /** A lease id (or null) and a transaction id; their n-th ack is for their n-th message. */
   private record Name(UUID leaseId, TransactionKey key) {}
 
-  MessageAcks(MessageCursor cursor, AckGroup request) {
+  MessageAcks(MessageCursor cursor, AckBatch request) {
     this.cursor = cursor;
     this.request = request;
     this.items = request.items;
@@ -82,7 +82,7 @@ final class MessageAcks implements Acks {
     for (int i = 0; i < leaseIds.length; i++) {
       var text = items.get(i).leaseId();
       boolean same = i > 0 && Objects.equals(text, items.get(i - 1).leaseId());
-      leaseIds[i] = same ? leaseIds[i - 1] : AckGroup.LeaseRule.of(text).id();
+      leaseIds[i] = same ? leaseIds[i - 1] : AckBatch.LeaseRule.of(text).id();
     }
   }
 
@@ -393,7 +393,7 @@ final class MessageAcks implements Acks {
     var outcomes = new AckOutcome[messages.length];
     for (int i = 0; i < outcomes.length; i++) {
       boolean released = heldBy[i] != null && cursor.open.anyOf(heldBy[i]) == null;
-      outcomes[i] = AckGroup.outcome(verdicts[i], released, filed[i]);
+      outcomes[i] = AckBatch.outcome(verdicts[i], released, filed[i]);
     }
     return outcomes;
   }
@@ -406,7 +406,7 @@ final class MessageAcks implements Acks {
     long now = delivery.nowMicros();
     delivery.history.add(queue, QueueCount.FAILURES, 1);
     if (decision.deadLetter() >= 0) {
-      var cause = Objects.requireNonNullElse(error, AckGroup.RETRIES_EXHAUSTED);
+      var cause = Objects.requireNonNullElse(error, AckBatch.RETRIES_EXHAUSTED);
       DeadLetterFiling.file(delivery, cursor, letters.get(offset), offset, cause, message.failures);
     }
     if (decision.committed() == offset) {

@@ -39,11 +39,12 @@ abstract sealed class MessageCursor extends GroupCursor
   /** New messages wait for room in the {@link OpenBudget}. */
   boolean starved;
 
-  /** {@link OpenChores} is reading messages of this cursor, and starts no second read. */
-  boolean inChore;
+  /** {@link MessageTimeouts} is reading messages of this cursor, and starts no second read. */
+  boolean awaitsRead;
 
   /**
-   * Deadlines have passed that {@link OpenChores} handles with a later commit, without an alarm.
+   * Deadlines have passed that {@link MessageTimeouts} handles with a later commit, without an
+   * alarm.
    */
   boolean overdue;
 
@@ -430,7 +431,8 @@ abstract sealed class MessageCursor extends GroupCursor
     }
     advance();
     var nextDue = overdue ? null : open.nextDue();
-    long at = Math.min(nextDue == null ? Long.MAX_VALUE : nextDue.dueMicros, OpenChores.due(this));
+    long at =
+        Math.min(nextDue == null ? Long.MAX_VALUE : nextDue.dueMicros, MessageTimeouts.due(this));
     at = headDueMicros == 0 ? at : Math.min(at, headDueMicros);
     at = defers() ? Math.min(at, deferralDueMicros()) : at;
     if (at != Long.MAX_VALUE && (alarm == null || at < alarmMicros)) {
@@ -449,7 +451,7 @@ abstract sealed class MessageCursor extends GroupCursor
     long now = delivery.nowMicros();
     deferred = deferred == null || deferred.isIdle() ? null : deferred;
     long at = deferred == null ? Long.MAX_VALUE : deferred.dueMicros(now);
-    if (!inChore && !open.waiting().isEmpty() && waitsLong(open.waiting().last(), now)) {
+    if (!awaitsRead && !open.waiting().isEmpty() && waitsLong(open.waiting().last(), now)) {
       at = Math.min(at, defersFromMicros);
     }
     if (lookAhead == null && partition.queue.options.delaysMessages()) {
@@ -553,7 +555,7 @@ abstract sealed class MessageCursor extends GroupCursor
   }
 
   @Override
-  void reset(long newCommitted, OpenSeek seek) {
+  void reset(long newCommitted, Seek seek) {
     long passed = nextWanted() - 1;
     long place = Math.max(newCommitted, partition.firstOffset - 1);
     handedOut = seek.back() ? Math.min(place, passed) : place;

@@ -18,7 +18,7 @@ import java.util.function.Consumer;
 final class OpenCommit {
   private static final int CHECKPOINT_ROWS_MAX = 10_000;
 
-  final Sealing sealing;
+  final Encryption encryption;
 
   /** The number of messages that the commit appends. */
   int messagesAppended;
@@ -38,9 +38,9 @@ final class OpenCommit {
   private Commit rows = new Commit();
   private long createdAtMicros;
 
-  OpenCommit(Sealing sealing, Executor later, IdMint mint) {
+  OpenCommit(Encryption encryption, Executor later, IdMint mint) {
     this.mint = mint;
-    this.sealing = sealing;
+    this.encryption = encryption;
     this.later = later;
   }
 

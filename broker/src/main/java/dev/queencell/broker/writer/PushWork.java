@@ -119,7 +119,7 @@ final class PushWork extends WriterWork<List<PushOutcome>> {
 
   private PushOutcome append(
       Writer writer, Partition partition, PushItem item, Map<OwnKey, PushOutcome> own, int index) {
-    var noKey = writer.commit.sealing.refusal(partition.queue.options);
+    var noKey = writer.commit.encryption.refusal(partition.queue.options);
     if (noKey != null) {
       return PushOutcome.failed(item.transactionId(), Failure.refused(noKey));
     }

@@ -69,7 +69,7 @@ final class Queue {
   /** Stored bytes of its dead letters, see {@link QueueDirectory#addDeadLetterBytes}. */
   long deadLetterBytes;
 
-  /** Stored bytes of its stragglers' copies, see {@link OpenChores}. */
+  /** Stored bytes of its stragglers' copies, see {@link MessageTimeouts}. */
   long copyBytes;
 
   /** What happened since the last minute was written, see {@link QueueMinutes}; null: nothing. */

@@ -104,7 +104,7 @@ public record QueueCalls(WriterCalls calls) {
             null,
             found ->
                 partition == null || partition.equals(found.name) ? found.nextOffset - 1 : null,
-            OpenSeek.TO_THE_END);
+            Seek.TO_THE_END);
     for (int from = 0; from < names.size(); ) {
       var some = names.subList(from, Math.min(names.size(), from + PARTITIONS_PER_COMMIT));
       var step =
@@ -131,7 +131,9 @@ public record QueueCalls(WriterCalls calls) {
     writer.flush(writer.clock.nanoTime());
     long deleted = 0;
     int taken = 0;
-    for (int ended = 0; taken < names.size() && ended < OpenChores.COMMIT_MESSAGES_MAX; taken++) {
+    for (int ended = 0;
+        taken < names.size() && ended < MessageTimeouts.COMMIT_MESSAGES_MAX;
+        taken++) {
       var partition = queue == null ? null : queue.partitions.get(names.get(taken));
       if (partition == null) {
         continue;
@@ -145,7 +147,7 @@ public record QueueCalls(WriterCalls calls) {
         ended += cursor.openCount();
         // A straggler outlives the segments of its partition.
         if (kept > 0 || cursor.openCount() > 0) {
-          writer.delivery.move(cursor, partition.nextOffset - 1, OpenSeek.TO_THE_END);
+          writer.delivery.move(cursor, partition.nextOffset - 1, Seek.TO_THE_END);
         }
       }
     }

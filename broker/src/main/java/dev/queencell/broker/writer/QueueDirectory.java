@@ -28,7 +28,7 @@ final class QueueDirectory {
   /** The options of a queue that is created by an encrypted message. */
   static final QueueOptions IMPLICIT_ENCRYPTED = OptionsJson.encrypting(IMPLICIT);
 
-  private final TermQueues all;
+  private final QueueIndex all;
   private final OpenCommit commit;
   private final QueueMinutes history;
   private final TenantMeters tenants;
@@ -43,7 +43,7 @@ final class QueueDirectory {
 
   private long partitionCount;
 
-  QueueDirectory(TermQueues all, OpenCommit commit, QueueMinutes history, TenantMeters tenants) {
+  QueueDirectory(QueueIndex all, OpenCommit commit, QueueMinutes history, TenantMeters tenants) {
 
     this.all = all;
     this.commit = commit;

@@ -34,7 +34,7 @@ final class QueueTasks {
     var queue = writer.directory.find(tenant, name);
     var before = queue == null ? writer.directory.underPlan(tenant, DEFAULTS) : queue.options;
     var options = OptionsJson.apply(before, changes, replace);
-    writer.commit.sealing.check(options);
+    writer.commit.encryption.check(options);
     checkDelivery(writer.directory.findPopped(tenant, name), options);
     boolean keeps = queue != null && !replace;
     var newNamespace = sentOr(namespace, keeps ? queue.namespace : "");

@@ -24,18 +24,19 @@ final class RecentErrors {
    */
   record Failure(long offset, String text, long atMicros, int moves) {}
 
-  private record Place(long groupId, long partitionId) {
-    static Place of(GroupCursor cursor) {
-      return new Place(cursor.group.id, cursor.partition.id);
+  private record CursorId(long groupId, long partitionId) {
+    static CursorId of(GroupCursor cursor) {
+      return new CursorId(cursor.group.id, cursor.partition.id);
     }
   }
 
-  private final SequencedMap<UUID, SequencedMap<Place, Failure>> byTenant = new LinkedHashMap<>();
+  private final SequencedMap<UUID, SequencedMap<CursorId, Failure>> byTenant =
+      new LinkedHashMap<>();
 
   void add(GroupCursor cursor, long offset, String text, long atMicros) {
     var tenant = cursor.group.queue.key.tenant();
     var own = byTenant.computeIfAbsent(tenant, _ -> new LinkedHashMap<>());
-    own.putLast(Place.of(cursor), new Failure(offset, cut(text), atMicros, cursor.moves));
+    own.putLast(CursorId.of(cursor), new Failure(offset, cut(text), atMicros, cursor.moves));
     byTenant.putLast(tenant, own);
     if (own.size() > ERRORS_PER_TENANT_MAX) {
       own.pollFirstEntry();
@@ -48,7 +49,7 @@ final class RecentErrors {
   /** The last failure of a message that the cursor has yet to complete; null when none is known. */
   Failure of(GroupCursor cursor) {
     var own = byTenant.get(cursor.group.queue.key.tenant());
-    var failure = own == null ? null : own.get(Place.of(cursor));
+    var failure = own == null ? null : own.get(CursorId.of(cursor));
     boolean current =
         failure != null && failure.moves == cursor.moves && cursor.isPending(failure.offset);
     return current ? failure : null;

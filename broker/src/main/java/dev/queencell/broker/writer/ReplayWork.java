@@ -106,7 +106,7 @@ final class ReplayWork extends WriterWork<Step> {
       return "the cell's disk is full";
     }
     return destination.size.hasRoom(writer.clock)
-        ? writer.commit.sealing.refusal(destination.options)
+        ? writer.commit.encryption.refusal(destination.options)
         : "the destination queue is full (maxSize)";
   }
 

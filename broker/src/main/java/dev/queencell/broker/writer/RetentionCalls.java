@@ -24,7 +24,7 @@ public final class RetentionCalls {
   /** The partitions of the round. Only the writer's thread reads what changes in them. */
   private List<Partition> taken = List.of();
 
-  private List<RetentionDue.Dead> dead = List.of();
+  private List<RetentionSchedule.Dead> dead = List.of();
 
   private record Due(List<Partition> partitions, List<Start> starts) {}
 
@@ -43,7 +43,8 @@ public final class RetentionCalls {
         onWriter(
             writer -> {
               var partitions = writer.retention.take(partitionsMax);
-              return new Due(partitions, partitions.stream().map(RetentionDue::start).toList());
+              return new Due(
+                  partitions, partitions.stream().map(RetentionSchedule::start).toList());
             });
     taken = due.partitions();
     return due.starts();
@@ -58,7 +59,7 @@ public final class RetentionCalls {
   public List<Start> expire(Map<Long, List<Head>> heads) {
     var partitions = taken;
     dead = onWriter(writer -> writer.retention.expire(partitions, heads));
-    return dead.stream().map(RetentionDue.Dead::start).toList();
+    return dead.stream().map(RetentionSchedule.Dead::start).toList();
   }
 
   /** Ends the round: the dead rows have been deleted. */

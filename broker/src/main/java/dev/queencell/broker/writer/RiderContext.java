@@ -81,17 +81,17 @@ public final class RiderContext {
 
   /** A value that belongs to no queue, as it is stored: encrypted if there is a general key. */
   public byte[] stored(Slice value) {
-    return writer.commit.sealing.storedWithoutQueue(value);
+    return writer.commit.encryption.storedWithoutQueue(value);
   }
 
   /** A value of an encrypted queue, as it is stored: encrypted whenever this broker has a key. */
   public byte[] sealed(Slice value) {
-    return writer.commit.sealing.sealedIfPossible(value);
+    return writer.commit.encryption.sealedIfPossible(value);
   }
 
   /** A stored value as its client sent it. */
   public Slice opened(Slice stored) {
-    return writer.commit.sealing.opened(stored);
+    return writer.commit.encryption.opened(stored);
   }
 
   /** The name of a partition's queue; null when the tenant has no such partition. */
@@ -153,7 +153,7 @@ public final class RiderContext {
   /** Why a queue takes no message; null when it does. */
   public String refusal(String queueName) {
     var queue = writer.directory.find(tenant, queueName);
-    return queue == null ? null : writer.commit.sealing.refusal(queue.options);
+    return queue == null ? null : writer.commit.encryption.refusal(queue.options);
   }
 
   /** Whether a queue takes only messages that were promised before. */
@@ -216,7 +216,7 @@ public final class RiderContext {
     var queue = writer.directory.queueForEncrypted(tenant, opened.queue());
     return queue.options.encryptionEnabled()
         ? opened
-        : writer.commit.sealing.stored(opened, QueueDirectory.IMPLICIT_ENCRYPTED);
+        : writer.commit.encryption.stored(opened, QueueDirectory.IMPLICIT_ENCRYPTED);
   }
 
   /** Appends a message, also a duplicate; returns its offset. */
@@ -235,7 +235,7 @@ public final class RiderContext {
   public void deadLetter(PushItem item, String cause, int failures) {
     var partition = partition(item);
     var commit = writer.commit;
-    var payload = commit.sealing.moved(item.payload(), partition.queue.options);
+    var payload = commit.encryption.moved(item.payload(), partition.queue.options);
     writer.directory.file(
         partition,
         new DeadLetterRow(
@@ -252,7 +252,7 @@ public final class RiderContext {
             commit.createdAtMicros(),
             null,
             item.producer() == null ? null : item.producer().toBytes(),
-            commit.sealing.movedHeaders(item.headers(), partition.queue.options)));
+            commit.encryption.movedHeaders(item.headers(), partition.queue.options)));
     writer.history.deadLettered(partition.queue);
   }
 

@@ -9,8 +9,8 @@ import dev.queencell.broker.rule.AckRules;
 import dev.queencell.broker.rule.AckRules.Verdict;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.store.Segment;
-import dev.queencell.broker.writer.AckGroup.LeaseRule;
-import dev.queencell.broker.writer.AckGroup.Step;
+import dev.queencell.broker.writer.AckBatch.LeaseRule;
+import dev.queencell.broker.writer.AckBatch.Step;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -25,7 +25,7 @@ import java.util.Objects;
  */
 final class SpanAcks implements Acks {
   private final SpanCursor cursor;
-  private final AckGroup request;
+  private final AckBatch request;
   private final List<AckItem> items;
   private final TransactionKey[] keys;
   private final AckStatus[] statuses;
@@ -46,7 +46,7 @@ final class SpanAcks implements Acks {
   /** In a transaction: the verdict of each item that {@link #late} has judged. */
   private Verdict[] lateVerdicts;
 
-  SpanAcks(SpanCursor cursor, AckGroup request) {
+  SpanAcks(SpanCursor cursor, AckBatch request) {
     this.cursor = cursor;
     this.request = request;
     this.items = request.items;
@@ -57,7 +57,7 @@ final class SpanAcks implements Acks {
     this.rule = ruleOf(request);
   }
 
-  private static LeaseRule ruleOf(AckGroup request) {
+  private static LeaseRule ruleOf(AckBatch request) {
     String named = null;
     for (var item : request.items) {
       if (item.leaseId() != null && !item.leaseId().isEmpty()) {
@@ -274,7 +274,7 @@ final class SpanAcks implements Acks {
     for (int i = 0; i < outcomes.length; i++) {
       var verdict = verdict(i);
       boolean isDead = dead >= 0 && offsets[i] == dead && verdict.isDone();
-      outcomes[i] = AckGroup.outcome(verdict, released, isDead);
+      outcomes[i] = AckBatch.outcome(verdict, released, isDead);
       if (conflated >= 0 && offsets[i] >= 0) {
         outcomes[i] = outcomes[i].withConflated(conflated);
       }
@@ -352,7 +352,7 @@ final class SpanAcks implements Acks {
   }
 
   private String cause(long offset) {
-    return Objects.requireNonNullElse(error(offset), AckGroup.RETRIES_EXHAUSTED);
+    return Objects.requireNonNullElse(error(offset), AckBatch.RETRIES_EXHAUSTED);
   }
 
   /** The error that was sent for a message, else the first error of the call; or null. */

@@ -22,7 +22,7 @@ final class SpanCursor extends GroupCursor {
   /** The failures of the batch at the cursor that count towards {@code retryLimit}. */
   int retries;
 
-  /** Leases in a row that expired without an acknowledgement, see {@link LeaseEnd}. */
+  /** Leases in a row that expired without an acknowledgement, see {@link LeaseExpiry}. */
   int unanswered;
 
   /** Up to this offset each lease covers one message; -1 for no such offset. */
@@ -161,11 +161,11 @@ final class SpanCursor extends GroupCursor {
 
   @Override
   void giveUp(long offset) {
-    delivery.move(this, offset, OpenSeek.TO_THE_END);
+    delivery.move(this, offset, Seek.TO_THE_END);
   }
 
   @Override
-  void reset(long newCommitted, OpenSeek seek) {
+  void reset(long newCommitted, Seek seek) {
     delivery.leases.release(this);
     if (newCommitted < committed) {
       delivery.leases.ended.clear(this);

@@ -90,7 +90,7 @@ final class SqsMoveWork extends WriterWork<Boolean> {
     }
     if (SqsSendWork.obstacle(writer, destination) != null
         || writer.term.disk.refuses(tenant)
-        || writer.commit.sealing.refusal(source.options) != null) {
+        || writer.commit.encryption.refusal(source.options) != null) {
       return null;
     }
     if (SqsSendWork.lacksRoomForGroup(writer, destination, item.partition(), task.groupsMax())) {
@@ -98,7 +98,7 @@ final class SqsMoveWork extends WriterWork<Boolean> {
     }
     // An encrypted message stays encrypted in any queue.
     if (!destination.options.encryptionEnabled()) {
-      item = writer.commit.sealing.stored(item, source.options);
+      item = writer.commit.encryption.stored(item, source.options);
     }
     SqsSendWork.append(writer, destination, item, writer.commit.mint());
     writer.history.pushed(destination, 1);

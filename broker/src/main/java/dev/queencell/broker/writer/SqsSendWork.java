@@ -182,7 +182,7 @@ final class SqsSendWork extends WriterWork<List<Sent>> {
 
   /** Why a queue takes no message now; null when it does. */
   static Obstacle obstacle(Writer writer, Queue queue) {
-    if (writer.commit.sealing.refusal(queue.options) != null) {
+    if (writer.commit.encryption.refusal(queue.options) != null) {
       return Obstacle.NO_ENCRYPTION_KEY;
     }
     if (queue.options.paused().pushes()) {

@@ -127,7 +127,7 @@ final class TailCache {
   }
 
   private long room() {
-    long left = 2 * budgetBytes - partitions.getAsLong() * HeapShare.PARTITION_BYTES;
+    long left = 2 * budgetBytes - partitions.getAsLong() * CacheBudget.PARTITION_BYTES;
     long lent = (long) unreadPushes.getAsInt() * UNREAD_PUSH_BYTES;
     return Math.max(Math.min(left, budgetBytes) - lent, budgetBytes / SHARE_KEPT);
   }

@@ -41,7 +41,7 @@ public final class Term {
   public final Clock clock;
   final Disk disk;
   final EngineCounters counters;
-  final TermQueues queues;
+  final QueueIndex queues;
   final Writer writer;
   final MovingTenants moving = new MovingTenants();
 
@@ -101,7 +101,7 @@ public final class Term {
     this.disk = database.disk();
     this.host = config.host();
     this.counters = counters;
-    this.queues = new TermQueues(ids, plans);
+    this.queues = new QueueIndex(ids, plans);
 
     this.writer =
         new Writer(this, storage, journal, new MessageClock(clock, ids.createdAtMicros()), config);

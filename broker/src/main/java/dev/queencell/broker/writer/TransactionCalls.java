@@ -9,7 +9,7 @@ import dev.queencell.broker.engine.Transactions.Outcome;
 import dev.queencell.broker.engine.Transactions.Reason;
 import dev.queencell.broker.engine.Transactions.Request;
 import dev.queencell.broker.share.Payer;
-import dev.queencell.broker.writer.AckGroup.LeaseRule;
+import dev.queencell.broker.writer.AckBatch.LeaseRule;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -95,7 +95,7 @@ public record TransactionCalls(WriterCalls calls) {
     // With required leases, an acknowledgement that names none may use any lease of the request.
     var named = new HashSet<>(request.requiredLeases());
     acks.values().forEach(items -> named.addAll(leasesOf(items.values())));
-    var accepted = named.stream().map(AckGroup::leaseId).collect(Collectors.toSet());
+    var accepted = named.stream().map(AckBatch::leaseId).collect(Collectors.toSet());
     var unnamed =
         new LeaseRule(
             null, request.requiredLeases().isEmpty() ? Set.of() : accepted, !named.isEmpty());
@@ -110,7 +110,7 @@ public record TransactionCalls(WriterCalls calls) {
         return TransactionWork.rejected(
             indices.getFirst(), id == null ? AckOutcome.noUuid(text) : AckOutcome.NOT_OWNED);
       }
-      var group = new AckGroup(work.tenant, id, entry.getKey().group(), unnamed, items, failed);
+      var group = new AckBatch(work.tenant, id, entry.getKey().group(), unnamed, items, failed);
       group.inTransaction = true;
       work.acks.put(group, indices);
     }

@@ -17,7 +17,7 @@ import dev.queencell.broker.rule.AckRules.Verdict;
 import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.QueueCount;
-import dev.queencell.broker.writer.AckGroup.Step;
+import dev.queencell.broker.writer.AckBatch.Step;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -37,7 +37,7 @@ final class TransactionWork extends WriterWork<Outcome> {
   private static final int ID_CHARS_MAX = 100;
 
   /** The acknowledgements of each partition and group, with the indices of their operations. */
-  final Map<AckGroup, List<Integer>> acks = new LinkedHashMap<>();
+  final Map<AckBatch, List<Integer>> acks = new LinkedHashMap<>();
 
   private final List<Operation> operations;
 
@@ -149,7 +149,7 @@ final class TransactionWork extends WriterWork<Outcome> {
   private Step preparePushes(Writer writer) {
     for (var item : items) {
       var queue = item == null ? null : writer.directory.find(tenant, item.queue());
-      var problem = queue == null ? null : writer.commit.sealing.refusal(queue.options);
+      var problem = queue == null ? null : writer.commit.encryption.refusal(queue.options);
       problem =
           problem == null && queue != null
               ? queue.retention.delayRefusal(item.delaySeconds())
@@ -180,7 +180,7 @@ final class TransactionWork extends WriterWork<Outcome> {
     return Step.READY;
   }
 
-  private Step prepareAcks(Writer writer, AckGroup group) {
+  private Step prepareAcks(Writer writer, AckBatch group) {
     var step = group.prepare(writer, this);
     if (step == Step.REFUSED) {
       var code = group.refusal.equals(AckOutcome.LEASE_INVALID) ? code(Verdict.NOT_HELD) : null;
@@ -195,7 +195,7 @@ final class TransactionWork extends WriterWork<Outcome> {
     return step;
   }
 
-  private Step holdDeadLetter(Writer writer, AckGroup group, long bytesBefore) {
+  private Step holdDeadLetter(Writer writer, AckBatch group, long bytesBefore) {
     if (deadLetters == null) {
       var share = new DeadLetterShare(writer.delivery.answers, tenant);
       var _ = future.whenComplete((outcome, failure) -> share.close());

@@ -47,14 +47,14 @@ final class Writer {
   final Clock clock;
   final Inbox inbox;
   final AppendWatch appends = new AppendWatch();
-  final TermQueues queues;
+  final QueueIndex queues;
   final OpenCommit commit;
   final QueueMinutes history;
   final QueueDirectory directory;
   final ColdReader reader;
   final Deliveries delivery;
   final Consumers consumers;
-  final RetentionDue retention;
+  final RetentionSchedule retention;
   final TableSlots slots = new TableSlots();
   final Entries entries;
   final DedupWindows dedup;
@@ -99,7 +99,8 @@ final class Writer {
           var _ = term.tell(null, writer -> task.run());
         };
     this.commit =
-        new OpenCommit(new Sealing(config.cipher()), later, new IdMint(config.host().randomSeed()));
+        new OpenCommit(
+            new Encryption(config.cipher()), later, new IdMint(config.host().randomSeed()));
     this.history = new QueueMinutes(clock, commit, alarms, term.sampler);
     this.directory = new QueueDirectory(queues, commit, history, counters.tenants);
     this.cache = TailCache.of(config, directory::partitionCount);
@@ -124,10 +125,10 @@ final class Writer {
             counters,
             config);
     this.consumers = new Consumers(delivery, config.pace().pollHoldMs());
-    this.dedup = new DedupWindows(commit, reader, new HeapShare(config.dedupBytes(), directory));
-    var entryCache = new EntryCache(reader, new HeapShare(config.entryCacheBytes(), directory));
+    this.dedup = new DedupWindows(commit, reader, new CacheBudget(config.dedupBytes(), directory));
+    var entryCache = new EntryCache(reader, new CacheBudget(config.entryCacheBytes(), directory));
     this.entries = new Entries(term.epoch, commit, messageClock, entryCache);
-    this.retention = new RetentionDue(delivery, dedup.budget, config.retention());
+    this.retention = new RetentionSchedule(delivery, dedup.budget, config.retention());
   }
 
   /** Runs passes until {@link #stop}. An exception ends the term; see {@link #unfinished()}. */
@@ -311,7 +312,7 @@ final class Writer {
     if (deduplicates) {
       dedup.add(partition, key, partition.nextOffset, commit.createdAtMicros());
     }
-    var stored = commit.sealing.stored(item, partition.queue.options);
+    var stored = commit.encryption.stored(item, partition.queue.options);
     partition.open.add(id, stored, traceId, deduplicates ? key : null);
     partition.nextOffset++;
     partition.queue.size.grew();

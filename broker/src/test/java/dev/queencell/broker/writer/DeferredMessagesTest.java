@@ -223,7 +223,7 @@ class DeferredMessagesTest {
     pass(3);
     assertEquals(4_510, queue.cursor().open().waiting());
 
-    var back = new OpenSeek(0, true);
+    var back = new Seek(0, true);
     DeferredSweep.run(simulation.engine().calls(), queue.tenant(), "q", null, _ -> 9L, back);
     assertEquals(10, queue.cursor().open().messages());
     pass(8);

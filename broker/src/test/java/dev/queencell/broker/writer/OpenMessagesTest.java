@@ -309,7 +309,7 @@ class OpenMessagesTest {
             queue.tenant(),
             writer -> {
               var partition = writer.directory.find(queue.tenant(), "q").partitions.get("p");
-              writer.delivery.move(partition.cursors()[0], -1, new OpenSeek(0, true));
+              writer.delivery.move(partition.cursors()[0], -1, new Seek(0, true));
               return true;
             });
     simulation.kill();

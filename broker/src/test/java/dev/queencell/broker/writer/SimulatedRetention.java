@@ -24,7 +24,7 @@ final class SimulatedRetention {
       }
       var heads = new HashMap<Long, List<Head>>();
       due.forEach(
-          partition -> heads.put(partition.id, heads(storage, RetentionDue.start(partition))));
+          partition -> heads.put(partition.id, heads(storage, RetentionSchedule.start(partition))));
       var dead = term.ask(null, _ -> retention.expire(due, heads)).join();
       for (var each : dead) {
         storage.segmentsOf(each.start().partitionId()).headMap(each.start().firstOffset()).clear();

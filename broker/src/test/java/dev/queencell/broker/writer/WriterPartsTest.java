@@ -149,8 +149,8 @@ class WriterPartsTest {
   @Test
   void aCacheMakesRoomForAMillionPartitions() {
     long heap = 800L << 20;
-    assertEquals(1_000, new HeapShare(1_000, heap, () -> 500_000).bytes());
-    assertEquals(250, new HeapShare(1_000, heap, () -> 1_000_000).bytes());
+    assertEquals(1_000, new CacheBudget(1_000, heap, () -> 500_000).bytes());
+    assertEquals(250, new CacheBudget(1_000, heap, () -> 1_000_000).bytes());
   }
 
   @Test

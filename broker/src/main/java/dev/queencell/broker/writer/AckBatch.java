@@ -17,7 +17,7 @@ import java.util.UUID;
  * not know is looked for in recent segments, beside the writer; {@link #prepare} is then called
  * anew, against whatever is true by then. Used by the writer's thread.
  */
-final class AckGroup {
+final class AckBatch {
   static final String RETRIES_EXHAUSTED = "Retries exhausted";
 
   /** How far {@link #prepare} has come. */
@@ -78,7 +78,7 @@ final class AckGroup {
   private GroupCursor cursor;
   private AckLookup lookedUp;
 
-  AckGroup(
+  AckBatch(
       UUID tenant,
       PartitionId partitionId,
       String groupName,

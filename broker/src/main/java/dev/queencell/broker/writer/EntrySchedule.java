@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * expiries cost no other memory. The writer brings an instant forward; one other thread waits for
  * the first one and reads the due rows. Thread-safe.
  */
-final class NextDue {
+final class EntrySchedule {
   /**
    * @param leftBehind the tenant has had a turn, and still had due entries after it
    */
@@ -29,7 +29,7 @@ final class NextDue {
   private final NavigableSet<Look> byTime =
       new TreeSet<>(Comparator.comparingLong(Look::atMicros).thenComparing(Look::tenant));
 
-  NextDue(MessageClock clock) {
+  EntrySchedule(MessageClock clock) {
     this.clock = clock;
   }
 

@@ -25,7 +25,7 @@ import java.util.function.BiConsumer;
  * copy of its frame, and the committed offset passes it. A queue that deletes no completed messages
  * needs no copies.
  */
-final class OpenChores {
+final class MessageTimeouts {
   static final long STRAGGLER_MICROS = 300 * MessageCursor.MICROS;
 
   /**
@@ -50,14 +50,14 @@ final class OpenChores {
     void append(Partition partition, UUID id, PushItem item, UUID traceId, TransactionKey key);
   }
 
-  OpenChores(Deliveries delivery, Appender appender) {
+  MessageTimeouts(Deliveries delivery, Appender appender) {
     this.delivery = delivery;
     this.appender = appender;
   }
 
   /** When a cursor's next chore is due; {@link Long#MAX_VALUE} for never. */
   static long due(MessageCursor cursor) {
-    if (cursor.inChore || cursor.open.size() == 0) {
+    if (cursor.awaitsRead || cursor.open.size() == 0) {
       return Long.MAX_VALUE;
     }
     return cursor.open.spent().isEmpty()
@@ -133,7 +133,7 @@ final class OpenChores {
   private void expire(MessageCursor cursor, OpenMessage message) {
     var options = cursor.partition.queue.options;
     boolean single = !cursor.singlesOut() || singleOutLease(cursor, message);
-    var decision = LeaseEnd.decide(options, single, message.failures, message.unanswered);
+    var decision = LeaseExpiry.decide(options, single, message.failures, message.unanswered);
     delivery.counters.leasesExpired.increment();
     delivery.history.add(cursor.partition.queue, QueueCount.FAILURES, 1);
     var state = State.SPENT;
@@ -174,7 +174,7 @@ final class OpenChores {
     while (copyEnd(cursor) <= now) {
       cursor.close(cursor.open.after(-1));
     }
-    if (cursor.inChore) {
+    if (cursor.awaitsRead) {
       return;
     }
     var due = new ArrayList<OpenMessage>();
@@ -193,8 +193,8 @@ final class OpenChores {
       }
     }
     if (!due.isEmpty()) {
-      cursor.inChore = true;
-      read(cursor, due, chore, () -> cursor.inChore = false);
+      cursor.awaitsRead = true;
+      read(cursor, due, chore, () -> cursor.awaitsRead = false);
     }
   }
 
@@ -229,7 +229,7 @@ final class OpenChores {
       return;
     }
     if (options.deadLetters()) {
-      var cause = LeaseEnd.cause(options, message.unanswered);
+      var cause = LeaseExpiry.cause(options, message.unanswered);
       int leases = Math.max(message.failures, message.unanswered) + 1;
       DeadLetterFiling.file(delivery, cursor, alone, message.offset, cause, leases);
     }
@@ -301,15 +301,15 @@ final class OpenChores {
    */
   private Queue target(GroupCursor cursor, Redrive redrive) {
     var source = cursor.partition.queue;
-    var sealing = delivery.commit.sealing;
+    var encryption = delivery.commit.encryption;
     var queue = delivery.directory.find(source.key.tenant(), redrive.toQueue());
     boolean takes =
         queue != null
             && queue != source
             && (queue.options.sqs() == null) == (source.options.sqs() == null)
             && !queue.options.paused().pushes()
-            && sealing.refusal(queue.options) == null
-            && sealing.refusal(source.options) == null;
+            && encryption.refusal(queue.options) == null
+            && encryption.refusal(source.options) == null;
     return takes ? queue : null;
   }
 
@@ -333,7 +333,7 @@ final class OpenChores {
     var item = redrive.moved().apply(received(cursor, segment, offset));
     // An encrypted message stays encrypted in any queue.
     boolean seals = target.options.encryptionEnabled();
-    append(target, seals ? item : delivery.commit.sealing.stored(item, source.options));
+    append(target, seals ? item : delivery.commit.encryption.stored(item, source.options));
     delivery.history.deadLettered(source);
     return true;
   }
@@ -341,7 +341,7 @@ final class OpenChores {
   /** A message with its deliveries so far. One that is not open has had none. */
   private Received received(GroupCursor cursor, Segment segment, long offset) {
     var open = cursor instanceof MessageCursor messages ? messages.open.at(offset) : null;
-    var sealing = delivery.commit.sealing;
+    var encryption = delivery.commit.encryption;
     var frame = segment.frameAt(offset);
     return new Received(
         new Received.Handle(cursor.partition.uuid(), offset, open == null ? null : open.leaseId),
@@ -351,8 +351,8 @@ final class OpenChores {
         open == null ? segment.createdAtMicros() : open.createdAtMicros,
         0,
         frame,
-        sealing.opened(frame.payload()),
-        sealing.openedHeaders(frame.headers()));
+        encryption.opened(frame.payload()),
+        encryption.openedHeaders(frame.headers()));
   }
 
   /** Appends a redriven message, without deduplication. */

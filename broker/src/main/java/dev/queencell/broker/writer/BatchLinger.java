@@ -9,7 +9,7 @@ import java.util.function.Consumer;
  * time is over, or the pop's own wait is about to end. The group waits as one, its first pop in
  * front; pops that don't wait, or that want one message, are not held. Used by the writer's thread.
  */
-final class PopFill {
+final class BatchLinger {
   private static final long HOLD_MS_MAX = 60_000;
   private static final long NANOS_PER_MS = 1_000_000;
 

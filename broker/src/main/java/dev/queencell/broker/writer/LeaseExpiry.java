@@ -13,8 +13,8 @@ import dev.queencell.broker.store.QueueOptions;
  * <p>What is counted beyond {@code retryLimit} is in memory only: a new owner begins anew. Used by
  * the writer's thread.
  */
-final class LeaseEnd {
-  private LeaseEnd() {}
+final class LeaseExpiry {
+  private LeaseExpiry() {}
 
   /**
    * The cursor's state after the expiry.

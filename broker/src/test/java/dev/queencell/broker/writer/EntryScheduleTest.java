@@ -10,43 +10,43 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-class NextDueTest {
+class EntryScheduleTest {
   private static final int PLACES = 32;
   private static final List<UUID> CROWD =
       IntStream.range(0, 400).mapToObj(n -> new UUID(1, n)).toList();
 
   private final VirtualClock time = new VirtualClock(0, 1_000_000_000);
   private final MessageClock clock = new MessageClock(time, 0);
-  private final NextDue nextDue = new NextDue(clock);
+  private final EntrySchedule schedule = new EntrySchedule(clock);
 
   /** A step of 10 ms, after which the crowd's tenants have due entries left. */
   private List<UUID> step() throws InterruptedException {
-    var taken = nextDue.take(PLACES, 0, 0);
+    var taken = schedule.take(PLACES, 0, 0);
     time.advance(10_000_000);
-    taken.stream().filter(CROWD::contains).forEach(tenant -> nextDue.again(tenant, clock.now()));
+    taken.stream().filter(CROWD::contains).forEach(tenant -> schedule.again(tenant, clock.now()));
     return taken;
   }
 
   @Test
   void aSingleTimerFiresInTheNextStepOfACrowdsMidnight() throws InterruptedException {
-    CROWD.forEach(tenant -> nextDue.notAfter(tenant, clock.now()));
+    CROWD.forEach(tenant -> schedule.notAfter(tenant, clock.now()));
     var quiet = new UUID(2, 0);
     step();
     for (int step = 0; step < 40; step++) {
       // The timer fell due during the last step.
-      nextDue.notAfter(quiet, clock.now() - 5_000);
+      schedule.notAfter(quiet, clock.now() - 5_000);
       assertTrue(step().contains(quiet), "step " + step);
     }
   }
 
   @Test
   void endlessNewcomersLeaveHalfOfThePlacesToTheEarliest() throws InterruptedException {
-    CROWD.forEach(tenant -> nextDue.notAfter(tenant, clock.now()));
+    CROWD.forEach(tenant -> schedule.notAfter(tenant, clock.now()));
     var served = new HashSet<UUID>();
     for (int step = 0; step < CROWD.size() / (PLACES / 2); step++) {
       time.advance(1_000);
       for (int n = 0; n < PLACES; n++) {
-        nextDue.notAfter(new UUID(3 + step, n), clock.now());
+        schedule.notAfter(new UUID(3 + step, n), clock.now());
       }
       served.addAll(step());
     }
@@ -55,9 +55,9 @@ class NextDueTest {
 
   @Test
   void aTenantIsTakenOnceAndNotBeforeItsInstant() throws InterruptedException {
-    nextDue.notAfter(CROWD.get(0), clock.now());
-    nextDue.notAfter(CROWD.get(1), clock.now() + 1);
-    assertEquals(List.of(CROWD.get(0)), nextDue.take(PLACES, 0, 0));
-    assertEquals(List.of(), nextDue.take(PLACES, 0, 0));
+    schedule.notAfter(CROWD.get(0), clock.now());
+    schedule.notAfter(CROWD.get(1), clock.now() + 1);
+    assertEquals(List.of(CROWD.get(0)), schedule.take(PLACES, 0, 0));
+    assertEquals(List.of(), schedule.take(PLACES, 0, 0));
   }
 }

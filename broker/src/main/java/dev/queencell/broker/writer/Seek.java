@@ -8,8 +8,8 @@ package dev.queencell.broker.writer;
  * @param sinceMicros stragglers written since then come again, also when their segments are gone
  * @param back the seek moves a cursor of the group back, so it moves none forward
  */
-record OpenSeek(long sinceMicros, boolean back) {
-  static final OpenSeek TO_THE_END = new OpenSeek(Long.MAX_VALUE, false);
+record Seek(long sinceMicros, boolean back) {
+  static final Seek TO_THE_END = new Seek(Long.MAX_VALUE, false);
 
   /**
    * Whether an open message in front of the new place stays as it is.

@@ -12,13 +12,13 @@ import dev.queencell.broker.store.Slice;
  *
  * <p>Whoever appends on the writer asks {@link #refusal} first; {@link Writer#append} seals.
  */
-final class Sealing {
+final class Encryption {
   private static final String NO_KEY =
       "the queue is encrypted (encryptionEnabled) and this broker has no QUEEN_ENCRYPTION_KEY";
 
   private final PayloadCipher cipher;
 
-  Sealing(PayloadCipher cipher) {
+  Encryption(PayloadCipher cipher) {
     this.cipher = cipher;
   }
 

@@ -8,12 +8,12 @@ import java.util.function.LongSupplier;
  *
  * @param partitions tells how many partitions there are
  */
-record HeapShare(long budgetBytes, long heapBytes, LongSupplier partitions) {
+record CacheBudget(long budgetBytes, long heapBytes, LongSupplier partitions) {
   /** What a partition takes that a group has caught up with, see {@code PartitionMemoryIT}. */
   static final int PARTITION_BYTES = 400;
 
   /** A share of this process's heap. */
-  HeapShare(long budgetBytes, QueueDirectory directory) {
+  CacheBudget(long budgetBytes, QueueDirectory directory) {
     this(budgetBytes, Runtime.getRuntime().maxMemory(), directory::partitionCount);
   }
 

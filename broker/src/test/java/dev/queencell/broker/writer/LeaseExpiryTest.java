@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.store.QueueOptions;
-import dev.queencell.broker.writer.LeaseEnd.Decision;
+import dev.queencell.broker.writer.LeaseExpiry.Decision;
 import dev.queencell.platform.Json;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.node.ObjectNode;
 
-class LeaseEndTest {
+class LeaseExpiryTest {
   private static QueueOptions options(String changes) {
     return OptionsJson.apply(null, (ObjectNode) Json.mapper().readTree(changes), false);
   }
@@ -19,7 +19,7 @@ class LeaseEndTest {
     int retries = 0;
     int unanswered = 0;
     for (int leases = 1; leases < 50; leases++) {
-      var decision = LeaseEnd.decide(options(changes), true, retries, unanswered);
+      var decision = LeaseExpiry.decide(options(changes), true, retries, unanswered);
       if (decision.givesUp()) {
         return leases;
       }
@@ -58,10 +58,10 @@ class LeaseEndTest {
   @Test
   void aLeaseForSeveralAccusesNobodyAndHasThemComeOneByOne() {
     var deliveries = options("{\"retryLimit\":2,\"retryLimitCounts\":\"deliveries\"}");
-    assertEquals(new Decision(2, 0, true, false), LeaseEnd.decide(deliveries, false, 2, 0));
+    assertEquals(new Decision(2, 0, true, false), LeaseExpiry.decide(deliveries, false, 2, 0));
     var wide = options("{\"retryLimit\":2}");
-    assertEquals(new Decision(0, 4, false, false), LeaseEnd.decide(wide, false, 0, 3));
-    assertEquals(new Decision(0, 5, true, false), LeaseEnd.decide(wide, false, 0, 4));
-    assertEquals(new Decision(0, 6, true, false), LeaseEnd.decide(wide, false, 0, 6));
+    assertEquals(new Decision(0, 4, false, false), LeaseExpiry.decide(wide, false, 0, 3));
+    assertEquals(new Decision(0, 5, true, false), LeaseExpiry.decide(wide, false, 0, 4));
+    assertEquals(new Decision(0, 6, true, false), LeaseExpiry.decide(wide, false, 0, 6));
   }
 }

@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * All queues of a term by number, and the numbers of what is new. Every thread may find a queue and
  * read what is fixed or atomic in it; the writer's thread alone changes anything.
  */
-final class TermQueues {
+final class QueueIndex {
   /** A queue, a group or a partition is gone, and its rows are left. */
   final AtomicBoolean rowsLeft = new AtomicBoolean(true);
 
@@ -26,7 +26,7 @@ final class TermQueues {
   private long partitionId;
   private long groupId;
 
-  TermQueues(HighestIds ids, TenantPlans plans) {
+  QueueIndex(HighestIds ids, TenantPlans plans) {
     this.plans = plans;
     this.queueId = ids.queueId();
     this.partitionId = ids.partitionId();

@@ -22,7 +22,7 @@ import java.util.concurrent.LinkedBlockingQueue;
  * are, beside the writer, and deletes afterwards what is dead. The new first offset is durable
  * before the first row goes. Used by the writer's thread.
  */
-final class RetentionDue {
+final class RetentionSchedule {
 
   private static final long MICROS = 1_000_000L;
   private static final long SECONDS_PER_DAY = 86_400L;
@@ -53,7 +53,7 @@ final class RetentionDue {
    */
   record Dead(Partition partition, Start start) {}
 
-  RetentionDue(Deliveries delivery, DedupBudget windows, RetentionConfig config) {
+  RetentionSchedule(Deliveries delivery, DedupBudget windows, RetentionConfig config) {
     this.commit = delivery.commit;
     this.directory = delivery.directory;
     this.history = delivery.history;

@@ -11,14 +11,14 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /** Begins and ends the waits of pops. Used by the writer's thread. */
-final class PopWaits {
+final class ParkedPops {
   /** The grace in which a timed-out pop takes what is there, after waiting for reads or a batch. */
   private static final long LAST_CALL_NANOS = 2_000_000;
 
   private final Consumers consumers;
   private final Deliveries delivery;
 
-  PopWaits(Consumers consumers) {
+  ParkedPops(Consumers consumers) {
     this.consumers = consumers;
     this.delivery = consumers.delivery;
   }

@@ -6,10 +6,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class DedupReadLineTest {
+class DedupReadQueueTest {
   @Test
   void readsBeginInOrderAsTheyFitAndAnOversizedOneGoesAlone() {
-    var line = new DedupReadLine(() -> 100);
+    var line = new DedupReadQueue(() -> 100);
     var begun = new ArrayList<Integer>();
     List.of(60, 40, 150, 1).forEach(keys -> line.enter(keys, () -> begun.add(keys)));
     assertEquals(List.of(60, 40), begun);

@@ -7,14 +7,14 @@ import java.util.function.LongSupplier;
  * Bounds the keys of the windows that are being read whole, which {@link DedupBudget} does not
  * count yet. Reads begin in the order of their arrival. Used by the writer's thread.
  */
-final class DedupReadLine {
+final class DedupReadQueue {
   private record Waiting(long keys, Runnable begin) {}
 
   private final LongSupplier keysMax;
   private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
   private long keysUnderWay;
 
-  DedupReadLine(LongSupplier keysMax) {
+  DedupReadQueue(LongSupplier keysMax) {
     this.keysMax = keysMax;
   }
 
