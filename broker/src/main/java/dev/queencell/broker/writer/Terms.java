@@ -6,7 +6,7 @@ import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PlanTerms;
 import dev.queencell.broker.host.Clock;
 import dev.queencell.platform.process.BudgetUse;
-import java.util.HashMap;
+import dev.queencell.platform.share.Budget;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -18,10 +18,8 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * The role of this broker, and the requests that wait until it serves: those that come while it
  * loads or its database is away, and those whose term ended before anything of them was done. They
- * enter the next term oldest first, and there tenants take turns as ever.
- *
- * <p>A tenant may have as many requests here as there are free places, so that whoever fills the
- * room leaves half of it to others. Thread-safe.
+ * enter the next term oldest first. Tenants share the places for waiting as a {@link Budget}.
+ * Thread-safe.
  */
 public final class Terms {
   private static final int REQUESTS_MAX = 20_000;
@@ -38,8 +36,6 @@ public final class Terms {
   private static final String FULL = "too many requests wait for the broker";
 
   private final Clock clock;
-  private final long requestsMax =
-      Math.min(REQUESTS_MAX, Runtime.getRuntime().maxMemory() / HEAP_PER_REQUEST_BYTES);
 
   final EngineCounters counters = new EngineCounters();
 
@@ -51,11 +47,10 @@ public final class Terms {
   /** Guarded by this; oldest first. */
   private final Set<Waiter> waiting = new LinkedHashSet<>();
 
-  /** Guarded by this: the number of each tenant's waiting requests. */
-  private final Map<UUID, Integer> places = new HashMap<>();
-
-  /** Guarded by this: the number of all waiting requests. */
-  private int taken;
+  /** Guarded by this: one place for each waiting request that is not a parked pop. */
+  private final Budget<UUID> places =
+      new Budget<>(
+          Math.min(REQUESTS_MAX, Runtime.getRuntime().maxMemory() / HEAP_PER_REQUEST_BYTES));
 
   /** Written under this. */
   private volatile boolean closed;
@@ -143,11 +138,10 @@ public final class Terms {
     synchronized (this) {
       now = state;
       if (now.role() == Role.LOADING && !closed) {
-        if (!hasRoom(waiter)) {
+        if (!tryTakePlace(waiter)) {
           return CompletableFuture.failedFuture(refusal(FULL));
         }
         waiting.add(waiter);
-        count(waiter, 1);
         var _ = waiter.next.whenComplete((term, refusal) -> leave(waiter));
         return waiter.next;
       }
@@ -156,26 +150,19 @@ public final class Terms {
     return waiter.next;
   }
 
-  synchronized BudgetUse waitingRequests() {
-    return new BudgetUse(taken, requestsMax);
+  BudgetUse waitingRequests() {
+    return places.use();
   }
 
-  private boolean hasRoom(Waiter waiter) {
+  private boolean tryTakePlace(Waiter waiter) {
     return waiter.parked
         ? waiting.size() < Limits.PARKED_CONSUMERS_MAX
-        : places.getOrDefault(waiter.tenant, 0) < requestsMax - taken;
-  }
-
-  private void count(Waiter waiter, int change) {
-    if (!waiter.parked) {
-      taken += change;
-      places.merge(waiter.tenant, change, (a, b) -> a + b == 0 ? null : a + b);
-    }
+        : places.tryTake(waiter.tenant, 1);
   }
 
   private synchronized void leave(Waiter waiter) {
-    if (waiting.remove(waiter)) {
-      count(waiter, -1);
+    if (waiting.remove(waiter) && !waiter.parked) {
+      places.giveBack(waiter.tenant, 1);
     }
   }
 
