@@ -3,6 +3,7 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.MessageTerms;
 import dev.queencell.platform.process.BudgetUse;
+import dev.queencell.platform.share.Budget;
 import dev.queencell.platform.share.Pace;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -14,9 +15,9 @@ import java.util.function.Predicate;
 
 /**
  * Bounds the number of open messages: of a group, of a tenant by its plan, and of all tenants by an
- * eighth of the heap, of which a tenant may hold as much as is still free. A bound only keeps new
- * messages from being opened; open ones are always delivered again and completed. A message that
- * waits for its time does not count towards the plan.
+ * eighth of the heap, which tenants share as a {@link Budget}. A bound only keeps new messages from
+ * being opened; open ones are always delivered again and completed. A message that waits for its
+ * time does not count towards the plan.
  *
  * <p>{@link DeferredMessages} hold no memory. Their rows are bounded by the tenant's storage quota,
  * since each group makes rows of its own, and are written at a pace for each tenant.
@@ -63,15 +64,14 @@ final class OpenBudget {
   Predicate<UUID> lacksDisk = _ -> false;
 
   private final Deliveries delivery;
-  private final long capacity;
+  private final Budget<UUID> open;
   private final Map<UUID, Account> accounts = new HashMap<>();
-  private volatile int total;
 
+  /** What is kept for a tenant beside the number of its open messages. */
   private static final class Account {
     final Map<Group, SequencedSet<MessageCursor>> starved = new LinkedHashMap<>();
-    int open;
 
-    /** Those of the open messages that wait for their time. */
+    /** Open messages that wait for their time. */
     int waiting;
 
     /** Deferred messages that are being read into memory. */
@@ -85,43 +85,42 @@ final class OpenBudget {
     /** Messages that were closed since starved cursors were last woken. */
     int freed;
 
-    boolean retries;
+    boolean isRetryScheduled;
   }
 
   OpenBudget(Deliveries delivery, long heapBytes) {
     this.delivery = delivery;
-    this.capacity = heapBytes / HEAP_PARTS / Limits.OPEN_MESSAGE_BYTES;
+    this.open = new Budget<>(heapBytes / HEAP_PARTS / Limits.OPEN_MESSAGE_BYTES);
   }
 
   /** The open messages of all tenants; for any thread. */
   int total() {
-    return total;
+    return (int) use().used();
   }
 
-  /** The same beside the capacity. */
   BudgetUse use() {
-    return new BudgetUse(total, capacity);
+    return open.use();
   }
 
   /** The open messages of a group's tenant. */
   int held(Group group) {
-    var account = accounts.get(group.queue.key.tenant());
-    return account == null ? 0 : account.open;
+    return (int) open.held(group.queue.key.tenant());
   }
 
   /** How many more messages a group may open. */
   int room(Group group, MessageTerms terms) {
-    var account = accounts.get(group.queue.key.tenant());
-    int held = account == null ? 0 : account.open + account.loading;
-    long ofPlan = (long) terms.openMax() - held + (account == null ? 0 : account.waiting);
+    var tenant = group.queue.key.tenant();
+    var account = accounts.get(tenant);
+    long ofPlan = terms.openMax() - open.held(tenant) + (account == null ? 0 : account.waiting);
+    long ofTenant =
+        Math.min(ofPlan, heapRoom(open, tenant)) - (account == null ? 0 : account.loading);
     int ofGroup = Limits.OPEN_MESSAGES_MAX - group.openMessages;
-    long ofTenant = Math.min(ofPlan, share(capacity, total, held));
     return (int) Math.max(0, Math.min(ofGroup, ofTenant));
   }
 
-  /** How many more messages a tenant may open before it holds as many as remain free. */
-  static long share(long capacity, int total, int held) {
-    return Math.max((capacity - total - held) / 2, TENANT_MESSAGES_MIN - held);
+  /** How many more messages of a tenant the heap takes. */
+  static long heapRoom(Budget<UUID> open, UUID tenant) {
+    return Math.max(open.room(tenant), TENANT_MESSAGES_MIN - open.held(tenant));
   }
 
   /** Whether a group may defer a message of some bytes; {@code NOW} charges the pace. */
@@ -173,11 +172,18 @@ final class OpenBudget {
   }
 
   void opened(MessageCursor cursor) {
-    count(cursor, 1);
+    open.take(cursor.group.queue.key.tenant(), 1);
+    cursor.group.openMessages++;
   }
 
   void closed(MessageCursor cursor) {
-    var account = count(cursor, -1);
+    var tenant = cursor.group.queue.key.tenant();
+    open.giveBack(tenant, 1);
+    cursor.group.openMessages--;
+    var account = accounts.get(tenant);
+    if (account == null) {
+      return;
+    }
     if (!account.starved.isEmpty() && account.freed++ == 0) {
       delivery.alarms.at(
           delivery.clock.nanoTime(),
@@ -189,24 +195,15 @@ final class OpenBudget {
     forgetIfEmpty(cursor, account);
   }
 
-  @SuppressWarnings("NonAtomicVolatileUpdate") // Only the writer's thread changes the total.
-  private Account count(MessageCursor cursor, int more) {
-    var account = account(cursor);
-    account.open += more;
-    cursor.group.openMessages += more;
-    total += more;
-    return account;
-  }
-
   private Account account(MessageCursor cursor) {
     return accounts.computeIfAbsent(cursor.group.queue.key.tenant(), _ -> new Account());
   }
 
   private void forgetIfEmpty(MessageCursor cursor, Account account) {
-    if (account.open == 0
-        && account.loading == 0
+    if (account.loading == 0
         && account.deferredBytes == 0
-        && account.starved.isEmpty()) {
+        && account.starved.isEmpty()
+        && held(cursor.group) == 0) {
       accounts.remove(cursor.group.queue.key.tenant());
     }
   }
@@ -233,12 +230,12 @@ final class OpenBudget {
   }
 
   private void retrySoon(Account account) {
-    if (!account.retries && !account.starved.isEmpty()) {
-      account.retries = true;
+    if (!account.isRetryScheduled && !account.starved.isEmpty()) {
+      account.isRetryScheduled = true;
       delivery.alarms.at(
           delivery.clock.nanoTime() + RETRY_NANOS,
           () -> {
-            account.retries = false;
+            account.isRetryScheduled = false;
             wake(account, RETRY_CURSORS);
             retrySoon(account);
           });

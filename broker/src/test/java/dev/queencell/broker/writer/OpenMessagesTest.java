@@ -13,6 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.MessageTerms;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.platform.share.Budget;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -151,10 +152,16 @@ class OpenMessagesTest {
 
   @Test
   void aTenantHoldsAsManyOpenMessagesAsRemainFreeAndAFewInAnyCase() {
-    assertEquals(500, OpenBudget.share(1_000, 0, 0));
-    assertEquals(0, OpenBudget.share(1_000, 500, 500));
-    assertEquals(250, OpenBudget.share(1_000, 500, 0));
-    assertEquals(7, OpenBudget.share(1_000, 1_000, 3));
+    var open = new Budget<UUID>(1_000);
+    var first = new UUID(1, 1);
+    var second = new UUID(2, 2);
+    assertEquals(500, OpenBudget.heapRoom(open, first));
+    open.take(first, 500);
+    assertEquals(0, OpenBudget.heapRoom(open, first));
+    assertEquals(250, OpenBudget.heapRoom(open, second));
+    open.take(first, 497);
+    open.take(second, 3);
+    assertEquals(7, OpenBudget.heapRoom(open, second));
   }
 
   @Test
