@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.PaceConfig;
+import dev.queencell.platform.share.Pace;
 
 /**
  * Decides how long the writer waits before its next commit. A commit costs far more than a request
@@ -22,38 +23,37 @@ final class CommitPace {
   private static final long BREAK_NANOS = 250_000_000;
   private static final int WELL_SHARED_REQUESTS = 8;
 
-  private final PaceConfig budget;
-  private long dueNanos;
+  private final Pace pace;
+  private final long waitNanosMax;
   private long breakEndNanos;
   private int futileWaits;
 
-  CommitPace(PaceConfig budget, long nanoTime) {
-    this.budget = budget;
-    this.dueNanos = nanoTime - CREDIT_NANOS;
+  CommitPace(PaceConfig config, long nanoTime) {
+    this.pace = Pace.ofCpus(config.cpus(), CREDIT_NANOS, nanoTime);
+    this.waitNanosMax = config.waitMsMax() * 1_000_000L;
     this.breakEndNanos = nanoTime;
   }
 
   /**
-   * Charges a commit to the budget. Many small requests share a commit well already, and their
+   * Charges a commit's duration. Many small requests share a commit well already, and their
    * consumers need two commits for each message, so the next wait is half as long at most.
    */
   void committed(long startNanos, long endNanos, int requests, long messages) {
-    long tookNanos = endNanos - startNanos;
-    long owedBefore = Math.max(dueNanos - startNanos, -CREDIT_NANOS);
-    long owed = owedBefore + (long) (tookNanos / budget.cpus()) - tookNanos;
     boolean wellShared = requests >= WELL_SHARED_REQUESTS && messages <= requests;
-    dueNanos = endNanos + Math.min(owed, budget.waitMsMax() * 1_000_000L / (wellShared ? 2 : 1));
+    pace.take(endNanos - startNanos, startNanos);
+    pace.limitWait(wellShared ? waitNanosMax / 2 : waitNanosMax, endNanos);
   }
 
   /** How long the next commit waits from now on. */
   long waitNanos(long nanoTime) {
-    return nanoTime - breakEndNanos < 0 ? 0 : Math.max(0, dueNanos - nanoTime);
+    return nanoTime - breakEndNanos < 0 ? 0 : pace.waitNanos(nanoTime);
   }
 
   /**
-   * Learns from a wait that ran to its end. The wait paid if its second half brought company.
+   * Judges a wait that ran to its end: it was useful if more writes arrived in its second half.
+   * After several futile waits in a row, commits don't wait for a while.
    *
-   * @param works that wait now
+   * @param works the number of works in the inbox
    * @param lastWriteNanos when the last push or acknowledgement came
    */
   void waited(long startNanos, long endNanos, int works, long lastWriteNanos) {

@@ -27,6 +27,15 @@ public final class Pace {
     set(burst * SCALE, nanoTime);
   }
 
+  /**
+   * A pace whose units are nanoseconds of work, so that the work keeps at most so many CPUs busy.
+   *
+   * @param restNanosMax the longest rest that counts towards later work
+   */
+  public static Pace ofCpus(double cpus, long restNanosMax, long nanoTime) {
+    return new Pace(cpus * 1e9, cpus * restNanosMax, nanoTime);
+  }
+
   /** Takes units if all of them are there. */
   public synchronized boolean tryTake(long units, long nanoTime) {
     boolean granted = balance(nanoTime) >= units * SCALE;
