@@ -1,5 +1,6 @@
 package dev.queencell.broker.share;
 
+import dev.queencell.platform.share.Pace;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
@@ -34,10 +35,9 @@ public final class WorkPace {
 
   private final Map<UUID, Load> loads = new HashMap<>();
   private final LongSupplier clock;
-  private final double cpus;
 
-  /** When heavy tenants may go on. */
-  private long dueNanos;
+  /** The work of all heavy tenants together. */
+  private final Pace heavyWork;
 
   private long sweptNanos;
 
@@ -58,10 +58,11 @@ public final class WorkPace {
    */
   public WorkPace(int processors, LongSupplier clock) {
     this.clock = clock;
-    this.cpus = processors * HEAVY_PART;
-    dueNanos = clock.getAsLong();
-    sweptNanos = dueNanos;
-    latestNanos = dueNanos - ACTIVE_NANOS;
+    long now = clock.getAsLong();
+    heavyWork = Pace.ofCpus(processors * HEAVY_PART, CREDIT_NANOS, now);
+    heavyWork.emptyAt(now);
+    sweptNanos = now;
+    latestNanos = now - ACTIVE_NANOS;
     otherNanos = latestNanos;
   }
 
@@ -89,8 +90,8 @@ public final class WorkPace {
     long now = nanoTime();
     loads.put(tenant, new Load(load(tenant, now) + tookNanos, now));
     if (heavyLoad(tenant) > 0) {
-      long owed = Math.max(dueNanos - now, -tookNanos - CREDIT_NANOS) + (long) (tookNanos / cpus);
-      dueNanos = now + Math.min(owed, DEBT_NANOS_MAX);
+      heavyWork.take(tookNanos, now - tookNanos);
+      heavyWork.limitWait(DEBT_NANOS_MAX, now);
     }
     if (now - sweptNanos > ACTIVE_NANOS) {
       sweptNanos = now;
@@ -108,7 +109,7 @@ public final class WorkPace {
 
   /** How long a tenant's next step of long work has to wait. */
   public synchronized long waitNanos(UUID tenant) {
-    return heavyLoad(tenant) > 0 ? Math.max(0, dueNanos - nanoTime()) : 0;
+    return heavyLoad(tenant) > 0 ? heavyWork.waitNanos(nanoTime()) : 0;
   }
 
   /** The number of tenants that are heavy now. */
