@@ -3,10 +3,10 @@ package dev.queencell.broker.share;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.process.BudgetUse;
+import dev.queencell.platform.share.Budget;
+import dev.queencell.platform.share.FairQueue;
 import java.util.ArrayDeque;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.Comparator;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -14,26 +14,28 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * A few places at something that tenants use in turn; each tenant's own requests keep their order.
- * Tenants that are not heavy come first, one after the other. Of the heavy ones the least loaded is
- * next, when the {@link WorkPace} allows; it gets one place at a time, and of several places never
- * the last. Thread-safe.
+ * A semaphore whose few places tenants get from a {@link FairQueue}. Tenants that are not heavy
+ * come first, round robin. Of the heavy tenants the least loaded is next, when the {@link WorkPace}
+ * allows. A heavy tenant holds one place at a time, and never gets the last free one of several.
+ * Thread-safe.
  */
 public final class Turns {
-  private final int places;
   private final int placesOfOneMax;
   private final WorkPace pace;
-  private final Map<UUID, ArrayDeque<Consumer<Turn>>> lines = new LinkedHashMap<>();
-  private final Map<UUID, Integer> running = new HashMap<>();
-  private int free;
-  private boolean looksAgain;
+  private final Budget<UUID> places;
+  private final FairQueue<UUID, Waiter> waiting = new FairQueue<>(Waiter::tenant);
+  private boolean isRetryScheduled;
   private long refusals;
 
+  private record Waiter(UUID tenant, Consumer<Turn> then) {}
+
+  /**
+   * @param placesOfOneMax the most places that one tenant holds at a time
+   */
   public Turns(int places, int placesOfOneMax, WorkPace pace) {
-    this.places = places;
+    this.places = new Budget<>(places);
     this.placesOfOneMax = placesOfOneMax;
     this.pace = pace;
-    this.free = places;
   }
 
   /** A tenant's use of a place. Exactly one of the two methods ends it. */
@@ -54,21 +56,20 @@ public final class Turns {
     public void end(long costNanos) {
       pace.charge(tenant, costNanos);
       synchronized (Turns.this) {
-        running.compute(tenant, (_, own) -> own == 1 ? null : own - 1);
-        free++;
+        places.giveBack(tenant, 1);
         dispatch();
       }
     }
   }
 
   /**
-   * Joins the tenant's line.
+   * Asks for a turn, behind the tenant's earlier requests.
    *
    * @param then gets the turn, on any thread; it must neither block nor end the turn itself
    */
   public synchronized void ask(UUID tenant, Consumer<Turn> then) {
     pace.active(tenant);
-    lines.computeIfAbsent(tenant, _ -> new ArrayDeque<>()).add(then);
+    waiting.add(new Waiter(tenant, then));
     dispatch();
   }
 
@@ -91,65 +92,58 @@ public final class Turns {
       if (!given.isEmpty()) {
         return given.remove();
       }
-      lines.computeIfPresent(
-          tenant, (_, line) -> line.remove(then) && line.isEmpty() ? null : line);
+      waiting.remove(new Waiter(tenant, then));
       refusals++;
     }
     throw new HttpProblem(429, "too many reads are under way", "rate_limited", 1);
   }
 
   private void dispatch() {
-    for (var tenant = next(); tenant != null; tenant = next()) {
-      var line = lines.remove(tenant);
-      var then = line.remove();
-      if (!line.isEmpty()) {
-        lines.put(tenant, line);
+    while (places.free() > 0 && !waiting.isEmpty()) {
+      var light = waiting.poll(waiter -> mayBeginAsLight(waiter.tenant));
+      var next = light == null ? pollHeavy() : light;
+      if (next == null) {
+        return;
       }
-      free--;
-      running.merge(tenant, 1, Integer::sum);
-      then.accept(new Turn(tenant));
+      places.take(next.tenant, 1);
+      next.then.accept(new Turn(next.tenant));
     }
   }
 
-  /** The tenant whose turn it is; null for nobody now. */
-  private UUID next() {
-    if (free == 0) {
+  private boolean mayBeginAsLight(UUID tenant) {
+    return places.held(tenant) < placesOfOneMax && pace.heavyLoad(tenant) == 0;
+  }
+
+  /** The request of the least loaded heavy tenant; null when no heavy tenant may begin now. */
+  private Waiter pollHeavy() {
+    if (places.free() == 1 && places.capacity() > 1) {
       return null;
     }
-    UUID lightestHeavy = null;
-    double least = Double.MAX_VALUE;
-    for (var tenant : lines.keySet()) {
-      int own = running.getOrDefault(tenant, 0);
-      double load = pace.heavyLoad(tenant);
-      if (load == 0 && own < placesOfOneMax) {
-        return tenant;
-      }
-      if (own == 0 && (free > 1 || places == 1) && load < least) {
-        lightestHeavy = tenant;
-        least = load;
-      }
-    }
-    long waitNanos = lightestHeavy == null ? 0 : pace.waitNanos(lightestHeavy);
-    if (waitNanos > 0 && !looksAgain) {
-      looksAgain = true;
+    var lightest =
+        waiting.heads().stream()
+            .filter(waiter -> places.held(waiter.tenant) == 0)
+            .min(Comparator.comparingDouble(waiter -> pace.heavyLoad(waiter.tenant)));
+    long waitNanos = lightest.map(waiter -> pace.waitNanos(waiter.tenant)).orElse(0L);
+    if (waitNanos > 0 && !isRetryScheduled) {
+      isRetryScheduled = true;
       CompletableFuture.delayedExecutor(waitNanos, TimeUnit.NANOSECONDS, Runnable::run)
-          .execute(this::lookAgain);
+          .execute(this::retry);
     }
-    return waitNanos > 0 ? null : lightestHeavy;
+    return lightest.isEmpty() || waitNanos > 0 ? null : waiting.poll(lightest.get()::equals);
   }
 
-  private synchronized void lookAgain() {
-    looksAgain = false;
+  private synchronized void retry() {
+    isRetryScheduled = false;
     dispatch();
   }
 
-  public synchronized BudgetUse use() {
-    return new BudgetUse(places - free, places);
+  public BudgetUse use() {
+    return places.use();
   }
 
   /** Requests that wait for a turn. */
   public synchronized int waiting() {
-    return lines.values().stream().mapToInt(ArrayDeque::size).sum();
+    return waiting.size();
   }
 
   /** Requests that got no turn in time. */
