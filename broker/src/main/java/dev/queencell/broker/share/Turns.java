@@ -7,6 +7,8 @@ import dev.queencell.platform.share.Budget;
 import dev.queencell.platform.share.FairQueue;
 import java.util.ArrayDeque;
 import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -36,6 +38,11 @@ public final class Turns {
     this.places = new Budget<>(places);
     this.placesOfOneMax = placesOfOneMax;
     this.pace = pace;
+  }
+
+  /** A fair lock for each tenant. Its clock stands still, so no tenant ever gets heavy. */
+  public static Turns oneForEachTenant() {
+    return new Turns(Integer.MAX_VALUE, 1, new WorkPace(1, () -> 0));
   }
 
   /** A tenant's use of a place. Exactly one of the two methods ends it. */
@@ -79,6 +86,12 @@ public final class Turns {
    * @throws HttpProblem 429 when none comes in time
    */
   public Turn take(UUID tenant, long waitMsMax) {
+    return await(tenant, waitMsMax)
+        .orElseThrow(() -> new HttpProblem(429, "too many reads are under way", "rate_limited", 1));
+  }
+
+  /** Waits for a turn; empty when none comes in time, or after an interrupt. */
+  public Optional<Turn> await(UUID tenant, long waitMsMax) {
     var given = new ArrayDeque<Turn>(1);
     var came = new CountDownLatch(1);
     Consumer<Turn> then =
@@ -89,13 +102,11 @@ public final class Turns {
     ask(tenant, then);
     Interrupts.await(() -> came.await(waitMsMax, TimeUnit.MILLISECONDS));
     synchronized (this) {
-      if (!given.isEmpty()) {
-        return given.remove();
+      if (waiting.remove(new Waiter(tenant, then))) {
+        refusals++;
       }
-      waiting.remove(new Waiter(tenant, then));
-      refusals++;
+      return Optional.ofNullable(given.poll());
     }
-    throw new HttpProblem(429, "too many reads are under way", "rate_limited", 1);
   }
 
   private void dispatch() {
@@ -135,6 +146,11 @@ public final class Turns {
   private synchronized void retry() {
     isRetryScheduled = false;
     dispatch();
+  }
+
+  /** The tenants that hold a place now. */
+  public synchronized List<UUID> holders() {
+    return places.holders();
   }
 
   public BudgetUse use() {

@@ -84,7 +84,7 @@ public final class WorkPace {
 
   /** Adds work that has just ended to its tenant's load. */
   public synchronized void charge(UUID tenant, long tookNanos) {
-    if (tenant.equals(Payer.HOUSE)) {
+    if (tenant.equals(Payer.HOUSE) || tookNanos == 0) {
       return;
     }
     long now = nanoTime();

@@ -9,7 +9,6 @@ import dev.queencell.broker.store.ReplayJob;
 import dev.queencell.broker.store.Slice;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -66,7 +65,7 @@ public record DeadLetterCalls(Term term) {
 
   /** Returns when every turn that is under way now has ended. */
   public void awaitTurns() {
-    term.tenantsInDeadLetterTurn().forEach(tenant -> inTurn(tenant, () -> true));
+    term.deadLetterTurns.holders().forEach(tenant -> inTurn(tenant, () -> true));
   }
 
   /**
@@ -79,27 +78,24 @@ public record DeadLetterCalls(Term term) {
   }
 
   /** Runs something while nobody else removes the tenant's dead letters. */
-  public <T> T inTurn(UUID tenant, Supplier<T> turn) {
-    var turns = term.deadLetterTurns(tenant);
-    try {
-      if (!turns.tryAcquire(TURN_MS_MAX, TimeUnit.MILLISECONDS)) {
-        throw new EngineUnavailableException("too many dead letters are being moved", null);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new EngineUnavailableException("interrupted", null);
-    }
+  public <T> T inTurn(UUID tenant, Supplier<T> action) {
+    var turn =
+        term.deadLetterTurns
+            .await(tenant, TURN_MS_MAX)
+            .orElseThrow(
+                () ->
+                    new EngineUnavailableException("too many dead letters are being moved", null));
     boolean settled = false;
     try {
-      var value = turn.get();
+      var value = action.get();
       settled = true;
       return value;
     } finally {
       if (settled) {
-        turns.release();
+        turn.end();
       } else {
         // A command that failed may still be queued: the next turn begins after it.
-        var _ = term.ask(tenant, writer -> true).whenComplete((done, failure) -> turns.release());
+        var _ = term.ask(tenant, writer -> true).whenComplete((done, failure) -> turn.end());
       }
     }
   }

@@ -9,6 +9,7 @@ import dev.queencell.broker.journal.CommitWatch;
 import dev.queencell.broker.journal.Journal;
 import dev.queencell.broker.journal.PostgresStorage;
 import dev.queencell.broker.journal.Storage;
+import dev.queencell.broker.share.Turns;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.FencedSession;
@@ -18,13 +19,9 @@ import dev.queencell.platform.process.BudgetUse;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -45,13 +42,15 @@ public final class Term {
   final Writer writer;
   final MovingTenants moving = new MovingTenants();
 
+  /** Lets one caller at a time remove a tenant's dead letters. */
+  final Turns deadLetterTurns = Turns.oneForEachTenant();
+
   /** Samples what the process uses. */
   final ProcessSampler sampler;
 
   private final Database database;
   private final Host host;
   private final CountDownLatch ended = new CountDownLatch(1);
-  private final Map<UUID, Semaphore> deadLetterTurns = new ConcurrentHashMap<>();
 
   /** Opens the writer's session; its memory is empty and its thread is not started. */
   Term(
@@ -180,18 +179,6 @@ public final class Term {
   /** Whether the term ends within that time. */
   public boolean awaitEnd(long waitMs) throws InterruptedException {
     return ended.await(waitMs, TimeUnit.MILLISECONDS);
-  }
-
-  /** The turn of those who remove a tenant's dead letters: one at a time. */
-  Semaphore deadLetterTurns(UUID tenant) {
-    return deadLetterTurns.computeIfAbsent(tenant, _ -> new Semaphore(1, true));
-  }
-
-  /** The tenants whose turn for dead letters is taken. */
-  List<UUID> tenantsInDeadLetterTurn() {
-    return deadLetterTurns.keySet().stream()
-        .filter(tenant -> deadLetterTurns(tenant).availablePermits() == 0)
-        .toList();
   }
 
   /** Sessions to the database that are open for the ownership, the journal and cold reads. */

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.testsupport.Await;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
@@ -95,5 +96,19 @@ class TurnsTest {
     ask(turns, heavy);
     assertEquals(429, assertThrows(HttpProblem.class, () -> turns.take(quiet, 1)).status());
     assertEquals(0, turns.waiting());
+  }
+
+  @Test
+  void aLockForEachTenantHoldsUpOnlyThatTenantAndKeepsNothingAfterwards() {
+    var locks = Turns.oneForEachTenant();
+    ask(locks, heavy, heavy, quiet);
+    assertEquals(List.of(heavy, quiet), order);
+    assertEquals(Optional.empty(), locks.await(quiet, 1));
+
+    given.get(0).end();
+    given.get(1).end();
+    assertEquals(List.of(heavy), locks.holders());
+    given.get(2).end();
+    assertEquals(List.of(), locks.holders());
   }
 }

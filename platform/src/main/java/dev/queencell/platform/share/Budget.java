@@ -2,6 +2,7 @@ package dev.queencell.platform.share;
 
 import dev.queencell.platform.process.BudgetUse;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -90,9 +91,9 @@ public final class Budget<K> {
     return account == null ? 0 : account.held;
   }
 
-  /** The number of tenants that hold something. */
-  public int holders() {
-    return accounts.size();
+  /** The tenants that hold something; a copy. */
+  public List<K> holders() {
+    return List.copyOf(accounts.keySet());
   }
 
   public long capacity() {

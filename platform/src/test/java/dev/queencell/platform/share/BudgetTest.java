@@ -35,7 +35,7 @@ class BudgetTest {
         budget.giveBack(share.tenant, share.amount);
       }
       assertEquals(shares.stream().mapToLong(Share::amount).sum(), budget.use().used());
-      assertEquals(shares.stream().map(Share::tenant).distinct().count(), budget.holders());
+      assertEquals(shares.stream().map(Share::tenant).distinct().count(), budget.holders().size());
     }
   }
 
