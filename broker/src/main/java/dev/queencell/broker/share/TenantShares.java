@@ -3,25 +3,24 @@ package dev.queencell.broker.share;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.process.BudgetUse;
-import java.util.ArrayDeque;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
-import java.util.Map;
+import dev.queencell.platform.share.Budget;
+import dev.queencell.platform.share.FairQueue;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A budget of heap for requests under way. A tenant may hold as much as is still free, so one
- * tenant gets half at most and always leaves some for the next. The rest of that amount is the
- * tenant's <em>room</em>. Only a tenant's first share may take more. Thread-safe.
+ * A {@link Budget} of heap for requests under way. Each request holds a {@link Share} of it, and
+ * requests without room wait in a {@link FairQueue}. Thread-safe.
  */
 public final class TenantShares {
   /** What a connection's own buffers hold anyway; an answer up to this size needs no share. */
   public static final int SMALL_BYTES = 32 * 1024;
 
-  /** Smaller parts of a room would only make more requests. */
+  /**
+   * The least that an answer may take while its tenant has room: less only causes more requests.
+   */
   private static final long PART_BYTES_MIN = 256 * 1024;
 
   /**
@@ -29,21 +28,22 @@ public final class TenantShares {
    */
   private static final int PARTS = 4;
 
-  private final Map<UUID, Long> held = new HashMap<>();
-  private final Map<UUID, ArrayDeque<Waiter>> lines = new LinkedHashMap<>();
-  private final long budgetBytes;
+  private final Budget<UUID> budget;
+  private final FairQueue<UUID, Waiter> waiting = new FairQueue<>(Waiter::tenant);
   private final String refusal;
-  private long freeBytes;
   private long refusals;
 
-  private record Waiter(Share share, long bytesMin, long bytesMax, CountDownLatch granted) {}
+  private record Waiter(Share share, long bytesMin, long bytesMax, CountDownLatch granted) {
+    UUID tenant() {
+      return share.tenant;
+    }
+  }
 
   /**
    * @param refusal tells a client what there is too much of
    */
   public TenantShares(long budgetBytes, String refusal) {
-    this.budgetBytes = budgetBytes;
-    this.freeBytes = budgetBytes;
+    this.budget = new Budget<>(budgetBytes);
     this.refusal = refusal;
   }
 
@@ -62,8 +62,8 @@ public final class TenantShares {
       return bytes;
     }
 
-    public boolean isOf(TenantShares budget) {
-      return budget == TenantShares.this;
+    public boolean isOf(TenantShares shares) {
+      return shares == TenantShares.this;
     }
 
     /**
@@ -79,7 +79,7 @@ public final class TenantShares {
     /** Takes more, if the tenant has room for it; else returns the 429 to answer with. */
     public synchronized Optional<HttpProblem> growTo(long wantedBytes) {
       synchronized (TenantShares.this) {
-        if (wantedBytes - bytes > Math.max(SMALL_BYTES, room(tenant))) {
+        if (wantedBytes - bytes > Math.max(SMALL_BYTES, budget.room(tenant))) {
           return Optional.of(noRoom());
         }
         resize(Math.max(bytes, wantedBytes));
@@ -125,7 +125,7 @@ public final class TenantShares {
   public Optional<Share> await(UUID tenant, long bytesMin, long bytesMax, long waitMsMax) {
     var waiter = new Waiter(new Share(tenant), bytesMin, bytesMax, new CountDownLatch(1));
     synchronized (this) {
-      lines.computeIfAbsent(tenant, _ -> new ArrayDeque<>()).add(waiter);
+      waiting.add(waiter);
       grant();
       if (waitMsMax == 0 || waiter.granted.getCount() == 0) {
         return leave(waiter);
@@ -139,40 +139,35 @@ public final class TenantShares {
     if (waiter.granted.getCount() == 0) {
       return Optional.of(waiter.share);
     }
-    lines.get(waiter.share.tenant).remove(waiter);
+    waiting.remove(waiter);
     grant();
     return Optional.empty();
   }
 
-  /** Serves the tenants that hold nothing first; while one of them waits, nobody gets more. */
+  /** Gives shares to the waiting requests that have room. */
   private void grant() {
-    boolean firstShareWaits = false;
-    for (var line : lines.entrySet()) {
-      var first = line.getValue().peek();
-      if (first != null && !held.containsKey(line.getKey())) {
-        if (first.bytesMin <= freeBytes) {
-          grant(line.getValue().remove());
-        } else {
-          firstShareWaits = true;
-        }
-      }
+    for (var next = pollWaiter(); next != null; next = pollWaiter()) {
+      next.share.bytes =
+          Math.clamp(budget.room(next.tenant()) / PARTS, next.bytesMin, next.bytesMax);
+      budget.take(next.tenant(), next.share.bytes);
+      next.granted.countDown();
     }
-    if (!firstShareWaits) {
-      lines.forEach(
-          (tenant, line) -> {
-            while (!line.isEmpty() && line.element().bytesMin <= room(tenant)) {
-              grant(line.remove());
-            }
-          });
-    }
-    lines.values().removeIf(ArrayDeque::isEmpty);
   }
 
-  private void grant(Waiter waiter) {
-    var tenant = waiter.share.tenant;
-    waiter.share.bytes = Math.clamp(room(tenant) / PARTS, waiter.bytesMin, waiter.bytesMax);
-    count(tenant, waiter.share.bytes);
-    waiter.granted.countDown();
+  /** Tenants that hold nothing come first; while one of them waits, no other tenant gets more. */
+  private Waiter pollWaiter() {
+    if (waiting.isEmpty()) {
+      return null;
+    }
+    boolean newcomerWaits = waiting.heads().stream().anyMatch(this::isNewcomer);
+    return waiting.poll(
+        waiter ->
+            (!newcomerWaits || isNewcomer(waiter))
+                && budget.allows(waiter.tenant(), waiter.bytesMin));
+  }
+
+  private boolean isNewcomer(Waiter waiter) {
+    return budget.held(waiter.tenant()) == 0;
   }
 
   /**
@@ -181,28 +176,20 @@ public final class TenantShares {
    * others have used up, until it is overdrawn by half.
    */
   public synchronized long allowance(UUID tenant) {
-    long room = room(tenant);
+    long room = budget.room(tenant);
     if (room > 0) {
       return Math.max(room / PARTS, Math.min(room, PART_BYTES_MIN));
     }
-    return !held.containsKey(tenant) && freeBytes > -budgetBytes / 2 ? SMALL_BYTES : 0;
+    return budget.held(tenant) == 0 && budget.free() > -budget.capacity() / 2 ? SMALL_BYTES : 0;
   }
 
   private synchronized void add(UUID tenant, long bytes) {
-    count(tenant, bytes);
-    if (bytes < 0 && !lines.isEmpty()) {
+    if (bytes > 0) {
+      budget.take(tenant, bytes);
+    } else {
+      budget.giveBack(tenant, -bytes);
       grant();
     }
-  }
-
-  private void count(UUID tenant, long bytes) {
-    freeBytes -= bytes;
-    held.merge(tenant, bytes, Long::sum);
-    held.remove(tenant, 0L);
-  }
-
-  private long room(UUID tenant) {
-    return (freeBytes - held.getOrDefault(tenant, 0L)) / 2;
   }
 
   /** The 429 for a tenant without room; counts it. */
@@ -212,21 +199,21 @@ public final class TenantShares {
   }
 
   public long budgetBytes() {
-    return budgetBytes;
+    return budget.capacity();
   }
 
   /** Bytes that nobody holds; below zero while first shares overdraw the budget. */
-  public synchronized long freeBytes() {
-    return freeBytes;
+  public long freeBytes() {
+    return budget.free();
   }
 
-  public synchronized BudgetUse use() {
-    return new BudgetUse(budgetBytes - freeBytes, budgetBytes);
+  public BudgetUse use() {
+    return budget.use();
   }
 
   /** Requests that wait for room. */
   public synchronized int waiting() {
-    return lines.values().stream().mapToInt(ArrayDeque::size).sum();
+    return waiting.size();
   }
 
   public synchronized long refusals() {
