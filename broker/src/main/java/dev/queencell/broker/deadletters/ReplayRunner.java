@@ -8,6 +8,7 @@ import dev.queencell.broker.writer.DeadLetterCalls;
 import dev.queencell.broker.writer.MoveCalls;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.platform.share.Pace;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -26,6 +27,9 @@ public final class ReplayRunner implements AutoCloseable {
   private static final long ROUND_NANOS = 100_000_000L;
   private static final long IDLE_NANOS = 1_000_000_000L;
 
+  /** Letters in one commit. */
+  private static final int STEP_LETTERS_MAX = 1_000;
+
   /** A job fails with so many faults in a row. A database that is away is no fault. */
   private static final int FAULTS_MAX = 3;
 
@@ -41,10 +45,10 @@ public final class ReplayRunner implements AutoCloseable {
   /** The epoch of the term whose jobs have been read; -1 for none. */
   private long knownEpoch = -1;
 
-  /** The memory of a running job. */
+  /** The in-memory state of a running job. */
   private static final class Run {
     final UUID tenant;
-    final ReplayPace pace;
+    final Pace pace;
     volatile String waitsFor;
     int faults;
 
@@ -53,7 +57,7 @@ public final class ReplayRunner implements AutoCloseable {
 
     Run(ReplayJob job) {
       tenant = job.tenant();
-      pace = new ReplayPace(job.order().perSecond(), System.nanoTime());
+      pace = Pace.ofSteps(job.order().perSecond(), System.nanoTime());
     }
   }
 
@@ -125,7 +129,7 @@ public final class ReplayRunner implements AutoCloseable {
     if (System.nanoTime() - run.pacedUntilNanos < 0) {
       return;
     }
-    int letters = run.pace.take(System.nanoTime());
+    int letters = run.pace.takeAvailable(STEP_LETTERS_MAX, System.nanoTime());
     if (letters == 0) {
       return;
     }
@@ -149,7 +153,7 @@ public final class ReplayRunner implements AutoCloseable {
     calls.shares().pace.charge(run.tenant, System.nanoTime() - beginNanos);
     run.pacedUntilNanos = System.nanoTime() + calls.shares().pace.waitNanos(run.tenant);
     if (run.waitsFor != null) {
-      run.pace.rest(System.nanoTime());
+      run.pace.emptyAt(System.nanoTime() + IDLE_NANOS);
     }
   }
 

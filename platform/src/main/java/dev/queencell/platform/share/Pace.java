@@ -36,6 +36,24 @@ public final class Pace {
     return new Pace(cpus * 1e9, cpus * restNanosMax, nanoTime);
   }
 
+  /**
+   * A pace for a job that works in steps with {@link #takeAvailable}. It starts empty. A slow step
+   * is made up for by a larger next one, up to the units of one second.
+   */
+  public static Pace ofSteps(int perSecond, long nanoTime) {
+    // The burst has room for a fraction beside them, or a low rate would lose one at every step.
+    var pace = new Pace(perSecond, perSecond + 0.999, nanoTime);
+    pace.emptyAt(nanoTime);
+    return pace;
+  }
+
+  /** Takes and returns the whole units that are there, up to a bound; perhaps none. */
+  public synchronized int takeAvailable(int unitsMax, long nanoTime) {
+    int units = Math.clamp((long) available(nanoTime), 0, unitsMax);
+    take(units, nanoTime);
+    return units;
+  }
+
   /** Takes units if all of them are there. */
   public synchronized boolean tryTake(long units, long nanoTime) {
     boolean granted = balance(nanoTime) >= units * SCALE;

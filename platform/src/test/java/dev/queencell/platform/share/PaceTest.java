@@ -76,4 +76,30 @@ class PaceTest {
     assertFalse(pace.tryTake(1, SECOND + 99 * MS));
     assertTrue(pace.tryTake(1, SECOND + 100 * MS));
   }
+
+  @Property(tries = 200)
+  void aJobKeepsItsRateHoweverLongItsStepsTake(
+      @ForAll @IntRange(min = 1, max = 10_000) int perSecond,
+      @ForAll List<@IntRange(max = 1_000) Integer> stepsMs) {
+    var pace = Pace.ofSteps(perSecond, 0);
+    long nowMs = 0;
+    long units = 0;
+    for (int stepMs : stepsMs) {
+      nowMs += stepMs;
+      units += pace.takeAvailable(Integer.MAX_VALUE, nowMs * MS);
+      assertEquals(nowMs * perSecond / 1_000, units);
+    }
+  }
+
+  @Test
+  void aJobMakesUpForOneSecondOfALongPauseAndForNothingOfARest() {
+    var pace = Pace.ofSteps(500, 0);
+    assertEquals(400, pace.takeAvailable(400, 60 * SECOND));
+    assertEquals(100, pace.takeAvailable(400, 60 * SECOND));
+    assertEquals(0, pace.takeAvailable(400, 60 * SECOND));
+
+    pace.emptyAt(61 * SECOND);
+    assertEquals(0, pace.takeAvailable(400, 60_900 * MS));
+    assertEquals(50, pace.takeAvailable(400, 61_100 * MS));
+  }
 }
