@@ -15,6 +15,7 @@ import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.SqsOptions.MoveStatus;
 import dev.queencell.broker.store.SqsOptions.MoveTask;
 import dev.queencell.broker.writer.SqsCalls;
+import dev.queencell.platform.share.Pace;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
@@ -33,7 +34,6 @@ final class MoveRunner implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MoveRunner.class);
   private static final long ROUND_NANOS = 100_000_000L;
   private static final long IDLE_NANOS = 1_000_000_000L;
-  private static final long NANOS_PER_SECOND = 1_000_000_000L;
 
   /** How long a step that a crash has cut short keeps its messages hidden. */
   private static final int LEASE_SECONDS = 10;
@@ -48,20 +48,16 @@ final class MoveRunner implements AutoCloseable {
 
   /** The in-memory state of a running task. */
   private static final class Run {
-    /** The rate limiter's position: moved messages have used up the time until this instant. */
-    long spentNanos = System.nanoTime();
+    final Pace pace;
 
     /** The task skips its steps until then. */
-    long restsUntilNanos = spentNanos;
+    long restsUntilNanos = System.nanoTime();
 
-    long lastMessageNanos = spentNanos;
+    long lastMessageNanos = restsUntilNanos;
 
-    /** The number of messages that may move now; the burst is one second's worth. */
-    int allowance(int perSecond, long nanoTime) {
-      long nanosEach = Math.ceilDiv(NANOS_PER_SECOND, perSecond);
-      long unspent = Math.min(nanoTime - spentNanos, NANOS_PER_SECOND + nanosEach - 1);
-      spentNanos = nanoTime - unspent % nanosEach;
-      return (int) (unspent / nanosEach);
+    Run(MoveTask task) {
+      int perSecond = task.perSecond() == 0 ? MoveTasks.PER_SECOND_MAX : task.perSecond();
+      pace = Pace.ofSteps(perSecond, System.nanoTime());
     }
   }
 
@@ -94,7 +90,7 @@ final class MoveRunner implements AutoCloseable {
     var running = new HashMap<UUID, Run>();
     for (var source : calls.withRunningMove()) {
       var task = source.sqs().runningMove();
-      var run = runs.containsKey(task.id()) ? runs.get(task.id()) : new Run();
+      var run = runs.containsKey(task.id()) ? runs.get(task.id()) : new Run(task);
       running.put(task.id(), run);
       if (System.nanoTime() - run.restsUntilNanos >= 0) {
         pacedStep(source, task, run);
@@ -125,9 +121,8 @@ final class MoveRunner implements AutoCloseable {
     if (task.moved() >= task.toMove()) {
       return complete(source, task);
     }
-    int perSecond = task.perSecond() == 0 ? MoveTasks.PER_SECOND_MAX : task.perSecond();
-    long batch =
-        Math.min(run.allowance(perSecond, System.nanoTime()), task.toMove() - task.moved());
+    int left = (int) Math.min(task.toMove() - task.moved(), MoveTasks.PER_SECOND_MAX);
+    int batch = run.pace.takeAvailable(left, System.nanoTime());
     if (batch == 0) {
       return true;
     }
@@ -135,7 +130,7 @@ final class MoveRunner implements AutoCloseable {
     var ticket =
         engine.pop(
             PopRequest.ofMessages(
-                source.tenant(), source.name(), (int) batch, 0, null, Caller.UNKNOWN, terms));
+                source.tenant(), source.name(), batch, 0, null, Caller.UNKNOWN, terms));
     boolean movedAll = false;
     try (var share = engine.shares().answers.open(source.tenant())) {
       var popped = Answers.await(ticket.result());
