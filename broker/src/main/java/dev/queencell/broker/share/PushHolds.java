@@ -1,6 +1,7 @@
 package dev.queencell.broker.share;
 
 import dev.queencell.platform.process.BudgetUse;
+import dev.queencell.platform.share.Pace;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,10 +13,11 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * Slows the producers of some queues to a rate, by holding the answers to their pushes. A push is
  * durable and its messages can be delivered before its answer is held, so a hold changes no outcome
- * and no order. Each slowed queue has a token bucket, and its answers leave oldest first.
+ * and no order. Each slowed queue has a {@link Pace}, and its answers leave oldest first.
  *
- * <p>Holds are bounded in time and in heap; at either bound the oldest answer leaves early. Time
- * passes only by {@link #due}, which the caller runs often while a queue is slowed. Thread-safe.
+ * <p>Holds are bounded in time and in heap; at either bound the oldest answer leaves early. Nobody
+ * waits for that heap or is refused, so it has no shares. Time passes only by {@link #due}, which
+ * the caller runs often while a queue is slowed. Thread-safe.
  */
 public final class PushHolds {
   /** What a held answer takes beside its bytes: the request, and its connection or link slot. */
@@ -27,7 +29,7 @@ public final class PushHolds {
   /** A push waits unread, and then for its answer, for at most so many times the longest hold. */
   private static final int DELAY_HOLDS_MAX = 3;
 
-  /** A push that has waited unread for the longest time has this part of a hold left. */
+  /** A push that has waited unread for the longest time may still be held for a fifth of a hold. */
   private static final int LAST_HOLD_SHARE = 5;
 
   /** Both waits together end before published clients give up. */
@@ -37,19 +39,28 @@ public final class PushHolds {
 
   private record Held(CompletableFuture<Void> turn, int messages, long bytes, long untilNanos) {}
 
-  /** The bucket and the held answers of one queue. */
-  private static final class Line {
+  private static final class SlowedQueue {
     final ArrayDeque<Held> held = new ArrayDeque<>();
-    double messagesPerSecond;
+
+    /** Counts answered messages; in debt after a push that was larger than the rest. */
+    final Pace pace;
+
     long holdNanosMax;
+    long nowNanos;
 
-    /** Messages that may be answered now; negative after a push that was larger than the rest. */
-    double credit;
+    SlowedQueue(long nanoTime) {
+      pace = new Pace(0, 0, nanoTime);
+      nowNanos = nanoTime;
+    }
 
-    long filledAtNanos;
-
-    void charge(int messages) {
-      credit = Math.max(credit - messages, -messagesPerSecond * holdNanosMax / 1e9);
+    /** Charges the messages of an answer, unless the queue is ahead of its rate. */
+    boolean tryAnswer(int messages) {
+      boolean isWithinRate = pace.available(nowNanos) > 0;
+      if (isWithinRate) {
+        pace.take(messages, nowNanos);
+        pace.limitWait(holdNanosMax, nowNanos);
+      }
+      return isWithinRate;
     }
   }
 
@@ -59,91 +70,92 @@ public final class PushHolds {
   private final long bytesMax;
 
   /** Changed under this object's monitor; read without it, so that other pushes take no lock. */
-  private final Map<Key, Line> lines = new ConcurrentHashMap<>();
+  private final Map<Key, SlowedQueue> queues = new ConcurrentHashMap<>();
 
   private long bytes;
   private int heldNow;
   private long heldEver;
 
-  /** Holds whose answers take at most so much heap together. */
+  /**
+   * @param bytesMax the heap that all held answers may take together
+   */
   public PushHolds(long bytesMax) {
     this.bytesMax = bytesMax;
   }
 
   /** Whether any queue is slowed. */
   public boolean slowsAny() {
-    return !lines.isEmpty();
+    return !queues.isEmpty();
   }
 
   public boolean slows(UUID tenant, String queue) {
-    return slowsAny() && lines.containsKey(new Key(tenant, queue));
+    return slowsAny() && queues.containsKey(new Key(tenant, queue));
   }
 
   /** Whether an answer to a push to this queue is held now. */
   public synchronized boolean isHolding(UUID tenant, String queue) {
-    var line = lines.get(new Key(tenant, queue));
-    return line != null && !line.held.isEmpty();
+    var slowed = queues.get(new Key(tenant, queue));
+    return slowed != null && !slowed.held.isEmpty();
   }
 
   /**
-   * Asks for the turn of a push's answer.
+   * Holds the answer to a push, if its queue is slowed and ahead of its rate.
    *
    * @param heapBytes that the request keeps while it is held
-   * @return completes with the turn, on a thread that must not be held up; null: answer now
+   * @return completes when the answer may be sent, on a thread that must not be held up; null:
+   *     answer now
    */
   public CompletableFuture<Void> hold(UUID tenant, String queue, int messages, long heapBytes) {
     var turn = new CompletableFuture<Void>();
     var early = new ArrayList<CompletableFuture<Void>>(0);
     synchronized (this) {
-      var line = lines.get(new Key(tenant, queue));
-      if (line == null) {
+      var slowed = queues.get(new Key(tenant, queue));
+      if (slowed == null) {
         return null;
       }
-      if (line.held.isEmpty() && line.credit > 0) {
-        line.charge(messages);
+      if (slowed.held.isEmpty() && slowed.tryAnswer(messages)) {
         return null;
       }
       long cost = heapBytes + REQUEST_BYTES;
-      long leftNanos = delayNanosMax(line.holdNanosMax) - unread.longestWaitNanos(tenant);
-      long untilNanos = line.filledAtNanos + Math.min(line.holdNanosMax, leftNanos);
-      line.held.add(new Held(turn, messages, cost, untilNanos));
+      long leftNanos = delayNanosMax(slowed.holdNanosMax) - unread.longestWaitNanos(tenant);
+      long untilNanos = slowed.nowNanos + Math.min(slowed.holdNanosMax, leftNanos);
+      slowed.held.add(new Held(turn, messages, cost, untilNanos));
       bytes += cost;
       heldNow++;
       heldEver++;
-      while (bytes > bytesMax && !line.held.isEmpty()) {
-        early.add(takeOldest(line).turn);
+      while (bytes > bytesMax && !slowed.held.isEmpty()) {
+        early.add(takeOldest(slowed).turn);
       }
     }
-    give(early);
+    release(early);
     return turn;
   }
 
   /** Slows a queue to a rate from now on, or changes its rate. */
   public synchronized void slow(
       UUID tenant, String queue, double messagesPerSecond, long holdNanosMax, long nanoTime) {
-    var line = lines.get(new Key(tenant, queue));
-    if (line == null) {
-      line = new Line();
-      line.filledAtNanos = nanoTime;
-      lines.put(new Key(tenant, queue), line);
+    var slowed = queues.get(new Key(tenant, queue));
+    if (slowed == null) {
+      slowed = new SlowedQueue(nanoTime);
+      queues.put(new Key(tenant, queue), slowed);
       unread.slowed(tenant, delayNanosMax(holdNanosMax) - holdNanosMax / LAST_HOLD_SHARE, nanoTime);
     }
-    line.messagesPerSecond = messagesPerSecond;
-    line.holdNanosMax = holdNanosMax;
+    slowed.pace.change(messagesPerSecond, messagesPerSecond * BURST_SECONDS, slowed.nowNanos);
+    slowed.holdNanosMax = holdNanosMax;
   }
 
   private static long delayNanosMax(long holdNanosMax) {
     return Math.min(DELAY_NANOS_MAX, DELAY_HOLDS_MAX * holdNanosMax);
   }
 
-  /** Ends the slowing of a queue; returns the turns of its answers, for {@link #give}. */
+  /** Ends the slowing of a queue; returns its held answers, to {@link #release}. */
   public synchronized List<CompletableFuture<Void>> free(UUID tenant, String queue) {
     var turns = new ArrayList<CompletableFuture<Void>>();
-    var line = lines.remove(new Key(tenant, queue));
-    if (line != null) {
+    var slowed = queues.remove(new Key(tenant, queue));
+    if (slowed != null) {
       unread.freed(tenant);
-      while (!line.held.isEmpty()) {
-        turns.add(takeOldest(line).turn);
+      while (!slowed.held.isEmpty()) {
+        turns.add(takeOldest(slowed).turn);
       }
     }
     return turns;
@@ -151,46 +163,40 @@ public final class PushHolds {
 
   /** Ends all slowing, and lets every answer go. */
   public void freeAll() {
-    for (var key : lines.keySet()) {
-      give(free(key.tenant, key.queue));
+    for (var key : queues.keySet()) {
+      release(free(key.tenant, key.queue));
     }
   }
 
-  /** Lets time pass; returns the turns that have come, for {@link #give}. */
+  /** Refills the buckets, and returns the answers and unread pushes to {@link #release}. */
   public synchronized List<CompletableFuture<Void>> due(long nanoTime) {
     var turns = new ArrayList<CompletableFuture<Void>>();
-    for (var line : lines.values()) {
-      long passedNanos = Math.max(0, nanoTime - line.filledAtNanos);
-      line.filledAtNanos += passedNanos;
-      line.credit += line.messagesPerSecond * passedNanos / 1e9;
-      line.credit = Math.min(line.credit, line.messagesPerSecond * BURST_SECONDS);
-      while (!line.held.isEmpty()
-          && (line.credit > 0 || nanoTime - line.held.element().untilNanos >= 0)) {
-        var oldest = takeOldest(line);
-        turns.add(oldest.turn);
-        if (line.credit > 0) {
-          line.charge(oldest.messages);
-        }
+    for (var slowed : queues.values()) {
+      slowed.nowNanos += Math.max(0, nanoTime - slowed.nowNanos);
+      while (!slowed.held.isEmpty()
+          && (slowed.tryAnswer(slowed.held.element().messages)
+              || nanoTime - slowed.held.element().untilNanos >= 0)) {
+        turns.add(takeOldest(slowed).turn);
       }
     }
     unread.due(nanoTime, turns);
     return turns;
   }
 
-  /** Lets answers go. Runs their callers' code, so it is called without a lock. */
-  public static void give(List<CompletableFuture<Void>> turns) {
+  /** Lets waiting requests go on. Runs their callers' code, so it is called without a lock. */
+  public static void release(List<CompletableFuture<Void>> turns) {
     turns.forEach(turn -> turn.complete(null));
   }
 
-  private Held takeOldest(Line line) {
-    var oldest = line.held.remove();
+  private Held takeOldest(SlowedQueue slowed) {
+    var oldest = slowed.held.remove();
     bytes -= oldest.bytes;
     heldNow--;
     return oldest;
   }
 
   public int slowedQueues() {
-    return lines.size();
+    return queues.size();
   }
 
   /** The heap that held pushes keep. */

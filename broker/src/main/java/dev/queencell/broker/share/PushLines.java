@@ -64,7 +64,7 @@ public final class PushLines {
         line.admittedBytes -= bytes;
         admit(line, turns);
       }
-      PushHolds.give(turns);
+      PushHolds.release(turns);
     }
   }
 
@@ -101,7 +101,7 @@ public final class PushLines {
       waiting.incrementAndGet();
       admit(line, turns);
     }
-    PushHolds.give(turns);
+    PushHolds.release(turns);
     return place;
   }
 

@@ -154,13 +154,13 @@ final class Overload {
 
   /** Keeps the bound of a hold while the writer waits for a commit; runs on the clock's thread. */
   private boolean releaseWithoutWriter(long nanoTime) {
-    PushHolds.give(holds.due(nanoTime));
+    PushHolds.release(holds.due(nanoTime));
     return !holds.slowsAny();
   }
 
   private void answer(List<CompletableFuture<Void>> turns) {
     if (!turns.isEmpty()) {
-      answering.accept(() -> PushHolds.give(turns));
+      answering.accept(() -> PushHolds.release(turns));
     }
   }
 

@@ -98,7 +98,7 @@ class PushHoldsTest {
   private void pass(int ms) {
     for (int passed = 0; passed < ms; passed += 10) {
       nanoTime += 10 * MS;
-      PushHolds.give(holds.due(nanoTime));
+      PushHolds.release(holds.due(nanoTime));
     }
   }
 }
