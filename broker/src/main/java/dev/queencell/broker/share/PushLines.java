@@ -1,21 +1,20 @@
 package dev.queencell.broker.share;
 
-import java.util.ArrayDeque;
+import dev.queencell.platform.share.FairQueue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Bounds the pushes that a tenant has in the broker while one of its queues is slowed. Further
  * pushes wait unread, oldest first, until an earlier one is answered. A held answer alone does not
  * slow a producer that opens another connection for each push.
  *
- * <p>A tenant's line lasts until its last waiting push is in, so the end of a slowing lets no flood
- * loose. Time passes only by {@link #due}. Thread-safe.
+ * <p>The bound lasts until the tenant's last waiting push is admitted, so that the end of a slowing
+ * does not admit all of them at once. Time passes only by {@link #due}. Thread-safe.
  */
 public final class PushLines {
   /** The bodies of a tenant's admitted pushes: enough to fill a commit. */
@@ -26,28 +25,28 @@ public final class PushLines {
 
   private static final long UNANNOUNCED_BYTES = 256 * 1024;
 
-  private static final class Line {
-    final UUID tenant;
-    final ArrayDeque<Place> waiting = new ArrayDeque<>();
+  /** A tenant with a slowed queue, or with pushes that still wait from then. */
+  private static final class Tenant {
+    final UUID id;
     int slowedQueues;
     long waitNanosMax;
     long longestWaitNanos;
     long admittedBytes;
 
-    Line(UUID tenant) {
-      this.tenant = tenant;
+    Tenant(UUID id) {
+      this.id = id;
     }
   }
 
-  /** One push's place in its tenant's line. */
+  /** One push's request to be admitted. */
   public final class Place implements AutoCloseable {
     private final CompletableFuture<Void> turn = new CompletableFuture<>();
-    private final Line line;
+    private final Tenant tenant;
     private final long bytes;
     private final long enteredAtNanos = nowNanos;
 
-    private Place(Line line, long bytes) {
-      this.line = line;
+    private Place(Tenant tenant, long bytes) {
+      this.tenant = tenant;
       this.bytes = bytes;
     }
 
@@ -61,97 +60,100 @@ public final class PushLines {
     public void close() {
       var turns = new ArrayList<CompletableFuture<Void>>(1);
       synchronized (PushLines.this) {
-        line.admittedBytes -= bytes;
-        admit(line, turns);
+        tenant.admittedBytes -= bytes;
+        admit(turns);
       }
       PushHolds.release(turns);
     }
   }
 
   /** Changed under this object's monitor; read without it, so that other pushes take no lock. */
-  private final Map<UUID, Line> lines = new ConcurrentHashMap<>();
+  private final Map<UUID, Tenant> tenants = new ConcurrentHashMap<>();
 
-  private final AtomicInteger waiting = new AtomicInteger();
+  private final FairQueue<Tenant, Place> waiting = new FairQueue<>(place -> place.tenant);
+  private volatile int waitingCount;
   private long nowNanos;
 
-  /** Whether any tenant has a line. */
+  /** Whether the pushes of any tenant are bounded. */
   public boolean any() {
-    return !lines.isEmpty();
+    return !tenants.isEmpty();
   }
 
   /**
-   * Lines a push up; null when its tenant has no line.
+   * Asks to admit a push; null when the pushes of its tenant are not bounded.
    *
    * @param bodyBytes negative for a body of unannounced length
    */
-  public Place enter(UUID tenant, long bodyBytes) {
-    if (!lines.containsKey(tenant)) {
+  public Place enter(UUID tenantId, long bodyBytes) {
+    if (!tenants.containsKey(tenantId)) {
       return null;
     }
     var turns = new ArrayList<CompletableFuture<Void>>(1);
     Place place;
     synchronized (this) {
-      var line = lines.get(tenant);
-      if (line == null) {
+      var tenant = tenants.get(tenantId);
+      if (tenant == null) {
         return null;
       }
       long bytes = bodyBytes < 0 ? UNANNOUNCED_BYTES : bodyBytes;
-      place = new Place(line, Math.clamp(bytes, PUSH_BYTES_MIN, ADMITTED_BYTES_MAX));
-      line.waiting.add(place);
-      waiting.incrementAndGet();
-      admit(line, turns);
+      place = new Place(tenant, Math.clamp(bytes, PUSH_BYTES_MIN, ADMITTED_BYTES_MAX));
+      waiting.add(place);
+      admit(turns);
     }
     PushHolds.release(turns);
     return place;
   }
 
-  /** Pushes that wait unread. */
+  /** Pushes that wait unread; takes no lock. */
   public int waiting() {
-    return waiting.get();
+    return waitingCount;
   }
 
-  /** The longest that a push has waited in the line of a tenant with a slowed queue. */
-  synchronized long longestWaitNanos(UUID tenant) {
-    return lines.get(tenant).longestWaitNanos;
+  /** The longest that a push of a tenant with a slowed queue has waited unread. */
+  synchronized long longestWaitNanos(UUID tenantId) {
+    return tenants.get(tenantId).longestWaitNanos;
   }
 
   /** One more queue of a tenant is slowed. */
-  synchronized void slowed(UUID tenant, long waitNanosMax, long nanoTime) {
-    var line = lines.computeIfAbsent(tenant, Line::new);
-    line.slowedQueues++;
-    line.waitNanosMax = waitNanosMax;
+  synchronized void slowed(UUID tenantId, long waitNanosMax, long nanoTime) {
+    var tenant = tenants.computeIfAbsent(tenantId, Tenant::new);
+    tenant.slowedQueues++;
+    tenant.waitNanosMax = waitNanosMax;
     nowNanos = nanoTime;
   }
 
   /** One queue of a tenant is not slowed any more. */
-  synchronized void freed(UUID tenant) {
-    var line = lines.get(tenant);
-    line.slowedQueues--;
-    endIfUnused(line);
+  synchronized void freed(UUID tenantId) {
+    var tenant = tenants.get(tenantId);
+    tenant.slowedQueues--;
+    forgetIfUnused(tenant);
   }
 
-  /** Lets time pass, and adds the turns of the pushes that have waited for the longest time. */
+  /** Advances the time, and admits the pushes that have waited for as long as they may. */
   synchronized void due(long nanoTime, List<CompletableFuture<Void>> turns) {
     nowNanos += Math.max(0, nanoTime - nowNanos);
-    lines.values().forEach(line -> admit(line, turns));
+    admit(turns);
   }
 
-  private void admit(Line line, List<CompletableFuture<Void>> turns) {
-    while (!line.waiting.isEmpty()
-        && (line.admittedBytes < ADMITTED_BYTES_MAX
-            || nowNanos - line.waiting.element().enteredAtNanos >= line.waitNanosMax)) {
-      var oldest = line.waiting.remove();
-      waiting.decrementAndGet();
-      line.longestWaitNanos = Math.max(line.longestWaitNanos, nowNanos - oldest.enteredAtNanos);
-      line.admittedBytes += oldest.bytes;
-      turns.add(oldest.turn);
+  private void admit(List<CompletableFuture<Void>> turns) {
+    for (var next = waiting.poll(this::isDue); next != null; next = waiting.poll(this::isDue)) {
+      var tenant = next.tenant;
+      tenant.longestWaitNanos = Math.max(tenant.longestWaitNanos, nowNanos - next.enteredAtNanos);
+      tenant.admittedBytes += next.bytes;
+      turns.add(next.turn);
+      forgetIfUnused(tenant);
     }
-    endIfUnused(line);
+    waitingCount = waiting.size();
   }
 
-  private void endIfUnused(Line line) {
-    if (line.slowedQueues == 0 && line.waiting.isEmpty()) {
-      lines.remove(line.tenant, line);
+  private boolean isDue(Place place) {
+    return place.tenant.admittedBytes < ADMITTED_BYTES_MAX
+        || nowNanos - place.enteredAtNanos >= place.tenant.waitNanosMax;
+  }
+
+  private void forgetIfUnused(Tenant tenant) {
+    if (tenant.slowedQueues == 0 && !waiting.waits(tenant)) {
+      tenants.remove(tenant.id, tenant);
     }
   }
 }
