@@ -15,7 +15,7 @@ import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.message.Messages.Call;
 import dev.queencell.broker.message.Pops.Pop;
-import dev.queencell.broker.share.PushLines.Place;
+import dev.queencell.broker.share.PushAdmission.Place;
 import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.http.TraceContext;
 import dev.queencell.http.selector.AsyncExchange;

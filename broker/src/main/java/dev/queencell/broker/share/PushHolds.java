@@ -65,7 +65,7 @@ public final class PushHolds {
   }
 
   /** Where the further pushes of a slowed tenant wait. */
-  public final PushLines unread = new PushLines();
+  public final PushAdmission unread = new PushAdmission();
 
   private final long bytesMax;
 

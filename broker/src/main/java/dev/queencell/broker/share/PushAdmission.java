@@ -16,7 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * <p>The bound lasts until the tenant's last waiting push is admitted, so that the end of a slowing
  * does not admit all of them at once. Time passes only by {@link #due}. Thread-safe.
  */
-public final class PushLines {
+public final class PushAdmission {
   /** The bodies of a tenant's admitted pushes: enough to fill a commit. */
   private static final long ADMITTED_BYTES_MAX = 8 * 1024 * 1024;
 
@@ -59,7 +59,7 @@ public final class PushLines {
     @Override
     public void close() {
       var turns = new ArrayList<CompletableFuture<Void>>(1);
-      synchronized (PushLines.this) {
+      synchronized (PushAdmission.this) {
         tenant.admittedBytes -= bytes;
         admit(turns);
       }
