@@ -69,7 +69,8 @@ final class EntrySchedule {
    * caller reads their rows, and names their next instants.
    *
    * <p>Up to half of the places go to the tenants that fell due last and have had no turn yet, so a
-   * single timer does not wait for a crowd's midnight. The other places go to the earliest.
+   * single timer does not wait behind thousands that were all set for midnight. The other places go
+   * to the earliest. The order is by time, so this is no {@code FairQueue}.
    *
    * @param lateMicros how long due entries may gather
    */

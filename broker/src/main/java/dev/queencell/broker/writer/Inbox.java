@@ -19,6 +19,9 @@ import java.util.function.Consumer;
  * within a tenant, {@link TenantWorks} has the order. Thread-safe for many producers and the
  * writer's thread.
  *
+ * <p>It is no {@code FairQueue}: a turn takes many works, a tenant's works may overtake its pushes,
+ * and every request passes here.
+ *
  * <p>Its memory is bounded by those who fill it: HTTP admits request bodies under one byte budget.
  */
 final class Inbox {

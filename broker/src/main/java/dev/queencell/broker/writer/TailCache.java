@@ -16,7 +16,9 @@ import java.util.function.LongSupplier;
  * where only a long collection frees it. So does a large segment of a queue without a group: each
  * collection would copy it while all tenants wait, and a read of it costs little beyond its bytes.
  *
- * <p>A tenant that holds more than half of a full cache displaces only its own segments.
+ * <p>A tenant that holds more than half of a full cache displaces only its own segments. That is no
+ * {@code Budget}: a tenant that is alone may fill the cache, since segments can be taken from it at
+ * any time.
  *
  * <p>It makes room for partitions. They and what is kept share twice the budget, so that a heap
  * which is large enough for either is not filled by a million partitions that each have a recent
