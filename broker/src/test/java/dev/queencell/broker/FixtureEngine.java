@@ -120,8 +120,8 @@ public final class FixtureEngine implements Engine {
   }
 
   @Override
-  public Optional<Map<Long, UUID>> findStored(UUID tenant, List<PushItem> items) {
-    return Optional.empty();
+  public Map<Long, UUID> findStored(UUID tenant, List<PushItem> items) {
+    return Map.of();
   }
 
   @Override

@@ -3,7 +3,7 @@ package dev.queencell.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
-import dev.queencell.broker.engine.IdMint;
+import dev.queencell.api.route.Repeat;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.PushTag;
@@ -33,7 +33,7 @@ class RepeatedPushIT {
   private static final String WITH_ID = "{'queue':'q','transactionId':'t','payload':'with id'}";
   private static StateFixture cell;
 
-  private final WireClient wire = new WireClient(cell.api, UUID.randomUUID());
+  private WireClient wire = new WireClient(cell.api, UUID.randomUUID());
   private UUID name = UUID.randomUUID();
 
   @BeforeAll
@@ -69,41 +69,91 @@ class RepeatedPushIT {
     assertEquals(List.of("plain", "with id", "plain"), stored());
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {PLAIN, WITH_ID})
+  void aFirstTryThatComesAfterItsRepeatIsDroppedAlsoFromASpool(String item) {
+    wire.configure("q", "{\"dedupWindowSeconds\":0}");
+    assertEquals("queued", statuses(push(AGAIN, item)));
+
+    assertEquals("failed", statuses(push(FIRST, item)));
+    assertEquals(PushOutcome.Status.DUPLICATE, replay(item.equals(PLAIN) ? null : "t"));
+    assertEquals(1, stored().size());
+  }
+
   @Test
-  void aFirstTryThatComesAfterItsRepeatIsDroppedAlsoFromASpool() {
-    assertEquals("queued", statuses(push(AGAIN, PLAIN)));
+  void theNextOwnerFindsTheRepeatOfASpooledFirstTry() {
+    var repeat = push(AGAIN, PLAIN).get(0);
+    assertEquals(repeat.get("message_id"), repeat.get("transaction_id"));
 
-    assertEquals("failed", statuses(push(FIRST, PLAIN)));
-    var id = new IdMint().next(1_000, PushTag.of(name, 0, null));
-    var spooled =
-        new PushItem(
-            "q",
-            "Default",
-            Slice.utf8(id.toString()),
-            null,
-            Slice.utf8("1"),
-            id,
-            0,
-            null,
-            false,
-            null);
-    var replayed = cell.engine.push(wire.tenant(), List.of(spooled));
+    cell.close();
+    cell = new StateFixture(DATABASE);
+    wire = new WireClient(cell.api, wire.tenant());
 
-    assertEquals(PushOutcome.Status.DUPLICATE, replayed.getFirst().status());
+    assertEquals(PushOutcome.Status.DUPLICATE, replay(null));
     assertEquals(List.of("plain"), stored());
   }
 
+  @Test
+  void aRepeatedTransactionCommitsOnceAndGetsTheFirstAnswer() {
+    wire.push("in", "p", "job");
+    var job = wire.pop("in", "").getFirst().json();
+    var ack =
+        "{'type':'ack','transactionId':%s,'partitionId':%s}"
+            .formatted(job.get("transactionId"), job.get("partitionId"));
+    var body = "{'operations':[%s,%s]}".formatted(ack, pushes(PLAIN, WITH_ID, WITH_ID));
+
+    var first = transaction("", body).json();
+    var repeat = transaction(Repeat.AGAIN, body).json();
+
+    assertEquals("true true true true", DocumentedClient.each(first.get("results"), "success"));
+    assertEquals(first.get("results"), repeat.get("results"));
+    assertEquals(List.of("plain", "with id"), stored());
+  }
+
+  @Test
+  void aTransactionWithKeysIsRepeatedUnlessItHasCommitted() {
+    var put = StateFixture.put("k", "1", "");
+    var body = "{'operations':[%s],'kv':[%s]}".formatted(pushes(PLAIN), put);
+
+    assertEquals(2, transaction(Repeat.AGAIN, body).json().get("results").size());
+
+    assertEquals(503, transaction("", body).status(), "the first try comes late");
+    assertEquals("in_doubt", transaction(Repeat.AGAIN, body).json().path("code").asString());
+    assertEquals(List.of("plain"), stored());
+    name = UUID.randomUUID();
+    var keysAlone = transaction(Repeat.AGAIN, "{'operations':[],'kv':[%s]}".formatted(put));
+    assertEquals("in_doubt", keysAlone.json().path("code").asString());
+  }
+
+  private static String pushes(String... items) {
+    return "{'type':'push','items':" + List.of(items) + "}";
+  }
+
+  /** Stores the first item as the broker does that has spooled the first try. */
+  private PushOutcome.Status replay(String transactionId) {
+    var key = transactionId == null ? null : Slice.utf8(transactionId);
+    var item = new PushItem("q", "Default", key, null, Slice.utf8("1"));
+    var spooled = item.withId(PushTag.of(name, false).agreedId());
+    return cell.engine.push(wire.tenant(), List.of(spooled)).getFirst().status();
+  }
+
   private JsonNode push(String query, String... items) {
-    var body = "{'items':" + List.of(items) + "}";
-    var answer =
-        cell.api.send(
-            cell.api
-                .request("/api/v1/push" + query)
-                .header("x-queen-tenant", wire.tenant().toString())
-                .header(OwnerForward.LEASE_HEADER, name.toString())
-                .POST(BodyPublishers.ofString(body.replace('\'', '"'))));
+    var answer = post("push" + query, "", "{'items':" + List.of(items) + "}");
     assertEquals(201, answer.status(), answer.body());
     return answer.json();
+  }
+
+  private ApiFixture.Answer transaction(String afterName, String body) {
+    return post("transaction", afterName, body);
+  }
+
+  private ApiFixture.Answer post(String path, String afterName, String body) {
+    return cell.api.send(
+        cell.api
+            .request("/api/v1/" + path)
+            .header("x-queen-tenant", wire.tenant().toString())
+            .header(OwnerForward.LEASE_HEADER, name + afterName)
+            .POST(BodyPublishers.ofString(body.replace('\'', '"'))));
   }
 
   private static String statuses(JsonNode answer) {

@@ -58,6 +58,8 @@ class SqsSignatureIT extends EdgeFixture {
 
   private Pair pair;
 
+  private volatile String health = "{}";
+
   @BeforeEach
   void start() {
     bench.broker.reset();
@@ -401,6 +403,11 @@ class SqsSignatureIT extends EdgeFixture {
   void aCallWhoseAnswerWasLostIsRepeatedOnlyWhereThatIsHarmless() {
     start(Map.of("QUEENCELL_PROXY_BROKER_WAIT_MS", "20000"));
     assertEquals(1, triesAfterABreak("SendMessage", 503).size());
+    health = "{\"findsRepeatedPushes\":true}";
+    var sends = triesAfterABreak("SendMessage", 200);
+    assertEquals(
+        List.of(sends.getFirst().header("x-queen-lease").getFirst() + ";again"),
+        sends.getLast().header("x-queen-lease"));
     assertEquals(1, triesAfterABreak("PurgeQueue", 503).size());
     assertEquals(2, triesAfterABreak("DeleteMessage", 200).size());
     var receives = triesAfterABreak("ReceiveMessage&WaitTimeSeconds=20", 200);
@@ -419,6 +426,8 @@ class SqsSignatureIT extends EdgeFixture {
           if (seen.pathAndQuery().endsWith(action) && tries.add(seen) && tries.size() == 1) {
             var request = ServletContextRequest.getServletContextRequest(ctx.req());
             request.getConnectionMetaData().getConnection().getEndPoint().close();
+          } else if (seen.pathAndQuery().equals("/health")) {
+            RecordingBroker.json(ctx, 200, health);
           } else {
             served(ctx, seen);
           }

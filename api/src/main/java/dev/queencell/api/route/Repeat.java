@@ -21,13 +21,18 @@ public enum Repeat {
    * name by which the broker finds the earlier tries.
    */
   WITH_IDS,
+  /** SQS sends and transactions. Only the proxy repeats them, under a name as for a push. */
+  BY_NAME,
   /** Acknowledgements that all name their lease or complete their message. */
   WITH_LEASE;
+
+  /** Follows the name of a request whose earlier try may have been carried out. */
+  public static final String AGAIN = ";again";
 
   /** True when carrying out a request with this body twice is the same as doing so once. */
   public boolean isIdempotent(byte[] body) {
     return switch (this) {
-      case NEVER -> false;
+      case NEVER, BY_NAME -> false;
       case ALWAYS -> true;
       case WITH_IDS -> allHaveIds(body);
       case WITH_LEASE -> areBoundToLeases(body);

@@ -133,7 +133,8 @@ public interface Engine extends AutoCloseable {
    * Blocks.
    *
    * @param items of the latest try, with their tags
-   * @return the ids of the stored messages by their tags' values; empty when nobody can tell
+   * @return the ids of the stored messages by their tags' values
+   * @throws dev.queencell.platform.HttpProblem {@link PushTag#inDoubt} when nobody can tell
    */
-  Optional<Map<Long, UUID>> findStored(UUID tenant, List<PushItem> items);
+  Map<Long, UUID> findStored(UUID tenant, List<PushItem> items);
 }

@@ -36,11 +36,13 @@ public final class IdMint {
 
   /** An id that bears a tag; for null, any id. */
   public UUID next(long micros, PushTag tag) {
-    return tag == null
-        ? next(micros)
-        : marked(
-            ((micros / 1_000) << 16) | 0x7000 | (tag.value() & 0xfff),
-            VARIANT | (PushTag.nameIn(tag.value()) << 16));
+    return tag == null ? next(micros) : tagged(micros / 1_000, tag);
+  }
+
+  static UUID tagged(long epochMs, PushTag tag) {
+    return marked(
+        (epochMs << 16) | 0x7000 | (tag.value() & 0xfff),
+        VARIANT | (PushTag.nameIn(tag.value()) << 16));
   }
 
   /**

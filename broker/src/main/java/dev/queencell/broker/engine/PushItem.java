@@ -61,6 +61,18 @@ public record PushItem(
         queue, partition, transactionId, producer, payload, id, delaySeconds, headers, sqs, other);
   }
 
+  /** The same message with this id, which is also its transaction id unless it has one. */
+  public PushItem withId(UUID own) {
+    var key = transactionId == null ? Slice.utf8(own.toString()) : transactionId;
+    return new PushItem(
+        queue, partition, key, producer, payload, own, delaySeconds, headers, sqs, tag);
+  }
+
+  /** Whether the message comes from a spool, so that its producer was told that it is accepted. */
+  public boolean wasSpooled() {
+    return id != null && tag == null;
+  }
+
   /** The bytes of payload and headers. */
   public int contentBytes() {
     return payload.length() + (headers == null ? 0 : headers.length());

@@ -1,22 +1,42 @@
 package dev.queencell.broker.engine;
 
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.HttpProblem.Done;
 import java.util.UUID;
 
 /**
- * Ties a message to its place in a push that a proxy has named. The tag stands in the message's id
- * in place of counter and random bits, so it costs no stored byte, and every try of the push gives
- * an item the same tag.
+ * Ties a message to its place in a push, SQS send or transaction that a proxy has named. The tag
+ * stands in the message's id in place of counter and random bits, so it costs no stored byte, and
+ * every try gives a message the same tag.
  *
- * @param value 46 bits of the push's name, followed by 12 bits to which the item's index is added
- * @param attempt the same object for all items of one try
+ * @param value 46 bits of the name, followed by 12 bits to which the message's index is added
+ * @param namedAtMs the time in the name, by the proxy's clock
+ * @param repeat the same object for all messages of one repeat; null in a first try
  */
-public record PushTag(long value, Object attempt) {
+public record PushTag(long value, long namedAtMs, Object repeat) {
   private static final int INDEX_BITS = 12;
   private static final long MASK = (1L << 58) - 1;
 
-  public static PushTag of(UUID pushName, int index, Object attempt) {
+  /** The tag of a try's first message. */
+  public static PushTag of(UUID name, boolean again) {
     return new PushTag(
-        ((pushName.getLeastSignificantBits() << INDEX_BITS) + index) & MASK, attempt);
+        (name.getLeastSignificantBits() << INDEX_BITS) & MASK,
+        name.getMostSignificantBits() >>> 16,
+        again ? new Object() : null);
+  }
+
+  /** The tag of the message that comes so many places later. */
+  public PushTag plus(int places) {
+    return new PushTag((value + places) & MASK, namedAtMs, repeat);
+  }
+
+  public static boolean isRepeat(PushTag tag) {
+    return tag != null && tag.repeat != null;
+  }
+
+  /** An id that follows from the name alone, so that all brokers agree on it. */
+  public UUID agreedId() {
+    return IdMint.tagged(namedAtMs, this);
   }
 
   /** The bits of a message id in which a tag stands. */
@@ -24,13 +44,23 @@ public record PushTag(long value, Object attempt) {
     return ((idLow >>> 16 << INDEX_BITS) | (idHigh & 0xfff)) & MASK;
   }
 
-  /** The part of a tag that up to 4,096 items of a push share. */
+  public static long valueIn(UUID id) {
+    return valueIn(id.getMostSignificantBits(), id.getLeastSignificantBits());
+  }
+
+  /** The part of a tag that up to 4,096 messages of a push share. */
   public static long nameIn(long value) {
     return value >>> INDEX_BITS;
   }
 
-  /** Whether an id bears this tag. */
-  public boolean isIn(UUID id) {
-    return valueIn(id.getMostSignificantBits(), id.getLeastSignificantBits()) == value;
+  /** Whether an earlier try of this item's push has stored the message with this id. */
+  public static boolean isOwn(PushItem item, UUID id) {
+    return isRepeat(item.tag()) && valueIn(id) == item.tag().value;
+  }
+
+  /** The refusal of a repeat whose first try may have been stored; a further try would not help. */
+  public static HttpProblem inDoubt() {
+    return HttpProblem.unavailable(
+        "the first try may have been stored, and the broker can't tell", "in_doubt", Done.UNKNOWN);
   }
 }

@@ -2,9 +2,11 @@ package dev.queencell.broker.http;
 
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.api.route.Operation;
+import dev.queencell.api.route.Repeat;
 import dev.queencell.api.route.Route;
 import dev.queencell.api.sqs.SqsHeaders;
 import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.http.BodyBudget.Body;
 import dev.queencell.broker.store.Caller;
 import dev.queencell.http.TraceContext;
@@ -101,6 +103,19 @@ public record OwnerForward(
   private static final long FETCH_WAIT_MS_MAX = 30_000;
 
   private static final Pattern TIMEOUT = Pattern.compile("(^|&)timeout=[^&]*");
+
+  /**
+   * The tag of a request's first message.
+   *
+   * @param name the value of {@link #LEASE_HEADER}; null for none
+   * @param again the request says in another way that it is a repeat
+   * @return null when no proxy has named the request
+   */
+  public static PushTag tagOf(String name, boolean again) {
+    boolean marked = name != null && name.endsWith(Repeat.AGAIN);
+    var id = name == null ? null : Uuids.parse(marked ? name.replace(Repeat.AGAIN, "") : name);
+    return id == null ? null : PushTag.of(id, again || marked);
+  }
 
   /** Names more header fields that the owner needs, should the request be handed to it. */
   public static void alsoSend(Context ctx, Supplier<Map<String, String>> headers) {

@@ -9,8 +9,7 @@ import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.engine.TransactionKey;
-import dev.queencell.broker.http.Uuids;
-import dev.queencell.broker.share.Payer;
+import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.spool.Pushes;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.http.TraceContext;
@@ -67,22 +66,16 @@ public record Messages(Engine engine, Pushes pushes) {
    */
   Call<?> push(
       UUID tenant, byte[] body, Slice producer, TraceContext trace, String name, boolean again) {
-    var items = tagged(PushBody.parse(body, producer, trace), name);
+    var items = tagged(PushBody.parse(body, producer, trace), OwnerForward.tagOf(name, again));
     var uncovered = again ? notDeduplicated(tenant, items) : List.<PushItem>of();
     if (!uncovered.isEmpty()) {
       var repeated = CompletableFuture.completedFuture(repeat(tenant, items, uncovered));
-      return new Call<>(repeated, result -> reply(items, ownAsQueued(items, result)));
+      return new Call<>(repeated, result -> reply(items, result));
     }
     return new Call<>(
         pushes.diverts() ? pushes.divert(tenant, items) : store(tenant, items),
-        result -> reply(items, again ? ownAsQueued(items, result) : result),
-        result ->
-            held(
-                HeldPush.of(
-                    engine.shares().pushHolds,
-                    tenant,
-                    items,
-                    again ? ownAsQueued(items, result) : result)));
+        result -> reply(items, result),
+        result -> held(HeldPush.of(engine.shares().pushHolds, tenant, items, result)));
   }
 
   private static Call<?> held(HeldPush push) {
@@ -126,15 +119,13 @@ public record Messages(Engine engine, Pushes pushes) {
         outcomes -> Reply.of(200, AckAnswer.write(ack.items(), outcomes)));
   }
 
-  private static List<PushItem> tagged(List<PushItem> items, String name) {
-    var pushName = name == null ? null : Uuids.parse(name);
-    if (pushName == null) {
+  private static List<PushItem> tagged(List<PushItem> items, PushTag first) {
+    if (first == null) {
       return items;
     }
-    var attempt = new Object();
     var tagged = new ArrayList<PushItem>(items.size());
     for (var item : items) {
-      tagged.add(item.withTag(PushTag.of(pushName, tagged.size(), attempt)));
+      tagged.add(item.withTag(first.plus(tagged.size())));
     }
     return tagged;
   }
@@ -156,18 +147,20 @@ public record Messages(Engine engine, Pushes pushes) {
    * @throws HttpProblem 503 when the broker can't tell which those are
    */
   private Pushes.Result repeat(UUID tenant, List<PushItem> items, List<PushItem> uncovered) {
-    boolean isNamed = items.getFirst().tag() != null;
-    if (isNamed && !pushes.awaitReplay(tenant, items)) {
+    if (items.getFirst().tag() == null) {
+      throw PushTag.inDoubt();
+    }
+    if (!pushes.awaitReplay(tenant, items)) {
       throw HttpProblem.unavailable("the first try may be in the spool", "loading", UNKNOWN);
     }
-    var stored =
-        isNamed ? Payer.as(tenant, () -> engine.findStored(tenant, uncovered)).orElse(null) : null;
-    if (stored == null) {
-      throw HttpProblem.unavailable(
-          "the first try may have been stored, and deduplication can't tell", "in_doubt", UNKNOWN);
-    }
+    var stored = engine.findStored(tenant, uncovered);
     var earlier = earlierOutcomes(items, stored);
-    var missing = items.stream().filter(item -> !earlier.containsKey(item.tag())).toList();
+    // Another broker may have spooled the first try, under the same transaction ids.
+    var missing =
+        items.stream()
+            .filter(item -> !earlier.containsKey(item.tag()))
+            .map(item -> item.transactionId() == null ? item.withId(item.tag().agreedId()) : item)
+            .toList();
     var pushed =
         (missing.isEmpty() ? List.<PushOutcome>of() : engine.push(tenant, missing)).iterator();
     var outcomes = new ArrayList<PushOutcome>(items.size());
@@ -201,26 +194,6 @@ public record Messages(Engine engine, Pushes pushes) {
       }
     }
     return outcomes;
-  }
-
-  /**
-   * A message that an earlier try has stored is no duplicate to its producer, and is billed now.
-   */
-  private static Pushes.Result ownAsQueued(List<PushItem> items, Pushes.Result result) {
-    var outcomes = new ArrayList<>(result.outcomes());
-    for (int i = 0; i < items.size(); i++) {
-      var tag = items.get(i).tag();
-      var outcome = outcomes.get(i);
-      if (tag != null
-          && outcome.status() == PushOutcome.Status.DUPLICATE
-          && tag.isIn(outcome.messageId())) {
-        outcomes.set(
-            i,
-            new PushOutcome(
-                PushOutcome.Status.QUEUED, outcome.messageId(), outcome.transactionId()));
-      }
-    }
-    return new Pushes.Result(outcomes, result.pauseRefused());
   }
 
   /** Whether a queue would detect a retried push. A missing queue holds no first try. */

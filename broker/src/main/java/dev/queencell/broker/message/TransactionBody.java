@@ -2,7 +2,9 @@ package dev.queencell.broker.message;
 
 import dev.queencell.api.json.JsonScan.Kind;
 import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.engine.Transactions.Operation;
+import dev.queencell.broker.engine.Transactions.Push;
 import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.kv.KvBatch;
@@ -34,6 +36,17 @@ record TransactionBody(
   /** The same for a request with a trace context, which may be null. */
   static TransactionBody parse(byte[] body, Slice producer, TraceContext trace) {
     return new Parser(new ItemReader(body, "operations", producer).tracedBy(trace)).read();
+  }
+
+  /** The operations, with tags on their messages from this one on; for null, as they are. */
+  List<Operation> tagged(PushTag first) {
+    var tagged = new ArrayList<>(operations);
+    for (int i = 0; first != null && i < tagged.size(); i++) {
+      if (tagged.get(i) instanceof Push push) {
+        tagged.set(i, new Push(push.item().withTag(first.plus(i)), push.traceId()));
+      }
+    }
+    return tagged;
   }
 
   private static final class Parser {

@@ -1,6 +1,7 @@
 package dev.queencell.broker.message;
 
 import dev.queencell.api.plan.PlanHeaders;
+import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.engine.Transactions;
 import dev.queencell.broker.engine.Transactions.Ack;
 import dev.queencell.broker.engine.Transactions.Operation;
@@ -14,6 +15,7 @@ import dev.queencell.broker.http.AccessGate;
 import dev.queencell.broker.http.Answer;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.BodyBudget;
+import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.maintenance.Maintenance;
@@ -70,7 +72,17 @@ public final class TransactionRoutes {
           TransactionBody.parse(
               body.bytes(), producer, TraceContext.ofRequest(ApiRequest.headersOf(ctx)));
 
-      var request = new Transactions.Request(tenant, parsed.operations(), parsed.requiredLeases());
+      var tag = OwnerForward.tagOf(ctx.header(OwnerForward.LEASE_HEADER), false);
+      var request = new Transactions.Request(tenant, parsed.tagged(tag), parsed.requiredLeases());
+      var earlier = PushTag.isRepeat(tag) ? transactions.earlierOutcome(request) : null;
+      if (earlier != null) {
+        // The results of keys and timers are kept nowhere.
+        if (!parsed.kv().isEmpty() || !parsed.timers().isEmpty()) {
+          throw PushTag.inDoubt();
+        }
+        Answer.send(ctx, 200, document(parsed, earlier, List.of()));
+        return;
+      }
       int schedulesMax = PlanHeaders.limit(ctx::header, PlanHeaders.SCHEDULES_MAX);
       try (var riders = new Riders(store, maintenance, tenant, producer, schedulesMax, parsed)) {
         var outcome = transactions.execute(request, riders.all());

@@ -132,7 +132,7 @@ public final class OwnerEngine implements Engine {
   }
 
   @Override
-  public Optional<Map<Long, UUID>> findStored(UUID tenant, List<PushItem> items) {
+  public Map<Long, UUID> findStored(UUID tenant, List<PushItem> items) {
     return messages.findStored(tenant, items);
   }
 

@@ -6,7 +6,7 @@ import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.PushOutcome.Status;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.engine.PushTag;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.process.BudgetUse;
 import java.nio.file.Path;
@@ -269,21 +269,13 @@ public final class Pushes implements AutoCloseable {
 
   /** The item with a message id and a transaction id, which stay the same in every replay. */
   private PushItem named(PushItem item) {
-    UUID id;
-    synchronized (mint) {
-      id = mint.next(ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now()), item.tag());
+    // The writer drops a spooled message that bears the tag of a repeated push.
+    if (item.tag() != null && !PushTag.isRepeat(item.tag())) {
+      return item.withId(item.tag().agreedId());
     }
-    var transactionId =
-        item.transactionId() == null ? Slice.utf8(id.toString()) : item.transactionId();
-    return new PushItem(
-        item.queue(),
-        item.partition(),
-        transactionId,
-        item.producer(),
-        item.payload(),
-        id,
-        item.delaySeconds(),
-        item.headers());
+    synchronized (mint) {
+      return item.withId(mint.next(ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now())));
+    }
   }
 
   /** The contents of the spool; empty without a spool. */

@@ -11,10 +11,12 @@ import dev.queencell.api.sqs.SqsError;
 import dev.queencell.api.sqs.SqsException;
 import dev.queencell.api.sqs.SqsHeaders;
 import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.engine.SqsCommands.Obstacle;
 import dev.queencell.broker.engine.SqsCommands.Send;
 import dev.queencell.broker.engine.SqsCommands.Sent;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
+import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.SqsCalls;
@@ -89,6 +91,9 @@ record Sends(SqsCalls calls, Maintenance maintenance) {
     private final Slice sender;
     private final String traceHeader;
 
+    /** The tag of the next message; null unless a proxy has named the call. */
+    private PushTag tag;
+
     Reader(Call call, SqsQueue queue) {
       this.queue = queue;
       this.bytesMax =
@@ -99,6 +104,7 @@ record Sends(SqsCalls calls, Maintenance maintenance) {
       var id = named == null ? usable(call.exchange.subject(), SENDER_CHARS_MAX) : named;
       this.sender = id == null ? null : Slice.utf8(id);
       this.traceHeader = usable(call.exchange.header(SqsHeaders.TRACE_ID), TRACE_BYTES_MAX);
+      this.tag = OwnerForward.tagOf(call.exchange.header(OwnerForward.LEASE_HEADER), false);
     }
 
     private static String usable(String text, int charsMax) {
@@ -108,6 +114,8 @@ record Sends(SqsCalls calls, Maintenance maintenance) {
     }
 
     Checked read(Parameters entry) {
+      var own = tag;
+      tag = own == null ? null : own.plus(1);
       var body = body(entry);
       var attributes = MessageAttributes.read(entry, MessageAttributes.NAME);
       var sentSystem = MessageAttributes.read(entry, SYSTEM_ATTRIBUTES);
@@ -137,7 +145,7 @@ record Sends(SqsCalls calls, Maintenance maintenance) {
               delaySeconds,
               null,
               true,
-              null);
+              own);
       boolean byGroup = queue.isFifo() && !Attribute.DEDUPLICATION_SCOPE.isDefaultIn(queue);
       var send = new Send(item, deduplicationId, byGroup ? groupId : null);
       return new Checked(send, Digests.md5(body), attributes.md5(), sentSystem.md5());

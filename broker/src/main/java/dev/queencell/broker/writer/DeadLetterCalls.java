@@ -50,7 +50,7 @@ public record DeadLetterCalls(Term term) {
    */
   public Transactions.Outcome replay(UUID tenant, Transactions.Push push, Row row) {
     var request = new Transactions.Request(tenant, List.of(push), List.of());
-    return TransactionCalls.execute(request, List.of(new DeadLetterRemoval(row)), term);
+    return TransactionCalls.execute(request, List.of(new DeadLetterRemoval(row)), term, null);
   }
 
   /** Moves a job's letters in their order, as far as the destination takes them. */

@@ -18,7 +18,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
@@ -69,7 +68,7 @@ public final class MessageCalls {
   }
 
   /** As {@link Engine#findStored}. */
-  public Optional<Map<Long, UUID>> findStored(UUID tenant, List<PushItem> items) {
+  public Map<Long, UUID> findStored(UUID tenant, List<PushItem> items) {
     return terms.repeatedPushes.findStored(calls, tenant, items);
   }
 

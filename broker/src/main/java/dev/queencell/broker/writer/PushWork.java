@@ -5,6 +5,7 @@ import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.PushOutcome.Failure;
 import dev.queencell.broker.engine.PushOutcome.Status;
+import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.store.Disk;
@@ -78,11 +79,11 @@ final class PushWork extends WriterWork<List<PushOutcome>> {
     return items.size();
   }
 
-  /** Spooled items have ids. They were accepted earlier, and wait only at the second mark. */
+  /** Spooled items were accepted earlier, and wait only at the second mark. */
   @Override
   boolean lacksRoom(Disk disk) {
     return disk.refuses(tenant)
-        && (disk.marksPassed() == 2 || items.stream().anyMatch(item -> item.id() == null));
+        && (disk.marksPassed() == 2 || items.stream().anyMatch(item -> !item.wasSpooled()));
   }
 
   @Override
@@ -125,9 +126,9 @@ final class PushWork extends WriterWork<List<PushOutcome>> {
     }
     var key = keys[index];
     if (repeats.isSuperseded(tenant, item)) {
-      return item.id() == null
-          ? PushOutcome.failed(item.transactionId(), RepeatedPushes.SUPERSEDED)
-          : new PushOutcome(Status.DUPLICATE, item.id(), item.transactionId());
+      return item.wasSpooled()
+          ? new PushOutcome(Status.DUPLICATE, item.id(), item.transactionId())
+          : PushOutcome.failed(item.transactionId(), RepeatedPushes.SUPERSEDED);
     }
     OwnKey ownKey = null;
     if (key != null && keys.length > 1) {
@@ -140,8 +141,7 @@ final class PushWork extends WriterWork<List<PushOutcome>> {
     if (originalOffsets[index] >= 0) {
       return duplicate(writer, partition, item, originalOffsets[index], index);
     }
-    // An item with an id was accepted earlier, into the spool: no pause or limit refuses it.
-    var refusal = item.id() == null ? refusalOf(writer, partition.queue, item) : null;
+    var refusal = item.wasSpooled() ? null : refusalOf(writer, partition.queue, item);
     if (refusal != null) {
       return PushOutcome.failed(item.transactionId(), refusal);
     }
@@ -179,13 +179,20 @@ final class PushWork extends WriterWork<List<PushOutcome>> {
           partition,
           offset,
           found -> {
-            outcomes[index] = new PushOutcome(Status.DUPLICATE, found, item.transactionId());
+            outcomes[index] = duplicate(item, found);
             unreadOriginals--;
             completeIfReady();
           });
     }
-    return new PushOutcome(
-        Status.DUPLICATE, id == null ? PushOutcome.UNKNOWN_ID : id, item.transactionId());
+    return duplicate(item, id == null ? PushOutcome.UNKNOWN_ID : id);
+  }
+
+  /**
+   * A message that an earlier try has stored is no duplicate to its producer, and is billed now.
+   */
+  private static PushOutcome duplicate(PushItem item, UUID original) {
+    var status = PushTag.isOwn(item, original) ? Status.QUEUED : Status.DUPLICATE;
+    return new PushOutcome(status, original, item.transactionId());
   }
 
   @Override

@@ -1,10 +1,12 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.PushTag;
-import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.share.Payer;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.SegmentReader;
 import java.util.ArrayList;
@@ -22,10 +24,10 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Finds what an earlier try of a push has stored, by the {@link PushTag}s in the last minute of its
- * partitions. A tenant's repeats that come together share one search. An earlier try may still be
- * on its way or in a spool, so from then on only the latest try may append. Outlives terms.
- * Thread-safe.
+ * Finds what an earlier try of a push, SQS send or transaction has stored, by the {@link PushTag}s
+ * in the last minute of its partitions. A tenant's repeats that come together share one search. An
+ * earlier try may still be on its way or in a spool, so from then on only the latest try may
+ * append. Outlives terms. Thread-safe.
  */
 final class RepeatedPushes {
   /** Its cause keeps the item out of the spool. */
@@ -73,17 +75,16 @@ final class RepeatedPushes {
       return false;
     }
     if (item.tag() != null) {
-      var attempt = latest(tenant, item.tag().value());
-      return attempt != null && !attempt.equals(item.tag().attempt());
+      var repeat = latest(tenant, item.tag().value());
+      return repeat != null && !repeat.equals(item.tag().repeat());
     }
-    // A repeat never spools an item without a transaction id, so such an item is an earlier try's.
-    var id = item.id();
-    return id != null
-        && item.transactionId() != null
-        && latest(
-                tenant, PushTag.valueIn(id.getMostSignificantBits(), id.getLeastSignificantBits()))
-            != null
-        && TransactionKey.of(item.transactionId()).equals(TransactionKey.of(id));
+    // A repeat spools its messages without their tags, so a spooled one is a first try's.
+    return item.wasSpooled() && latest(tenant, PushTag.valueIn(item.id())) != null;
+  }
+
+  /** The refusal of a try that is superseded; nobody waits for its answer. */
+  static EngineUnavailableException superseded() {
+    return EngineUnavailableException.inDoubt(SUPERSEDED.text());
   }
 
   private synchronized Object latest(UUID tenant, long tag) {
@@ -95,14 +96,15 @@ final class RepeatedPushes {
   }
 
   private synchronized void supersede(UUID tenant, List<PushItem> items) {
-    items.forEach(item -> latest.putLast(key(tenant, item.tag().value()), item.tag().attempt()));
+    items.forEach(item -> latest.putLast(key(tenant, item.tag().value()), item.tag().repeat()));
     while (latest.size() > REPEATS_MAX) {
       latest.pollFirstEntry();
     }
     any = true;
   }
 
-  Optional<Map<Long, UUID>> findStored(WriterCalls calls, UUID tenant, List<PushItem> items) {
+  /** As {@link Engine#findStored}. The map may also hold messages of the tenant's other pushes. */
+  Map<Long, UUID> findStored(WriterCalls calls, UUID tenant, List<PushItem> items) {
     supersede(tenant, items);
     var own = new Search(items);
     var line =
@@ -117,9 +119,9 @@ final class RepeatedPushes {
           next.isTaken = true;
           batch.add(next);
         }
-        search(calls, tenant, batch);
+        Payer.as(tenant, () -> search(calls, tenant, batch));
       }
-      return own.found;
+      return own.found.orElseThrow(PushTag::inDoubt);
     } finally {
       if (line.waiting.isEmpty()) {
         lines.remove(tenant, line);
@@ -128,7 +130,7 @@ final class RepeatedPushes {
     }
   }
 
-  private static void search(WriterCalls calls, UUID tenant, List<Search> batch) {
+  private static Void search(WriterCalls calls, UUID tenant, List<Search> batch) {
     var tags = new HashMap<Target, Set<Long>>();
     for (var search : batch) {
       for (var item : search.items) {
@@ -153,6 +155,7 @@ final class RepeatedPushes {
         search.found = Optional.of(found);
       }
     }
+    return null;
   }
 
   private static Target target(PushItem item) {

@@ -3,6 +3,7 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.HandleOutcome;
 import dev.queencell.broker.engine.PopResult.Repeated;
+import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.engine.Received.Handle;
 import dev.queencell.broker.engine.Received.VisibilityChange;
 import dev.queencell.broker.engine.SqsCommands.Change;
@@ -14,6 +15,7 @@ import dev.queencell.broker.engine.SqsCommands.Sent;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.rule.OptionsJson;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -118,13 +120,27 @@ public record SqsCalls(WriterCalls calls) {
    * @param groupsMax the partitions that the tenant's FIFO queues may have together
    */
   public CompletableFuture<List<Sent>> send(SqsQueue queue, List<Send> sends, int groupsMax) {
+    // On a FIFO queue the deduplication ids find an earlier try.
+    if (sends.isEmpty() || queue.isFifo() || !PushTag.isRepeat(sends.getFirst().item().tag())) {
+      return send(queue, sends, groupsMax, Map.of());
+    }
+    var items = sends.stream().map(Send::item).toList();
+    return CompletableFuture.supplyAsync(
+            () -> calls.terms.repeatedPushes.findStored(calls, queue.tenant(), items),
+            Thread::startVirtualThread)
+        .thenCompose(stored -> send(queue, sends, groupsMax, stored));
+  }
+
+  private CompletableFuture<List<Sent>> send(
+      SqsQueue queue, List<Send> sends, int groupsMax, Map<Long, UUID> stored) {
     var sent =
         calls.start(
             queue.tenant(),
             term -> {
               term.counters.pushRequests.increment();
               term.counters.pushMessages.add(sends.size());
-              return term.start(new SqsSendWork(queue, sends, groupsMax));
+              return term.start(
+                  new SqsSendWork(queue, sends, groupsMax, calls.terms.repeatedPushes, stored));
             });
     var holds = calls.shares().pushHolds;
     if (!holds.slows(queue.tenant(), queue.name())) {

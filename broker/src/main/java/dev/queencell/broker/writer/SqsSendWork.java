@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.engine.SqsCommands;
 import dev.queencell.broker.engine.SqsCommands.Obstacle;
 import dev.queencell.broker.engine.SqsCommands.Send;
@@ -13,6 +14,7 @@ import dev.queencell.broker.store.EntryKey;
 import dev.queencell.platform.Json;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 
 /**
@@ -31,6 +33,8 @@ final class SqsSendWork extends WriterWork<List<Sent>> {
   private final SqsQueue addressed;
   private final List<Send> sends;
   private final int groupsMax;
+  private final RepeatedPushes repeats;
+  private final Map<Long, UUID> stored;
   private final List<EntryKey> keys = new ArrayList<>(0);
   private long bytes;
 
@@ -54,12 +58,20 @@ final class SqsSendWork extends WriterWork<List<Sent>> {
    * Prepares a send.
    *
    * @param groupsMax the partitions that the tenant's FIFO queues may have together
+   * @param stored the ids of the messages that an earlier try has stored, by their tags
    */
-  SqsSendWork(SqsQueue queue, List<Send> sends, int groupsMax) {
+  SqsSendWork(
+      SqsQueue queue,
+      List<Send> sends,
+      int groupsMax,
+      RepeatedPushes repeats,
+      Map<Long, UUID> stored) {
     super(queue.tenant());
     this.addressed = queue;
     this.sends = sends;
     this.groupsMax = groupsMax;
+    this.repeats = repeats;
+    this.stored = stored;
     for (var send : sends) {
       bytes += send.item().contentBytes() + MESSAGE_OVERHEAD_BYTES;
       if (send.deduplicationId() != null) {
@@ -105,6 +117,10 @@ final class SqsSendWork extends WriterWork<List<Sent>> {
     if (!keys.isEmpty() && !knowsEntries(writer, this, keys)) {
       return;
     }
+    if (!sends.isEmpty() && repeats.isSuperseded(tenant, sends.getFirst().item())) {
+      refuse(RepeatedPushes.superseded());
+      return;
+    }
     var queue = SqsCalls.find(writer, addressed);
     var outcomes = new ArrayList<Sent>(sends.size());
     for (var send : sends) {
@@ -129,6 +145,10 @@ final class SqsSendWork extends WriterWork<List<Sent>> {
 
   private Sent send(Writer writer, Queue queue, Send send) {
     long now = writer.commit.createdAtMicros();
+    var tag = send.item().tag();
+    if (!stored.isEmpty() && stored.containsKey(tag.value())) {
+      return new Sent(stored.get(tag.value()), 0, 0, false, null);
+    }
     var key = send.deduplicationId() == null ? null : keyOf(send.deduplicationId());
     var groupKey = send.deduplicationGroup() == null ? null : groupKeyOf(send);
     var first = key == null ? null : writer.entries.get(key);
@@ -138,7 +158,8 @@ final class SqsSendWork extends WriterWork<List<Sent>> {
     }
     if (first != null && isInForce(first, queue, now)) {
       var original = Original.of(first);
-      return new Sent(original.id(), first.updatedAtMicros(), original.offset(), true, null);
+      boolean duplicate = !PushTag.isOwn(send.item(), original.id());
+      return new Sent(original.id(), first.updatedAtMicros(), original.offset(), duplicate, null);
     }
     var obstacle = obstacle(writer, queue);
     if (obstacle == null && lacksRoomForGroup(writer, queue, send.item().partition(), groupsMax)) {
@@ -147,7 +168,7 @@ final class SqsSendWork extends WriterWork<List<Sent>> {
     if (obstacle != null) {
       return Sent.refused(obstacle);
     }
-    var id = writer.commit.mint();
+    var id = writer.commit.mint(tag);
     long offset = append(writer, queue, send.item(), id);
     if (key != null) {
       var attributes = new Original(id, offset, groupKey != null).attributes();

@@ -41,15 +41,21 @@ public record TransactionCalls(WriterCalls calls) {
    *     tell in time whether it happened
    */
   public Outcome execute(Request request, List<Rider> riders) {
-    return calls.inOneTerm(term -> execute(request, riders, term));
+    return calls.inOneTerm(term -> execute(request, riders, term, calls.terms.repeatedPushes));
   }
 
-  /** The same, in a term. */
-  public static Outcome execute(Request request, List<Rider> riders, Term term) {
+  /** As {@link TransactionWork#earlierOutcome}, for a request whose messages have tags. */
+  public Outcome earlierOutcome(Request request) {
+    return new TransactionWork(request, List.of(), calls.terms.repeatedPushes)
+        .earlierOutcome(calls);
+  }
+
+  /** Does a transaction in a term. */
+  static Outcome execute(Request request, List<Rider> riders, Term term, RepeatedPushes repeats) {
     if (request.operations().isEmpty() && riders.isEmpty()) {
       return Outcome.done(List.of());
     }
-    var work = new TransactionWork(request, riders);
+    var work = new TransactionWork(request, riders, repeats);
     var refusal = addAcks(request, term, work);
     var outcome = refusal != null ? refusal : WriterCalls.joined(term.start(work));
     if (outcome.reason() == null) {
@@ -72,7 +78,7 @@ public record TransactionCalls(WriterCalls calls) {
    */
   public static CompletableFuture<Boolean> start(Term term, UUID tenant, Rider rider) {
     var request = new Request(tenant == null ? Payer.HOUSE : tenant, List.of(), List.of());
-    var decided = term.start(new TransactionWork(request, List.of(rider)));
+    var decided = term.start(new TransactionWork(request, List.of(rider), null));
     return decided.thenApply(
         outcome -> {
           if (outcome.reason() == Reason.DB_ERROR) {

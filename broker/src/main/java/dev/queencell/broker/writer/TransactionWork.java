@@ -4,8 +4,10 @@ import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
+import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.engine.Transactions;
+import dev.queencell.broker.engine.Transactions.Ack;
 import dev.queencell.broker.engine.Transactions.Operation;
 import dev.queencell.broker.engine.Transactions.Outcome;
 import dev.queencell.broker.engine.Transactions.Push;
@@ -18,14 +20,17 @@ import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.writer.AckBatch.Step;
+import dev.queencell.platform.HttpProblem;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * A transaction on the writer. Its preparation decides everything and changes nothing; it runs
@@ -38,6 +43,9 @@ final class TransactionWork extends WriterWork<Outcome> {
 
   /** The acknowledgements of each partition and group, with the indices of their operations. */
   final Map<AckBatch, List<Integer>> acks = new LinkedHashMap<>();
+
+  /** Null for the broker's own transactions, which have no tags. */
+  private final RepeatedPushes repeats;
 
   private final List<Operation> operations;
 
@@ -61,8 +69,9 @@ final class TransactionWork extends WriterWork<Outcome> {
   /** A key in a partition, by names: the partition may not exist yet. */
   private record OwnKey(String queue, String partition, TransactionKey key) {}
 
-  TransactionWork(Request request, List<Rider> riders) {
+  TransactionWork(Request request, List<Rider> riders, RepeatedPushes repeats) {
     super(request.tenant());
+    this.repeats = repeats;
     this.riders = riders;
     this.entryKeys = riders.stream().flatMap(rider -> rider.keys().stream()).toList();
     this.operations = request.operations();
@@ -110,6 +119,11 @@ final class TransactionWork extends WriterWork<Outcome> {
 
   @Override
   void process(Writer writer) {
+    if (repeats != null && pushes().anyMatch(item -> repeats.isSuperseded(tenant, item))) {
+      writer.dedup.release(this);
+      refuse(RepeatedPushes.superseded());
+      return;
+    }
     var step = prepareRiders(writer);
     if (step == Step.READY) {
       step = preparePushes(writer);
@@ -126,6 +140,38 @@ final class TransactionWork extends WriterWork<Outcome> {
     if (step != Step.READING) {
       finish(writer, step == Step.READY ? Outcome.done(apply(writer)) : refusal);
     }
+  }
+
+  private Stream<PushItem> pushes() {
+    return Arrays.stream(items).filter(Objects::nonNull);
+  }
+
+  /**
+   * What an earlier try has answered, which its messages prove; null when none has committed, and
+   * then none will. Blocks.
+   *
+   * @throws HttpProblem without messages, or when a part of the answer can't be restored
+   */
+  Outcome earlierOutcome(WriterCalls calls) {
+    var pushes = pushes().toList();
+    if (pushes.isEmpty()) {
+      throw PushTag.inDoubt();
+    }
+    var stored = repeats.findStored(calls, tenant, pushes);
+    if (pushes.stream().noneMatch(item -> stored.containsKey(item.tag().value()))) {
+      return null;
+    }
+    var results = new Result[items.length];
+    for (int i = 0; i < results.length; i++) {
+      var id =
+          items[i] == null ? null : stored.get(items[leaders.getOrDefault(i, i)].tag().value());
+      // Only the first try knew whether a failed message became a dead letter.
+      if (operations.get(i) instanceof Ack(_, var ack) ? ack.status().isFailure() : id == null) {
+        throw PushTag.inDoubt();
+      }
+      results[i] = new Result(true, id, leaders.containsKey(i), null, false, -1);
+    }
+    return Outcome.done(List.of(results));
   }
 
   private Step prepareRiders(Writer writer) {
@@ -287,7 +333,7 @@ final class TransactionWork extends WriterWork<Outcome> {
       } else if (operations.get(i) instanceof Push(var sent, var traceId, var wasEncrypted)) {
         var item = wasEncrypted ? context.keptEncrypted(sent) : sent;
         var partition = writer.directory.partition(tenant, item.queue(), item.partition(), null);
-        var id = writer.commit.mint();
+        var id = writer.commit.mint(sent.tag());
         results[i] = new Result(true, id, false, null, false, partition.nextOffset);
         if (item.delaySeconds() > 0) {
           writer.directory.delaysMessages(partition.queue);

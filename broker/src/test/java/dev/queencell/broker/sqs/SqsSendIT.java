@@ -9,13 +9,16 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.route.Repeat;
 import dev.queencell.api.sqs.SqsHeaders;
+import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.store.Disk;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import java.math.BigInteger;
 import java.util.List;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -56,6 +59,31 @@ class SqsSendIT extends SqsCase {
     assertFalse(sent.isDone());
     holds.freeAll();
     assertEquals(OK, sent.join());
+  }
+
+  @Test
+  void theTriesOfASendThatAProxyHasNamedAreStoredOnceAndCounted() {
+    for (var queue : List.of(Q, FIFO)) {
+      var parameters = batch(queue, "a", "b");
+      for (var entry : parameters.withArrayProperty("Entries")) {
+        if (queue.equals(FIFO)) {
+          ((ObjectNode) entry).put("MessageGroupId", "g");
+          ((ObjectNode) entry).set("MessageDeduplicationId", entry.get("Id"));
+        }
+      }
+      var name = UUID.randomUUID();
+      var again = sqs.with(OwnerForward.LEASE_HEADER, name + Repeat.AGAIN);
+      var first = sqs.with(OwnerForward.LEASE_HEADER, name).call("SendMessageBatch", parameters);
+
+      assertEquals(first, again.call("SendMessageBatch", parameters));
+      assertEquals("2", again.raw("SendMessageBatch", parameters).header(SqsHeaders.MESSAGES));
+      assertEquals(List.of("a", "b"), sqs.bodies(queue, ""));
+    }
+    var name = UUID.randomUUID();
+    sqs.with(OwnerForward.LEASE_HEADER, name + Repeat.AGAIN).send(Q, "late", "");
+    var late = sqs.with(OwnerForward.LEASE_HEADER, name);
+    assertEquals("503 ServiceUnavailable", late.error("SendMessage", Q, "'MessageBody':'late'"));
+    assertEquals(List.of("late"), sqs.bodies(Q, ""));
   }
 
   @Test

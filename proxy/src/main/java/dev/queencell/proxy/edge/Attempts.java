@@ -47,7 +47,7 @@ final class Attempts {
   private final PopQuery query;
   private final String leaseId;
 
-  /** The name by which a broker recognises every try of a native push; null for other requests. */
+  /** The name by which a broker recognises every try of a push, send or transaction; else null. */
   private final String pushName;
 
   private final byte[] body;
@@ -71,10 +71,16 @@ final class Attempts {
     this.leaseId = exchange.route.is(Operation.POP) ? LeaseIds.next() : null;
     // A client's own again=true refers to a try that had another name.
     boolean isNamed =
-        exchange.route.repeat() == Repeat.WITH_IDS && !PopQuery.has(exchange.query, "again");
-    this.pushName = isNamed ? LeaseIds.next() : null;
+        isByName()
+            || (exchange.route.repeat() == Repeat.WITH_IDS
+                && !PopQuery.has(exchange.query, "again"));
+    this.pushName = isNamed ? LeaseIds.nextWithTime() : null;
     this.body = body == null ? NOTHING : body;
     this.upload = body == null ? new Upload(exchange.http.body(), exchange.bodyLength) : null;
+  }
+
+  private boolean isByName() {
+    return exchange.route.repeat() == Repeat.BY_NAME;
   }
 
   /** The attempts of the same request and body, after the request's route has changed. */
@@ -114,7 +120,7 @@ final class Attempts {
    * push, or a pop with acknowledgements, says that it may have been carried out.
    */
   private String pathAndQuery() {
-    if (inDoubt && exchange.route.is(Operation.PUSH)) {
+    if (inDoubt && exchange.route.repeat() == Repeat.WITH_IDS) {
       return exchange.path + "?again=true";
     }
     var sent = exchange.query;
@@ -133,7 +139,11 @@ final class Attempts {
     tryHasBroken = false;
     // In SQS a GET may send a message.
     boolean repeatable =
-        exchange.reads() && exchange.route.repeat() != Repeat.NEVER && !uploads() && breaks == 0;
+        exchange.reads()
+            && exchange.route.repeat() != Repeat.NEVER
+            && !isByName()
+            && !uploads()
+            && breaks == 0;
     var call =
         edge.brokers.call(owner.host(), owner.port(), request(), repeatable, timeoutMs, receiver);
     if (uploads()) {
@@ -164,8 +174,9 @@ final class Attempts {
     if (exchange.route.is(Operation.TIMERS_BATCH) || exchange.route.is(Operation.TRANSACTION)) {
       edge.tellLimit(cluster, PlanLimit.MAX_SCHEDULES, PlanHeaders.SCHEDULES_MAX, head);
     }
-    if (pushName != null && (!inDoubt || exchange.elapsedMs() < NAME_MS_MAX)) {
-      head.header(ForwardedHeaders.LEASE, pushName);
+    if (pushName != null && (!inDoubt || isByName() || exchange.elapsedMs() < NAME_MS_MAX)) {
+      head.header(
+          ForwardedHeaders.LEASE, inDoubt && isByName() ? pushName + Repeat.AGAIN : pushName);
     }
     // The broker shows who holds a lease, and who paused a queue.
     if (leaseId != null || exchange.route.is(Operation.CONFIGURE)) {
@@ -189,13 +200,13 @@ final class Attempts {
 
   /** Whether this is a push of which an earlier try may have been stored. */
   boolean mayHaveStored() {
-    return inDoubt && exchange.route.is(Operation.PUSH);
+    return inDoubt && (isByName() || exchange.route.is(Operation.PUSH));
   }
 
-  /** Whether the next try could store a message twice: its broker does not know the push's name. */
+  /** Whether the next try could store a message twice: its broker can't find the push by name. */
   boolean mayDouble() {
     return mayHaveStored()
-        && !edge.owners.findsRepeats(cell())
+        && (!edge.owners.findsRepeats(cell()) || exchange.elapsedMs() >= NAME_MS_MAX)
         && !exchange.route.repeat().isIdempotent(body);
   }
 

@@ -22,6 +22,11 @@ final class LeaseIds {
     return new UUID(PROCESS, draw()).toString();
   }
 
+  /** A name for a push. Brokers take the time of a spooled message's id from its first 48 bits. */
+  static String nextWithTime() {
+    return new UUID(System.currentTimeMillis() << 16, draw()).toString();
+  }
+
   private static synchronized long draw() {
     if (!DRAWN.hasRemaining()) {
       RANDOM.nextBytes(DRAWN.array());
