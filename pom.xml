@@ -44,12 +44,8 @@
     <maven.compiler.fork>true</maven.compiler.fork>
     <!-- The profile tests puts Error Prone here. -->
     <javac.checks>-proc:none</javac.checks>
-    <!-- Tests and javac end before the optimising compiler has paid for itself. -->
-    <test.jvmFlags>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx1g --enable-native-access=ALL-UNNAMED "-Djava.io.tmpdir=${test.tmpdir}" ${test.hostFlags}</test.jvmFlags>
-    <!-- tests/maven.sh names flags that only a JVM on Linux knows. -->
-    <test.hostFlags/>
-    <!-- tests/all.sh names a folder in memory. -->
-    <test.tmpdir>${java.io.tmpdir}</test.tmpdir>
+    <!-- Tests and javac end before the optimising compiler has paid for itself. tests/maven.sh reads this line too. -->
+    <test.jvmFlags>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx1g --enable-native-access=ALL-UNNAMED</test.jvmFlags>
     <!-- The processor of the PostgreSQL that goes into cell.jar; the profile arm64 changes it. -->
     <postgres.processor>amd64</postgres.processor>
     <!-- embedded (default) or testcontainers: which PostgreSQL the integration tests run on. -->
@@ -643,6 +639,12 @@
           <artifactId>junit-jupiter</artifactId>
           <scope>test</scope>
         </dependency>
+        <!-- tests/all.sh runs the built classes with this launcher. -->
+        <dependency>
+          <groupId>org.junit.platform</groupId>
+          <artifactId>junit-platform-console</artifactId>
+          <scope>test</scope>
+        </dependency>
         <dependency>
           <groupId>net.jqwik</groupId>
           <artifactId>jqwik</artifactId>
@@ -673,6 +675,17 @@
           </plugins>
         </pluginManagement>
       </build>
+    </profile>
+    <!-- tests/lint/error-prone.sh takes its processor path from here. -->
+    <profile>
+      <id>error-prone</id>
+      <dependencies>
+        <dependency>
+          <groupId>com.google.errorprone</groupId>
+          <artifactId>error_prone_core</artifactId>
+          <version>${errorprone.version}</version>
+        </dependency>
+      </dependencies>
     </profile>
     <!-- The packages of docs/installing.md; an ordinary build does not pay for them. -->
     <profile>

@@ -20,7 +20,7 @@ LEAVES_ARCHIVES=tests/scripts/queue.bats
 WAITS_LONGEST=tests/scripts/sqs.bats
 
 # This test restarts a broker under load, within its clients' time-out: it needs the whole machine.
-ALONE='CellCrashIT#aRestart*'
+ALONE='.*CellCrashIT#aRestart.*'
 ALONE_SOURCE=tests/end-to-end/src/test/java/dev/queencell/endtoend/CellCrashIT.java
 
 # reached_classes MODULE
@@ -41,12 +41,13 @@ start_reached_scripts() {
 
 # start_module_jobs MODULE: its unit and integration tests.
 start_module_jobs() {
-  local classes job name=${1##*/} jobs=${JOBS_OF_MODULE[$1]:-1}
+  local -a classes
+  local job name=${1##*/} jobs=${JOBS_OF_MODULE[$1]:-1}
   if [[ -n ${CHANGED_SERVICES[$1]:-} ]]; then jobs=$JOBS_OF_CHANGED_SERVICE; fi
   for ((job = 1; job <= jobs; job++)); do
-    classes=$(reached_classes "$1" | awk -v job="$job" -v jobs="$jobs" 'NR % jobs == job % jobs' | paste -sd ,)
+    mapfile -t classes < <(reached_classes "$1" | awk -v job="$job" -v jobs="$jobs" 'NR % jobs == job % jobs' | selecting)
     if ((jobs > 1)); then name=${1##*/}-$job; fi
-    if [[ -n $classes ]]; then start_java_job "$name" "$1" "$classes,!$ALONE"; fi
+    if ((${#classes[@]} > 0)); then start_java_job "$name" "$1" "${classes[@]}" --exclude-methodname "$ALONE"; fi
   done
 }
 
@@ -60,21 +61,20 @@ case $#:${1:-}:${3:-} in
     ;;
   *) SAID_STATUS=2 die 'it takes --since REF [--list], or nothing' ;;
 esac
-need_programs mvn
+need_programs mvn python3
 if [[ -z ${QUEENCELL_TEST_SETUP:-} ]]; then need_programs npx bats shellcheck shfmt; fi
 use_jdk
 
 printf 'Building, then %d to %d jobs at once; the logs are in %s\n' "$JOBS_AT_ONCE" "$JOBS_MAX" "$JOB_LOGS"
-remove_unchecked_classes
 start_build_job package
 if [[ -n ${QUEENCELL_TEST_SETUP:-} ]]; then start_job setup "$QUEENCELL_TEST_SETUP"; fi
-finish_jobs
+require_jobs
 # Makes the JDK of the scripts' tests, whose jars and class archives the Java tests use too.
 (ROOT=$PWD && source tests/scripts/quick-java.bash)
 
-if is_reached "$ALONE_SOURCE"; then start_java_job alone tests/end-to-end "$ALONE"; fi
-await_jobs
 start_reached_scripts "$LEAVES_ARCHIVES"
+if is_reached error-prone; then start_job error-prone tests/lint/error-prone.sh "${CHANGED_JAVA[@]}"; fi
+if is_reached spotless; then start_spotless_job "${CHANGED_JAVA[@]}"; fi
 for module in "${SLOW_MODULES[@]}"; do start_module_jobs "$module"; done
 start_reached_scripts "$WAITS_LONGEST"
 for file in "${SLOW_SCRIPT_TESTS[@]}"; do
@@ -83,7 +83,7 @@ done
 for module in $(modules_but "${SLOW_MODULES[@]}"); do start_module_jobs "$module"; done
 if is_reached lint; then start_job lint tests/lint.sh; fi
 if is_reached languages; then start_job languages tests/lint/languages.sh; fi
-if is_reached spotless; then start_job spotless mvn -B -q spotless:check; fi
 start_reached_scripts "${QUICK_SCRIPT_TESTS[@]}"
+await_jobs
+if is_reached "$ALONE_SOURCE"; then start_java_job alone tests/end-to-end "$(selecting <<<"${ALONE_SOURCE#*/java/}")" --include-methodname "$ALONE"; fi
 finish_jobs
-printf 'all passed in %d s\n' "$SECONDS"

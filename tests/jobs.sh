@@ -2,11 +2,11 @@
 # Runs test jobs side by side, for all.sh, quick.sh and run.sh. Each job writes to its own log. A job that fails
 # stops no other, and the output ends with every failure. Sourced in the repository's top folder.
 
-# Tests wait for much of their time. While the CPUs idle, further jobs start, up to JOBS_MAX. A job takes up to 2 GiB.
+# Tests wait for much of their time. While the CPUs idle, further jobs start, up to JOBS_MAX. A job takes about 1 GiB.
 JOBS_AT_ONCE=${QUEENCELL_TEST_JOBS:-$(($(nproc) < 5 ? $(nproc) + 1 : 6))}
-JOBS_MAX=${QUEENCELL_TEST_JOBS:-$(($(nproc) < 3 ? 2 * $(nproc) + 1 : 6))}
-IDLE_WINDOW_S=4
-IDLE_PERCENT_MIN=25
+JOBS_MAX=${QUEENCELL_TEST_JOBS:-$(($(nproc) < 3 ? 3 * $(nproc) + 1 : 8))}
+IDLE_WINDOW_S=2
+IDLE_PERCENT_MIN=10
 # What the temporary files of all running jobs may take.
 TEMPORARY_GIB=6
 JOB_DEADLINE=60m
@@ -21,6 +21,7 @@ fi
 # The names of the running jobs and their first seconds, by process number.
 RUNNING=() BEGAN=()
 FAILED=()
+TESTS_PASSED=0 TESTS_FAILED=0 TESTS_SKIPPED=0 CPU_S=0
 
 # memory_has_room: whether /dev/shm can hold the temporary files beside the jobs, and runs programs.
 memory_has_room() {
@@ -28,7 +29,7 @@ memory_has_room() {
   [[ -d /dev/shm && -w /dev/shm && -z ${TMPDIR:-} ]] && ! grep -q ' /dev/shm .*noexec' /proc/mounts || return 1
   free_kib=$(df -Pk /dev/shm | awk 'NR == 2 {print $4}')
   available_kib=$(awk '$1 == "MemAvailable:" {print $2}' /proc/meminfo)
-  ((free_kib >> 20 >= TEMPORARY_GIB && available_kib >> 20 >= TEMPORARY_GIB + 2 * JOBS_MAX))
+  ((free_kib >> 20 >= TEMPORARY_GIB && available_kib >> 20 >= TEMPORARY_GIB + JOBS_MAX))
 }
 
 export QUEENCELL_PATIENCE=${QUEENCELL_PATIENCE:-3}
@@ -58,7 +59,8 @@ source "${BASH_SOURCE[0]%/*}/../tools/lib/say.sh"
 # session for each job keeps a test with many threads from starving the others.
 start_job() {
   await_place
-  setsid env --default-signal=INT,QUIT timeout --verbose --signal INT --kill-after 2m "$JOB_DEADLINE" "${@:2}" >"$JOB_LOGS/$1.log" 2>&1 </dev/null {SILENT_PIPE}<&- &
+  setsid env --default-signal=INT,QUIT PYTHONCOERCECLOCALE=0 timeout --verbose --signal INT --kill-after 2m "$JOB_DEADLINE" \
+    tests/cpu-time.py "$TEST_RUN_FOLDER/$1.cpu" "${@:2}" >"$JOB_LOGS/$1.log" 2>&1 </dev/null {SILENT_PIPE}<&- &
   RUNNING[$!]=$1 BEGAN[$!]=$SECONDS
 }
 
@@ -80,47 +82,74 @@ cpu_ticks() { awk '$1 == "cpu" {printf "%.0f %.0f\n", $5 + $6, $2 + $3 + $4 + $5
 
 await_jobs() { while ((${#RUNNING[@]} > 0)); do collect_jobs; done; }
 
+# await_job NAME
+await_job() { while [[ " ${RUNNING[*]} " == *" $1 "* ]]; do collect_jobs; done; }
+
 # collect_jobs: waits a moment, and prints a line for each job that has ended.
 collect_jobs() {
-  local pid name result
+  local pid status
   read -r -t 0.3 -u "$SILENT_PIPE" || true
   for pid in "${!RUNNING[@]}"; do
     if kill -0 "$pid" 2>/dev/null; then continue; fi
-    name=${RUNNING[pid]} result=passed
-    if ! wait "$pid"; then result=FAILED FAILED+=("$name"); fi
-    printf '%s %5d s  %-26s%s\n' "$result" $((SECONDS - BEGAN[pid])) "$name" "$(counts "$JOB_LOGS/$name.log")"
+    wait "$pid" && status=0 || status=$?
+    tell_job "${RUNNING[pid]}" "$status" $((SECONDS - BEGAN[pid]))
     unset 'RUNNING[pid]'
   done
 }
 
-# counts LOG: how many tests Maven or bats ran.
-counts() {
-  awk '/Tests run: .*Skipped: [0-9]+$/ {tests += $4; skipped += $NF}
-    /^(not )?ok [0-9]+ / {tests++; skipped += / # skip/}
-    END {if (tests) printf "%4d tests%s", tests, skipped ? ", " skipped " skipped" : ""}' "$1"
+# tell_job NAME STATUS SECONDS: a job that fails without a failed test, such as a linter, counts as one failure.
+tell_job() {
+  local passed failed skipped cpu_s=0 tests='' result=passed
+  read -r passed failed skipped < <(counts "$JOB_LOGS/$1.log")
+  if [[ -s $TEST_RUN_FOLDER/$1.cpu ]]; then cpu_s=$(<"$TEST_RUN_FOLDER/$1.cpu"); fi
+  if ((passed + failed + skipped > 0)); then printf -v tests '%4d tests' $((passed + failed + skipped)); fi
+  if ((skipped > 0)); then tests+=", $skipped skipped"; fi
+  if (($2 != 0 && failed == 0)); then failed=1; fi
+  if ((failed > 0)); then result=FAILED FAILED+=("$1"); fi
+  printf '%s %5d s %5d s CPU  %-26s%s\n' "$result" "$3" "$cpu_s" "$1" "$tests"
+  ((TESTS_PASSED += passed, TESTS_FAILED += failed, TESTS_SKIPPED += skipped, CPU_S += cpu_s)) || true
 }
 
-# failures LOG: Maven's list of failed tests; without that list, all but passed tests and Maven's
+# counts LOG: the tests that passed, failed and were skipped, as JUnit's launcher or bats tells them. A JVM that
+# ends before its tests do counts as a failure, whatever its status.
+counts() {
+  awk '/^\[ +[0-9]+ tests successful +\]$/ {passed += $2}
+    /^\[ +[0-9]+ (tests|containers) failed +\]$/ {failed += $2}
+    /^\[ +[0-9]+ tests (skipped|aborted) +\]$/ {skipped += $2}
+    /^ok [0-9]+ / {if (/ # skip/) skipped++; else passed++}
+    /^not ok [0-9]+ / {failed++}
+    / :: STARTED$/ {unfinished = 1}
+    /^Test run finished/ {unfinished = 0}
+    END {print passed + 0, failed + unfinished, skipped + 0}' "$1"
+}
+
+# failures LOG: the launcher's failed tests with their stack traces; of another log, all but passed tests and Maven's
 # remarks. A warning of the compiler begins with a path, and stays.
 failures() {
-  if grep -aq '^\[ERROR\] Tests run: .*[0-9]$' "$1"; then
-    sed -n '/^\[INFO\] Results:/,/-> \[Help 1\]/{/^\[INFO\]/!p}' "$1"
+  if grep -aq ' :: FAILED$' "$1"; then
+    awk '!/^\t/ {failed = / :: FAILED$/} failed && !/^\t+at (org\.junit|net\.jqwik|java\.base)/' "$1"
   else
-    sed '/^ok [0-9]/d; /^\[INFO\]/d; /^\[WARNING\] [^/]/d' "$1"
+    sed '/^ok [0-9]/d; / :: SUCCESSFUL$/d; /^\[INFO\]/d; /^\[WARNING\] [^/]/d' "$1"
   fi
 }
 
-# finish_jobs: waits for all jobs; after a failure, ends the script with status 1.
+# finish_jobs: waits for all jobs, tells every failure and the sum, and ends the script.
 finish_jobs() {
   local name
   await_jobs
-  if ((${#FAILED[@]} == 0)); then return 0; fi
   for name in "${FAILED[@]}"; do
     printf '\n=== %s failed; the whole log is %s\n' "$name" "$JOB_LOGS/$name.log"
     failures "$JOB_LOGS/$name.log" | abridge
   done
-  printf '\nFAILED after %d s: %s\n' "$SECONDS" "${FAILED[*]}"
-  exit 1
+  printf '\n%d s, %d s CPU, %d tests skipped%s\n' "$SECONDS" "$CPU_S" "$TESTS_SKIPPED" "${FAILED[*]:+; FAILED: ${FAILED[*]}}"
+  printf '%d passed, %d failed\n' "$TESTS_PASSED" "$TESTS_FAILED"
+  exit $((${#FAILED[@]} > 0))
+}
+
+# require_jobs: waits for all jobs, and ends the script after a failure.
+require_jobs() {
+  await_jobs
+  if ((${#FAILED[@]} > 0)); then finish_jobs; fi
 }
 
 # abridge: keeps the first and the last lines of each failure.
@@ -130,7 +159,7 @@ abridge() {
       for (i = 1; i <= n; i++) if (i <= half || i > n - half) print line[i]; else if (i == half + 1) print "…"
       n = 0
     }
-    /^(not ok |\[ERROR\] )/ {flush()}
+    /^(not ok |\[ERROR\] )| :: FAILED$/ {flush()}
     {line[++n] = substr($0, 1, 1000)}
     END {flush()}'
 }

@@ -1,8 +1,10 @@
-# shellcheck shell=bash
-# The jobs that run Maven, for all.sh and quick.sh. Sourced after jobs.sh.
+# shellcheck shell=bash disable=SC2154
+# Maven builds once and writes each module's class path; JUnit's console launcher runs the built classes.
+# For all.sh and quick.sh, sourced after jobs.sh.
 
 # Huge pages save compiler and tests about a tenth of their CPU time. A JVM goes without where Linux has none.
 HUGE_PAGES='-XX:+UseTransparentHugePages -Xlog:pagesize=off'
+CLASS_PATH_FILE=target/test-class-path
 
 # use_jdk: makes Maven itself run on the JDK that builds, so that it compiles without starting another JVM.
 use_jdk() {
@@ -11,33 +13,38 @@ use_jdk() {
   export JAVA_HOME MAVEN_OPTS="$HUGE_PAGES ${MAVEN_OPTS:-}"
 }
 
-# quick.sh compiles without Error Prone, and leaves this file. Maven would take those classes for up to date.
-UNCHECKED_CLASSES=target/unchecked-classes
-
-# remove_unchecked_classes: the next build then runs Error Prone on every module.
-remove_unchecked_classes() {
-  local module
-  if [[ ! -e $UNCHECKED_CLASSES ]]; then return 0; fi
-  for module in $(modules_but ''); do rm -rf -- "$module"/target/{classes,test-classes}; done
-  rm -- "$UNCHECKED_CLASSES"
-}
-
-# start_build_job PHASE [OPTION…]: the one test makes Maven fetch its test runner before several jobs ask for it at once.
+# start_build_job PHASE: without Error Prone, which is a job of its own (lint/error-prone.sh).
 start_build_job() {
-  start_job build mvn -B --fail-at-end -T2 "$@" -Dmaven.compiler.fork=false -Dtest=AwaitTest \
-    -Dsurefire.failIfNoSpecifiedTests=false -Dspotless.check.skip
+  start_job build mvn -B --fail-at-end -T2 "$1" dependency:build-classpath -Dmdep.outputFile="$CLASS_PATH_FILE" \
+    -DskipTests -Dmaven.compiler.fork=false -Djavac.checks=-proc:none -Dspotless.check.skip
 }
 
-# start_java_job NAME MODULE TESTS: Maven finds the other modules' classes only after the phase compile,
-# which must write nothing while other jobs read them.
-start_java_job() {
-  start_job "$1" mvn -B -pl "$2" -am compile surefire:test -Dtest="$3" -Dsurefire.failIfNoSpecifiedTests=false \
-    -Dmaven.main.skip -Dmaven.resources.skip -Dmaven.gitcommitid.skip -Dspotless.check.skip \
-    -Dtest.hostFlags="$HUGE_PAGES" -Dtest.tmpdir="$TMPDIR" -DtempDir="surefire-$1" -Djqwik.database="$TMPDIR/jqwik-$1"
+# start_spotless_job [FILE…]: checks the formatting of these Java files, or of all.
+start_spotless_job() {
+  local patterns
+  patterns=$(IFS=, && printf '%s' "${*/#/.*/}")
+  start_job spotless mvn -B -q spotless:check ${1:+"-DspotlessFiles=$patterns"}
 }
+
+# class_path MODULE: that of its tests. Other modules are there as folders, whether or not the build has packed them.
+class_path() {
+  printf '%s\n' "$PWD/$1/target/test-classes:$PWD/$1/target/classes:$(<"$1/$CLASS_PATH_FILE")" | sed -E 's,/target/[^/:]+\.jar,/target/classes,g'
+}
+
+# start_java_job NAME MODULE LAUNCHER-OPTION…: in the module's folder, with the JVM flags that the pom gives surefire and failsafe.
+start_java_job() {
+  local -a flags
+  read -r -a flags <<<"$(sed -n 's:.*<test.jvmFlags>\(.*\)</test.jvmFlags>:\1:p' pom.xml) $HUGE_PAGES"
+  start_job "$1" env -C "$2" "$JAVA_HOME/bin/java" "${flags[@]}" -ea -Djava.io.tmpdir="$TMPDIR" -cp "$(class_path "$2")" \
+    org.junit.platform.console.ConsoleLauncher execute --disable-banner --disable-ansi-colors --details testfeed --details-theme ascii \
+    --fail-if-no-tests --include-classname '.*' --config "jqwik.database=$TMPDIR/jqwik-$1" --reports-dir "$PWD/$JOB_LOGS/$1" "${@:3}"
+}
+
+# selecting < SOURCES: the launcher's options that select these test classes, one a line.
+selecting() { sed 's:\.java$::; s:/:.:g; s:^:--select-class=:'; }
 
 # modules_but MODULE…: the folders of all other modules.
-modules_but() { sed -n 's:.*<module>\(.*\)</module>.*:\1:p' pom.xml | grep -vxF -f <(printf '%s\n' "$@"); }
+modules_but() { sed -n 's:.*<module>\(.*\)</module>.*:\1:p' pom.xml | grep -vxF -f <(printf '%s\n' packaging "$@"); }
 
 # test_classes MODULE ENDING|ENDING…: the sources of its classes whose names end so, one a line.
 test_classes() {

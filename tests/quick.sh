@@ -12,16 +12,14 @@ SLOW_MODULES=(http broker)
 LEFT_OUT='/loader/.*ModeTest\.java$'
 
 if (($# > 0)); then SAID_STATUS=2 die 'it takes no arguments; CONTRIBUTING.md says how to run a part of the tests'; fi
-need_programs mvn
+need_programs mvn python3
 use_jdk
 
 printf 'Compiling, then %d to %d jobs at once; the logs are in %s\n' "$JOBS_AT_ONCE" "$JOBS_MAX" "$JOB_LOGS"
-touch -- "$UNCHECKED_CLASSES"
-start_build_job test -Djavac.checks=-proc:none
-finish_jobs
+start_build_job test-compile
+require_jobs
 for module in "${SLOW_MODULES[@]}" $(modules_but "${SLOW_MODULES[@]}"); do
-  classes=$(test_classes "$module" Test | LEFT_OUT=$LEFT_OUT awk '$0 !~ ENVIRON["LEFT_OUT"]' | paste -sd ,)
-  if [[ -n $classes ]]; then start_java_job "${module##*/}" "$module" "$classes"; fi
+  mapfile -t classes < <(test_classes "$module" Test | grep -v "$LEFT_OUT" | selecting)
+  if ((${#classes[@]} > 0)); then start_java_job "${module##*/}" "$module" "${classes[@]}"; fi
 done
 finish_jobs
-printf 'all passed in %d s\n' "$SECONDS"

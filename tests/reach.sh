@@ -2,7 +2,7 @@
 # Which tests a change reaches, for `all.sh --since`. A test is the source of a test class, a .bats file, or one of
 # the CHECKS. CONTRIBUTING.md has the rules. Sourced after jobs.sh and maven.sh.
 
-CHECKS=(lint languages spotless)
+CHECKS=(lint languages spotless error-prone)
 SERVICES=(broker proxy state-db)
 
 # Tests that start a service of another module, by pattern, and the services that are their subject. A change in any other
@@ -20,6 +20,8 @@ declare -A SUBJECTS=(
 
 # The reached tests, the changed services, and the tests that SUBJECTS has spared.
 declare -A REACHED=() CHANGED_SERVICES=() SPARED=()
+# The Java files that the checks read; none stands for all.
+CHANGED_JAVA=()
 
 reach() {
   local test
@@ -98,7 +100,7 @@ reach_changes() {
   reach_readers "$@"
   for path in "$@"; do
     case $path in
-      *.java) reach spotless ;;
+      *.java) if [[ -f $path ]]; then reach spotless error-prone && CHANGED_JAVA+=("$path"); fi ;;
       *.sh | *.bash | *.bats) reach lint ;;
       *.js | *.mjs | *.cjs | *.py | *.go | console/*) reach languages ;;
     esac
@@ -112,6 +114,8 @@ reach_changes() {
       *)
         printf 'No rule narrows what %s reaches.\n' "$path"
         reach "${TESTS[@]}"
+        CHANGED_JAVA=()
+        return 0
         ;;
     esac
   done

@@ -5,7 +5,7 @@ set -euo pipefail
 cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/.."
 source tests/jobs.sh
 
-need_programs bats shellcheck shfmt
+need_programs python3 bats shellcheck shfmt
 if (($# == 0)); then set -- "${SLOW_SCRIPT_TESTS[@]}" "${QUICK_SCRIPT_TESTS[@]}"; fi
 start_script_jobs "$@"
 start_job lint tests/lint.sh

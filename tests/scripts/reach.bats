@@ -29,7 +29,7 @@ runs() {
 
 @test "a service reaches its own tests and unknown ones, and the rest is named" {
   file broker/src/main/java/New.java
-  runs 'broker (1), spotless, tests/end-to-end (1), unknown.bats'
+  runs 'broker (1), error-prone, spotless, tests/end-to-end (1), unknown.bats'
   has 'not their subject: chaos.bats, proxy (2)'
   has 'does not reach them: jdk.bats, languages, lint, measure (1)'
 }
@@ -44,7 +44,7 @@ runs() {
   file docs/page.md
   runs 'proxy (1), tests/end-to-end (1)'
   git mv broker/src/main/java/Old.java measure/src/test/java/
-  runs 'broker (1), measure (1), proxy (1), spotless, tests/end-to-end (1), unknown.bats'
+  runs 'broker (1), error-prone, measure (1), proxy (1), spotless, tests/end-to-end (1), unknown.bats'
 }
 
 @test "a script reaches all bats files, and an unknown file everything" {
