@@ -73,6 +73,23 @@ class DormancyIT extends FrontFixture {
   }
 
   @Test
+  void anOverrideThatWasWrittenBySqlCountsAsEverywhereElse() throws Exception {
+    state.client().put("/api/cp/plans/free", TERMS);
+    var update =
+        "UPDATE queen_proxy.clusters SET limit_overrides = '{\"max_idle_days\": %s}' WHERE id = '%s'";
+    state.execute(update.formatted("90.0", acme));
+    state.execute(update.formatted("90.5", other));
+    pass(30);
+    assertEquals("other", warned());
+    pass(60);
+    assertEquals("acme", warned());
+
+    state.execute(update.formatted("90, \"monthly_msgs_quota\": 0.0", acme));
+    var fullest = state.edge("GET", "/api/edge/quotas", null).body().at("/quotas/0");
+    assertEquals(1, fullest.get("ratio").doubleValue());
+  }
+
+  @Test
   void operatorsSuspendedTenantsAndTenantsWithAnExemptClusterStay() throws Exception {
     var client = state.client();
     client.put("/api/cp/plans/free", TERMS);

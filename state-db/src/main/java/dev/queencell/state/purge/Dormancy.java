@@ -1,5 +1,6 @@
 package dev.queencell.state.purge;
 
+import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.sql.Tx;
 import dev.queencell.state.control.Clusters;
@@ -7,10 +8,13 @@ import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Target;
 import dev.queencell.state.control.Tenants;
+import dev.queencell.state.policy.EffectiveLimits;
 import java.sql.SQLException;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Warns the tenants whose clusters have all been idle for their {@code max_idle_days}, and removes
@@ -39,39 +43,67 @@ public record Dormancy(Ledger ledger, boolean mails) {
     REMOVE
   }
 
+  /** A cluster's activity, its plan's limits (null for unlimited), and its overrides of them. */
+  private record Cluster(
+      boolean served, int idleDays, Long maxIdleDays, Long maxDormantDays, JsonNode overrides) {
+    boolean idle() {
+      var limit = EffectiveLimits.one(PlanLimit.MAX_IDLE_DAYS, maxIdleDays, overrides);
+      return served && limit != null && idleDays >= limit;
+    }
+
+    /** From a warning to the removal; null for never. */
+    Integer removalDays() {
+      var limit = EffectiveLimits.one(PlanLimit.MAX_DORMANT_DAYS, maxDormantDays, overrides);
+      return limit == null ? null : (int) Math.min(limit, REMOVAL_DAYS_MAX);
+    }
+  }
+
   /**
    * A tenant's activity, terms and warning.
    *
-   * @param idle every cluster is beyond its {@code max_idle_days}, and the tenant is not exempt
+   * @param exempt the tenant is an operator's, suspended, or being deleted
    * @param returned the tenant was active after the warning
-   * @param removalDays the longest {@code max_dormant_days}; null where one is unlimited
    * @param warnedDays from the warning to the date that it named; null without a date
    * @param reached the warning was mailed, or the tenant has no admin to mail it to
    */
   private record Standing(
       UUID id,
       String slug,
-      boolean idle,
+      boolean exempt,
+      List<Cluster> clusters,
       boolean warned,
       boolean returned,
-      Integer removalDays,
       Integer warnedDays,
       boolean overdue,
       boolean reached,
       String since,
       String removalAt,
       int idleDays) {
+    boolean idle() {
+      return !exempt && !clusters.isEmpty() && clusters.stream().allMatch(Cluster::idle);
+    }
+
+    /** The longest of its clusters; null where one is never removed. */
+    Integer removalDays() {
+      var days = clusters.stream().map(Cluster::removalDays).toList();
+      return days.isEmpty() || days.contains(null) ? null : Collections.max(days);
+    }
+
     boolean staysDormant() {
-      return warned && idle && !returned;
+      return warned && idle() && !returned;
     }
 
     /** Whether the plans now remove later than the warning said, or only one of the two removes. */
     boolean termsDiffer() {
+      var removalDays = removalDays();
       return removalDays == null
           ? warnedDays != null
           : warnedDays == null || removalDays > warnedDays;
     }
   }
+
+  /** A later date could overflow a timestamp. */
+  private static final int REMOVAL_DAYS_MAX = 36_500;
 
   private static final int PAGE_ROWS = 200;
 

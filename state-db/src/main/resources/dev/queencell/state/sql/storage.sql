@@ -46,7 +46,8 @@ WHERE q.cluster_id = gone.cluster_id AND q.name = gone.name;
 
 -- name: fullest_quotas
 -- Reads the clusters that store or have sent something; the first slugs fill the list up with zeros. An override
--- counts as in EffectiveLimits: null lifts the limit, and what is no whole number leaves the plan's.
+-- counts as in EffectiveLimits: null lifts the limit, and what is no whole number leaves the plan's. The rule
+-- is repeated here because the statement sorts all clusters by the result.
 WITH first AS (SELECT id FROM queen_proxy.clusters ORDER BY slug LIMIT ?1),
 used AS (
   SELECT cluster_id, quota, max(amount) AS amount
@@ -66,7 +67,8 @@ FROM used u
 JOIN queen_proxy.clusters c ON c.id = u.cluster_id
 JOIN queen_proxy.plans p ON p.id = c.plan_id
 CROSS JOIN LATERAL (
-  SELECT CASE WHEN (c.limit_overrides -> u.quota)::text ~ '^(null|[0-9]{1,19})$' THEN (c.limit_overrides ->> u.quota)::float8
+  SELECT CASE WHEN (c.limit_overrides -> u.quota)::text ~ '^(null|[0-9]{1,19}(\.0+)?)$'
+              THEN (c.limit_overrides ->> u.quota)::float8
               WHEN u.quota = 'max_retained_bytes' THEN p.max_retained_bytes
               ELSE p.monthly_msgs_quota END AS cap
 ) AS l
