@@ -149,6 +149,11 @@ public final class FairQueue<K, T> {
     return line.items.isEmpty();
   }
 
+  /** The item whose turn is next; null when nothing waits. */
+  public T peek() {
+    return size == 0 ? null : turns.first().items.element();
+  }
+
   /** Each tenant's oldest item, in the order of the turns. */
   public List<T> heads() {
     return size == 0 ? List.of() : turns.stream().map(line -> line.items.element()).toList();

@@ -36,6 +36,7 @@ class FairQueueTest {
             .thenComparingInt(item -> tenants.indexOf(item.tenant)));
 
     for (var expected : added) {
+      assertEquals(expected, queue.peek());
       assertEquals(expected, queue.poll(_ -> true));
     }
     assertTrue(queue.isEmpty());

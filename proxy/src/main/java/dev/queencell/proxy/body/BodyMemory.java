@@ -4,14 +4,11 @@ import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.process.BudgetUse;
 import dev.queencell.platform.share.Budget;
+import dev.queencell.platform.share.FairQueue;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.SocketTimeoutException;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.SequencedMap;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -48,8 +45,8 @@ public final class BodyMemory {
   private final Budget<String> budget;
   private Share lastResort;
 
-  /** The bodies that wait, by tenant in the order of their turns. No list is empty. */
-  private final SequencedMap<String, List<Share>> waiting = new LinkedHashMap<>();
+  /** The bodies that wait. The last resort stays among them, since its turn lasts until its end. */
+  private final FairQueue<String, Share> waiting = new FairQueue<>(share -> share.tenant);
 
   /**
    * @param bytes for all bodies but one
@@ -147,11 +144,10 @@ public final class BodyMemory {
   /** Waits for memory or for the last resort; false when neither came in time. */
   private synchronized boolean await(Share share, long bytes) throws InterruptedException {
     long endNs = System.nanoTime() + share.waitLeftNs;
-    var line = waiting.computeIfAbsent(share.tenant, _ -> new ArrayList<>());
-    line.add(share);
+    waiting.add(share);
     try {
       while (!grant(share, bytes)) {
-        if (lastResort == null && waiting.firstEntry().getValue().getFirst().equals(share)) {
+        if (lastResort == null && share.equals(waiting.peek())) {
           lastResort = share;
           share.uncounted = true;
           return true;
@@ -165,9 +161,8 @@ public final class BodyMemory {
       return true;
     } finally {
       share.waitLeftNs = endNs - System.nanoTime();
-      line.remove(share);
-      if (line.isEmpty()) {
-        waiting.remove(share.tenant);
+      if (!share.uncounted) {
+        waiting.remove(share);
       }
       if (lastResort == null) {
         notifyAll();
@@ -189,9 +184,7 @@ public final class BodyMemory {
     if (share.uncounted) {
       share.uncounted = false;
       lastResort = null;
-      if (waiting.containsKey(share.tenant)) {
-        waiting.putLast(share.tenant, waiting.get(share.tenant));
-      }
+      waiting.poll(share::equals);
       notifyAll();
     }
   }
