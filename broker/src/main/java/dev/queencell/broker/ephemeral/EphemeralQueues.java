@@ -17,7 +17,8 @@ import java.util.function.LongSupplier;
 
 /**
  * The ephemeral queues of all tenants, and the heap that they take. One lock guards all of them;
- * nobody waits, reads or writes a socket while holding it. Thread-safe.
+ * nobody waits, reads or writes a socket while holding it. A tenant's bound is fixed, unlike that
+ * of a {@code Budget}, so that a program can rely on it. Thread-safe.
  */
 final class EphemeralQueues {
   final long cellBytesMax;

@@ -27,7 +27,7 @@ public final class WorkPace {
   /** For so long after its last request a tenant counts as active. */
   private static final long ACTIVE_NANOS = 10_000 * MS;
 
-  /** What a quiet moment saves up; well below a control group's period of 100 ms. */
+  /** The longest idle time that is saved up; well below a control group's period of 100 ms. */
   private static final long CREDIT_NANOS = 30 * MS;
 
   /** One tenant's slow statement must not hold up the other heavy tenants for long. */

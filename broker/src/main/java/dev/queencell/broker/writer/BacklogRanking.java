@@ -133,7 +133,10 @@ record BacklogRanking(Writer writer) {
     return new Lane(writer.queues.plans.code(count.queue.key.tenant()), count.consumer);
   }
 
-  /** The first count of each key, then the second of each, and so on; otherwise in their order. */
+  /**
+   * The first count of each key, then the second of each, and so on. Unlike a {@code FairQueue},
+   * each round keeps the order of the list.
+   */
   private static List<Count> inTurns(List<Count> counts, Function<Count, ?> key) {
     Map<Object, Integer> turnsTaken = new HashMap<>();
     var rounds = new ArrayList<List<Count>>();

@@ -13,13 +13,15 @@ import dev.queencell.platform.share.Pace;
  * sends more. The {@link Inbox} ends a wait early for pressing work. Used by the writer's thread.
  */
 final class CommitPace {
-  /** The quiet time that later commits may spend. */
+  /** The longest idle time that is saved up for later commits. */
   private static final long CREDIT_NANOS = 50_000_000;
 
-  /** Random arrivals leave some waits empty, but rarely so many in a row. */
+  /** So many futile waits in a row begin a break; random arrivals rarely cause as many. */
   private static final int FUTILE_WAITS_MAX = 8;
 
+  /** After a break, so many more futile waits begin the next one. */
   private static final int FUTILE_WAITS_AFTER_BREAK = 3;
+
   private static final long BREAK_NANOS = 250_000_000;
   private static final int WELL_SHARED_REQUESTS = 8;
 

@@ -14,7 +14,8 @@ import java.util.function.ToLongFunction;
  * budget has room; then its new keys take the places of its oldest. Large windows have equal claims
  * to half of the budget. Over budget, one that holds more than its claim is halved; if none does,
  * the window that was used longest ago leaves. So a flood into one partition does not drive out the
- * windows of others. Used by the writer's thread.
+ * windows of others. It is no {@code Budget}, since windows give memory up instead of being
+ * refused. Used by the writer's thread.
  */
 final class DedupBudget {
   private static final long LARGE_BYTES = 1_000L * DedupWindow.ENTRY_BYTES;

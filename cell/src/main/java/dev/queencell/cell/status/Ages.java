@@ -5,6 +5,8 @@ import tools.jackson.databind.JsonNode;
 /**
  * The ages in a database, as its service tells them under {@code primary.ages}. Only a process that
  * keeps watching can time the transactions of other roles, so the status does not ask PostgreSQL.
+ * The services write them from {@code DatabaseAges}; this module depends on no other, and so reads
+ * the JSON into a record of its own.
  *
  * @param snapshotHolder who holds the oldest snapshot; empty for nobody
  * @param slotSeconds how long a replication slot has been without a consumer

@@ -26,7 +26,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A tenant over its own limit loses idle connections. When the listener is nearly full, the
  * holders of more than an equal share lose their idle connections first, then anybody does, and
- * only then the largest holder loses connections with a request under way.
+ * only then the largest holder loses connections with a request under way. A {@code Budget} would
+ * refuse a taker, but a connection's tenant is known only after it was accepted.
  *
  * <p>A request on a connection that keeps its tenant costs one look into a map. Thread-safe.
  */
