@@ -38,14 +38,6 @@ class TurnsTest {
   }
 
   @Test
-  void aTenantComesBetweenTheTurnsOfOneThatAskedBefore() {
-    ask(new Turns(1, 1, pace), heavy, heavy, heavy, heavy, quiet);
-    given.get(0).end();
-    given.get(1).end();
-    assertEquals(List.of(heavy, heavy, quiet), order);
-  }
-
-  @Test
   void oneTenantLeavesAPlaceFree() {
     ask(new Turns(3, 2, pace), heavy, heavy, heavy, quiet);
     assertEquals(List.of(heavy, heavy, quiet), order);

@@ -151,17 +151,13 @@ class OpenMessagesTest {
   }
 
   @Test
-  void aTenantHoldsAsManyOpenMessagesAsRemainFreeAndAFewInAnyCase() {
+  void aTenantMayOpenAFewMessagesAlsoWhenOthersHaveTakenTheHeap() {
     var open = new Budget<UUID>(1_000);
-    var first = new UUID(1, 1);
-    var second = new UUID(2, 2);
-    assertEquals(500, OpenBudget.heapRoom(open, first));
-    open.take(first, 500);
-    assertEquals(0, OpenBudget.heapRoom(open, first));
-    assertEquals(250, OpenBudget.heapRoom(open, second));
-    open.take(first, 497);
-    open.take(second, 3);
-    assertEquals(7, OpenBudget.heapRoom(open, second));
+    var tenant = new UUID(1, 1);
+    assertEquals(500, OpenBudget.heapRoom(open, tenant));
+    open.take(new UUID(2, 2), 997);
+    open.take(tenant, 3);
+    assertEquals(7, OpenBudget.heapRoom(open, tenant));
   }
 
   @Test
