@@ -35,10 +35,9 @@ import dev.queencell.broker.http.Routing;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.kv.KvRoutes;
 import dev.queencell.broker.maintenance.Switches;
-import dev.queencell.broker.message.AsyncMessages;
 import dev.queencell.broker.message.MessageRoutes;
 import dev.queencell.broker.message.Messages;
-import dev.queencell.broker.message.PopRoutes;
+import dev.queencell.broker.message.PopRoute;
 import dev.queencell.broker.message.Pops;
 import dev.queencell.broker.message.TransactionRoutes;
 import dev.queencell.broker.move.MoveRoutes;
@@ -79,7 +78,7 @@ import java.util.function.Consumer;
 
 /**
  * The broker's HTTP API on an engine. The messages' own requests go without a thread, see {@link
- * AsyncMessages}; every other one has a virtual thread, which blocks on the engine until its answer
+ * MessageRoutes}; every other one has a virtual thread, which blocks on the engine until its answer
  * is durable.
  *
  * <p>{@link #close()} stops the listener and leaves the engine alone; close the engine first, so
@@ -124,21 +123,21 @@ public final class BrokerApi implements AutoCloseable {
     metrics.addTenantSeries(BacklogSeries.writer(calls, gates.maintenance())::accept);
     var forward = new OwnerForward(engine, gates.owner()::ask, bodies, counters);
     var refusals = new Refusals(engine, forward, counters);
-    var messages = new Messages(engine, gates.pushes());
-    var pops = new Pops(engine, gates.maintenance(), gates.cipher(), config, counters);
+    var pops = new Pops(engine, gates.maintenance(), counters);
+    var popRoute = new PopRoute(pops, gates.cipher(), config, counters);
+    var pushRoute = new Messages(engine, gates.pushes());
     var ephemeral = new EphemeralRoutes(calls, config, gates.maintenance());
     store.measure(meters);
     firing.measure(meters);
     ephemeral.measure(meters);
-    var async = new AsyncMessages(engine, messages, tenancy, bodies, refusals, pops);
-    var actions = sqsActions(engine, calls, store, gates);
+    var messages = new MessageRoutes(engine, pushRoute, popRoute, tenancy, bodies, refusals);
+    var actions = sqsActions(engine, calls, pops, store, gates);
     var sqs = new SqsFront(engine, actions, gates.access(), tenancy, bodies, refusals);
     Consumer<RoutesConfig> all =
         routes -> {
           beforeEveryRoute(routes, config, gates.access(), sqs);
           // Routes are tried in this order: the busiest stand first.
-          new MessageRoutes(engine, messages, tenancy, bodies).register(routes);
-          new PopRoutes(engine, pops, tenancy, bodies).register(routes);
+          messages.register(routes);
           new TransactionRoutes(calls, store, tenancy, bodies, gates.maintenance())
               .register(routes);
           var api = new ApiRoutes(routes, engine, tenancy, bodies);
@@ -154,7 +153,7 @@ public final class BrokerApi implements AutoCloseable {
           new ApiDocument().register(routes);
           refusals.register(routes);
         };
-    var threadless = gated(async, config, gates.access(), sqs);
+    var threadless = gated(messages, config, gates.access(), sqs);
     var listener = new Listener(socket, null, config.probes());
     var server = HttpServer.start(listener, config.stopTimeoutMs(), all, threadless);
     new ShareMeters(meters, calls).register(bodies, server);
@@ -173,9 +172,14 @@ public final class BrokerApi implements AutoCloseable {
   }
 
   private static Actions sqsActions(
-      Engine engine, WriterCalls calls, EntryStore store, Gates gates) {
+      Engine engine, WriterCalls calls, Pops pops, EntryStore store, Gates gates) {
     return new Actions(
-        engine, new SqsCalls(calls), new Schedules(store), gates.maintenance(), gates.cipher());
+        engine,
+        new SqsCalls(calls),
+        pops,
+        new Schedules(store),
+        gates.maintenance(),
+        gates.cipher());
   }
 
   /** In this order: foreign pages, SQS, the console, tokens, and paths without a row. */

@@ -12,8 +12,9 @@ import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.journal.CommitWatch;
-import dev.queencell.broker.message.AsyncMessages;
+import dev.queencell.broker.message.MessageRoutes;
 import dev.queencell.broker.message.Messages;
+import dev.queencell.broker.message.PopRoute;
 import dev.queencell.broker.message.Pops;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.queues.ConfigureRoute;
@@ -73,9 +74,10 @@ record BrokerRehearsal(BrokerConfig config, Gates gates) implements WarmUp.Rehea
     var refusals =
         new Refusals(
             engine, new OwnerForward(engine, gates.owner()::ask, bodies, counters), counters);
-    var messages = new Messages(engine, new Pushes(engine, null, () -> false, gates.owner(), 0));
-    var pops = new Pops(engine, gates.maintenance(), PayloadCipher.NONE, config.api(), counters);
-    var async = new AsyncMessages(engine, messages, tenancy, bodies, refusals, pops);
+    var pushRoute = new Messages(engine, new Pushes(engine, null, () -> false, gates.owner(), 0));
+    var pops = new Pops(engine, gates.maintenance(), counters);
+    var popRoute = new PopRoute(pops, PayloadCipher.NONE, config.api(), counters);
+    var async = new MessageRoutes(engine, pushRoute, popRoute, tenancy, bodies, refusals);
     var client = new AsyncClient(true);
     Consumer<RoutesConfig> management =
         routes -> {

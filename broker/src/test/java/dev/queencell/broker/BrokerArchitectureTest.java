@@ -67,6 +67,7 @@ class BrokerArchitectureTest {
               Map.entry(
                   "sqs",
                   List.of(
+                      "message",
                       "http",
                       "json",
                       "auth",

@@ -156,11 +156,10 @@ public final class FixtureEngine implements Engine {
   }
 
   @Override
-  public ExtendOutcome extend(UUID tenant, String leaseId, int seconds) {
+  public CompletableFuture<ExtendOutcome> startExtend(UUID tenant, String leaseId, int seconds) {
     ask(tenant, "extend " + leaseId, seconds);
-    return leaseId.equals(LEASE.toString())
-        ? new ExtendOutcome(2, TIME)
-        : new ExtendOutcome(0, null);
+    return CompletableFuture.completedFuture(
+        leaseId.equals(LEASE.toString()) ? new ExtendOutcome(2, TIME) : new ExtendOutcome(0, null));
   }
 
   @Override

@@ -81,7 +81,12 @@ public interface Engine extends AutoCloseable {
   CompletableFuture<List<AckOutcome>> startAck(UUID tenant, String group, List<AckItem> items);
 
   /** Extends every live lease that {@code leaseId} holds for this tenant. */
-  ExtendOutcome extend(UUID tenant, String leaseId, int seconds);
+  default ExtendOutcome extend(UUID tenant, String leaseId, int seconds) {
+    return Answers.await(startExtend(tenant, leaseId, seconds));
+  }
+
+  /** Starts to extend leases; for the answer see {@link #startPush}. */
+  CompletableFuture<ExtendOutcome> startExtend(UUID tenant, String leaseId, int seconds);
 
   /**
    * Creates a queue or changes its options. With {@code replace}, absent options are reset too.

@@ -35,21 +35,24 @@ public record AccessGate(AccessControl access) {
 
   private void admit(Context ctx) {
     var request = ctx.req();
-    var subject =
+    remember(
+        ctx,
         access.admit(
-            request.getMethod(), request.getRequestURI(), request.getHeader("Authorization"));
-    if (subject != null) {
-      ctx.attribute(SUBJECT, Slice.utf8(subject));
-    }
+            request.getMethod(), request.getRequestURI(), request.getHeader("Authorization")));
+  }
+
+  /** Notes whose token a request came with; null for none. */
+  public static void remember(Context ctx, String subject) {
+    ctx.attribute(SUBJECT, subject);
+  }
+
+  static String subjectText(Context ctx) {
+    return ctx.attribute(SUBJECT);
   }
 
   /** Whose token the request came with, as UTF-8; null without one. */
   public static Slice subject(Context ctx) {
-    return ctx.attribute(SUBJECT);
-  }
-
-  /** The same for a request without a thread. */
-  public static Slice subject(AsyncExchange exchange) {
-    return exchange.subject() == null ? null : Slice.utf8(exchange.subject());
+    var subject = subjectText(ctx);
+    return subject == null ? null : Slice.utf8(subject);
   }
 }

@@ -16,21 +16,24 @@ import tools.jackson.databind.node.ObjectNode;
  * client stops reading.
  */
 public final class Answer {
+  static final String JSON = "application/json";
+
   private Answer() {}
 
   public static void send(Context ctx, int status, JsonOut json) throws IOException {
-    send(ctx, status, json.buffer(), json.size());
+    send(ctx, status, JSON, json.buffer(), json.size());
   }
 
-  public static void send(Context ctx, int status, byte[] json, int length) throws IOException {
+  static void send(Context ctx, int status, String type, byte[] body, int length)
+      throws IOException {
     if (length > TenantShares.SMALL_BYTES) {
       StalledAnswer.watch(ctx, Shares.STALL_MS_MAX);
     }
     var response = ctx.res();
     response.setStatus(status);
-    response.setContentType("application/json");
+    response.setContentType(type);
     response.setContentLength(length);
-    response.getOutputStream().write(json, 0, length);
+    response.getOutputStream().write(body, 0, length);
   }
 
   /** Begins a successful answer of unknown length; returns where its pieces are written. */
@@ -38,7 +41,7 @@ public final class Answer {
     StalledAnswer.watch(ctx, Shares.STALL_MS_MAX);
     var response = ctx.res();
     response.setStatus(200);
-    response.setContentType("application/json");
+    response.setContentType(JSON);
     response.flushBuffer();
     return response.getOutputStream();
   }

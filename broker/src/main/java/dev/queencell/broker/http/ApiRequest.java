@@ -36,6 +36,7 @@ public final class ApiRequest {
   private long pieceBytes;
   private final ApiRoutes api;
   private final List<AutoCloseable> held = new ArrayList<>();
+  private ThreadExchange exchange;
   private UUID tenant;
   private Query query;
   private byte[] heldBody;
@@ -44,6 +45,16 @@ public final class ApiRequest {
     this.ctx = ctx;
     this.api = api;
     this.payer = api.tenancy().named(ctx.header(Tenancy.HEADER));
+  }
+
+  /**
+   * The request for a {@link LongPoll}, or for its caller; the handler still returns the answer.
+   */
+  public ThreadExchange exchange() {
+    if (exchange == null) {
+      exchange = new ThreadExchange(ctx, api.bodies());
+    }
+    return exchange;
   }
 
   public UUID tenant() {

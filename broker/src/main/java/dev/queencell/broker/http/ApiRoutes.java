@@ -115,7 +115,7 @@ public record ApiRoutes(
               });
     }
     if (written.rest == null) {
-      Answer.send(request.ctx, written.status, written.json, written.length);
+      Answer.send(request.ctx, written.status, Answer.JSON, written.json, written.length);
     } else {
       Answer.inPieces(request.ctx).write(written.json, 0, written.length);
     }

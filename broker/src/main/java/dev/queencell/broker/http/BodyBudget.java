@@ -68,6 +68,10 @@ public final class BodyBudget {
       return bytes;
     }
 
+    Share share() {
+      return share;
+    }
+
     @Override
     public void close() {
       share.close();
@@ -110,7 +114,7 @@ public final class BodyBudget {
   }
 
   /** Lets go of the body of a request that goes on for long, and is not forwarded any more. */
-  public static void forget(Context ctx) {
+  static void forget(Context ctx) {
     ctx.req().removeAttribute(BODY);
   }
 
@@ -118,7 +122,7 @@ public final class BodyBudget {
    * Takes the share of a body that is yet to be read; null when it would have to wait for one, or
    * is over the cap. The caller closes the share when the request is done.
    */
-  public Share tryTake(AsyncExchange exchange, long bytes) {
+  Share tryTake(AsyncExchange exchange, long bytes) {
     var tenant = tenancy.named(exchange);
     var share = bytes > bodyBytesMax ? null : await(tenant, bytes, 0).orElse(null);
     if (share != null) {
@@ -173,12 +177,12 @@ public final class BodyBudget {
   }
 
   /** The 503 for a body that got no share in time. */
-  public static HttpProblem usedUp() {
+  static HttpProblem usedUp() {
     return HttpProblem.unavailable("too many request bytes in flight", "overloaded", Done.NO);
   }
 
   /** Whether a body's length is announced, and within the cap. */
-  public boolean takes(long bytes) {
+  boolean takes(long bytes) {
     return bytes >= 0 && bytes <= bodyBytesMax;
   }
 

@@ -83,7 +83,7 @@ public final class Document {
     return status;
   }
 
-  static byte[] bytes(Object value) {
+  public static byte[] bytes(Object value) {
     return MAPPER.writeValueAsBytes(value);
   }
 

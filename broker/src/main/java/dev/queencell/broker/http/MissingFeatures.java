@@ -28,7 +28,7 @@ public final class MissingFeatures {
   }
 
   /** Checks the query of any route, and parses only one that may hold such an option. */
-  static void refuse(Route route, String rawQuery) {
+  public static void refuse(Route route, String rawQuery) {
     for (var name : NAMES) {
       if (rawQuery != null
           && rawQuery.contains(name + "=")

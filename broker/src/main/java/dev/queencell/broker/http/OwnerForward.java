@@ -313,12 +313,13 @@ public record OwnerForward(
       if (leaseId != null) {
         request.header(LEASE_HEADER, leaseId);
       }
-      var caller = Callers.of(ctx);
+      var exchange = new ThreadExchange(ctx, bodies);
+      var caller = exchange.caller();
       request.header(Caller.HEADER, ascii(caller.origin()));
       if (caller.userAgent() != null) {
         request.header("User-Agent", ascii(caller.userAgent()));
       }
-      var trace = TraceContext.ofRequest(ApiRequest.headersOf(ctx));
+      var trace = TraceContext.ofRequest(exchange::headerValues);
       if (trace != null) {
         request.header(TraceContext.PARENT, trace.parent());
         request.header(TraceContext.STATE, trace.state());

@@ -10,7 +10,6 @@ import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import io.javalin.http.HttpResponseException;
 import java.io.IOException;
-import java.util.concurrent.CompletionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,13 +47,12 @@ public record Refusals(Engine engine, OwnerForward forward, HttpCounters counter
   }
 
   /** Answers a failed request with its refusal, or with 500 for an unexpected failure. */
-  public void send(AsyncExchange exchange, Throwable failure) {
-    var cause = failure instanceof CompletionException ? failure.getCause() : failure;
-    switch (cause) {
+  void send(AsyncExchange exchange, RuntimeException failure) {
+    switch (failure) {
       case HttpProblem problem -> exchange.send(problem);
       case EngineUnavailableException e -> exchange.send(problem(e));
       default -> {
-        LOG.error("{} {} failed", exchange.method(), exchange.path(), cause);
+        LOG.error("{} {} failed", exchange.method(), exchange.path(), failure);
         exchange.send(new HttpProblem(500, "internal error", "internal"));
       }
     }

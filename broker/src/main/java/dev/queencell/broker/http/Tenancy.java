@@ -4,6 +4,7 @@ import dev.queencell.broker.engine.PlanTerms;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.platform.HttpProblem;
 import io.javalin.http.Context;
+import java.util.Collections;
 import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
@@ -40,32 +41,15 @@ public final class Tenancy {
    *
    * @throws HttpProblem 400 when the header is there and names none
    */
-  public UUID of(Context ctx) {
-    if (!enabled) {
-      return DEFAULT_TENANT;
-    }
-    var headers = ctx.req().getHeaders(HEADER);
-    if (!headers.hasMoreElements()) {
-      return DEFAULT_TENANT;
-    }
-    var value = headers.nextElement();
-    // Of two headers one may be the client's own.
-    if (headers.hasMoreElements()) {
-      throw invalid();
-    }
-    return parse(value, ctx::header);
+  public UUID of(Exchange exchange) {
+    return enabled ? of(exchange::header, exchange.repeats(HEADER)) : DEFAULT_TENANT;
   }
 
-  /** The same for a request that has no thread of its own. */
-  public UUID of(AsyncExchange exchange) {
-    var value = enabled ? exchange.header(HEADER) : null;
-    if (value == null) {
-      return DEFAULT_TENANT;
-    }
-    if (exchange.repeats(HEADER)) {
-      throw invalid();
-    }
-    return parse(value, exchange::header);
+  /** The same for a route that is not written on an {@link Exchange}. */
+  public UUID of(Context ctx) {
+    return enabled
+        ? of(ctx::header, Collections.list(ctx.req().getHeaders(HEADER)).size() > 1)
+        : DEFAULT_TENANT;
   }
 
   /** The tenant whose budgets a request uses. An invalid header is left for the route to refuse. */
@@ -78,8 +62,13 @@ public final class Tenancy {
     return tenant == null ? DEFAULT_TENANT : tenant;
   }
 
-  private UUID parse(String value, UnaryOperator<String> headers) {
-    if (value.isBlank()) {
+  private UUID of(UnaryOperator<String> headers, boolean repeated) {
+    // Of two headers one may be the client's own.
+    if (repeated) {
+      throw invalid();
+    }
+    var value = headers.apply(HEADER);
+    if (value == null || value.isBlank()) {
       return DEFAULT_TENANT;
     }
     var tenant = Uuids.parse(value);

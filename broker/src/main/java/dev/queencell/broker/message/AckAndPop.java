@@ -3,20 +3,18 @@ package dev.queencell.broker.message;
 import dev.queencell.api.route.Route;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
-import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PopResult;
+import dev.queencell.broker.http.Exchange;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.message.Pops.Pop;
-import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.platform.HttpProblem;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 
 /**
  * Acknowledgements and the next pop in one request. Both enter the writer together, and so share a
@@ -29,46 +27,55 @@ import java.util.concurrent.CompletionException;
 final class AckAndPop {
   private static final int SUMMARY_BYTES = 64;
 
-  /** The JSON of the acknowledgements' outcome. */
-  private final CompletableFuture<JsonOut> acknowledged;
-
-  /** Null when the request pops nothing: the proxy has refused its pop, or pops are paused. */
-  final Pop pop;
-
-  /** The heap of the answer. */
-  final Share share;
+  private final Exchange exchange;
+  private final PopRoute pops;
+  private final PopQuery query;
 
   /** The code of the proxy's refusal of the pop; null for none. */
   private final String refusedByProxy;
+
+  /** An earlier try may have settled the leases, which would explain any refusal. */
+  private final boolean repeated;
+
+  /** Null when the request pops nothing: the proxy has refused its pop, or pops are paused. */
+  private Pop pop;
+
+  /** The JSON of the acknowledgements' outcome, once they are durable. */
+  private JsonOut acknowledged;
+
+  AckAndPop(Exchange exchange, PopRoute pops, PopQuery popQuery, Query parameters) {
+    this.exchange = exchange;
+    this.pops = pops;
+    this.query = popQuery;
+    this.refusedByProxy = parameters.text(Route.POP_REFUSED);
+    this.repeated = parameters.flag("again");
+  }
 
   /**
    * Starts the acknowledgements and the pop.
    *
    * @throws HttpProblem 400 when the body or the query is wrong; then nothing is started
    */
-  AckAndPop(Engine engine, Pops pops, PopQuery popQuery, Query query, byte[] body) {
-    var tenant = popQuery.request().tenant();
+  void start(Engine engine, byte[] body) {
     var acks = AckBody.parseBatch(body);
-    check(acks.items(), popQuery);
-    refusedByProxy = query.text(Route.POP_REFUSED);
-    boolean repeated = query.flag("again");
+    check(acks.items());
     var endBurst = engine.burst();
     CompletableFuture<List<AckOutcome>> outcomes;
     try {
-      outcomes = engine.startAck(tenant, acks.group(), acks.items());
-      pop = refusedByProxy == null && pops.paused(popQuery) == null ? pops.start(popQuery) : null;
+      outcomes = engine.startAck(query.request().tenant(), acks.group(), acks.items());
+      if (refusedByProxy == null && !pops.arePaused()) {
+        pop = pops.start(exchange, query);
+      }
     } finally {
       endBurst.run();
     }
-    share = pop == null ? engine.shares().answers.open(tenant) : pop.share;
-    acknowledged =
-        outcomes.whenComplete(this::endWaitUnlessDone).thenApply(all -> summary(all, repeated));
+    exchange.then(outcomes, this::onAcknowledged, this::fail);
   }
 
   /** With their leases the acknowledgements can be sent twice, as the route's row promises. */
-  private static void check(List<AckItem> items, PopQuery popQuery) {
-    Pops.checkNames(popQuery);
-    if (popQuery.request().autoAck()) {
+  private void check(List<AckItem> items) {
+    query.checkNames();
+    if (query.request().autoAck()) {
       throw HttpProblem.badRequest("bad query: a pop with acknowledgments takes no autoAck");
     }
     if (items.isEmpty()) {
@@ -82,18 +89,20 @@ final class AckAndPop {
     }
   }
 
-  private void endWaitUnlessDone(List<AckOutcome> outcomes, Throwable failure) {
-    if (pop != null && (failure != null || !outcomes.stream().allMatch(AckOutcome::success))) {
+  private void onAcknowledged(List<AckOutcome> outcomes) {
+    exchange.releaseBody();
+    acknowledged = summary(outcomes);
+    if (pop == null) {
+      answerWithoutMessages(refusedByProxy);
+      return;
+    }
+    if (!outcomes.stream().allMatch(AckOutcome::success)) {
       pop.endWait.run();
     }
+    pop.then(this::onPopped, this::onPopFailed);
   }
 
-  /**
-   * Writes the acknowledgements' outcome.
-   *
-   * @param repeated an earlier try may have settled the leases, which would explain any refusal
-   */
-  private static JsonOut summary(List<AckOutcome> outcomes, boolean repeated) {
+  private JsonOut summary(List<AckOutcome> outcomes) {
     var out = new JsonOut(SUMMARY_BYTES).raw('{').field("refused").raw('[');
     int succeeded = 0;
     int deadLettered = 0;
@@ -113,69 +122,44 @@ final class AckAndPop {
     return (repeated ? out.field("repeated").bool(true) : out).raw('}');
   }
 
-  /** Ends when the acknowledgements are durable, or have failed. */
-  CompletableFuture<?> acknowledged() {
-    return acknowledged;
+  private void onPopped(PopResult result) {
+    if (result == null || result.claims().isEmpty()) {
+      answerWithoutMessages(null);
+    } else {
+      PopRoute.send(exchange, pop, finished(pops.write(query, result).reopen()));
+    }
   }
 
-  /**
-   * Waits for the acknowledgements.
-   *
-   * @throws RuntimeException what they failed with; the pop is taken back then
-   */
-  void awaitAcknowledged() {
-    try {
-      Answers.await(acknowledged);
-    } catch (RuntimeException e) {
-      if (pop != null && pop.claim()) {
-        pop.abandon();
-      }
-      throw e;
+  private void onPopFailed(RuntimeException failure) {
+    switch (failure) {
+      case HttpProblem refusal ->
+          answerWithoutMessages(Objects.requireNonNullElse(refusal.code(), "bad_request"));
+      case EngineUnavailableException _ -> answerWithoutMessages("unavailable");
+      default -> exchange.fail(failure);
     }
   }
 
   /**
-   * The reply, once the acknowledgements and the pop have ended. The caller that fails to send the
-   * reply calls {@link #abandon}.
-   *
-   * @param clientLeft the pop is taken back, since its client may not read the reply
-   * @throws RuntimeException as {@link #awaitAcknowledged}
+   * @param refusal the code of the pop's refusal; null for none
    */
-  Reply reply(boolean clientLeft) {
-    awaitAcknowledged();
-    boolean claimed = pop != null && pop.claim();
-    if (claimed && clientLeft) {
-      pop.abandon();
-    }
-    var answer = claimed && !clientLeft ? popped() : nothing(refusedByProxy);
-    return Reply.of(200, answer.field("acknowledged").raw(acknowledged.join()).raw('}'));
-  }
-
-  /** The pop's part of the answer, without the closing brace. */
-  private JsonOut popped() {
-    PopResult result;
-    try {
-      result = pop.result().join();
-    } catch (CompletionException e) {
-      return switch (e.getCause()) {
-        case HttpProblem refusal ->
-            nothing(Objects.requireNonNullElse(refusal.code(), "bad_request"));
-        case EngineUnavailableException _ -> nothing("unavailable");
-        default -> throw e;
-      };
-    }
-    return result.claims().isEmpty() ? nothing(null) : pop.write(result).reopen();
-  }
-
-  private static JsonOut nothing(String refusal) {
+  private void answerWithoutMessages(String refusal) {
     var out = new JsonOut(2 * SUMMARY_BYTES).raw('{').field("messages").raw('[').raw(']');
-    return refusal == null ? out : out.field(Route.POP_REFUSED).string(refusal);
+    if (refusal != null) {
+      out.field(Route.POP_REFUSED).string(refusal);
+    }
+    exchange.send(200, finished(out));
   }
 
-  /** Releases the messages that were leased for an answer that its client does not get. */
-  void abandon() {
+  /** Closes the pop's part of the answer with the acknowledgements' outcome. */
+  private JsonOut finished(JsonOut out) {
+    return out.field("acknowledged").raw(acknowledged).raw('}');
+  }
+
+  /** Refuses the request because its acknowledgements failed, and takes the pop back. */
+  private void fail(RuntimeException failure) {
     if (pop != null) {
       pop.abandon();
     }
+    exchange.fail(failure);
   }
 }

@@ -1,101 +1,258 @@
 package dev.queencell.broker.message;
 
+import dev.queencell.api.route.Route;
+import dev.queencell.api.route.RouteTable;
 import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.engine.ExtendOutcome;
 import dev.queencell.broker.engine.Limits;
-import dev.queencell.broker.http.AccessGate;
 import dev.queencell.broker.http.Answer;
-import dev.queencell.broker.http.ApiRequest;
-import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.BodyBudget;
 import dev.queencell.broker.http.Document;
-import dev.queencell.broker.http.OwnerForward;
+import dev.queencell.broker.http.Exchange;
+import dev.queencell.broker.http.MissingFeatures;
+import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.Query;
+import dev.queencell.broker.http.QueueInPath;
+import dev.queencell.broker.http.Refusals;
+import dev.queencell.broker.http.SelectorExchange;
 import dev.queencell.broker.http.Tenancy;
+import dev.queencell.broker.http.ThreadExchange;
+import dev.queencell.broker.http.Uuids;
 import dev.queencell.broker.json.BodyScan;
-import dev.queencell.broker.message.Messages.Call;
+import dev.queencell.broker.share.PushAdmission.Place;
 import dev.queencell.broker.spool.OwnerClient;
-import dev.queencell.http.TraceContext;
+import dev.queencell.http.selector.AsyncExchange;
+import dev.queencell.http.selector.AsyncRoutes;
+import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
+import io.javalin.http.Handler;
 import java.io.IOException;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
-/** The routes of pushes, acknowledgements and lease extensions, for requests with a thread. */
-public record MessageRoutes(Engine engine, Messages messages, Tenancy tenancy, BodyBudget bodies) {
+/**
+ * The routes of pushes, pops, acknowledgements and lease renewals. Each is written once, on an
+ * {@link Exchange}. {@link #begin} serves a request on the selector's thread. It leaves one that
+ * may block before it starts (for a share of the body budget, for the meaning of a name) to the
+ * routes of {@link #register}, which have a thread.
+ */
+public record MessageRoutes(
+    Engine engine,
+    Messages pushes,
+    PopRoute pops,
+    Tenancy tenancy,
+    BodyBudget bodies,
+    Refusals refusals)
+    implements AsyncRoutes<AsyncExchange> {
+  private static final String DISCOVERY = "/api/v1/pop";
+  private static final String QUEUE = DISCOVERY + "/queue/";
+  private static final String PARTITION = "/partition/";
+  private static final String LEASE = "/api/v1/lease/";
+  private static final String EXTEND = "/extend";
+
+  private static final Route PUSH = RouteTable.row("POST", "/api/v1/push");
+  private static final Route ACK = RouteTable.row("POST", "/api/v1/ack");
+  private static final Route ACK_BATCH = RouteTable.row("POST", "/api/v1/ack/batch");
+  private static final Route ACK_AND_POP = RouteTable.row("POST", QUEUE + "{queue}");
+  private static final Route RENEWAL = RouteTable.row("POST", LEASE + "{leaseId}" + EXTEND);
+
   private static final int EXTEND_SECONDS_DEFAULT = 60;
 
   public void register(RoutesConfig routes) {
-    routes.post("/api/v1/push", this::push);
-    routes.post("/api/v1/ack", ctx -> ack(ctx, false));
-    routes.post("/api/v1/ack/batch", ctx -> ack(ctx, true));
-    new ApiRoutes(routes, engine, tenancy, bodies)
-        .post("/api/v1/lease/{leaseId}/extend", this::extend);
+    routes.post(PUSH.path(), onThread(this::pushOnThread));
+    routes.post(ACK.path(), onThread((_, exchange) -> ack(exchange, false)));
+    routes.post(ACK_BATCH.path(), onThread((_, exchange) -> ack(exchange, true)));
+    routes.post(
+        RENEWAL.path(), onThread((ctx, exchange) -> renew(exchange, ctx.pathParam("leaseId"))));
     routes.post(OwnerClient.PATH, this::takeSpooled);
+    for (var path : List.of(QUEUE + "{queue}", QUEUE + "{queue}" + PARTITION + "{partition}")) {
+      routes.get(path, onThread((ctx, exchange) -> pop(exchange, queue(ctx), partition(ctx))));
+      routes.post(
+          path, onThread((ctx, exchange) -> ackAndPop(exchange, queue(ctx), partition(ctx))));
+      routes.head(path, MessageRoutes::refuseHead);
+    }
+    routes.get(DISCOVERY, onThread((_, exchange) -> pop(exchange, null, null)));
+    routes.head(DISCOVERY, MessageRoutes::refuseHead);
   }
 
-  private void push(Context ctx) throws IOException {
-    var lines = engine.shares().pushHolds.unread;
-    try (var place = lines.enter(tenancy.of(ctx), ctx.req().getContentLengthLong())) {
+  private Handler onThread(BiConsumer<Context, Exchange> route) {
+    return ctx -> new ThreadExchange(ctx, bodies).serve(exchange -> route.accept(ctx, exchange));
+  }
+
+  private void pushOnThread(Context ctx, Exchange exchange) {
+    var unread = engine.shares().pushHolds.unread;
+    push(exchange, unread.enter(tenancy.of(exchange), ctx.req().getContentLengthLong()));
+  }
+
+  private String queue(Context ctx) {
+    return QueueInPath.toUse(ctx, engine, tenancy.of(ctx));
+  }
+
+  private static String partition(Context ctx) {
+    return ctx.pathParamMap().get("partition");
+  }
+
+  /** Refuses HEAD with 405: it would lease messages without delivering them. */
+  private static void refuseHead(Context ctx) {
+    ctx.res().setHeader("Allow", "GET");
+    throw new HttpProblem(405, "a pop takes messages, which HEAD can't", "method_not_allowed");
+  }
+
+  @Override
+  public boolean begin(AsyncExchange request) {
+    if (engine.role() == Engine.Role.STANDBY) {
+      // A standby forwards the request to the owner, on a thread.
+      return false;
+    }
+    var path = request.path();
+    if (path.startsWith(QUEUE)) {
+      return beginPop(request, path);
+    } else if (!request.method().equals("POST")) {
+      return false;
+    } else if (path.equals(PUSH.path())) {
+      // A retried push (again=true) takes a thread to look up deduplication windows.
+      return request.query() == null && beginPush(request);
+    } else if (path.equals(ACK.path())) {
+      return begin(request, ACK, exchange -> ack(exchange, false));
+    } else if (path.equals(ACK_BATCH.path())) {
+      return begin(request, ACK_BATCH, exchange -> ack(exchange, true));
+    }
+    return path.startsWith(LEASE) && beginRenewal(request, path);
+  }
+
+  /** Begins a request with a body; false when the body needs a thread. */
+  private boolean begin(AsyncExchange request, Route row, Consumer<Exchange> route) {
+    var exchange = new SelectorExchange(request, bodies, refusals);
+    boolean begins = exchange.bodyFits(row.bodyBytesMax()) && exchange.tryReserveBody();
+    if (begins) {
+      exchange.serve(route);
+    }
+    return begins;
+  }
+
+  private boolean beginPush(AsyncExchange request) {
+    var unread = engine.shares().pushHolds.unread;
+    // The proxy bounds the pushes on a link itself.
+    if (unread.any() && request.peer() != null) {
+      var waiting = new SelectorExchange(request, bodies, refusals);
+      var place =
+          waiting.bodyFits(PUSH.bodyBytesMax())
+              ? unread.enter(tenancy.named(request), request.bodyBytes())
+              : null;
       if (place != null) {
-        place.turn().join();
+        waiting.serve(exchange -> push(exchange, place));
+        return true;
       }
-      var held = answerUnlessHeld(ctx);
-      if (held != null) {
-        held.await().send(ctx);
-      }
+    }
+    return begin(request, PUSH, exchange -> push(exchange, null));
+  }
+
+  /** Begins a pop whose path has plain names; one with escapes takes a thread. */
+  private boolean beginPop(AsyncExchange request, String path) {
+    int end = path.indexOf('/', QUEUE.length());
+    if (path.indexOf('%') >= 0 || (end >= 0 && !path.startsWith(PARTITION, end))) {
+      return false;
+    }
+    var queue = path.substring(QUEUE.length(), end < 0 ? path.length() : end);
+    var partition = end < 0 ? null : path.substring(end + PARTITION.length());
+    if (Names.problemOf(queue) != null
+        || (partition != null && (partition.isEmpty() || partition.contains("/")))) {
+      return false;
+    }
+    if (request.method().equals("POST")) {
+      return begin(request, ACK_AND_POP, exchange -> ackAndPop(exchange, queue, partition));
+    }
+    boolean begins = request.method().equals("GET") && request.bodyBytes() == 0;
+    if (begins) {
+      new SelectorExchange(request, bodies, refusals)
+          .serve(exchange -> pop(exchange, queue, partition));
+    }
+    return begins;
+  }
+
+  /** Begins the renewal of a lease whose id is a UUID; any other text may need decoding. */
+  private boolean beginRenewal(AsyncExchange request, String path) {
+    int end = path.length() - EXTEND.length();
+    var leaseId = end > LEASE.length() ? path.substring(LEASE.length(), end) : "";
+    return path.endsWith(EXTEND)
+        && Uuids.parse(leaseId) != null
+        && begin(request, RENEWAL, exchange -> renew(exchange, leaseId));
+  }
+
+  @Override
+  public Runnable burst() {
+    return engine.burst();
+  }
+
+  /**
+   * Reads a push when its turn has come, so that a waiting push holds no share of the body budget.
+   *
+   * @param place null for a push that need not wait
+   */
+  private void push(Exchange exchange, Place place) {
+    Consumer<byte[]> store = body -> pushes.serve(exchange, tenancy.of(exchange), body);
+    if (place == null) {
+      exchange.readBody(store);
+    } else {
+      exchange.onEnd(place::close);
+      exchange.then(place.turn(), _ -> exchange.readBody(store));
     }
   }
 
-  /** Stores a push, and lets go of its body. Returns null when the push has been answered. */
-  private Call<?> answerUnlessHeld(Context ctx) throws IOException {
-    var tenant = tenancy.of(ctx);
-    try (var body = bodies.read(ctx)) {
-      boolean again = Query.of(ctx).flag("again");
-      var trace = TraceContext.ofRequest(ApiRequest.headersOf(ctx));
-      var call =
-          messages.push(
-              tenant,
-              body.bytes(),
-              AccessGate.subject(ctx),
-              trace,
-              ctx.header(OwnerForward.LEASE_HEADER),
-              again);
-      var held = call.awaitHeld();
-      if (held == null) {
-        call.await().send(ctx);
-      } else {
-        BodyBudget.forget(ctx);
-      }
-      return held;
-    }
+  private void pop(Exchange exchange, String queue, String partition) {
+    // A pop's answer must not be served again from an HTTP cache.
+    exchange.answerHeader("Cache-Control", "no-store");
+    pops.serve(exchange, tenancy.of(exchange), queue, partition);
   }
 
-  private void ack(Context ctx, boolean batch) throws IOException {
-    var tenant = tenancy.of(ctx);
-    try (var body = bodies.read(ctx)) {
-      messages.ack(tenant, body.bytes(), batch).await().send(ctx);
-    }
+  private void ackAndPop(Exchange exchange, String queue, String partition) {
+    var query = Query.parse(exchange.query());
+    var pop = PopQuery.of(exchange, tenancy.of(exchange), queue, partition, query, pops.config());
+    exchange.readBody(body -> new AckAndPop(exchange, pops, pop, query).start(engine, body));
   }
 
-  private Document extend(ApiRequest request) {
-    var tenant = request.tenant();
-    var leaseId = request.path("leaseId");
-    int seconds = request.body(MessageRoutes::extendSeconds);
-    var outcome = engine.extend(tenant, leaseId, seconds);
-    return Document.of("leaseId", leaseId)
-        .put("success", outcome.renewed() > 0)
-        .put("renewed", outcome.renewed())
-        .put("newExpiresAt", outcome.expiresAt())
-        .put("expiresAt", outcome.expiresAt())
-        .put("lease_expires_at", outcome.expiresAt());
+  private void ack(Exchange exchange, boolean batch) {
+    var tenant = tenancy.of(exchange);
+    exchange.readBody(
+        body -> {
+          var ack = batch ? AckBody.parseBatch(body) : AckBody.parseSingle(body);
+          exchange.then(
+              engine.startAck(tenant, ack.group(), ack.items()),
+              outcomes -> exchange.send(200, AckAnswer.write(ack.items(), outcomes)));
+        });
   }
 
-  /** The seconds of a lease extension. An unreadable body is not refused: it means the default. */
+  private void renew(Exchange exchange, String leaseId) {
+    MissingFeatures.refuse(RENEWAL, exchange.query());
+    var tenant = tenancy.of(exchange);
+    exchange.readBody(
+        body ->
+            exchange.then(
+                engine.startExtend(tenant, leaseId, extendSeconds(body)),
+                outcome -> answerRenewal(exchange, leaseId, outcome)));
+  }
+
+  /** The seconds of a lease renewal. An unreadable body is not refused: it means the default. */
   private static int extendSeconds(byte[] body) {
     var seconds = Json.readObjectOrEmpty(body).path("seconds");
     return seconds.isIntegralNumber()
         ? (int) Math.clamp(seconds.asDouble(), 1, Limits.LEASE_SECONDS_MAX)
         : EXTEND_SECONDS_DEFAULT;
+  }
+
+  private static void answerRenewal(Exchange exchange, String leaseId, ExtendOutcome outcome) {
+    var json =
+        Document.bytes(
+            Document.of("leaseId", leaseId)
+                .put("success", outcome.renewed() > 0)
+                .put("renewed", outcome.renewed())
+                .put("newExpiresAt", outcome.expiresAt())
+                .put("expiresAt", outcome.expiresAt())
+                .put("lease_expires_at", outcome.expiresAt()));
+    exchange.send(200, json, json.length);
   }
 
   /** Takes the pushes from a standby's spool into the engine, never into this spool. */

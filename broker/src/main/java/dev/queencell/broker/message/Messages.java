@@ -2,14 +2,15 @@ package dev.queencell.broker.message;
 
 import static dev.queencell.platform.HttpProblem.Done.UNKNOWN;
 
-import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.http.Exchange;
 import dev.queencell.broker.http.OwnerForward;
+import dev.queencell.broker.http.Query;
 import dev.queencell.broker.spool.Pushes;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.http.TraceContext;
@@ -21,69 +22,50 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 
-/**
- * Pushes and acknowledgements from their body to their {@link Reply}, whether {@link AsyncMessages}
- * or {@link MessageRoutes} has read them. Thread-safe.
- */
+/** A push from its body to its answer, and the repeat of one that may be stored. Thread-safe. */
 public record Messages(Engine engine, Pushes pushes) {
   private static final int RETRY_AFTER_SECONDS = 1;
 
   /** A proxy retries a push within this time, which the deduplication window has to cover. */
   private static final int AGAIN_WINDOW_SECONDS_MIN = 60;
 
-  /**
-   * A call under way. The outcome comes on a thread that must not be held up: another one writes
-   * the reply.
-   *
-   * @param held gives the call that goes on in this one's place when the reply must wait, and needs
-   *     the body no more; else null
-   */
-  record Call<T>(
-      CompletableFuture<T> outcome, Function<T, Reply> reply, Function<T, Call<?>> held) {
-    Call(CompletableFuture<T> outcome, Function<T, Reply> reply) {
-      this(outcome, reply, _ -> null);
-    }
-
-    /** Waits for the outcome, and then does as {@link #held}. */
-    Call<?> awaitHeld() {
-      return held.apply(Answers.await(outcome));
-    }
-
-    Reply await() {
-      return reply.apply(Answers.await(outcome));
-    }
-  }
-
-  /**
-   * Starts a push.
-   *
-   * @param producer whose token it came with; null for nobody
-   * @param trace the request's trace context; null for none
-   * @param name what a proxy calls every try of the push; null for nothing
-   * @param again the push may have been stored before; only then this method blocks
-   */
-  Call<?> push(
-      UUID tenant, byte[] body, Slice producer, TraceContext trace, String name, boolean again) {
-    var items = tagged(PushBody.parse(body, producer, trace), OwnerForward.tagOf(name, again));
+  /** Stores a push. Blocks only for one that may have been stored before ({@code again=true}). */
+  void serve(Exchange exchange, UUID tenant, byte[] body) {
+    boolean again = exchange.query() != null && Query.parse(exchange.query()).flag("again");
+    var producer = exchange.subject() == null ? null : Slice.utf8(exchange.subject());
+    var items =
+        tagged(
+            PushBody.parse(body, producer, TraceContext.ofRequest(exchange::headerValues)),
+            OwnerForward.tagOf(exchange.header(OwnerForward.LEASE_HEADER), again));
     var uncovered = again ? notDeduplicated(tenant, items) : List.<PushItem>of();
-    if (!uncovered.isEmpty()) {
-      var repeated = CompletableFuture.completedFuture(repeat(tenant, items, uncovered));
-      return new Call<>(repeated, result -> reply(items, result));
+    if (uncovered.isEmpty()) {
+      exchange.then(
+          pushes.diverts() ? pushes.divert(tenant, items) : store(tenant, items),
+          result -> answerInTurn(exchange, tenant, items, result));
+    } else {
+      answer(exchange, items, repeat(tenant, items, uncovered));
     }
-    return new Call<>(
-        pushes.diverts() ? pushes.divert(tenant, items) : store(tenant, items),
-        result -> reply(items, result),
-        result -> held(HeldPush.of(engine.shares().pushHolds, tenant, items, result)));
   }
 
-  private static Call<?> held(HeldPush push) {
-    return push == null ? null : new Call<>(push.turn(), _ -> reply(push.items(), push.result()));
+  /** Answers at once, or holds the answer if the push added to a slowed queue. */
+  private void answerInTurn(
+      Exchange exchange, UUID tenant, List<PushItem> items, Pushes.Result result) {
+    var held = HeldPush.of(engine.shares().pushHolds, tenant, items, result);
+    if (held == null) {
+      answer(exchange, items, result);
+    } else {
+      // Acknowledgements need the tenant's budget of bodies meanwhile.
+      exchange.releaseBody();
+      exchange.then(held.turn(), _ -> answer(exchange, held.items(), held.result()));
+    }
   }
 
-  private static Reply reply(List<PushItem> items, Pushes.Result result) {
-    return Reply.of(status(result), PushAnswer.write(items, result.outcomes()), stored(result));
+  private static void answer(Exchange exchange, List<PushItem> items, Pushes.Result result) {
+    int status = status(result);
+    var json = PushAnswer.write(items, result.outcomes());
+    exchange.answerCount(stored(result));
+    exchange.send(status, json);
   }
 
   private static MessageCount stored(Pushes.Result result) {
@@ -109,14 +91,6 @@ public record Messages(Engine engine, Pushes pushes) {
       pushes.complete(result, tenant, items, null, e);
     }
     return result;
-  }
-
-  /** Starts one acknowledgement, or a batch. */
-  Call<?> ack(UUID tenant, byte[] body, boolean batch) {
-    var ack = batch ? AckBody.parseBatch(body) : AckBody.parseSingle(body);
-    return new Call<>(
-        engine.startAck(tenant, ack.group(), ack.items()),
-        outcomes -> Reply.of(200, AckAnswer.write(ack.items(), outcomes)));
   }
 
   private static List<PushItem> tagged(List<PushItem> items, PushTag first) {

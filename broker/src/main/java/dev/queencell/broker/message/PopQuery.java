@@ -1,16 +1,18 @@
 package dev.queencell.broker.message;
 
+import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.MessageTerms;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.http.ApiConfig;
 import dev.queencell.broker.http.ApiConfig.Autopilot.Mode;
+import dev.queencell.broker.http.Exchange;
 import dev.queencell.broker.http.MissingFeatures;
 import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.Times;
-import dev.queencell.broker.store.Caller;
 import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Numbers;
 import java.util.Locale;
 import java.util.UUID;
 
@@ -22,22 +24,31 @@ import java.util.UUID;
 record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopAnswer.Chosen chosen) {
   private static final int BATCH_DEFAULT = 200;
 
+  /** The engine is asked to end a wait this much before the client's deadline. */
+  private static final long ENGINE_MARGIN_MS = 25;
+
+  /** A pop that the engine has not answered this much before the client's deadline is overdue. */
+  private static final long DEADLINE_MARGIN_MS = 10;
+
   /**
-   * Reads the parameters; {@link Pops#start} checks the names from the path.
+   * The shortest deadline of a pop. With a shorter one, a client whose timeout is below the time of
+   * a slow commit would never get its messages.
+   */
+  private static final long DEADLINE_MS_MIN = 1000;
+
+  /**
+   * Reads the parameters and the header fields, but leaves the path to {@link #checkNames}.
    *
    * @param queue null for a discovery pop
    * @param partition null for any
    * @throws HttpProblem 400 when one can't be read, or when they contradict each other
    */
   static PopQuery of(
+      Exchange exchange,
       UUID tenant,
       String queue,
       String partition,
       Query query,
-      UUID leaseId,
-      int groupsMax,
-      MessageTerms terms,
-      Caller caller,
       ApiConfig config) {
     MissingFeatures.refuse(query);
     var group = query.text("consumerGroup");
@@ -80,17 +91,51 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopAnswer.
             chosen.batch() > 0 ? chosen.batch() : batch,
             partitions,
             autoAck,
-            longPoll ? Pops.engineWaitMs(timeoutMs) : 0,
+            longPoll ? engineWaitMs(timeoutMs) : 0,
             leaseSeconds,
             fromNew,
             fromInstant,
             query.text("partitions") == null ? width(mode) : PopRequest.Width.SENT,
             conflation,
-            leaseId,
-            groupsMax,
-            caller,
-            terms);
+            exchange.leaseId(),
+            PlanHeaders.limit(exchange::header, PlanHeaders.GROUPS_MAX),
+            exchange.caller(),
+            terms(exchange));
     return new PopQuery(request, longPoll, timeoutMs, chosen);
+  }
+
+  private static MessageTerms terms(Exchange exchange) {
+    var bytesMax = exchange.header(PlanHeaders.RETAINED_BYTES_MAX);
+    return MessageTerms.ordinary(PlanHeaders.limit(exchange::header, PlanHeaders.OPEN_MESSAGES_MAX))
+        .deferring(
+            bytesMax == null
+                ? Long.MAX_VALUE
+                : Numbers.parse(bytesMax, 0, Long.MAX_VALUE).orElse(0));
+  }
+
+  /** How long the engine may park a pop whose client waits for {@code timeoutMs}. */
+  static long engineWaitMs(long timeoutMs) {
+    return timeoutMs - Math.min(ENGINE_MARGIN_MS, timeoutMs / 10);
+  }
+
+  /** When a pop is given up whose engine does not answer. */
+  static long deadlineMs(long timeoutMs) {
+    return Math.max(DEADLINE_MS_MIN, timeoutMs - DEADLINE_MARGIN_MS);
+  }
+
+  /** Refuses a name from the path that can't be stored. */
+  void checkNames() {
+    if (request.queue() != null) {
+      Names.text(request.queue(), "queue");
+    }
+    if (request.partition() != null) {
+      Names.text(request.partition(), "partition");
+    }
+  }
+
+  /** The queue that the answer names; empty for a discovery pop. */
+  String queueShown() {
+    return request.queue() == null ? "" : request.queue();
   }
 
   /** Who chooses the number of partitions when the client has not. */

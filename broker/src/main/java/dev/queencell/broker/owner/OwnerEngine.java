@@ -148,7 +148,7 @@ public final class OwnerEngine implements Engine {
   }
 
   @Override
-  public ExtendOutcome extend(UUID tenant, String leaseId, int seconds) {
+  public CompletableFuture<ExtendOutcome> startExtend(UUID tenant, String leaseId, int seconds) {
     return messages.extend(tenant, leaseId, seconds);
   }
 

@@ -3,7 +3,6 @@ package dev.queencell.broker.queues;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
-import dev.queencell.broker.http.Callers;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.IgnoredOptions;
 import dev.queencell.broker.http.MissingFeatures;
@@ -34,7 +33,7 @@ public record ConfigureRoute(Engine engine) {
   public void register(ApiRoutes routes) {
     routes.post(
         "/api/v1/configure",
-        request -> configure(request.tenant(), Callers.of(request.ctx), request.utf8Json()));
+        request -> configure(request.tenant(), request.exchange().caller(), request.utf8Json()));
   }
 
   private Document configure(UUID tenant, Caller caller, ObjectNode request) {

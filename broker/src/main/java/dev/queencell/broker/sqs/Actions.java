@@ -9,6 +9,7 @@ import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.maintenance.Maintenance;
+import dev.queencell.broker.message.Pops;
 import dev.queencell.broker.timers.Schedules;
 import dev.queencell.broker.writer.SqsCalls;
 import java.util.function.Consumer;
@@ -26,17 +27,18 @@ public final class Actions implements AutoCloseable {
   private final MoveTasks moves;
   private final MoveRunner runner;
 
-  /** Starts the threads that end waits and run move tasks. */
+  /** Starts the thread that runs move tasks. */
   public Actions(
       Engine engine,
       SqsCalls calls,
+      Pops pops,
       Schedules schedules,
       Maintenance maintenance,
       PayloadCipher cipher) {
     this.calls = calls;
     this.queues = new Queues(calls, new QueueAttributes(calls, cipher), schedules);
     this.sends = new Sends(calls, maintenance);
-    this.receives = new Receives(engine, calls, maintenance, cipher);
+    this.receives = new Receives(calls, pops, cipher);
     this.receipts = new Receipts(calls);
     this.runner = new MoveRunner(engine, calls, maintenance, cipher);
     this.moves = new MoveTasks(calls, queues, runner);
@@ -86,7 +88,6 @@ public final class Actions implements AutoCloseable {
 
   @Override
   public void close() {
-    receives.close();
     runner.close();
   }
 }

@@ -9,12 +9,12 @@ import dev.queencell.api.sqs.SqsHeaders;
 import dev.queencell.api.sqs.SqsProtocol;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineUnavailableException;
-import dev.queencell.broker.share.TenantShares.Share;
+import dev.queencell.broker.http.Exchange;
+import dev.queencell.broker.store.Slice;
 import dev.queencell.platform.HttpProblem;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -129,26 +129,7 @@ final class Call {
 
   /** Runs a step with a future's value on the exchange's thread; a failure refuses the call. */
   <T> void then(CompletableFuture<T> future, Consumer<T> step) {
-    then(future, step, this::refuse);
-  }
-
-  /** Runs a step with a future's value on the exchange's thread; a failure goes to a handler. */
-  <T> void then(CompletableFuture<T> future, Consumer<T> step, Consumer<RuntimeException> failed) {
-    Runnable next =
-        () -> {
-          try {
-            step.accept(future.join());
-          } catch (CompletionException e) {
-            failed.accept(e.getCause() instanceof RuntimeException cause ? cause : e);
-          } catch (RuntimeException e) {
-            failed.accept(e);
-          }
-        };
-    if (future.isDone()) {
-      next.run();
-    } else {
-      var _ = future.whenComplete((_, _) -> exchange.execute(next));
-    }
+    exchange.then(future, step, this::refuse);
   }
 
   Result result() {
@@ -162,21 +143,22 @@ final class Call {
   }
 
   void answer(Result result) {
-    answer(result, engine.shares().answers.open(tenant), () -> {});
+    var body = finish(result);
+    exchange.send(body.array(), body.length(), engine.shares().answers.open(tenant), () -> {});
   }
 
-  /** Answers under a share of the heap that is open already, see {@link Exchange#send}. */
-  void answer(Result result, Share share, Runnable onFailed) {
+  /** Sets the header fields of a successful answer, and returns its body. */
+  Slice finish(Result result) {
     var body = result.end();
     exchange.answerHeader("Content-Type", protocol.contentType());
     exchange.answerHeader(SqsHeaders.REQUEST_ID, requestId);
-    exchange.send(body, share, onFailed);
+    return body;
   }
 
   /** Whether a proxy, or this standby, will try again when the broker can't serve the call now. */
   boolean isRetriedForClient() {
     return exchange.header(SqsHeaders.ACTION) != null
-        || (exchange instanceof ThreadExchange && engine.role() == Engine.Role.STANDBY);
+        || (exchange.hasThread() && engine.role() == Engine.Role.STANDBY);
   }
 
   static boolean isTemporary(RuntimeException failure) {
@@ -188,7 +170,8 @@ final class Call {
   /** Answers with the error of SQS that stands for a failure. */
   void refuse(RuntimeException failure) {
     if (isTemporary(failure) && isRetriedForClient()) {
-      exchange.passOn(failure);
+      // The native refusal tells a proxy or a standby that it can retry the call.
+      exchange.fail(failure);
       return;
     }
     if (failure instanceof EngineUnavailableException e && e.isForDisk()) {
@@ -205,7 +188,8 @@ final class Call {
           }
         };
     refusal.headers(protocol, requestId, exchange::answerHeader);
-    exchange.refuse(refusal.error().status(), refusal.body(protocol, requestId));
+    var body = refusal.body(protocol, requestId);
+    exchange.send(refusal.error().status(), body, body.length);
   }
 
   private SqsError errorOf(int status) {

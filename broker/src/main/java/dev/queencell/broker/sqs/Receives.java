@@ -4,40 +4,36 @@ import static dev.queencell.api.sqs.SqsError.INVALID_PARAMETER_VALUE;
 
 import dev.queencell.api.sqs.SqsHeaders;
 import dev.queencell.broker.crypto.PayloadCipher;
-import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.MessageTerms;
 import dev.queencell.broker.engine.MessageTerms.Redrive;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopResult;
-import dev.queencell.broker.engine.PopTicket;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
-import dev.queencell.broker.http.OwnerForward;
-import dev.queencell.broker.http.Uuids;
-import dev.queencell.broker.maintenance.Maintenance;
-import dev.queencell.broker.share.TenantShares.Share;
+import dev.queencell.broker.http.LongPoll;
+import dev.queencell.broker.http.SelectorExchange;
+import dev.queencell.broker.message.Pops;
+import dev.queencell.broker.message.Pops.Pop;
 import dev.queencell.broker.writer.SqsCalls;
-import dev.queencell.http.selector.ClientWatch;
-import dev.queencell.platform.Waits;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * {@code ReceiveMessage}: a pop in queue mode. A receive that waits costs its ticket and its
- * connection, and waits on through a reload of the broker. Messages that don't get on the wire go
- * back to the engine.
+ * {@code ReceiveMessage}: one of the {@link Pops}, in queue mode. It waits on through a reload of
+ * the broker.
  *
  * <p>A receive is never refused for a temporary cause, since some workers stop for good after one
  * refusal. It is held for at least a second and answered without messages, here or by the proxy.
  * Does not block. Thread-safe.
  */
-final class Receives implements AutoCloseable {
+record Receives(SqsCalls calls, Pops pops, PayloadCipher cipher) {
   private static final Plural MESSAGES = Plural.list("Messages", "Message");
   private static final Plural ATTRIBUTE_NAMES =
       Plural.list("MessageAttributeNames", "MessageAttributeName");
@@ -55,19 +51,6 @@ final class Receives implements AutoCloseable {
 
   private static final int ABSENT = -1;
 
-  private final Engine engine;
-  private final SqsCalls calls;
-  private final Maintenance maintenance;
-  private final PayloadCipher cipher;
-  private final Waits waits = new Waits("sqs-receives");
-
-  Receives(Engine engine, SqsCalls calls, Maintenance maintenance, PayloadCipher cipher) {
-    this.engine = engine;
-    this.calls = calls;
-    this.maintenance = maintenance;
-    this.cipher = cipher;
-  }
-
   void receive(Call call, Parameters parameters) {
     new Receive(call, parameters).start();
   }
@@ -83,7 +66,7 @@ final class Receives implements AutoCloseable {
   /** The answer of a receive, and the number of its messages. */
   private record Written(Result result, int messages) {}
 
-  /** One receive. Whoever sets {@link #over} answers it, on the thread of its exchange. */
+  /** One receive. Its steps run on the thread of its exchange. */
   private final class Receive {
     private final Call call;
     private final String queueName;
@@ -94,18 +77,6 @@ final class Receives implements AutoCloseable {
     private final List<String> attributeNames;
     private final List<String> systemNames;
     private final long startNanos = System.nanoTime();
-    private final AtomicBoolean over = new AtomicBoolean();
-
-    /** The heap of the answer, from the engine's result until the client has taken it. */
-    private final Share share;
-
-    private volatile PopTicket ticket;
-    private boolean isPopping;
-    private Runnable endWait;
-    private ClientWatch firstWatch;
-
-    /** Guarded by this. */
-    private ClientWatch longWatch;
 
     Receive(Call call, Parameters parameters) {
       this.call = call;
@@ -122,17 +93,16 @@ final class Receives implements AutoCloseable {
                   names(parameters, SYSTEM_NAMES).stream(),
                   names(parameters, Plural.ATTRIBUTE_NAMES).stream())
               .toList();
-      share = engine.shares().answers.open(call.tenant);
     }
 
     void start() {
       var found = calls.find(call.tenant, queueName);
-      if (!found.isDone()) {
+      if (found.isDone()) {
+        call.exchange.then(found, this::begin, this::fail);
+      } else {
         // Between terms the queue's ReceiveMessageWaitTimeSeconds is unknown.
-        holdFor(waitMs(Math.max(0, waitSeconds)));
+        await(found, waitMs(Math.max(0, waitSeconds)), this::begin);
       }
-      call.then(
-          found, queue -> begin(queue.orElseThrow(() -> Call.noSuchQueue(queueName))), this::fail);
     }
 
     private long waitMs(int seconds) {
@@ -143,33 +113,34 @@ final class Receives implements AutoCloseable {
       return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
     }
 
-    /** Answers without messages after a time since the start, unless a pop is under way then. */
-    private void holdFor(long waitMs) {
-      waits.add(
-          _ -> {
-            if (elapsedMs() < Math.max(HOLD_MS_MIN, waitMs)) {
-              return over.get();
-            }
-            call.exchange.execute(
-                () -> {
-                  if (!isPopping && claim()) {
-                    answerNothing();
-                  }
-                });
-            return true;
-          });
+    /**
+     * Runs a step with a future's value; after a time since the start, answers without messages.
+     */
+    private <T> void await(CompletableFuture<T> future, long waitMs, Consumer<T> step) {
+      long leftMs = Math.max(HOLD_MS_MIN, waitMs) - elapsedMs();
+      LongPoll.of(call.exchange, future, TimeUnit.MILLISECONDS.toNanos(leftMs))
+          .then(
+              value -> {
+                if (value == null) {
+                  answerNothing();
+                } else {
+                  step.accept(value);
+                }
+              },
+              this::fail);
     }
 
-    private void begin(SqsQueue queue) {
-      if (over.get()) {
-        return;
-      }
+    private void holdFor(long waitMs) {
+      await(new CompletableFuture<>(), waitMs, _ -> {});
+    }
+
+    private void begin(Optional<SqsQueue> found) {
+      var queue = found.orElseThrow(() -> Call.noSuchQueue(queueName));
       long waitMs =
           waitMs(
               waitSeconds == ABSENT ? Attribute.RECEIVE_WAIT_SECONDS.numberOf(queue) : waitSeconds);
-      var named = call.exchange.header(OwnerForward.LEASE_HEADER);
-      var leaseId = named == null ? null : Uuids.parse(named);
-      if (maintenance.popPaused()) {
+      var leaseId = call.exchange.leaseId();
+      if (pops.arePaused()) {
         holdFor(waitMs);
       } else if (attemptId == null || !queue.isFifo()) {
         pop(queue, waitMs, leaseId);
@@ -177,13 +148,13 @@ final class Receives implements AutoCloseable {
         // The lease id derives from the attempt id, so an attempt needs no state of its own.
         var attempt = queueName + " " + attemptId;
         var attemptLease = UUID.nameUUIDFromBytes(attempt.getBytes(StandardCharsets.UTF_8));
-        call.then(
+        call.exchange.then(
             calls.repeat(queue, attemptLease, leaseSeconds(queue), ATTEMPT_SECONDS),
             repeated -> {
               if (repeated.result().claims().isEmpty()) {
                 pop(queue, waitMs, repeated.leaseIdFree() ? attemptLease : leaseId);
               } else {
-                deliver(repeated.result());
+                deliver(null, repeated.result());
               }
             },
             this::fail);
@@ -198,9 +169,6 @@ final class Receives implements AutoCloseable {
     }
 
     private void pop(SqsQueue queue, long waitMs, UUID leaseId) {
-      if (over.get()) {
-        return;
-      }
       int batch = Math.clamp(call.limit(SqsHeaders.BATCH_MAX), 1, messagesMax);
       long leftMs = Math.max(0, waitMs - elapsedMs());
       var terms =
@@ -210,95 +178,42 @@ final class Receives implements AutoCloseable {
               false,
               Redrive.ofPolicy(queue.name(), queue.sqs()));
       var caller = call.exchange.caller();
-      var started =
-          engine.pop(
+      var pop =
+          pops.start(
+              call.exchange,
               PopRequest.ofMessages(call.tenant, queueName, batch, leftMs, leaseId, caller, terms));
-      ticket = started;
-      isPopping = true;
-      // Takes over the answer's memory on the engine's thread, before the engine releases it.
-      var _ = started.result().thenAccept(result -> share.resize(result.sharedBytes()));
       if (leftMs > 0) {
-        endWait = started::endWait;
-        maintenance.onPopPause(endWait);
-        waits.add(_ -> checkWait(waitMs));
+        pop.endWaitAfter(leftMs + OVERDUE_MS);
       }
-      firstWatch = call.exchange.checkDisconnect(this::gone);
-      call.then(started.result(), this::deliver, this::fail);
+      pop.then(popped -> deliver(pop, popped), this::fail);
     }
 
-    /** Watches a long poll's connection and ends an overdue poll; true once the receive is over. */
-    private synchronized boolean checkWait(long waitMs) {
-      if (!over.get() && longWatch == null) {
-        longWatch = call.exchange.watch(this::gone);
-      }
-      if (!over.get() && elapsedMs() >= waitMs + OVERDUE_MS) {
-        ticket.endWait();
-      }
-      return over.get();
-    }
-
-    /** Takes the right to answer, and ends the watches. */
-    private boolean claim() {
-      if (!over.compareAndSet(false, true)) {
-        return false;
-      }
-      endWatches();
-      return true;
-    }
-
-    private void endWatches() {
-      if (endWait != null) {
-        maintenance.forget(endWait);
-      }
-      if (firstWatch != null) {
-        firstWatch.close();
-      }
-      synchronized (this) {
-        if (longWatch != null) {
-          longWatch.close();
-        }
-      }
-    }
-
-    /** Handles a disconnect. A client that has only half-closed gets an answer without messages. */
-    private void gone() {
-      if (over.compareAndSet(false, true)) {
-        giveBack();
-        call.exchange.execute(
-            () -> {
-              endWatches();
-              answerNothing();
-            });
-      }
-    }
-
-    private void giveBack() {
-      if (ticket != null) {
-        ticket.cancel();
-      }
-      share.close();
-    }
-
-    private void deliver(PopResult popped) {
-      if (!claim()) {
+    /**
+     * Answers with a result. A large one is written on a thread, not by the selector.
+     *
+     * @param pop null for the repeat of an attempt, whose messages are not given back
+     * @param popped null when the client has left
+     */
+    private void deliver(Pop pop, PopResult popped) {
+      if (popped == null) {
+        answerNothing();
         return;
       }
       var region = call.region();
       Executor thread =
-          popped.bytes() > SqsFront.SELECTOR_BODY_BYTES_MAX
+          popped.bytes() > SelectorExchange.BODY_BYTES_MAX
               ? Thread::startVirtualThread
               : Runnable::run;
-      call.then(
+      call.exchange.then(
           CompletableFuture.supplyAsync(() -> write(popped, region), thread),
           written -> {
             call.count(written.messages());
-            if (ticket != null && popped.sharedBytes() > 0) {
-              ticket.copied();
-            }
-            answer(written.result());
+            answer(pop, written.result());
           },
           failure -> {
-            giveBack();
+            if (pop != null) {
+              pop.abandon();
+            }
             call.refuse(failure);
           });
     }
@@ -317,28 +232,26 @@ final class Receives implements AutoCloseable {
     }
 
     private void answerNothing() {
-      answer(call.result());
+      answer(null, call.result());
     }
 
-    private void answer(Result result) {
+    private void answer(Pop pop, Result result) {
       // An HTTP cache must not deliver these messages again.
       call.exchange.answerHeader("Cache-Control", "no-store");
-      call.answer(result, share, this::giveBack);
+      if (pop == null) {
+        call.answer(result);
+      } else {
+        var body = call.finish(result);
+        pop.send(body.array(), body.length());
+      }
     }
 
     private void fail(RuntimeException failure) {
       if (Call.isTemporary(failure) && !call.isRetriedForClient()) {
-        isPopping = false;
         holdFor(0);
-      } else if (claim()) {
-        giveBack();
+      } else {
         call.refuse(failure);
       }
     }
-  }
-
-  @Override
-  public void close() {
-    waits.close();
   }
 }

@@ -17,16 +17,19 @@ import dev.queencell.broker.auth.AccessControl;
 import dev.queencell.broker.auth.AccessControl.Holder;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.http.AccessGate;
 import dev.queencell.broker.http.BodyBudget;
+import dev.queencell.broker.http.Exchange;
 import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.http.Routing;
+import dev.queencell.broker.http.SelectorExchange;
 import dev.queencell.broker.http.Tenancy;
+import dev.queencell.broker.http.ThreadExchange;
 import dev.queencell.broker.share.Payer;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.AsyncRoutes;
 import dev.queencell.http.server.BrowserHeaders;
-import dev.queencell.http.server.HttpServer;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.util.HashMap;
@@ -49,9 +52,6 @@ public record SqsFront(
     Tenancy tenancy,
     BodyBudget bodies,
     Refusals refusals) {
-
-  /** The most bytes that the selector reads or writes for a call; more would stall other calls. */
-  static final long SELECTOR_BODY_BYTES_MAX = 256 * 1024;
 
   /** SDKs can't send a bearer token, but send their session token in this field. */
   private static final String SESSION_TOKEN = "X-Amz-Security-Token";
@@ -97,25 +97,21 @@ public record SqsFront(
         SqsAction.named(request.header(SqsHeaders.ACTION))
             .or(() -> SqsAction.ofTarget(request.header(SqsHeaders.TARGET)))
             .filter(SqsAction::isFrequent);
-    long bytes = request.bodyBytes();
-    boolean fits = action.isPresent() && bytes >= 0 && bytes <= SELECTOR_BODY_BYTES_MAX;
-    var share = fits && admitsCached(request, action.get()) ? bodies.tryTake(request, bytes) : null;
-    if (share == null) {
+    var exchange = new SelectorExchange(request, bodies, refusals);
+    if (action.isEmpty()
+        || !exchange.bodyFits(SqsProtocol.BODY_BYTES_MAX)
+        || !admitsCached(request, action.get())
+        || !exchange.tryReserveBody()) {
       return false;
     }
-    var call = new Call(new SelectorExchange(request, share, refusals), path, engine);
+    var call = new Call(exchange, path, engine);
     call.action = action.get();
-    request.readBody(
-        (int) bytes,
+    exchange.readBody(
         body -> {
-          try {
-            call.tenant = tenancy.of(request);
-            actions.start(call, parameters(call, query, body));
-          } catch (RuntimeException failure) {
-            call.refuse(failure);
-          }
+          call.tenant = tenancy.of(exchange);
+          actions.start(call, parameters(call, body));
         },
-        () -> call.refuse(HttpServer.brokenBody()));
+        call::refuse);
     return true;
   }
 
@@ -140,45 +136,42 @@ public record SqsFront(
           if (SqsProtocol.claims(
               request.getMethod(), request.getRequestURI(), request.getQueryString())) {
             ctx.skipRemainingHandlers();
-            serve(ctx);
+            new ThreadExchange(ctx, bodies).serve(exchange -> beginOnThread(ctx, exchange));
           }
         });
   }
 
-  private void serve(Context ctx) throws InterruptedException {
-    var exchange = new ThreadExchange(ctx);
+  private void beginOnThread(Context ctx, Exchange exchange) {
     var call = new Call(exchange, ctx.req().getRequestURI(), engine);
-    BodyBudget.Body body = null;
     try {
       call.action = actionInHeaders(call);
       refuseForeignPage(ctx);
       // The token is checked before the body is read, though the body may name the action.
       var bearer = bearer(ctx);
       Routing.assign(ctx, route(ctx, call.action));
-      body = bodies.read(ctx);
-      var parameters = parameters(call, ctx.req().getQueryString(), body.bytes());
-      if (call.action == null) {
-        call.action = action(parameters.text("Action"));
-        Routing.assign(ctx, route(ctx, call.action));
-      }
-      admit(bearer, call.action, exchange);
-      call.tenant = tenancy.of(ctx);
-      OwnerForward.alsoSend(ctx, () -> forwardedHeaders(call));
-      if (engine.role() == Engine.Role.STANDBY) {
-        throw new EngineUnavailableException("this broker is a standby", engine.ownerUrl());
-      }
-      Payer.as(
-          call.tenant,
-          () -> {
-            actions.start(call, parameters);
-            return call;
-          });
+      exchange.readBody(body -> start(ctx, call, bearer, parameters(call, body)), call::refuse);
     } catch (RuntimeException failure) {
       call.refuse(failure);
     }
-    try (var _ = body) {
-      exchange.awaitAnswer();
+  }
+
+  private void start(Context ctx, Call call, Holder bearer, Parameters parameters) {
+    if (call.action == null) {
+      call.action = action(parameters.text("Action"));
+      Routing.assign(ctx, route(ctx, call.action));
     }
+    admit(ctx, bearer, call.action);
+    call.tenant = tenancy.of(call.exchange);
+    OwnerForward.alsoSend(ctx, () -> forwardedHeaders(call));
+    if (engine.role() == Engine.Role.STANDBY) {
+      throw new EngineUnavailableException("this broker is a standby", engine.ownerUrl());
+    }
+    Payer.as(
+        call.tenant,
+        () -> {
+          actions.start(call, parameters);
+          return call;
+        });
   }
 
   /** The action that a proxy or the JSON protocol names; null when the parameters name it. */
@@ -204,8 +197,10 @@ public record SqsFront(
         : INVALID_ACTION.because(Texts.quoted(name) + " is no action of SQS.");
   }
 
-  private static Parameters parameters(Call call, String query, byte[] body) {
-    return call.protocol == SqsProtocol.JSON ? JsonReader.read(body) : FormReader.read(query, body);
+  private static Parameters parameters(Call call, byte[] body) {
+    return call.protocol == SqsProtocol.JSON
+        ? JsonReader.read(body)
+        : FormReader.read(call.exchange.query(), body);
   }
 
   /** Refuses cross-site requests: a link on any web page could otherwise delete a queue by GET. */
@@ -244,12 +239,12 @@ public record SqsFront(
     return headers;
   }
 
-  private static void admit(Holder bearer, SqsAction action, ThreadExchange exchange) {
+  private static void admit(Context ctx, Holder bearer, SqsAction action) {
     if (bearer != null) {
       if (!bearer.levels().contains(level(action))) {
         throw ACCESS_DENIED.because("The token's roles don't allow " + action.wireName() + ".");
       }
-      exchange.admitted(bearer.subject());
+      AccessGate.remember(ctx, bearer.subject());
     }
   }
 

@@ -23,8 +23,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * The commands on messages: push, pop, acknowledge, and extend a lease. Each becomes a {@link Work}
- * in the inbox of the writer that serves. Only {@link #extend} and {@link #findStored} block.
- * Thread-safe; {@link Engine} states the outcomes.
+ * in the inbox of the writer that serves. Only {@link #findStored} blocks. Thread-safe; {@link
+ * Engine} states the outcomes.
  */
 public final class MessageCalls {
   private final WriterCalls calls;
@@ -85,16 +85,18 @@ public final class MessageCalls {
     return work;
   }
 
-  /** As {@link Engine#extend}. */
-  public ExtendOutcome extend(UUID tenant, String leaseId, int seconds) {
+  /** As {@link Engine#startExtend}. */
+  public CompletableFuture<ExtendOutcome> extend(UUID tenant, String leaseId, int seconds) {
     UUID id;
     try {
       id = UUID.fromString(leaseId);
     } catch (IllegalArgumentException e) {
-      return new ExtendOutcome(0, null);
+      return CompletableFuture.completedFuture(new ExtendOutcome(0, null));
     }
     int bounded = Math.clamp(seconds, 1, Limits.LEASE_SECONDS_MAX);
-    return calls.onWriter(tenant, writer -> writer.delivery.leases.renew(tenant, id, bounded));
+    return calls.start(
+        tenant,
+        term -> term.ask(tenant, writer -> writer.delivery.leases.renew(tenant, id, bounded)));
   }
 
   /**

@@ -88,11 +88,11 @@ class LongPollTest {
 
   @Test
   void theEngineIsAskedToEndAWaitBeforeTheClientLosesPatience() {
-    assertEquals(29_975, Pops.engineWaitMs(30_000));
-    assertEquals(90, Pops.engineWaitMs(100));
-    assertEquals(0, Pops.engineWaitMs(0));
-    assertEquals(29_990, Pops.deadlineMs(30_000));
-    assertEquals(1000, Pops.deadlineMs(100));
+    assertEquals(29_975, PopQuery.engineWaitMs(30_000));
+    assertEquals(90, PopQuery.engineWaitMs(100));
+    assertEquals(0, PopQuery.engineWaitMs(0));
+    assertEquals(29_990, PopQuery.deadlineMs(30_000));
+    assertEquals(1000, PopQuery.deadlineMs(100));
   }
 
   @Test

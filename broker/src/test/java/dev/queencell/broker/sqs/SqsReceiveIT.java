@@ -15,6 +15,7 @@ import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.FixtureEngine;
 import dev.queencell.broker.GatesFixture;
 import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.http.SelectorExchange;
 import dev.queencell.testsupport.Await;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -70,7 +71,7 @@ class SqsReceiveIT extends SqsCase {
 
   @Test
   void anAnswerTooLargeForTheSelectorIsTheSame() {
-    var body = "x".repeat((int) SqsFront.SELECTOR_BODY_BYTES_MAX + 1);
+    var body = "x".repeat((int) SelectorExchange.BODY_BYTES_MAX + 1);
     var sent = sqs.send(Q, body, "");
     var message = sqs.receive(Q, LONG).getFirst();
     assertEquals(

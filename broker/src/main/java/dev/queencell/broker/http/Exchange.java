@@ -1,0 +1,182 @@
+package dev.queencell.broker.http;
+
+import dev.queencell.broker.json.JsonOut;
+import dev.queencell.broker.share.TenantShares;
+import dev.queencell.broker.share.TenantShares.Share;
+import dev.queencell.broker.store.Caller;
+import dev.queencell.http.selector.ClientWatch;
+import dev.queencell.http.selector.MessageCount;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+
+/**
+ * A request and its one answer, on the selector's thread or on a thread of its own. A route is
+ * written once for both, as steps: {@link #readBody} and {@link #then} name the next step, and one
+ * step answers, by a {@code send} method or by {@link #fail}.
+ *
+ * <p>The exchange holds one share of a budget: that of its body, and then that of a large answer
+ * until the client has taken it. As an executor it is the thread that runs the steps; all other
+ * methods are called on that thread.
+ */
+public abstract sealed class Exchange implements Executor permits SelectorExchange, ThreadExchange {
+  /** Null while the exchange holds none. */
+  Share share;
+
+  private Runnable onEnd;
+
+  /** The value of a header field; null for none. */
+  public abstract String header(String name);
+
+  /** The values of all header fields with a name, in their order. */
+  public abstract List<String> headerValues(String name);
+
+  /** Whether a header field comes more than once. */
+  abstract boolean repeats(String name);
+
+  /** The query string, not decoded; null for none. */
+  public abstract String query();
+
+  /** The subject of the request's token; null without one. */
+  public abstract String subject();
+
+  /** The address of the client; null over a link. */
+  abstract String address();
+
+  /** The caller that a proxy or standby names, else the client's address and token subject. */
+  public final Caller caller() {
+    var origin = header(Caller.HEADER);
+    if (origin == null) {
+      origin = address();
+      if (origin != null && subject() != null) {
+        origin += " " + URLEncoder.encode(subject(), StandardCharsets.UTF_8);
+      }
+    }
+    return new Caller(origin, header("User-Agent"));
+  }
+
+  /** The id that a proxy or standby gives to the lease of a pop; null for none. */
+  public final UUID leaseId() {
+    var named = header(OwnerForward.LEASE_HEADER);
+    return named == null ? null : Uuids.parse(named);
+  }
+
+  /** Whether the request has a thread of its own, so that its steps may block. */
+  public abstract boolean hasThread();
+
+  /** Runs a route's first step. A step that throws fails the request. */
+  public abstract void serve(Consumer<Exchange> route);
+
+  /**
+   * Runs a step with the body, once that has its share of the {@link BodyBudget} and has arrived.
+   *
+   * @param failed gets the refusal of the body, or what the step throws
+   */
+  public abstract void readBody(Consumer<byte[]> step, Consumer<RuntimeException> failed);
+
+  public final void readBody(Consumer<byte[]> step) {
+    readBody(step, this::fail);
+  }
+
+  /** Returns the body's bytes to the budget. The request can't be forwarded to an owner then. */
+  public void releaseBody() {
+    share.resize(0);
+  }
+
+  /**
+   * Runs a step with a future's value, at once if the future is done.
+   *
+   * @param failed gets the future's failure, or what the step throws
+   */
+  public final <T> void then(
+      CompletableFuture<T> future, Consumer<T> step, Consumer<RuntimeException> failed) {
+    if (!future.isDone()) {
+      var _ = future.whenComplete((_, _) -> execute(() -> then(future, step, failed)));
+      return;
+    }
+    try {
+      step.accept(future.join());
+    } catch (CompletionException e) {
+      failed.accept(e.getCause() instanceof RuntimeException cause ? cause : e);
+    } catch (RuntimeException e) {
+      failed.accept(e);
+    }
+  }
+
+  public final <T> void then(CompletableFuture<T> future, Consumer<T> step) {
+    then(future, step, this::fail);
+  }
+
+  /**
+   * Watches for the client's disconnect or half-close, and reports an earlier one at once.
+   *
+   * @param onGone runs on any thread, under the connection's lock
+   */
+  abstract ClientWatch watch(Runnable onGone);
+
+  /** Whether the client has ended its side, although no {@link #watch} may have reported it yet. */
+  public abstract boolean hasClientEnded();
+
+  public abstract void answerHeader(String name, String value);
+
+  /** States the messages that a proxy bills for the answer; null leaves the counting to it. */
+  public void answerCount(MessageCount count) {}
+
+  public final void send(int status, JsonOut json) {
+    send(status, json.buffer(), json.size());
+  }
+
+  /** Answers with JSON, or in the {@code Content-Type} that was set. */
+  public final void send(int status, byte[] body, int length) {
+    send(status, body, length, () -> {});
+  }
+
+  /**
+   * Answers with 200 under another share than the body's.
+   *
+   * @param onFailed is called when the answer could not be written
+   */
+  public final void send(byte[] body, int length, Share answerShare, Runnable onFailed) {
+    if (share != null) {
+      share.close();
+    }
+    share = answerShare;
+    send(200, body, length, onFailed);
+  }
+
+  private void send(int status, byte[] body, int length, Runnable onFailed) {
+    if (share != null) {
+      share.resize(length > TenantShares.SMALL_BYTES ? body.length : 0);
+    }
+    write(status, body, length, onFailed);
+  }
+
+  abstract void write(int status, byte[] body, int length, Runnable onFailed);
+
+  /** Answers 204, without a body. */
+  public abstract void sendNothing();
+
+  /** Answers with the refusal of the native API that stands for a failure, see {@link Refusals}. */
+  public abstract void fail(RuntimeException failure);
+
+  /** Names the one action that runs when the answer has left memory, however the request ends. */
+  public final void onEnd(Runnable action) {
+    onEnd = action;
+  }
+
+  final void end() {
+    if (share != null) {
+      share.close();
+    }
+    var action = onEnd;
+    onEnd = null;
+    if (action != null) {
+      action.run();
+    }
+  }
+}

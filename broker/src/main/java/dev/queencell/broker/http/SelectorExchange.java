@@ -1,0 +1,157 @@
+package dev.queencell.broker.http;
+
+import dev.queencell.broker.share.Shares;
+import dev.queencell.broker.share.TenantShares;
+import dev.queencell.http.selector.AsyncExchange;
+import dev.queencell.http.selector.ClientWatch;
+import dev.queencell.http.selector.MessageCount;
+import dev.queencell.http.server.HttpServer;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/** An {@link Exchange} on the selector's thread, over HTTP or over a proxy's link. */
+public final class SelectorExchange extends Exchange {
+  /** The most bytes that a request parses or writes here; more would stall other connections. */
+  public static final long BODY_BYTES_MAX = 256 * 1024;
+
+  private static final long BUDGET_RETRY_MS = 50;
+
+  private final AsyncExchange request;
+  private final BodyBudget bodies;
+  private final Refusals refusals;
+  private int budgetRetries;
+
+  public SelectorExchange(AsyncExchange request, BodyBudget bodies, Refusals refusals) {
+    this.request = request;
+    this.bodies = bodies;
+    this.refusals = refusals;
+  }
+
+  /** Whether the body's length is announced, and small enough for the selector. */
+  public boolean bodyFits(long routeBytesMax) {
+    long bytes = request.bodyBytes();
+    return bodies.takes(bytes) && bytes <= Math.min(routeBytesMax, BODY_BYTES_MAX);
+  }
+
+  /** Takes the body's share of the budget; false when that would have to wait. */
+  public boolean tryReserveBody() {
+    share = bodies.tryTake(request, request.bodyBytes());
+    return share != null;
+  }
+
+  @Override
+  public boolean hasThread() {
+    return false;
+  }
+
+  @Override
+  public void serve(Consumer<Exchange> route) {
+    try {
+      route.accept(this);
+    } catch (RuntimeException e) {
+      fail(e);
+    }
+  }
+
+  /** A request that has begun can't move to a thread, so it retries until it gets its share. */
+  @Override
+  public void readBody(Consumer<byte[]> step, Consumer<RuntimeException> failed) {
+    if (share != null || tryReserveBody()) {
+      request.readBody(
+          (int) request.bodyBytes(),
+          body -> {
+            try {
+              step.accept(body);
+            } catch (RuntimeException e) {
+              failed.accept(e);
+            }
+          },
+          () -> failed.accept(HttpServer.brokenBody()));
+    } else if (budgetRetries++ < BodyBudget.WAIT_MS_MAX / BUDGET_RETRY_MS) {
+      CompletableFuture.delayedExecutor(BUDGET_RETRY_MS, TimeUnit.MILLISECONDS, this)
+          .execute(() -> readBody(step, failed));
+    } else {
+      failed.accept(BodyBudget.usedUp());
+    }
+  }
+
+  @Override
+  public void execute(Runnable task) {
+    request.execute(task);
+  }
+
+  @Override
+  public String header(String name) {
+    return request.header(name);
+  }
+
+  @Override
+  public List<String> headerValues(String name) {
+    return request.headerValues(name);
+  }
+
+  @Override
+  boolean repeats(String name) {
+    return request.repeats(name);
+  }
+
+  @Override
+  public String query() {
+    return request.query();
+  }
+
+  @Override
+  public String subject() {
+    return request.subject();
+  }
+
+  @Override
+  String address() {
+    return request.peer() == null ? null : request.peer().getHostAddress();
+  }
+
+  @Override
+  ClientWatch watch(Runnable onGone) {
+    return request.watch(onGone);
+  }
+
+  /** The selector tells the watch of a disconnect as soon as it reads one. */
+  @Override
+  public boolean hasClientEnded() {
+    return false;
+  }
+
+  @Override
+  public void answerHeader(String name, String value) {
+    request.answerHeader(name, value);
+  }
+
+  @Override
+  public void answerCount(MessageCount count) {
+    request.answerCount(count);
+  }
+
+  @Override
+  void write(int status, byte[] body, int length, Runnable onFailed) {
+    if (length > TenantShares.SMALL_BYTES) {
+      request.watchAnswer(Shares.STALL_MS_MAX, this::end);
+    } else {
+      end();
+    }
+    request.send(status, body, length, onFailed);
+  }
+
+  @Override
+  public void sendNothing() {
+    end();
+    request.sendNothing();
+  }
+
+  @Override
+  public void fail(RuntimeException failure) {
+    end();
+    refusals.send(request, failure);
+  }
+}

@@ -1,0 +1,106 @@
+package dev.queencell.broker.message;
+
+import dev.queencell.api.plan.PlanHeaders;
+import dev.queencell.api.plan.PlanLimit;
+import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.engine.PopResult;
+import dev.queencell.broker.http.ApiConfig;
+import dev.queencell.broker.http.Exchange;
+import dev.queencell.broker.http.HttpCounters;
+import dev.queencell.broker.http.Query;
+import dev.queencell.broker.json.JsonOut;
+import dev.queencell.broker.message.Pops.Pop;
+import dev.queencell.platform.Json;
+import java.util.UUID;
+
+/** A pop of the native API, from its query to its answer. Thread-safe. */
+public record PopRoute(Pops pops, PayloadCipher cipher, ApiConfig config, HttpCounters counters) {
+
+  /**
+   * Serves a pop.
+   *
+   * @param queue null for a discovery pop
+   * @param partition null for any
+   */
+  void serve(Exchange exchange, UUID tenant, String queue, String partition) {
+    var query =
+        PopQuery.of(exchange, tenant, queue, partition, Query.parse(exchange.query()), config);
+    var request = query.request();
+    if (queue == null && request.namespace() == null && request.task() == null) {
+      refuseDiscovery(exchange);
+    } else if (pops.arePaused()) {
+      answerEmpty(exchange, query, PopResult.Policy.PLAIN);
+    } else if (request.autoAck() && exchange.hasClientEnded()) {
+      exchange.sendNothing();
+    } else {
+      var pop = start(exchange, query);
+      // A held pop would block a thread, or one of the permits of the proxy that names its lease.
+      if (!query.longPoll() && !exchange.hasThread() && request.leaseId() == null) {
+        pop.allowHold();
+      }
+      pop.then(result -> answer(exchange, query, pop, result), exchange::fail);
+    }
+  }
+
+  boolean arePaused() {
+    return pops.arePaused();
+  }
+
+  /** Checks the names from the path, and starts the pop. */
+  Pop start(Exchange exchange, PopQuery query) {
+    query.checkNames();
+    var pop = pops.start(exchange, query.request());
+    if (query.longPoll()) {
+      pop.endWaitAfter(PopQuery.deadlineMs(query.timeoutMs()));
+    }
+    return pop;
+  }
+
+  private void answer(Exchange exchange, PopQuery query, Pop pop, PopResult result) {
+    if (result == null) {
+      exchange.sendNothing();
+    } else if (result.claims().isEmpty()) {
+      answerEmpty(exchange, query, result.policy());
+    } else {
+      send(exchange, pop, write(query, result));
+    }
+  }
+
+  /** Writes the answer for a result that has messages. */
+  JsonOut write(PopQuery query, PopResult result) {
+    var json =
+        PopAnswer.write(
+            result, query.queueShown(), query.request().group(), query.chosen(), cipher);
+    counters.popAnswerBytes.add(json.size());
+    return json;
+  }
+
+  static void send(Exchange exchange, Pop pop, JsonOut json) {
+    exchange.answerCount(json.marked());
+    pop.send(json.buffer(), json.size());
+  }
+
+  /** Answers 204. Only conflating consumers get a body, which tells of a pause or their policy. */
+  private void answerEmpty(Exchange exchange, PopQuery query, PopResult.Policy policy) {
+    byte[] json = null;
+    if (pops.arePaused()) {
+      json = query.request().conflation() ? PopAnswer.paused() : null;
+    } else if (policy.limited()) {
+      exchange.answerHeader(PlanHeaders.LIMITED, PlanLimit.MAX_OPEN_MESSAGES.column());
+    } else if (policy.conflation() || policy.conflict()) {
+      json = PopAnswer.empty(policy, query.queueShown(), query.request().group());
+    }
+    if (json == null) {
+      exchange.sendNothing();
+    } else {
+      exchange.send(200, json, json.length);
+    }
+  }
+
+  private static void refuseDiscovery(Exchange exchange) {
+    var refusal = Json.object().put("success", false).put("error", "namespace or task is required");
+    refusal.putArray("messages");
+    var json = Json.bytes(refusal);
+    exchange.send(400, json, json.length);
+  }
+}
