@@ -67,7 +67,7 @@ FROM used u
 JOIN queen_proxy.clusters c ON c.id = u.cluster_id
 JOIN queen_proxy.plans p ON p.id = c.plan_id
 CROSS JOIN LATERAL (
-  SELECT CASE WHEN (c.limit_overrides -> u.quota)::text ~ '^(null|[0-9]{1,19}(\.0+)?)$'
+  SELECT CASE WHEN (c.limit_overrides -> u.quota)::text ~ '^(null|[0-9]{1,19}(\.0+){0,1})$'
               THEN (c.limit_overrides ->> u.quota)::float8
               WHEN u.quota = 'max_retained_bytes' THEN p.max_retained_bytes
               ELSE p.monthly_msgs_quota END AS cap
