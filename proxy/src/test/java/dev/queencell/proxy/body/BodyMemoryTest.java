@@ -7,11 +7,15 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.platform.HttpProblem;
+import dev.queencell.testsupport.Await;
 import java.io.ByteArrayInputStream;
 import java.io.PipedInputStream;
 import java.io.PipedOutputStream;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
 class BodyMemoryTest {
@@ -128,6 +132,32 @@ class BodyMemoryTest {
       assertArrayEquals(body, waiting.get());
     }
     assertEquals(BYTES, memory.freeBytes());
+  }
+
+  @Test
+  void aTenantThatCameDuringAnothersUncountedBodyGoesOnNext() throws Exception {
+    var first = memory.share("a");
+    memory.reserve(first, 2 * BYTES);
+    var order = new CopyOnWriteArrayList<String>();
+    var threads = new ArrayList<Thread>();
+    for (var tenant : List.of("a", "b")) {
+      Runnable upload =
+          () -> {
+            try (var share = memory.share(tenant)) {
+              memory.reserve(share, 2 * BYTES);
+              order.add(tenant);
+            }
+          };
+      var thread = Thread.ofPlatform().daemon().start(upload);
+      Await.until("the body waits", () -> thread.getState() == Thread.State.TIMED_WAITING);
+      threads.add(thread);
+    }
+
+    first.close();
+    for (var thread : threads) {
+      thread.join();
+    }
+    assertEquals(List.of("b", "a"), order);
   }
 
   @Test
