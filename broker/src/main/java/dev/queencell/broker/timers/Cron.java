@@ -93,7 +93,8 @@ record Cron(
   private static com.cronutils.model.Cron parsed(String expression) {
     try {
       // The library reads SUN as 7, which can't begin a range.
-      return PARSER.parse(expression.toUpperCase(Locale.ROOT).replace("SUN-", "0-"));
+      var upper = expression.toUpperCase(Locale.ROOT);
+      return PARSER.parse(upper.replace("SUN-SUN", "0-0").replace("SUN-", "0-"));
     } catch (IllegalArgumentException e) {
       var cause = e.getCause() == null ? e : e.getCause();
       throw new IllegalArgumentException("is no cron expression: " + cause.getMessage(), e);

@@ -30,6 +30,7 @@ class CronTest {
           steps, ranges and lists | 10-50/20,5 9 * * * | UTC | 2030-01-01T09:09:59Z | 01-01T09:10Z 01-01T09:30Z 01-01T09:50Z
           names in any case | 0 0 * feb Sun-Tue | UTC | 2030-01-01T00:00Z | 02-03T00:00Z 02-04T00:00Z 02-05T00:00Z
           a range may end on Sunday | 0 0 * * FRI-SUN | UTC | 2030-01-01T00:00Z | 01-04T00:00Z 01-05T00:00Z 01-06T00:00Z
+          or be Sunday alone | 0 0 * * SUN-SUN | UTC | 2030-01-01T00:00Z | 01-06T00:00Z 01-13T00:00Z 01-20T00:00Z
           seven is Sunday | 0 0 * * 7 | UTC | 2030-01-01T00:00Z | 01-06T00:00Z 01-13T00:00Z 01-20T00:00Z
           restricted day fields mean either | 0 0 13 * 5 | UTC | 2030-01-05T00:00Z | 01-11T00:00Z 01-13T00:00Z 01-18T00:00Z
           a day field with a star needs both | 0 0 */2 * 5 | UTC | 2030-01-01T00:00Z | 01-11T00:00Z 01-25T00:00Z 02-01T00:00Z
