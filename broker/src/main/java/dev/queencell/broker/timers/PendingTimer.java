@@ -99,7 +99,9 @@ record PendingTimer(
    * @param runs those of a schedule that are due; null for another timer
    */
   PushItem message(String queue, Slice payload, Schedule.Due runs, PayloadCipher cipher) {
-    var opened = headers == null ? null : cipher.opened(Slice.utf8(headers));
+    var stored = headers == null ? null : Slice.utf8(headers);
+    // A tenant's own headers may look like an envelope, around bytes that are no headers.
+    var opened = sealed ? cipher.opened(stored) : stored;
     return new PushItem(
         queue,
         partition,

@@ -6,9 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.entries.Refusal;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.timers.SimulatedSchedules.Run;
 import dev.queencell.broker.writer.QueueCalls;
 import dev.queencell.broker.writer.Simulation;
@@ -243,5 +245,18 @@ class SchedulesTest {
     var key = new EntryKey(cell.tenant(), EntryKey.Kind.TIMER, "q", "k");
     var entry = new Entry(key, 1, 1, 1, 5, 0, attributes, null);
     assertEquals(attributes, PendingTimer.of(entry).attributes());
+  }
+
+  @Test
+  void headersThatLookLikeAnEnvelopeStayAsTheyWereSent() {
+    var cipher = PayloadCipher.of(List.of("ab".repeat(32)), List.of());
+    var hidden = Slice.utf8("{\"queen-headers-dropped\":\"no number\"}");
+    var envelope = Slice.of(cipher.seal(hidden.array(), 0, hidden.length())).text();
+    cell.set("s", MINUTELY + ",'headers':" + envelope);
+
+    var due = DueTimer.of(cell.stored().getFirst(), 0, cipher);
+    assertEquals(
+        "{\"queen-scheduled-at\":\"2030-01-01T00:01:00Z\"," + envelope.substring(1),
+        due.message().headers().text());
   }
 }
