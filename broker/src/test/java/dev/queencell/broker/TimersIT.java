@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -107,6 +108,27 @@ class TimersIT {
     assertEquals(
         Stream.concat(Stream.of("first", "first", "255"), texts.stream().limit(255)).toList(),
         WireClient.texts(take(258)));
+  }
+
+  @Test
+  void aTimerThatCantBeReadHoldsUpNoOtherTenant() {
+    // A hash code of 0 puts this tenant first among those that are due together.
+    var broken = new DocumentedClient(cell.api, client.openApi(), client.broker(), new UUID(1, 1));
+    var update =
+        "WITH u AS (UPDATE queen.entries SET attributes = %s WHERE tenant = '%s' RETURNING 1)"
+            + " SELECT count(*) FROM u";
+    client.post("system/kv-timers", "{'timersFire':false}");
+    broken.post("timers", "[" + schedule("t", -1_000, "theirs") + "]");
+    assertEquals(1, DATABASE.number(update.formatted("'x' || attributes", broken.tenant())));
+    timers(schedule("t", 0, "mine"));
+    cell.reload();
+    client.post("system/kv-timers", "{'timersFire':true}");
+    try {
+      assertEquals(List.of("mine"), WireClient.texts(take(1)));
+    } finally {
+      DATABASE.number(update.formatted("substr(attributes, 2)", broken.tenant()));
+    }
+    Await.until("the mended timer has fired", () -> cell.rows(broken, "true") == 0);
   }
 
   @Test

@@ -122,10 +122,8 @@ public final class DueEntries implements AutoCloseable {
       tenants.forEach(overdue::remove);
       found.forEach(next -> reschedule(term, next, resting.contains(next.tenant), eachNanos));
       return;
-    } catch (EngineUnavailableException e) {
-      LOG.debug("due entries of the kind {} wait: {}", kind.word(), e.getMessage());
     } catch (RuntimeException e) {
-      LOG.warn("due entries of the kind {} are held up", kind.word(), e);
+      logFailure(e);
     }
     for (var tenant : tenants) {
       overdue.putIfAbsent(tenant, term.nowMicros());
@@ -161,19 +159,32 @@ public final class DueEntries implements AutoCloseable {
     var started = new HashMap<UUID, CompletableFuture<Boolean>>();
     due.stream()
         .collect(Collectors.groupingBy(entry -> entry.key().tenant()))
-        .forEach(
-            (tenant, own) ->
-                started.put(tenant, TransactionCalls.start(term, tenant, riderOf.apply(own))));
+        .forEach((tenant, own) -> started.put(tenant, start(term, tenant, own)));
     var failed = new HashSet<UUID>();
     started.forEach(
         (tenant, done) -> {
           try {
             WriterCalls.joined(done);
-          } catch (EngineUnavailableException e) {
+          } catch (RuntimeException e) {
+            logFailure(e);
             failed.add(tenant);
           }
         });
     return failed;
+  }
+
+  /** An entry that can't be read fails its tenant's future, and no other tenant of the step. */
+  private CompletableFuture<Boolean> start(Term term, UUID tenant, List<Entry> due) {
+    return CompletableFuture.completedFuture(due)
+        .thenCompose(entries -> TransactionCalls.start(term, tenant, riderOf.apply(entries)));
+  }
+
+  private void logFailure(RuntimeException failure) {
+    if (failure instanceof EngineUnavailableException) {
+      LOG.debug("due entries of the kind {} wait: {}", kind.word(), failure.getMessage());
+    } else {
+      LOG.warn("due entries of the kind {} are held up", kind.word(), failure);
+    }
   }
 
   /** For how long the oldest due entry has waited; 0 when none is due. */
