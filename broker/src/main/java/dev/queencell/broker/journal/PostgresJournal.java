@@ -63,35 +63,17 @@ final class PostgresJournal implements Journal {
 
   /** Opens the session of the writer in the given epoch. */
   static Journal open(Database database, long epoch, CommitWatch watch) throws SQLException {
-    return open(
-        FencedSession.enter(database, "journal", epoch),
-        SESSION_SETTINGS,
-        SQL,
-        watch,
-        database.disk());
+    var session = FencedSession.enter(database, "journal", epoch);
+    return new PostgresJournal(
+        Database.withSettings(session, SESSION_SETTINGS), SQL, watch, database.disk());
   }
 
   /** Opens a session that can write only temporary copies of the tables, which end with it. */
   static Journal openScratch(Database database) throws SQLException {
     var setUp = SQL.named("scratch_tables") + ";" + SESSION_SETTINGS;
-    return open(
-        database.open("warm-up"),
-        setUp,
-        SQL.moved("queen", "pg_temp"),
-        CommitWatch.NONE,
-        database.disk());
-  }
-
-  private static Journal open(
-      Connection connection, String setUp, Statements statements, CommitWatch watch, Disk disk)
-      throws SQLException {
-    try (var statement = connection.createStatement()) {
-      statement.execute(setUp);
-      return new PostgresJournal(connection, statements, watch, disk);
-    } catch (SQLException e) {
-      connection.close();
-      throw e;
-    }
+    var session = Database.withSettings(database.open("warm-up"), setUp);
+    return new PostgresJournal(
+        session, SQL.moved("queen", "pg_temp"), CommitWatch.NONE, database.disk());
   }
 
   @Override
@@ -218,10 +200,6 @@ final class PostgresJournal implements Journal {
 
   @Override
   public void close() {
-    try {
-      connection.abort(Runnable::run);
-    } catch (SQLException e) {
-      // The session is gone, which is what was wanted.
-    }
+    Database.abort(connection);
   }
 }

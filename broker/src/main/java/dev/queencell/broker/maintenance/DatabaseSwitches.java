@@ -1,9 +1,8 @@
 package dev.queencell.broker.maintenance;
 
 import dev.queencell.broker.store.Database;
+import dev.queencell.broker.store.KeptSession;
 import dev.queencell.platform.sql.Statements;
-import dev.queencell.platform.sql.Tx;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.EnumSet;
 import java.util.Set;
@@ -14,46 +13,27 @@ public final class DatabaseSwitches implements Switches {
 
   private static final int TIMEOUT_SECONDS = 5;
 
-  private final Database database;
-  private Connection session;
+  private final KeptSession session;
 
   public DatabaseSwitches(Database database) {
-    this.database = database;
+    session = new KeptSession(database.primary(), "maintenance", TIMEOUT_SECONDS, SQL);
   }
 
   @Override
   public Set<Kind> read() throws SQLException {
-    try {
-      var enabled = new Tx(session(), SQL).list("read_switches", row -> row.getString(1));
-      var paused = EnumSet.allOf(Kind.class);
-      paused.removeIf(kind -> !enabled.contains(kind.rowName()));
-      return paused;
-    } catch (SQLException e) {
-      close();
-      throw e;
-    }
+    var enabled = session.call(tx -> tx.list("read_switches", row -> row.getString(1)));
+    var paused = EnumSet.allOf(Kind.class);
+    paused.removeIf(kind -> !enabled.contains(kind.rowName()));
+    return paused;
   }
 
   @Override
   public void write(Kind kind, boolean enabled) throws SQLException {
-    try {
-      new Tx(session(), SQL).change("write_switch", enabled, kind.rowName());
-    } catch (SQLException e) {
-      close();
-      throw e;
-    }
-  }
-
-  private Connection session() throws SQLException {
-    if (session == null) {
-      session = database.open("maintenance", TIMEOUT_SECONDS);
-    }
-    return session;
+    session.call(tx -> tx.change("write_switch", enabled, kind.rowName()));
   }
 
   @Override
   public void close() {
-    Database.close(session);
-    session = null;
+    session.close();
   }
 }

@@ -8,8 +8,10 @@ import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.RetentionCalls;
 import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.broker.writer.Term;
+import dev.queencell.platform.Interrupts;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -238,15 +240,9 @@ public final class Retention implements Runnable {
     boolean take() throws SQLException;
   }
 
-  /** Cuts the statement under way; the term is over, or never began. */
+  /** Cuts the statement under way, and waits for the thread. The term is over, or never began. */
   public void close() {
-    try {
-      connection.abort(Runnable::run);
-      thread.join(JOIN_MS);
-    } catch (SQLException e) {
-      // The session is gone, which is what was wanted.
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    Database.abort(connection);
+    Interrupts.await(() -> thread.isAlive() && thread.join(Duration.ofMillis(JOIN_MS)));
   }
 }

@@ -151,7 +151,16 @@ public final class Database {
         session.close();
       }
     } catch (SQLException e) {
-      // It is gone, which is what was wanted.
+      // The session is lost already.
+    }
+  }
+
+  /** Cuts a session, so that a statement under way on another thread fails at once. */
+  public static void abort(Connection session) {
+    try {
+      session.abort(Runnable::run);
+    } catch (SQLException e) {
+      // The session is lost already.
     }
   }
 }

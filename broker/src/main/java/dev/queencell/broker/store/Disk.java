@@ -1,6 +1,7 @@
 package dev.queencell.broker.store;
 
 import dev.queencell.platform.sql.Primary;
+import dev.queencell.platform.sql.Statements;
 import java.sql.SQLException;
 import java.util.Set;
 import java.util.UUID;
@@ -14,6 +15,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Disk implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Disk.class);
+  private static final Statements SQL = Statements.beside(Disk.class);
   private static final String DISK_FULL = "53100";
   private static final String INSUFFICIENT_PRIVILEGE = "42501";
 
@@ -27,7 +29,7 @@ public final class Disk implements AutoCloseable {
   /** Requests that were refused for the disk. */
   public final LongAdder refusals = new LongAdder();
 
-  private final DiskSession session;
+  private final KeptSession session;
   private volatile Level level = Level.UNKNOWN;
   private volatile boolean exhausted;
 
@@ -49,8 +51,9 @@ public final class Disk implements AutoCloseable {
   }
 
   Disk(Primary primary) {
-    this.reserve = new Reserve(new DiskSession(primary, "reserve"));
-    this.session = new DiskSession(primary, "disk");
+    this.reserve =
+        new Reserve(new KeptSession(primary, "reserve", Database.SOCKET_TIMEOUT_SECONDS, SQL));
+    this.session = new KeptSession(primary, "disk", Database.SOCKET_TIMEOUT_SECONDS, SQL);
   }
 
   public Level level() {

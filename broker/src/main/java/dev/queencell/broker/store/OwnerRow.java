@@ -7,12 +7,8 @@ import java.sql.SQLException;
 import java.util.Optional;
 import java.util.UUID;
 
-/**
- * The one row that says who owns the database, until when, and where it serves.
- *
- * @param live its deadline has not passed, by PostgreSQL's clock
- */
-public record OwnerRow(long epoch, UUID holder, String url, boolean live) {
+/** The one row that says in which epoch the database is owned, and where its owner serves. */
+public record OwnerRow(long epoch, String url) {
   private static final Statements SQL = Statements.beside(OwnerRow.class);
 
   public static OwnerRow read(Connection connection) throws SQLException {

@@ -38,12 +38,6 @@ public final class ReadSessions implements AutoCloseable {
   private final Deque<Connection> idle = new ArrayDeque<>();
   private boolean closed;
 
-  /** A read on a session. */
-  @FunctionalInterface
-  public interface Reading<T> {
-    T read(Connection session) throws SQLException;
-  }
-
   public ReadSessions(Database database, Shares shares) {
     this.database = database;
     this.shares = shares;
@@ -59,7 +53,7 @@ public final class ReadSessions implements AutoCloseable {
    *
    * @throws HttpProblem 429 when no turn comes in time
    */
-  public <T> T read(Reading<T> reading) throws SQLException {
+  public <T> T read(SqlFunction<Connection, T> reading) throws SQLException {
     var turn = shares.sessions.take(Payer.tenant(), TURN_MS_MAX);
     try {
       return readAtOnce(reading);
@@ -69,7 +63,7 @@ public final class ReadSessions implements AutoCloseable {
   }
 
   /** Reads without a turn, on one more session if need be; for the broker's own few threads. */
-  public <T> T readAtOnce(Reading<T> reading) throws SQLException {
+  public <T> T readAtOnce(SqlFunction<Connection, T> reading) throws SQLException {
     busy.incrementAndGet();
     try {
       var kept = kept();
@@ -90,10 +84,10 @@ public final class ReadSessions implements AutoCloseable {
     }
   }
 
-  private <T> T read(Connection session, Reading<T> reading) throws SQLException {
+  private <T> T read(Connection session, SqlFunction<Connection, T> reading) throws SQLException {
     boolean sound = false;
     try {
-      var found = reading.read(session);
+      var found = reading.apply(session);
       sound = true;
       return found;
     } catch (SQLException e) {

@@ -14,10 +14,10 @@ public final class Reserve {
   private static final int PAGE_BYTES = 8192;
   private static final int FREEZE_AGE = 10_000_000;
 
-  private final DiskSession session;
+  private final KeptSession session;
   private volatile boolean held;
 
-  Reserve(DiskSession session) {
+  Reserve(KeptSession session) {
     this.session = session;
   }
 

@@ -14,13 +14,13 @@ import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Database;
-import dev.queencell.broker.store.NamedReading;
 import dev.queencell.broker.store.ReadSessions;
 import dev.queencell.broker.store.SegmentReader;
-import dev.queencell.broker.store.SegmentReading;
+import dev.queencell.broker.store.SqlFunction;
 import dev.queencell.platform.process.BudgetUse;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
 import java.util.UUID;
@@ -57,7 +57,7 @@ public final class WriterCalls {
    * Reads on the request's thread, beside the writer. A database that is away makes the engine
    * unavailable; a read that fails otherwise is a fault.
    */
-  public <T> T read(ReadSessions.Reading<T> reading) {
+  public <T> T read(SqlFunction<Connection, T> reading) {
     try {
       return reads.read(reading);
     } catch (SQLException e) {
@@ -66,14 +66,14 @@ public final class WriterCalls {
   }
 
   /** Reads segments on the request's thread; throws like {@link #read}. */
-  public <T> T readSegments(SegmentReading<T> reading) {
-    return read(session -> reading.read(new SegmentReader(session)));
+  public <T> T readSegments(SqlFunction<SegmentReader, T> reading) {
+    return read(session -> reading.apply(new SegmentReader(session)));
   }
 
   /** Reads without waiting behind tenants' reads; for the threads of due timers and keys. */
-  public <T> T readAtOnce(Statements statements, NamedReading<T> query) {
+  public <T> T readAtOnce(Statements statements, SqlFunction<Tx, T> query) {
     try {
-      return reads.readAtOnce(session -> query.read(new Tx(session, statements)));
+      return reads.readAtOnce(session -> query.apply(new Tx(session, statements)));
     } catch (SQLException e) {
       throw failure(e);
     }
@@ -101,9 +101,9 @@ public final class WriterCalls {
   }
 
   /** Reads by the statements of a subject, once this broker owns the database. */
-  public <T> T read(Statements statements, NamedReading<T> query) {
+  public <T> T read(Statements statements, SqlFunction<Tx, T> query) {
     term();
-    return read(session -> query.read(new Tx(session, statements)));
+    return read(session -> query.apply(new Tx(session, statements)));
   }
 
   /** Runs a statement in the shared commit, on rows that the writer does not keep in memory. */

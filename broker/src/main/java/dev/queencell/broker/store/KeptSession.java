@@ -1,0 +1,41 @@
+package dev.queencell.broker.store;
+
+import dev.queencell.platform.sql.Primary;
+import dev.queencell.platform.sql.Statements;
+import dev.queencell.platform.sql.Tx;
+import java.sql.Connection;
+import java.sql.SQLException;
+
+/** A session for one duty, which is opened when needed and closed after a failure. Thread-safe. */
+public final class KeptSession {
+  private final Primary primary;
+  private final String duty;
+  private final int timeoutSeconds;
+  private final Statements statements;
+  private Connection session;
+
+  public KeptSession(Primary primary, String duty, int timeoutSeconds, Statements statements) {
+    this.primary = primary;
+    this.duty = duty;
+    this.timeoutSeconds = timeoutSeconds;
+    this.statements = statements;
+  }
+
+  public synchronized <T> T call(SqlFunction<Tx, T> call) throws SQLException {
+    try {
+      if (session == null) {
+        session = primary.open(duty, timeoutSeconds);
+      }
+      return call.apply(new Tx(session, statements));
+    } catch (SQLException e) {
+      close();
+      throw e;
+    }
+  }
+
+  /** Ends the session; a later call opens another. */
+  public synchronized void close() {
+    Database.close(session);
+    session = null;
+  }
+}
