@@ -1,8 +1,7 @@
 package dev.queencell.broker;
 
 import dev.queencell.broker.crypto.PayloadCipher;
-import dev.queencell.broker.store.Frames;
-import dev.queencell.broker.store.SegmentCodec;
+import dev.queencell.broker.store.StoredPayloads;
 import dev.queencell.platform.Settings;
 import dev.queencell.platform.process.LogBound;
 import dev.queencell.platform.sql.Primary;
@@ -20,7 +19,6 @@ import java.util.Locale;
  */
 public final class RestoreCheck {
   private static final Statements SQL = Statements.beside(RestoreCheck.class);
-  private static final int FETCH_ROWS = 16;
 
   /** Where an envelope is taken for the broker's. Clients may push envelopes of their own. */
   enum Sealed {
@@ -53,8 +51,7 @@ public final class RestoreCheck {
 
   private static String check(Connection session, PayloadCipher cipher, Sealed sealed)
       throws SQLException {
-    // Rows are fetched in pieces only inside a transaction.
-    session.setAutoCommit(false);
+
     var tx = new Tx(session, SQL);
     if (!tx.holds("restore/has_table", "queen.flyway_schema_history")
         || !tx.holds("restore/has_rows")) {
@@ -79,34 +76,16 @@ public final class RestoreCheck {
             tx.number("restore/letter_count"));
   }
 
-  /** The query gives a place in words, a segment's codec or null, and the stored bytes. */
+  /** The query names the place of each payload in words. */
   private static void requireKeys(Connection session, PayloadCipher cipher, String query)
       throws SQLException {
-    try (var statement = session.createStatement()) {
-      statement.setFetchSize(FETCH_ROWS);
-      var rows = statement.executeQuery(query);
-      while (rows.next()) {
-        var bytes = rows.getBytes("bytes");
-        boolean lacksKey =
-            rows.getObject("codec") == null
-                ? cipher.lacksKeyOf(bytes, 0, bytes.length)
-                : lacksKey(cipher, SegmentCodec.unpack(rows.getShort("codec"), bytes));
-        if (lacksKey) {
-          throw new IllegalStateException(
-              ("%s has sealed payloads that no encryption key opens; name their key in the new home's"
-                      + " conf/broker.local.env, or accept their loss with --without-key")
-                  .formatted(rows.getString("place")));
-        }
-      }
+    var place =
+        StoredPayloads.first(session, query, cipher::lacksKeyOf, row -> row.getString("place"));
+    if (place.isPresent()) {
+      throw new IllegalStateException(
+          place.get()
+              + " has sealed payloads that no encryption key opens; name their key in the new home's"
+              + " conf/broker.local.env, or accept their loss with --without-key");
     }
-  }
-
-  private static boolean lacksKey(PayloadCipher cipher, byte[] frames) {
-    for (var frame = new Frames.Reader(frames); frame.next(); ) {
-      if (cipher.lacksKeyOf(frames, frame.payloadOffset(), frame.payloadLength())) {
-        return true;
-      }
-    }
-    return false;
   }
 }

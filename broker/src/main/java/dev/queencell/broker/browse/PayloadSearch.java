@@ -96,8 +96,7 @@ final class PayloadSearch {
   }
 
   private boolean isIn(Slice stored) {
-    var opened = cipher.open(stored.array(), stored.offset(), stored.length());
-    var json = (opened == null ? stored : Slice.of(opened)).text();
+    var json = cipher.opened(stored).text();
     return json.contains(text) || (json.indexOf('\\') >= 0 && isInAString(json));
   }
 

@@ -155,8 +155,13 @@ public final class PayloadCipher {
   }
 
   /** Whether this is an envelope as {@link #seal} writes it, and no key of ours opens it. */
-  public boolean lacksKeyOf(byte[] array, int offset, int length) {
-    return canonical(array, offset, length) != null && open(array, offset, length) == null;
+  public boolean lacksKeyOf(Slice stored) {
+    return canonical(stored.array(), stored.offset(), stored.length()) != null && !opens(stored);
+  }
+
+  /** Whether this is an envelope that a key of ours opens. */
+  public boolean opens(Slice stored) {
+    return open(stored.array(), stored.offset(), stored.length()) != null;
   }
 
   private record Parts(byte[] body, byte[] iv, byte[] tag) {}

@@ -86,25 +86,23 @@ public record DeadLetterRoutes(
   }
 
   private Document row(DeadLetter letter) {
-    var payload = letter.payload();
-    var row =
-        Document.of("id", letter.id())
-            .put("transactionId", letter.transactionId())
-            .put("partitionId", letter.partitionId().toUuid())
-            .put("queue", letter.queue())
-            .put("partition", letter.partition())
-            .put("consumerGroup", letter.group())
-            .put("errorMessage", letter.error())
-            .put("signature", letter.signature())
-            .put("retryCount", letter.retryCount())
-            .put("data", payload);
-    var opened = cipher.open(payload.array(), payload.offset(), payload.length());
-    if (opened != null) {
-      row.put("data", Slice.of(opened)).put("isEncrypted", true);
-    }
-    row.putUnlessNull("headers", cipher.opened(letter.headers()));
+    var payload = cipher.opened(letter.payload());
     var failedAt = Times.instant(letter.failedAtMicros());
-    return row.put("producerSub", null).put("createdAt", failedAt).put("failedAt", failedAt);
+    return Document.of("id", letter.id())
+        .put("transactionId", letter.transactionId())
+        .put("partitionId", letter.partitionId().toUuid())
+        .put("queue", letter.queue())
+        .put("partition", letter.partition())
+        .put("consumerGroup", letter.group())
+        .put("errorMessage", letter.error())
+        .put("signature", letter.signature())
+        .put("retryCount", letter.retryCount())
+        .put("data", payload)
+        .putUnlessNull("isEncrypted", payload.equals(letter.payload()) ? null : true)
+        .putUnlessNull("headers", cipher.opened(letter.headers()))
+        .put("producerSub", null)
+        .put("createdAt", failedAt)
+        .put("failedAt", failedAt);
   }
 
   private Document purge(UUID tenant, Query query) {

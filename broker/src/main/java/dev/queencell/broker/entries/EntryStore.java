@@ -116,8 +116,7 @@ public final class EntryStore {
 
   /** An entry's JSON value as its client sent it, to be put into an answer. */
   public RawValue value(Entry entry) {
-    var plain = cipher.open(entry.value(), 0, entry.value().length);
-    return new RawValue(Slice.of(plain == null ? entry.value() : plain).text());
+    return new RawValue(cipher.opened(Slice.of(entry.value())).text());
   }
 
   /** Reads the beginning of a range. */

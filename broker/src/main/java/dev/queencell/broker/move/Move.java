@@ -4,8 +4,7 @@ import static dev.queencell.broker.move.TenantTable.SQL;
 import static dev.queencell.broker.move.TenantTable.refusal;
 
 import dev.queencell.broker.crypto.PayloadCipher;
-import dev.queencell.broker.store.Frames;
-import dev.queencell.broker.store.SegmentCodec;
+import dev.queencell.broker.store.StoredPayloads;
 import dev.queencell.broker.writer.MoveCalls;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.platform.sql.Commits;
@@ -40,8 +39,6 @@ final class Move implements AutoCloseable {
 
   /** One statement copies a whole table, in the longest time that a move may take. */
   private static final int STATEMENT_MS_MAX = 3_600_000;
-
-  private static final int FETCH_ROWS = 16;
 
   private record Last(long move, String state) {}
 
@@ -96,30 +93,8 @@ final class Move implements AutoCloseable {
    */
   private boolean hasSealed(PayloadCipher keys) throws SQLException {
     allowTime();
-    // Rows are fetched in pieces only inside a transaction.
-    session.setAutoCommit(false);
-    try (var statement = session.createStatement()) {
-      statement.setFetchSize(FETCH_ROWS);
-      var rows = statement.executeQuery(SQL.named("keys/stored"));
-      while (rows.next()) {
-        var bytes = rows.getBytes("bytes");
-        if (rows.getObject("codec") == null
-            ? keys.open(bytes, 0, bytes.length) != null
-            : opensAny(keys, SegmentCodec.unpack(rows.getShort("codec"), bytes))) {
-          return true;
-        }
-      }
-      return false;
-    }
-  }
-
-  private static boolean opensAny(PayloadCipher keys, byte[] frames) {
-    for (var frame = new Frames.Reader(frames); frame.next(); ) {
-      if (keys.open(frames, frame.payloadOffset(), frame.payloadLength()) != null) {
-        return true;
-      }
-    }
-    return false;
+    return StoredPayloads.first(session, SQL.named("keys/stored"), keys::opens, _ -> true)
+        .isPresent();
   }
 
   void expect() throws SQLException {
