@@ -158,7 +158,7 @@ public final class BrokerApi implements AutoCloseable {
     var server = HttpServer.start(listener, config.stopTimeoutMs(), all, threadless);
     new ShareMeters(meters, calls).register(bodies, server);
     Routing.requireRows(server.routes());
-    replays.start();
+
     return new BrokerApi(
         server,
         pops::close,

@@ -4,6 +4,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,6 +46,25 @@ public final class Housekeeping implements AutoCloseable {
         executor.execute(round);
       }
     };
+  }
+
+  /**
+   * Rounds that begin {@code busyMs} apart while they return true, and else pause for {@code
+   * idleMs}. The returned call ends such a pause, and never waits.
+   */
+  public Runnable whileBusy(String what, long busyMs, long idleMs, BooleanSupplier work) {
+    Runnable rounds =
+        () -> {
+          long nextNanos = System.nanoTime();
+          while (Interrupts.sleep(Math.max(0, nextNanos - System.nanoTime()) / 1_000_000)) {
+            nextNanos = System.nanoTime() + busyMs * 1_000_000;
+            if (executor.isShutdown() || !work.getAsBoolean()) {
+              return;
+            }
+          }
+        };
+    every(what, 0, idleMs, rounds);
+    return onDemand(what, rounds);
   }
 
   /** Gives a running round some time to end, then interrupts the round. */

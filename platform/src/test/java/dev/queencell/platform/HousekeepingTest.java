@@ -1,9 +1,12 @@
 package dev.queencell.platform;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class HousekeepingTest {
@@ -19,6 +22,23 @@ class HousekeepingTest {
         };
     try (var _ = new Housekeeping("test").every("count", 0, 1, work)) {
       assertTrue(rounds.await(60, TimeUnit.SECONDS));
+    }
+  }
+
+  @Test
+  void busyRoundsFollowEachOtherAndACallEndsTheIdlePause() throws InterruptedException {
+    var rounds = new LinkedBlockingQueue<Integer>();
+    var count = new AtomicInteger();
+    try (var thread = new Housekeeping("test")) {
+      var wake =
+          thread.whileBusy(
+              "count", 1, 3_600_000, () -> rounds.add(count.incrementAndGet()) && count.get() < 3);
+      for (int round = 1; round <= 4; round++) {
+        if (round == 4) {
+          wake.run();
+        }
+        assertEquals(round, rounds.poll(30, TimeUnit.SECONDS));
+      }
     }
   }
 }

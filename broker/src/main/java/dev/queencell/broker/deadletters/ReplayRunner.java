@@ -1,19 +1,18 @@
 package dev.queencell.broker.deadletters;
 
 import dev.queencell.broker.engine.DeadLetterCommands;
-import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.store.ReplayJob;
 import dev.queencell.broker.writer.DeadLetterCalls;
 import dev.queencell.broker.writer.MoveCalls;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.platform.Housekeeping;
 import dev.queencell.platform.share.Pace;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,8 +23,11 @@ import org.slf4j.LoggerFactory;
  */
 public final class ReplayRunner implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ReplayRunner.class);
-  private static final long ROUND_NANOS = 100_000_000L;
-  private static final long IDLE_NANOS = 1_000_000_000L;
+  private static final long ROUND_MS = 100;
+  private static final long IDLE_MS = 1_000;
+
+  /** How long a blocked job backs off. */
+  private static final long BACK_OFF_NANOS = 1_000_000_000L;
 
   /** Letters in one commit. */
   private static final int STEP_LETTERS_MAX = 1_000;
@@ -39,8 +41,8 @@ public final class ReplayRunner implements AutoCloseable {
   private final Maintenance maintenance;
   private final Map<UUID, Run> runs = new ConcurrentHashMap<>();
   private final AtomicBoolean started = new AtomicBoolean();
-  private final Thread thread = Thread.ofVirtual().name("dead-letter-replay").unstarted(this::work);
-  private volatile boolean closed;
+  private final Housekeeping thread = new Housekeeping("dead-letter-replay");
+  private final Runnable wake;
 
   /** The epoch of the term whose jobs have been read; -1 for none. */
   private long knownEpoch = -1;
@@ -61,20 +63,18 @@ public final class ReplayRunner implements AutoCloseable {
     }
   }
 
+  /** Starts the thread. */
   public ReplayRunner(WriterCalls calls, Maintenance maintenance) {
     this.calls = calls;
     this.maintenance = maintenance;
     this.jobs = new ReplayJobs(calls);
-  }
-
-  public void start() {
-    thread.start();
+    this.wake = thread.whileBusy("replay dead letters", ROUND_MS, IDLE_MS, this::round);
   }
 
   /** A job may have been started. */
   void wake() {
     started.set(true);
-    LockSupport.unpark(thread);
+    wake.run();
   }
 
   /** Why a running job stands still; null when nothing is in its way. */
@@ -84,21 +84,6 @@ public final class ReplayRunner implements AutoCloseable {
     }
     var run = runs.get(id);
     return run == null ? null : run.waitsFor;
-  }
-
-  private void work() {
-    while (!closed) {
-      long begin = System.nanoTime();
-      boolean busy = false;
-      try {
-        busy = round();
-      } catch (EngineUnavailableException e) {
-        LOG.debug("replay jobs wait: {}", e.getMessage());
-      } catch (RuntimeException e) {
-        LOG.warn("replay jobs are held up", e);
-      }
-      LockSupport.parkNanos(busy ? begin + ROUND_NANOS - System.nanoTime() : IDLE_NANOS);
-    }
   }
 
   /** Gives every job a step; false when there is nothing to do. */
@@ -153,14 +138,13 @@ public final class ReplayRunner implements AutoCloseable {
     calls.shares().pace.charge(run.tenant, System.nanoTime() - beginNanos);
     run.pacedUntilNanos = System.nanoTime() + calls.shares().pace.waitNanos(run.tenant);
     if (run.waitsFor != null) {
-      run.pace.emptyAt(System.nanoTime() + IDLE_NANOS);
+      run.pace.emptyAt(System.nanoTime() + BACK_OFF_NANOS);
     }
   }
 
-  /** Ends the thread after its round; the jobs stay for the next owner. */
+  /** Ends the thread; the jobs stay for the next owner. */
   @Override
   public void close() {
-    closed = true;
-    LockSupport.unpark(thread);
+    thread.close();
   }
 }

@@ -6,15 +6,13 @@ import dev.queencell.broker.http.Times;
 import dev.queencell.broker.http.Window;
 import dev.queencell.broker.writer.HistoryCalls;
 import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.platform.Housekeeping;
 import java.time.Instant;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,6 +24,9 @@ import org.slf4j.LoggerFactory;
 final class BacklogHistory implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(BacklogHistory.class);
   private static final int MINUTES_KEPT = 60;
+
+  /** A little less than a minute, so that every minute gets a sample. */
+  private static final long PAUSE_MS = 59_000;
 
   /** A sample walks over every partition on the writer's thread. */
   private static final int PARTITIONS_MAX = 50_000;
@@ -45,15 +46,11 @@ final class BacklogHistory implements AutoCloseable {
 
   private final WriterCalls calls;
   private final NavigableMap<Integer, Sample> byMinute = new ConcurrentSkipListMap<>();
-  private final ScheduledExecutorService clock =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofVirtual().name("backlog-history").factory());
+  private final Housekeeping sampler = new Housekeeping("backlog-history");
 
   BacklogHistory(WriterCalls calls) {
     this.calls = calls;
-    // In the middle of each minute, so that a late sample still falls into its own.
-    long firstSeconds = 90 - Instant.now().getEpochSecond() % 60;
-    var _ = clock.scheduleAtFixedRate(this::sample, firstSeconds, 60, TimeUnit.SECONDS);
+    sampler.every("sample backlogs", PAUSE_MS, PAUSE_MS, this::sample);
   }
 
   void sample() {
@@ -89,6 +86,6 @@ final class BacklogHistory implements AutoCloseable {
 
   @Override
   public void close() {
-    clock.shutdownNow();
+    sampler.close();
   }
 }

@@ -1,14 +1,11 @@
 package dev.queencell.broker.maintenance;
 
 import dev.queencell.broker.maintenance.Switches.Kind;
+import dev.queencell.platform.Housekeeping;
 import dev.queencell.platform.HttpProblem;
-import dev.queencell.platform.Interrupts;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,29 +27,19 @@ public final class Maintenance implements AutoCloseable {
 
   private final Switches switches;
   private final ReentrantLock session = new ReentrantLock();
-  private final CountDownLatch closing = new CountDownLatch(1);
+
   private final Set<Runnable> popPauseListeners = ConcurrentHashMap.newKeySet();
-  private final Thread reader;
+  private final Housekeeping reader = new Housekeeping("maintenance");
   private volatile Set<Kind> state;
 
   /** Starts to follow the switches. */
   public Maintenance(Switches switches) {
     this.switches = switches;
-    reader = Thread.ofPlatform().name("maintenance").daemon().start(this::follow);
+    var _ = reader.whileBusy("read the switches", FIRST_READ_MS, REREAD_MS, () -> !refresh());
   }
 
-  private void follow() {
-    try {
-      do {
-        refresh();
-      } while (!closing.await(state == null ? FIRST_READ_MS : REREAD_MS, TimeUnit.MILLISECONDS));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-  }
-
-  /** Reads the switches now; when that fails, what was known last holds. */
-  public void refresh() {
+  /** Reads the switches now, or keeps the last state; returns whether any state is known. */
+  public boolean refresh() {
     session.lock();
     try {
       become(switches.read());
@@ -61,6 +48,7 @@ public final class Maintenance implements AutoCloseable {
     } finally {
       session.unlock();
     }
+    return known();
   }
 
   private void become(Set<Kind> now) {
@@ -138,8 +126,7 @@ public final class Maintenance implements AutoCloseable {
 
   @Override
   public void close() {
-    closing.countDown();
-    Interrupts.await(() -> reader.join(Duration.ofMillis(CLOSE_MS)));
+    reader.close(CLOSE_MS);
     switches.close();
   }
 }

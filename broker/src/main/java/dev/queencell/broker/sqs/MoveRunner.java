@@ -15,12 +15,12 @@ import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.SqsOptions.MoveStatus;
 import dev.queencell.broker.store.SqsOptions.MoveTask;
 import dev.queencell.broker.writer.SqsCalls;
+import dev.queencell.platform.Housekeeping;
 import dev.queencell.platform.share.Pace;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,8 +32,11 @@ import org.slf4j.LoggerFactory;
  */
 final class MoveRunner implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MoveRunner.class);
-  private static final long ROUND_NANOS = 100_000_000L;
-  private static final long IDLE_NANOS = 1_000_000_000L;
+  private static final long ROUND_MS = 100;
+  private static final long IDLE_MS = 1_000;
+
+  /** How long a blocked task backs off. */
+  private static final long BACK_OFF_NANOS = 1_000_000_000L;
 
   /** How long a step that a crash has cut short keeps its messages hidden. */
   private static final int LEASE_SECONDS = 10;
@@ -42,9 +45,9 @@ final class MoveRunner implements AutoCloseable {
   private final SqsCalls calls;
   private final Maintenance maintenance;
   private final PayloadCipher cipher;
-  private final Thread thread = Thread.ofVirtual().name("sqs-moves").unstarted(this::work);
+  private final Housekeeping thread = new Housekeeping("sqs-moves");
+  private final Runnable wake;
   private Map<UUID, Run> runs = new HashMap<>();
-  private volatile boolean closed;
 
   /** The in-memory state of a running task. */
   private static final class Run {
@@ -67,26 +70,19 @@ final class MoveRunner implements AutoCloseable {
     this.calls = calls;
     this.maintenance = maintenance;
     this.cipher = cipher;
-    thread.start();
+    this.wake = thread.whileBusy("run move tasks", ROUND_MS, IDLE_MS, this::round);
   }
 
   /** Wakes the thread, because a task has been started. */
   void wake() {
-    LockSupport.unpark(thread);
+    wake.run();
   }
 
-  private void work() {
-    while (!closed) {
-      long beginNanos = System.nanoTime();
-      if (!maintenance.pushPaused() && !maintenance.popPaused()) {
-        round();
-      }
-      LockSupport.parkNanos(
-          runs.isEmpty() ? IDLE_NANOS : beginNanos + ROUND_NANOS - System.nanoTime());
+  /** Gives every task a step; false when there is nothing to do. */
+  private boolean round() {
+    if (maintenance.pushPaused() || maintenance.popPaused()) {
+      return false;
     }
-  }
-
-  private void round() {
     var running = new HashMap<UUID, Run>();
     for (var source : calls.withRunningMove()) {
       var task = source.sqs().runningMove();
@@ -97,6 +93,7 @@ final class MoveRunner implements AutoCloseable {
       }
     }
     runs = running;
+    return !runs.isEmpty();
   }
 
   /** Runs a step as paced work of its tenant. After a blocked step the task backs off. */
@@ -113,7 +110,7 @@ final class MoveRunner implements AutoCloseable {
     var pace = engine.shares().pace;
     pace.charge(source.tenant(), System.nanoTime() - beginNanos);
     run.restsUntilNanos =
-        System.nanoTime() + Math.max(goesOn ? 0 : IDLE_NANOS, pace.waitNanos(source.tenant()));
+        System.nanoTime() + Math.max(goesOn ? 0 : BACK_OFF_NANOS, pace.waitNanos(source.tenant()));
   }
 
   /** Moves the messages that the task's rate allows; false when the task should back off. */
@@ -173,10 +170,9 @@ final class MoveRunner implements AutoCloseable {
     return calls.change(source, Change.of(source.sqs().withNewestMove(completed)));
   }
 
-  /** Ends the thread after its round; the tasks stay for the next owner. */
+  /** Ends the thread; the tasks stay for the next owner. */
   @Override
   public void close() {
-    closed = true;
-    LockSupport.unpark(thread);
+    thread.close();
   }
 }
