@@ -11,7 +11,7 @@ import java.time.temporal.ChronoUnit;
 public interface Clock {
   /** The clock of the operating system. */
   static Clock system() {
-    return SystemClock.INSTANCE;
+    return SystemHost.INSTANCE;
   }
 
   /** Monotonic time, like {@link System#nanoTime}: only differences have a meaning. */

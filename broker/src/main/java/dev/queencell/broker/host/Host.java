@@ -9,7 +9,7 @@ import java.util.concurrent.ExecutorService;
 public interface Host {
   /** The process that the broker runs in. */
   static Host system() {
-    return new SystemHost();
+    return SystemHost.INSTANCE;
   }
 
   Clock clock();

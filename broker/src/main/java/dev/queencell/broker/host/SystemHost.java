@@ -1,17 +1,40 @@
 package dev.queencell.broker.host;
 
+import dev.queencell.platform.Waits;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Instant;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** The operating system's clock, threads, entropy and account of CPU time. */
-final class SystemHost implements Host {
+/** The operating system's clock, threads, entropy and CPU time. One thread polls all waits. */
+final class SystemHost implements Host, Clock {
+  static final SystemHost INSTANCE = new SystemHost();
+
+  private final Waits waits = new Waits("answer-timeouts");
+
+  private SystemHost() {}
+
+  @Override
+  public long nanoTime() {
+    return System.nanoTime();
+  }
+
+  @Override
+  public Instant instant() {
+    return Instant.now();
+  }
+
+  @Override
+  public void poll(Waits.Wait wait) {
+    waits.add(wait);
+  }
+
   @Override
   public Clock clock() {
-    return Clock.system();
+    return this;
   }
 
   @Override
@@ -23,7 +46,7 @@ final class SystemHost implements Host {
   public CpuGauge newCpuGauge() {
     return new KernelCpuGauge(
         Path.of("/"),
-        clock()::nanoTime,
+        System::nanoTime,
         () -> {
           var cpu = ProcessUse.cpu();
           return cpu.userMicros() + cpu.systemMicros();
