@@ -237,7 +237,7 @@ public final class BrokerApi implements AutoCloseable {
     new ReplayRoutes(replays).register(api);
     new BrowseRoutes(calls, gates.cipher()).register(api);
     new TraceRoutes(new Traces(calls), api.tenancy()).register(api);
-    new GroupRoutes(new Groups(calls), gates.maintenance()).register(api);
+    new GroupRoutes(new Groups(calls), new GroupCalls(calls), gates.maintenance()).register(api);
     new InterventionRoutes(new GroupCalls(calls)).register(api);
     new TenantBacklogs(calls).register(api);
     new OverviewRoutes(api.engine(), analytics).register(api);

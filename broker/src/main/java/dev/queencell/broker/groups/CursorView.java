@@ -1,7 +1,6 @@
 package dev.queencell.broker.groups;
 
 import dev.queencell.broker.engine.GroupState;
-import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.rule.Visibility;
@@ -21,27 +20,14 @@ public final class CursorView {
   private static final long BEHIND_SECONDS = 60;
 
   public final GroupView group;
-  final String partition;
-  final PartitionId partitionId;
+  public final GroupState.Cursor state;
 
-  /** Messages behind the cursor. */
-  public final long lag;
-
-  /** The offset of the oldest of them. */
-  final long nextOffset;
-
-  /** When that message was, or is, due; null when there is none. */
+  /** When the next message was, or is, due; null when there is none. */
   public Instant dueAt;
-
-  /** Messages have been delivered and completed. */
-  final boolean consumed;
 
   /** Null when no error is known. */
   final GroupState.Failure failure;
 
-  final GroupState.Open open;
-
-  private final long completed;
   private final GroupState.Delivery delivery;
 
   /** Null when the next message is the oldest one. */
@@ -75,14 +61,8 @@ public final class CursorView {
 
   CursorView(GroupView group, GroupState.Cursor cursor) {
     this.group = group;
-    partition = cursor.partition();
-    partitionId = cursor.partitionId();
-    lag = cursor.lag();
-    nextOffset = cursor.nextOffset();
+    state = cursor;
     dueAt = cursor.dueAt();
-    open = cursor.open();
-    completed = cursor.completed();
-    consumed = cursor.consumed();
     delivery = cursor.delivery();
     oldest = cursor.oldest();
     failure =
@@ -93,7 +73,7 @@ public final class CursorView {
 
   /** Takes the due time from the next message's segment, which knows a message's own delay. */
   void takeDueTime(Segment segment) {
-    dueAt = Times.instant(Visibility.dueMicros(segment, nextOffset, group.options));
+    dueAt = Times.instant(Visibility.dueMicros(segment, state.nextOffset(), group.options));
   }
 
   /** How long the next message has been due; 0 when there is none. */
@@ -163,11 +143,13 @@ public final class CursorView {
 
   /** Whether the first message that was never delivered has waited long. */
   private boolean isBehindOpenMessages() {
-    if (open.nextDueAt() != null) {
-      return group.secondsSince(open.nextDueAt()) >= BEHIND_SECONDS;
+    if (state.open().nextDueAt() != null) {
+      return group.secondsSince(state.open().nextDueAt()) >= BEHIND_SECONDS;
     }
     // The message has left the memory, so the oldest message's age stands in for its own.
-    return lag > open.messages() && !mayBeDelayed() && lagSeconds() >= BEHIND_SECONDS;
+    return state.lag() > state.open().messages()
+        && !mayBeDelayed()
+        && lagSeconds() >= BEHIND_SECONDS;
   }
 
   private boolean mayBeDelayed() {
@@ -176,9 +158,9 @@ public final class CursorView {
 
   /** The oldest message that is not completed, also while it waits. */
   Document delivery() {
-    var head = oldest == null ? new GroupState.Oldest(nextOffset, dueAt, delivery) : oldest;
+    var head = oldest == null ? new GroupState.Oldest(state.nextOffset(), dueAt, delivery) : oldest;
     var held = head.delivery();
-    return Document.of("partition", partition)
+    return Document.of("partition", state.partition())
         .put("dueAt", head.dueAt())
         .put("leaseExpiresAt", held.leaseExpiresAt())
         .put("attempts", held.attempts())
@@ -195,7 +177,7 @@ public final class CursorView {
     return failure == null
         ? null
         : Document.of("message", failure.text())
-            .put("partition", partition)
+            .put("partition", state.partition())
             .put("offset", failure.offset())
             .put("at", Times.instant(failure.atMicros()));
   }
@@ -203,20 +185,20 @@ public final class CursorView {
   Document detail() {
     return delivery()
         .put("lastConsumedAt", null)
-        .put("totalConsumed", completed)
-        .put("offsetLag", lag)
+        .put("totalConsumed", state.completed())
+        .put("offsetLag", state.lag())
         .put("timeLagSeconds", lagSeconds())
-        .put("leaseActive", open.leased() > 0 || isLeased())
+        .put("leaseActive", state.open().leased() > 0 || isLeased())
         .putAll(group.openCounts(List.of(this)));
   }
 
   Document laggingRow() {
     return Document.of("consumer_group", group.name)
         .put("queue_name", group.queue)
-        .put("partition_name", partition)
-        .put("partition_id", partitionId.toUuid())
+        .put("partition_name", state.partition())
+        .put("partition_id", state.partitionId().toUuid())
         .put("worker_id", delivery.leaseId())
-        .put("offset_lag", lag)
+        .put("offset_lag", state.lag())
         .put("time_lag_seconds", lagSeconds())
         .put("lag_hours", lagSeconds() / SECONDS_PER_HOUR)
         .put("oldest_unconsumed_at", dueAt)

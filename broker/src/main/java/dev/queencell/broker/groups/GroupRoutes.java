@@ -9,6 +9,7 @@ import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.maintenance.Maintenance;
+import dev.queencell.broker.writer.GroupCalls;
 import dev.queencell.platform.HttpProblem;
 import java.util.List;
 import java.util.Locale;
@@ -17,7 +18,7 @@ import tools.jackson.databind.node.ObjectNode;
 /**
  * {@code /api/v1/consumer-groups}: who reads what, how far behind, and moving and removing them.
  */
-public record GroupRoutes(Groups groups, Maintenance maintenance) {
+public record GroupRoutes(Groups groups, GroupCalls commands, Maintenance maintenance) {
   private static final String ALL = "/api/v1/consumer-groups";
   private static final String ONE = ALL + "/{group}";
   private static final String ON_QUEUE = ONE + "/queues/{queue}";
@@ -66,7 +67,7 @@ public record GroupRoutes(Groups groups, Maintenance maintenance) {
     if (time.isEmpty()) {
       throw HttpProblem.badRequest("subscriptionTimestamp is required");
     }
-    int queues = groups.resubscribe(tenant, group, Times.checked(time, "subscriptionTimestamp"));
+    int queues = commands.resubscribe(tenant, group, Times.checked(time, "subscriptionTimestamp"));
     return Document.success()
         .put("consumerGroup", group)
         .put("newTimestamp", time)
@@ -83,7 +84,7 @@ public record GroupRoutes(Groups groups, Maintenance maintenance) {
     var from = time == null ? null : Times.checked(time, "timestamp");
     int groupsMax = PlanHeaders.limit(request.ctx::header, PlanHeaders.GROUPS_MAX);
     var place = new GroupCommands.CursorKey(tenant, group, queue, partition);
-    int moved = groups.commands().seek(place, from, groupsMax);
+    int moved = commands.seek(place, from, groupsMax);
 
     var names = Document.of("consumerGroup", group).put("queueName", queue);
     var target = Document.of("seekToEnd", from == null).put("targetTimestamp", time);
@@ -130,7 +131,7 @@ public record GroupRoutes(Groups groups, Maintenance maintenance) {
     var tenant = request.tenant();
     var group = request.path("group");
     boolean metadata = deletesMetadata(request.query().narrowing("deleteMetadata"));
-    int cursors = groups.delete(tenant, group, queue, metadata);
+    int cursors = commands.delete(tenant, group, queue, metadata);
     var answer = Document.success().put("consumerGroup", group);
     if (queue != null) {
       answer.put("queueName", queue);

@@ -42,12 +42,12 @@ public final class GroupView {
   }
 
   public long lag() {
-    return cursors.stream().mapToLong(cursor -> cursor.lag).sum();
+    return cursors.stream().mapToLong(cursor -> cursor.state.lag()).sum();
   }
 
   /** The cursors with something left to deliver or complete. */
   public Stream<CursorView> lagging() {
-    return cursors.stream().filter(cursor -> cursor.lag > 0);
+    return cursors.stream().filter(cursor -> cursor.state.lag() > 0);
   }
 
   public long lagSeconds() {
@@ -76,7 +76,7 @@ public final class GroupView {
     if (lagSeconds() > LAGGING_SECONDS) {
       return "Lagging";
     }
-    return cursors.stream().anyMatch(cursor -> cursor.consumed) ? "Stable" : "Dead";
+    return cursors.stream().anyMatch(cursor -> cursor.state.consumed()) ? "Stable" : "Dead";
   }
 
   /** The cursor with the oldest message among some. */
@@ -138,7 +138,7 @@ public final class GroupView {
         .put(
             "leasedPartitions",
             cursors.stream()
-                .filter(cursor -> cursor.isLeased() || cursor.open.leased() > 0)
+                .filter(cursor -> cursor.isLeased() || cursor.state.open().leased() > 0)
                 .count())
         .putAll(openCounts(cursors))
         .put("pauser", options.paused().pops() ? options.pauser() : null)
@@ -153,9 +153,11 @@ public final class GroupView {
         ? counts
         : counts
             .put("delivery", options.delivery())
-            .put("openMessages", some.stream().mapToLong(one -> one.open.messages()).sum())
-            .put("leasedMessages", some.stream().mapToLong(one -> one.open.leased()).sum())
-            .put("waitingMessages", some.stream().mapToLong(one -> one.open.waiting()).sum());
+            .put("openMessages", some.stream().mapToLong(one -> one.state.open().messages()).sum())
+            .put("leasedMessages", some.stream().mapToLong(one -> one.state.open().leased()).sum())
+            .put(
+                "waitingMessages",
+                some.stream().mapToLong(one -> one.state.open().waiting()).sum());
   }
 
   /** The head if its error is known, else the cursor that failed last. */
@@ -173,7 +175,8 @@ public final class GroupView {
   }
 
   Document detail() {
-    var sorted = cursors.stream().sorted(Comparator.comparing(cursor -> cursor.partition)).toList();
+    var sorted =
+        cursors.stream().sorted(Comparator.comparing(cursor -> cursor.state.partition())).toList();
     return Document.of("conflation", conflation).rows("partitions", sorted, CursorView::detail);
   }
 }

@@ -1,15 +1,12 @@
 package dev.queencell.broker.groups;
 
-import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.Engine;
-import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.store.SegmentReader;
 import dev.queencell.broker.writer.GroupCalls;
 import dev.queencell.broker.writer.WriterCalls;
-import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -17,9 +14,8 @@ import java.util.UUID;
 import java.util.stream.Gatherers;
 
 /**
- * The consumer groups of a broker: their positions, and how they are moved and removed. Everything
- * is one tenant's; a group or queue of another is as good as missing. Thread-safe; throws like
- * {@link Engine}.
+ * Reads a tenant's consumer groups, with the age of their backlogs. Thread-safe; throws like {@link
+ * Engine}.
  *
  * <p>The age of a message that is not in the writer's memory is read on the request's thread, so
  * that the writer does not wait for it.
@@ -52,7 +48,7 @@ public record Groups(WriterCalls calls) {
   }
 
   private List<GroupView> views(UUID tenant, String name) {
-    var views = commands().list(tenant, name).stream().map(GroupView::new).toList();
+    var views = new GroupCalls(calls).list(tenant, name).stream().map(GroupView::new).toList();
     views.forEach(this::readDueTimes);
     return views;
   }
@@ -62,10 +58,11 @@ public record Groups(WriterCalls calls) {
     var unknown = group.lagging().filter(cursor -> cursor.dueAt == null);
     for (var some : unknown.gather(Gatherers.windowFixed(TIMES_PER_READ)).toList()) {
       var offsets = new HashMap<Long, Long>();
-      some.forEach(cursor -> offsets.put(cursor.partitionId.partition(), cursor.nextOffset));
+      some.forEach(
+          cursor -> offsets.put(cursor.state.partitionId().partition(), cursor.state.nextOffset()));
       var written = calls.readSegments(reader -> reader.times(offsets));
       for (var cursor : some) {
-        var micros = written.get(cursor.partitionId.partition());
+        var micros = written.get(cursor.state.partitionId().partition());
         if (micros != null) {
           cursor.dueAt = Times.instant(micros + Visibility.delayMicros(group.options));
         }
@@ -77,30 +74,10 @@ public record Groups(WriterCalls calls) {
   }
 
   private void readOwnDelay(CursorView cursor) {
-    var source = SegmentReader.Source.of(cursor.partitionId.partition());
-    long offset = cursor.nextOffset;
+    var source = SegmentReader.Source.of(cursor.state.partitionId().partition());
+    long offset = cursor.state.nextOffset();
     calls
         .readSegments(reader -> reader.forward(source, offset, offset + 1, 1, Long.MAX_VALUE))
         .forEach(cursor::takeDueTime);
-  }
-
-  /** As {@link GroupCalls#resubscribe}. */
-  public int resubscribe(UUID tenant, String name, Instant from) {
-    return commands().resubscribe(tenant, name, from);
-  }
-
-  /** As {@link GroupCalls#seek}, without a limit of groups. */
-  public int seek(UUID tenant, String group, String queue, String partition, Instant from) {
-    return commands()
-        .seek(new CursorKey(tenant, group, queue, partition), from, PlanHeaders.NO_LIMIT);
-  }
-
-  /** As {@link GroupCalls#delete}. */
-  public int delete(UUID tenant, String name, String queue, boolean deleteMetadata) {
-    return commands().delete(tenant, name, queue, deleteMetadata);
-  }
-
-  GroupCalls commands() {
-    return new GroupCalls(calls);
   }
 }

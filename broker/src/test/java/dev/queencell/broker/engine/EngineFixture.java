@@ -2,6 +2,7 @@ package dev.queencell.broker.engine;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.EngineSetup;
 import dev.queencell.broker.deadletters.DeadLetters;
 import dev.queencell.broker.groups.Groups;
@@ -11,6 +12,7 @@ import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.GroupCalls;
 import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.broker.writer.Simulation;
 import dev.queencell.testsupport.Await;
@@ -116,6 +118,16 @@ final class EngineFixture implements AutoCloseable {
 
   Groups groups() {
     return new Groups(engine.calls());
+  }
+
+  GroupCalls groupCalls() {
+    return new GroupCalls(engine.calls());
+  }
+
+  /** Seeks without a limit of groups; a null partition is the whole queue, a null time the end. */
+  int seek(String group, String queue, String partition, Instant from) {
+    var cursor = new GroupCommands.CursorKey(TENANT, group, queue, partition);
+    return groupCalls().seek(cursor, from, PlanHeaders.NO_LIMIT);
   }
 
   DeadLetters deadLetters() {

@@ -74,10 +74,10 @@ class EngineGroupsIT {
     cell.push(queue, "p", "1");
     cell.push(queue, "p", "2");
     complete(pop());
-    assertEquals(1, cell.groups().seek(TENANT, queue, queue, null, Instant.EPOCH));
+    assertEquals(1, cell.seek(queue, queue, null, Instant.EPOCH));
     cell.restart();
     assertEquals(List.of("1", "2"), texts(pop()));
-    cell.groups().seek(TENANT, queue, queue, null, null);
+    cell.seek(queue, queue, null, null);
     cell.restart();
     assertEquals(List.of(), pop());
   }
@@ -89,11 +89,11 @@ class EngineGroupsIT {
     cell.push(queue, "p", "new");
     cell.push(queue, "q", "other");
     complete(pop());
-    assertEquals(2, cell.groups().delete(TENANT, queue, queue, false));
+    assertEquals(2, cell.groupCalls().delete(TENANT, queue, queue, false));
     cell.restart();
     cell.push(queue, "r", "later");
     assertEquals(List.of("later", "new", "other"), texts(pop()).stream().sorted().toList());
-    cell.groups().delete(TENANT, queue, null, true);
+    cell.groupCalls().delete(TENANT, queue, null, true);
     cell.restart();
     assertEquals(List.of(), cell.groups().list(TENANT, queue));
     assertEquals(List.of(), cell.pop(request(true, null)));
@@ -110,7 +110,7 @@ class EngineGroupsIT {
     cell.restart();
     cell.push(queue, "p7", "new");
     assertEquals(List.of("new"), texts(pop(request(true, null))));
-    assertEquals(2_500, cell.groups().seek(TENANT, queue, queue, null, null));
+    assertEquals(2_500, cell.seek(queue, queue, null, null));
   }
 
   private boolean isThere() {
@@ -170,7 +170,7 @@ class EngineGroupsIT {
             .toList();
     assertEquals(Limits.AWAITED_QUEUES_MAX, awaited.size());
     assertFalse(awaited.contains(queue + 0));
-    cell.groups().delete(TENANT, queue, null, true);
+    cell.groupCalls().delete(TENANT, queue, null, true);
     assertFalse(
         cell.groups().list(TENANT, null).stream().anyMatch(group -> group.name.equals(queue)));
   }
@@ -197,12 +197,12 @@ class EngineGroupsIT {
     assertEquals(
         120, got.stream().filter(m -> m.text().equals("m120")).findFirst().orElseThrow().offset());
     assertEquals(81, got.size());
-    cell.groups().seek(TENANT, queue, queue, "p", middle);
+    cell.seek(queue, queue, "p", middle);
     cell.restart();
     assertEquals(
         120,
         pop().stream().filter(m -> m.text().startsWith("m")).findFirst().orElseThrow().offset());
-    assertEquals(0, cell.groups().seek(TENANT, queue, queue, "missing", middle));
+    assertEquals(0, cell.seek(queue, queue, "missing", middle));
   }
 
   @Test
@@ -210,7 +210,7 @@ class EngineGroupsIT {
     cell.push(queue, "p", "1");
     assertEquals(List.of(), cell.pop(request(true, null)));
     var future = Instant.now().plusSeconds(3600);
-    assertEquals(1, cell.groups().resubscribe(TENANT, queue, future));
+    assertEquals(1, cell.groupCalls().resubscribe(TENANT, queue, future));
     cell.restart();
     cell.push(queue, "later", "too early");
     assertEquals(List.of(), pop());

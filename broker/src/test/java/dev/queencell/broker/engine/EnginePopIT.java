@@ -167,7 +167,7 @@ class EnginePopIT {
     pop(0);
     configure("{\"ttl\":3600}");
     restartWithMessagesADayOlder();
-    cell.groups().seek(TENANT, "g", queue, null, java.time.Instant.EPOCH);
+    cell.seek("g", queue, null, java.time.Instant.EPOCH);
     cell.push(queue, "p", "young");
     assertEquals(List.of("young"), texts(pop(0)));
     cell.restart();
@@ -191,7 +191,7 @@ class EnginePopIT {
     cell.neighbour.push(queue, "p");
     configure("{\"ttl\":3600}");
     restartWithMessagesADayOlder();
-    cell.groups().seek(TENANT, "g", queue, null, java.time.Instant.EPOCH);
+    cell.seek("g", queue, null, java.time.Instant.EPOCH);
     assertEquals(List.of(), pop(0));
     var place =
         cell.groups().list(TENANT, "g").stream()
@@ -266,7 +266,7 @@ class EnginePopIT {
     cell.push(queue, "q", "2");
     assertEquals(List.of("2"), texts(pop(0)));
     // A seek, like a change of options, ends the rest.
-    cell.groups().seek(TENANT, "g", queue, "p", java.time.Instant.EPOCH);
+    cell.seek("g", queue, "p", java.time.Instant.EPOCH);
     assertEquals(List.of("1"), texts(pop(0)));
   }
 
@@ -277,7 +277,7 @@ class EnginePopIT {
     cell.push(queue, "q", "2");
     ack(pop(0), AckStatus.FAILED);
     ack(pop(0), AckStatus.FAILED);
-    cell.groups().delete(TENANT, "g", queue, false);
+    cell.groupCalls().delete(TENANT, "g", queue, false);
     long terms = cell.engine.stats().takeovers();
     var all = new ArrayList<Got>();
     all.addAll(pop(20_000));

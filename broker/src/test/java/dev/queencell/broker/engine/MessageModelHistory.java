@@ -94,7 +94,7 @@ final class MessageModelHistory {
       configure();
     } else if (percent < 97) {
       steps.add("seek");
-      expect(1, cell.groups().seek(TENANT, GROUP, QUEUE, PARTITION, null));
+      expect(1, cell.seek(GROUP, QUEUE, PARTITION, null));
       model.seekToEnd();
     } else if (percent < 99) {
       steps.add("restart");

@@ -263,7 +263,7 @@ final class ModelHistory {
     boolean toEnd = simulation != null || random.nextBoolean();
     assertEquals(
         model.seek(group, partition, toEnd),
-        cell.groups().seek(TENANT, group, queue, partition, toEnd ? null : Instant.EPOCH) == 1);
+        cell.seek(group, queue, partition, toEnd ? null : Instant.EPOCH) == 1);
   }
 
   /** Nobody holds anything, and all that was stored until now becomes too old and goes. */

@@ -125,7 +125,7 @@ class OwnerEngineIT {
     cell.push(queue, "mine", "a");
     cell.ackAll(got(pin(queue, "mine")));
     var waiting = pin(queue, "mine");
-    cell.groups().seek(TENANT, PopRequest.QUEUE_MODE, queue, "mine", Instant.EPOCH);
+    cell.seek(PopRequest.QUEUE_MODE, queue, "mine", Instant.EPOCH);
     assertEquals(List.of("a"), texts(got(waiting)));
   }
 

@@ -299,7 +299,7 @@ class RetentionIT {
       assertEquals(1, cell.pop(auto(queue, "q", "g", 1)).size());
     }
     assertTrue(cell.engine.deleteQueue(TENANT, "left-queue"));
-    assertEquals(1, cell.groups().delete(TENANT, "g", "left-group", true));
+    assertEquals(1, cell.groupCalls().delete(TENANT, "g", "left-group", true));
     assertEquals(List.of(), cell.lettersOf("left-queue", null));
     cell.restart();
     assertTrue(cell.engine.queue(TENANT, "left-queue", null).isEmpty());
@@ -340,7 +340,7 @@ class RetentionIT {
     cell.pop(auto("held", "p", "fast", 2));
     configure("held", "retentionEnabled", "true", "completedRetentionSeconds", "1");
     Await.until("one waits for the slow group", () -> rows("held") == 1);
-    cell.groups().delete(TENANT, "slow", "held", true);
+    cell.groupCalls().delete(TENANT, "slow", "held", true);
     awaitEmpty("held");
   }
 
