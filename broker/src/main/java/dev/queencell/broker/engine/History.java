@@ -64,7 +64,7 @@ public interface History {
    * @param data JSON text
    */
   record Trace(
-      UUID partitionId,
+      String partitionId,
       Slice transactionId,
       String group,
       String eventType,

@@ -1,6 +1,7 @@
 package dev.queencell.broker.traces;
 
 import dev.queencell.api.json.JsonScan.Kind;
+import dev.queencell.broker.engine.History;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.http.Names;
@@ -11,31 +12,21 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 
-/**
- * The body of a trace; what it notes is kept as it was written.
- *
- * @param group the queue mode when none was named
- * @param data JSON text
- * @param names without repeats
- */
-public record TraceBody(
-    Slice transactionId,
-    String partitionId,
-    String group,
-    String eventType,
-    String data,
-    List<String> names) {
+/** Reads the body of a trace. Its data is kept as it was written, and its names without repeats. */
+final class TraceBody {
   private static final String EVENT_TYPE_DEFAULT = "info";
   private static final String[] FIELDS = {
     "transactionId", "partitionId", "data", "consumerGroup", "eventType", "traceNames"
   };
+
+  private TraceBody() {}
 
   /**
    * Reads a body.
    *
    * @throws HttpProblem 400 naming the field that is missing or wrong
    */
-  static TraceBody parse(byte[] body) {
+  static History.Trace parse(byte[] body) {
     var scan = new BodyScan(body);
     if (scan.kind() != Kind.OBJECT) {
       throw BodyScan.bad("expected an object");
@@ -53,7 +44,7 @@ public record TraceBody(
         case "partitionId" -> partitionId = text(scan, field);
         case "consumerGroup" -> group = text(scan, field);
         case "eventType" -> eventType = text(scan, field);
-        case "data" -> data = scan.kind() == Kind.NULL ? skipped(scan) : scan.raw();
+        case "data" -> data = scan.skipNull() ? null : scan.raw();
         case "traceNames" -> names = names(scan);
         default -> scan.skip();
       }
@@ -69,49 +60,42 @@ public record TraceBody(
       throw HttpProblem.badRequest(
           "data is %d bytes long; at most %d".formatted(data.length(), Traces.DATA_BYTES_MAX));
     }
-    return new TraceBody(
-        transactionId,
+    return new History.Trace(
         partitionId,
+        transactionId,
         group == null ? PopRequest.QUEUE_MODE : group,
         eventType == null ? EVENT_TYPE_DEFAULT : eventType,
         data.text(),
         names);
   }
 
-  private static Slice skipped(BodyScan scan) {
-    scan.skip();
-    return null;
+  private static Slice transactionId(BodyScan scan) {
+    if (!isString(scan, "transactionId")) {
+      return null;
+    }
+    var id = scan.utf8();
+    if (id == null) {
+      throw BodyScan.bad("transactionId holds a lone surrogate");
+    }
+    if (id.length() > Limits.TRANSACTION_ID_BYTES_MAX) {
+      throw BodyScan.bad(
+          "transactionId is %d UTF-8 bytes long; at most %d"
+              .formatted(id.length(), Limits.TRANSACTION_ID_BYTES_MAX));
+    }
+    return id;
   }
 
-  private static Slice transactionId(BodyScan scan) {
-    return switch (scan.kind()) {
-      case NULL -> skipped(scan);
-      case STRING -> {
-        var id = scan.utf8();
-        if (id == null) {
-          throw BodyScan.bad("transactionId holds a lone surrogate");
-        }
-        if (id.length() > Limits.TRANSACTION_ID_BYTES_MAX) {
-          throw BodyScan.bad(
-              "transactionId is %d UTF-8 bytes long; at most %d"
-                  .formatted(id.length(), Limits.TRANSACTION_ID_BYTES_MAX));
-        }
-        yield id;
-      }
-      default -> throw BodyScan.bad("transactionId must be a string");
-    };
+  /** Whether a string follows. Skips a null, and refuses any other value. */
+  private static boolean isString(BodyScan scan, String where) {
+    if (scan.kind() != Kind.STRING && scan.kind() != Kind.NULL) {
+      throw BodyScan.bad(where + " must be a string");
+    }
+    return !scan.skipNull();
   }
 
   /** A text that is a name; null for null or an empty one. */
   private static String text(BodyScan scan, String where) {
-    if (scan.kind() == Kind.NULL) {
-      scan.skip();
-      return null;
-    }
-    if (scan.kind() != Kind.STRING) {
-      throw BodyScan.bad(where + " must be a string");
-    }
-    var text = Names.text(scan.text(null), where);
+    var text = isString(scan, where) ? Names.text(scan.text(null), where) : "";
     return text.isEmpty() ? null : text;
   }
 

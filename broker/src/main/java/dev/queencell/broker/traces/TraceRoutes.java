@@ -1,5 +1,6 @@
 package dev.queencell.broker.traces;
 
+import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
@@ -9,7 +10,9 @@ import dev.queencell.broker.http.StoredPage;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.HistoryCalls;
 import dev.queencell.platform.HttpProblem;
+import java.util.Optional;
 
 /** {@code /api/v1/traces}: clients' notes on their messages. */
 public record TraceRoutes(Traces traces, Tenancy tenancy) {
@@ -27,13 +30,14 @@ public record TraceRoutes(Traces traces, Tenancy tenancy) {
   private Document record(ApiRequest request) {
     var tenant = request.tenant();
     var trace = TraceBody.parse(request.body());
-    if (PartitionId.parse(trace.partitionId()) == null && !tenancy.isEnabled()) {
-      var why = "invalid input syntax for type uuid: \"%s\"".formatted(trace.partitionId());
-      throw new HttpProblem(500, "trace failed: " + why, null);
+    boolean isUuid = PartitionId.parse(trace.partitionId()) != null;
+    if (!isUuid && !tenancy.isEnabled()) {
+      throw new HttpProblem(500, "trace failed: " + AckOutcome.noUuid(trace.partitionId()), null);
     }
     // A partition of another tenant is told like a missing one.
-    return traces
-        .record(tenant, trace, tenancy.isEnabled())
+    return Optional.of(trace)
+        .filter(_ -> isUuid)
+        .flatMap(_ -> new HistoryCalls(traces.calls()).record(tenant, trace, tenancy.isEnabled()))
         .map(id -> Document.success().put("traceId", id).withStatus(201))
         .orElse(Document.failure(404).put("error", "Message not found"));
   }

@@ -1,6 +1,5 @@
 package dev.queencell.broker.traces;
 
-import dev.queencell.broker.engine.History;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.http.Document;
@@ -9,14 +8,12 @@ import dev.queencell.broker.http.RowsById;
 import dev.queencell.broker.http.StoredPage;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.HistoryCalls;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
 
@@ -38,26 +35,6 @@ public record Traces(WriterCalls calls) {
 
   /** Queen MQ's API shows this worker id with every trace; there are no workers to tell apart. */
   private static final String WORKER_ID = "seg-rust";
-
-  /**
-   * Keeps a trace; returns its id after the commit.
-   *
-   * @param owned whether the partition must be there and the tenant's; empty when it is not
-   */
-  public Optional<UUID> record(UUID tenant, TraceBody trace, boolean owned) {
-    if (PartitionId.parse(trace.partitionId()) == null) {
-      return Optional.empty();
-    }
-    var note =
-        new History.Trace(
-            UUID.fromString(trace.partitionId()),
-            trace.transactionId(),
-            trace.group(),
-            trace.eventType(),
-            trace.data(),
-            trace.names());
-    return new HistoryCalls(calls).record(tenant, note, owned);
-  }
 
   private static UUID key(Slice transactionId) {
     var key = TransactionKey.of(transactionId);

@@ -118,7 +118,7 @@ public record HistoryCalls(WriterCalls calls) {
    * @param owned the partition must exist and be the tenant's; else the result is empty
    */
   public Optional<UUID> record(UUID tenant, Trace trace, boolean owned) {
-    var place = PartitionId.of(trace.partitionId());
+    var place = PartitionId.parse(trace.partitionId());
     var term = calls.term();
     var queue = term.queues.find(tenant, place.queue());
     if (owned && queue == null) {
@@ -143,7 +143,7 @@ public record HistoryCalls(WriterCalls calls) {
             writer.commit.mint(),
             tenant,
             queueId,
-            trace.partitionId(),
+            UUID.fromString(trace.partitionId()),
             new UUID(key.high(), key.low()),
             trace.transactionId().toBytes(),
             trace.group(),

@@ -16,8 +16,7 @@ import dev.queencell.broker.journal.PostgresStorage;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Rows.TraceRow;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.traces.TraceBody;
-import dev.queencell.broker.traces.Traces;
+import dev.queencell.broker.writer.HistoryCalls;
 import dev.queencell.testsupport.TestDatabase;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -73,8 +72,9 @@ class OwnerEngineIT {
   @Test
   void ofACommitThatOnlyTracedItIsKnownWhetherItHappened() throws Exception {
     var message = UUID.randomUUID();
-    var trace = new TraceBody(Slice.utf8("t"), message.toString(), "g", "info", "{}", List.of());
-    var id = new Traces(cell.engine.calls()).record(TENANT, trace, false).orElseThrow();
+    var trace =
+        new History.Trace(message.toString(), Slice.utf8("t"), "g", "info", "{}", List.of());
+    var id = new HistoryCalls(cell.engine.calls()).record(TENANT, trace, false).orElseThrow();
     var database = new Database(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password());
     try (var snapshot = new PostgresStorage(database, CommitWatch.NONE).snapshot()) {
       for (var probed : List.of(id, message)) {
