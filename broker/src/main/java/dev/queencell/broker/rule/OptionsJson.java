@@ -5,6 +5,7 @@ import dev.queencell.broker.store.OptionTable;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.SqsOptions;
 import dev.queencell.platform.Json;
+import java.util.Map;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -135,25 +136,19 @@ public final class OptionsJson {
 
   /** The same options of a queue that has got a message with a delay of its own. */
   public static QueueOptions delaying(QueueOptions options) {
-    ObjectNode result = Json.mapper().valueToTree(options);
-    return Json.mapper().treeToValue(result.put("delaysMessages", true), QueueOptions.class);
+    return with(options, Map.of("delaysMessages", true));
   }
 
   /** The same options of a new queue under a plan's default retention, where 0 is none. */
   public static QueueOptions retaining(QueueOptions options, int seconds) {
-    if (seconds == 0) {
-      return options;
-    }
-    ObjectNode result = Json.mapper().valueToTree(options);
-    result.put(RETENTION_ENABLED, true).put(COMPLETED_RETENTION, seconds);
-    return Json.mapper().treeToValue(result.put(DEFAULT_RETENTION, seconds), QueueOptions.class);
+    var values =
+        Map.of(RETENTION_ENABLED, true, COMPLETED_RETENTION, seconds, DEFAULT_RETENTION, seconds);
+    return seconds == 0 ? options : with(options, values);
   }
 
   /** The same options of a queue that has outgrown its plan's cap on partitions. */
   public static QueueOptions capped(QueueOptions options, int partitionsMax) {
-    ObjectNode result = Json.mapper().valueToTree(options);
-    return Json.mapper()
-        .treeToValue(result.put("partitionsMax", partitionsMax), QueueOptions.class);
+    return with(options, Map.of("partitionsMax", partitionsMax));
   }
 
   /** The options of a new SQS queue: the defaults, changed as by a configure call. */
@@ -163,17 +158,20 @@ public final class OptionsJson {
         withSqs(Json.mapper().treeToValue(first, QueueOptions.class), sqs), changes, false);
   }
 
-  /** The same options with another part of SQS. */
+  /** The same options with other SQS options. */
   public static QueueOptions withSqs(QueueOptions options, SqsOptions sqs) {
-    ObjectNode result = Json.mapper().valueToTree(options);
-    result.set("sqs", Json.mapper().valueToTree(sqs));
-    return Json.mapper().treeToValue(result, QueueOptions.class);
+    return with(options, Map.of("sqs", sqs));
   }
 
   /** The same options with {@code encryptionEnabled}. */
   public static QueueOptions encrypting(QueueOptions options) {
+    return with(options, Map.of("encryptionEnabled", true));
+  }
+
+  private static QueueOptions with(QueueOptions options, Map<String, ?> values) {
     ObjectNode result = Json.mapper().valueToTree(options);
-    return Json.mapper().treeToValue(result.put("encryptionEnabled", true), QueueOptions.class);
+    result.setAll(Json.mapper().<ObjectNode>valueToTree(values));
+    return Json.mapper().treeToValue(result, QueueOptions.class);
   }
 
   /** A value in the option's type and within its bounds. */
