@@ -52,7 +52,6 @@ public final class TenantShares {
     private final UUID tenant;
     private volatile long bytes;
     private boolean closed;
-    private Runnable onClose;
 
     private Share(UUID tenant) {
       this.tenant = tenant;
@@ -87,23 +86,10 @@ public final class TenantShares {
       }
     }
 
-    /** Names what runs, once and without a lock, when this open share is closed. */
-    public synchronized void onClose(Runnable action) {
-      onClose = action;
-    }
-
     @Override
-    public void close() {
-      Runnable action;
-      synchronized (this) {
-        resize(0);
-        closed = true;
-        action = onClose;
-        onClose = null;
-      }
-      if (action != null) {
-        action.run();
-      }
+    public synchronized void close() {
+      resize(0);
+      closed = true;
     }
   }
 
