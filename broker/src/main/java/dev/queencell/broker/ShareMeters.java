@@ -32,7 +32,7 @@ record ShareMeters(Meters meters, WriterCalls calls) {
     meters.counter(
         "queencell.held.pushes", "Pushes whose answer was held", shares.pushHolds::heldEver);
     waiting("pushes", () -> shares.pushHolds.heldNow() + shares.pushHolds.unread.waiting());
-    waiting("bodies", bodies::waiting);
+    waiting("bodies", bodies.shares::waiting);
     waiting(
         "answers", () -> shares.answers.waiting() + ofTerm(Term::popsWithoutRoom).getAsDouble());
     waiting("sessions", shares.sessions::waiting);
@@ -54,7 +54,7 @@ record ShareMeters(Meters meters, WriterCalls calls) {
     meters.budget("heap_bytes", BudgetUse::ofHeap);
     meters.budget("connections", server::connections);
     meters.budget("requests", server::requests);
-    meters.budget("body_bytes", bodies::use);
+    meters.budget("body_bytes", bodies.shares::use);
     meters.budget("answer_bytes", shares.answers::use);
     meters.budget("held_push_bytes", shares.pushHolds::use);
     meters.budget("read_sessions", shares.sessions::use);

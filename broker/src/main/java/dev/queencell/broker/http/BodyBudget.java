@@ -7,7 +7,6 @@ import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.HttpProblem.Done;
-import dev.queencell.platform.process.BudgetUse;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.io.InputStream;
@@ -36,9 +35,10 @@ public final class BodyBudget {
   /** The request attribute that keeps the body, in case it is forwarded to the owner. */
   private static final String BODY = "queencell.body";
 
+  public final TenantShares shares;
+
   private final int bodyBytesMax;
   private final Tenancy tenancy;
-  private final TenantShares shares;
   private final Uploads uploads;
   private final LongAdder bytesRead = new LongAdder();
 
@@ -129,20 +129,6 @@ public final class BodyBudget {
       bytesRead.add(bytes);
     }
     return share;
-  }
-
-  /** Bytes that are not taken at this moment. */
-  public long freeBytes() {
-    return shares.freeBytes();
-  }
-
-  public BudgetUse use() {
-    return shares.use();
-  }
-
-  /** Bodies that wait for a share. */
-  public int waiting() {
-    return shares.waiting();
   }
 
   public long bytesRead() {

@@ -73,7 +73,6 @@ public final class PushHolds {
   private final Map<Key, SlowedQueue> queues = new ConcurrentHashMap<>();
 
   private long bytes;
-  private int heldNow;
   private long heldEver;
 
   /**
@@ -121,7 +120,6 @@ public final class PushHolds {
       long untilNanos = slowed.nowNanos + Math.min(slowed.holdNanosMax, leftNanos);
       slowed.held.add(new Held(turn, messages, cost, untilNanos));
       bytes += cost;
-      heldNow++;
       heldEver++;
       while (bytes > bytesMax && !slowed.held.isEmpty()) {
         early.add(takeOldest(slowed).turn);
@@ -191,7 +189,6 @@ public final class PushHolds {
   private Held takeOldest(SlowedQueue slowed) {
     var oldest = slowed.held.remove();
     bytes -= oldest.bytes;
-    heldNow--;
     return oldest;
   }
 
@@ -206,7 +203,7 @@ public final class PushHolds {
 
   /** Answers that are held now. */
   public synchronized int heldNow() {
-    return heldNow;
+    return queues.values().stream().mapToInt(slowed -> slowed.held.size()).sum();
   }
 
   /** Answers that have been held, since the start of the process. */

@@ -97,7 +97,8 @@ public final class MetricsPages {
         "queencell.http.pops.abandoned", "Pops whose client left", http.popsAbandoned::sum);
     meters.counter("queencell.http.redirects", "Requests sent to the owner", http.redirects::sum);
     meters.counter("queencell.http.unavailable", "Requests refused for now", http.unavailable::sum);
-    meters.gauge("queencell.http.body.budget.free.bytes", "Free request budget", bodies::freeBytes);
+    meters.gauge(
+        "queencell.http.body.budget.free.bytes", "Free request budget", bodies.shares::freeBytes);
   }
 
   /** The JSON page. Rates are always 0, as in Queen MQ: whoever wants one takes two pages. */
