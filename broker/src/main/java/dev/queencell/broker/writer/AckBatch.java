@@ -7,23 +7,22 @@ import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.rule.AckRules.Verdict;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 
 /**
- * Acknowledgements that name the same partition and group. They are decided together by their
- * cursor's {@link Acks}, first without changing anything, then applied. An id that the cursor does
- * not know is looked for in recent segments, beside the writer; {@link #prepare} is then called
- * anew, against whatever is true by then. Used by the writer's thread.
+ * Acknowledgements that name the same partition and group. {@link Acknowledgements} has them
+ * decided together, first without changing anything, and then applied. Used by the writer's thread.
  */
 final class AckBatch {
   static final String RETRIES_EXHAUSTED = "Retries exhausted";
 
-  /** How far {@link #prepare} has come. */
+  /** How far the preparation has come. */
   enum Step {
     READY,
     REFUSED,
+    /** An id is in no lease, and must be looked for in the segments. */
+    SEARCH,
     /** Something is being read; the work that asked is processed anew when it is there. */
     READING
   }
@@ -63,29 +62,29 @@ final class AckBatch {
 
   final FailedBatches failedBatches;
 
-  /** The acknowledgements are part of a transaction; set before the first {@link #prepare}. */
+  /** The acknowledgements are part of a transaction; set before the first preparation. */
   boolean inTransaction;
 
-  /** Why all of it was refused; after such a {@link #prepare}. */
+  /** Why all of it was refused; after such a preparation. */
   String refusal;
 
-  /** The decision; after a {@link #prepare} that was ready. */
+  /** The decision; after a preparation that was ready. */
   Acks acks;
 
-  private final UUID tenant;
-  private final PartitionId partitionId;
-  private final String groupName;
-  private GroupCursor cursor;
-  private AckLookup lookedUp;
+  final PartitionId partitionId;
+  final String groupName;
+  GroupCursor cursor;
+
+  /** What a search in the segments has found; null before. */
+  AckLookup lookedUp;
 
   AckBatch(
-      UUID tenant,
       PartitionId partitionId,
       String groupName,
       LeaseRule unnamed,
       List<AckItem> items,
       FailedBatches failedBatches) {
-    this.tenant = tenant;
+
     this.failedBatches = failedBatches;
     this.partitionId = partitionId;
     this.groupName = groupName;
@@ -95,67 +94,9 @@ final class AckBatch {
     Arrays.setAll(keys, i -> TransactionKey.of(items.get(i).transactionId()));
   }
 
-  /** Decides and changes nothing. */
-  Step prepare(Writer writer, WriterWork<?> waiter) {
-    var partition = writer.directory.find(tenant, partitionId);
-    if (partition == null) {
-      return refused(AckOutcome.NOT_OWNED);
-    }
-    var group = partition.queue.groups.get(groupName);
-    var found = group == null ? null : partition.cursor(group);
-    if (found == null) {
-      return refused(AckOutcome.CONSUMER_NOT_FOUND);
-    }
-    if (!Objects.equals(found, cursor)) {
-      cursor = found;
-      acks = Acks.of(found, this);
-      lookedUp = null;
-    } else if (lookedUp != null && cursor.passed() < lookedUp.committed) {
-      // The cursor was moved back: what was below it may be above now.
-      lookedUp = null;
-    }
-    return acks.prepare(writer, waiter);
-  }
-
   Step refused(String error) {
     refusal = error;
     return Step.REFUSED;
-  }
-
-  /** The queue that the partition's id names, if it is this tenant's; or null. */
-  Queue queue(Writer writer) {
-    return writer.queues.find(tenant, partitionId.queue());
-  }
-
-  /** What {@link #lookUp} has found; null before. */
-  AckLookup lookedUp() {
-    return lookedUp;
-  }
-
-  /** Holds the work while the segments are searched for all keys. */
-  void lookUp(Writer writer, WriterWork<?> waiter) {
-    var lookup = new AckLookup(cursor, Arrays.asList(keys));
-    long keptMicros = cursor.partition.queue.retention.hashSeconds() * 1_000_000L;
-    long sinceMicros = writer.commit.createdAtMicros() - keptMicros;
-    writer.hold(waiter);
-    search(writer, waiter, lookup, sinceMicros);
-  }
-
-  /** Other reads take their turns between the steps. A search ends with its request's time. */
-  private void search(Writer writer, WriterWork<?> waiter, AckLookup lookup, long sinceMicros) {
-    writer.reader.read(
-        tenant,
-        reader -> lookup.step(reader, sinceMicros),
-        over -> {
-          if (over) {
-            lookedUp = lookup;
-            writer.resume(waiter);
-          } else if (waiter.future.isDone()) {
-            writer.abandon(waiter);
-          } else {
-            search(writer, waiter, lookup, sinceMicros);
-          }
-        });
   }
 
   static AckOutcome outcome(Verdict verdict, boolean leaseReleased, boolean deadLettered) {

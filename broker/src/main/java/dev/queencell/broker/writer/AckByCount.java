@@ -3,33 +3,34 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.StreamAck;
 import dev.queencell.broker.engine.TransactionKey;
+import java.util.UUID;
 
 /** Decides and applies a {@link StreamAck}. Used by the writer's thread. */
-record AckByCount(StreamAck ack) {
+record AckByCount(QueueDirectory directory, Leases leases, QueueMinutes history) {
 
   /** False when the lease's offsets must be read first, for which the work waits. */
-  boolean isReady(Writer writer, Partition partition, WriterWork<?> waiter) {
-    var cursor = held(partition);
+  boolean isReady(StreamAck ack, WriterWork<?> waiter) {
+    var cursor = held(waiter.tenant, ack);
     if (cursor == null || cursor.lease.hasKeys()) {
       return true;
     }
-    SpanAcks.readKeys(writer, cursor, waiter);
+    leases.readKeys(cursor, waiter::resume);
     return false;
   }
 
   /** Why the acknowledgement can't be done; null when it can. */
-  String refusal(Writer writer, Partition partition) {
-    var cursor = held(partition);
-    if (cursor == null || !cursor.lease.isLive(writer.clock.nanoTime())) {
+  String refusal(UUID tenant, StreamAck ack) {
+    var cursor = held(tenant, ack);
+    if (cursor == null || !cursor.lease.isLive(leases.nanoTime())) {
       return AckOutcome.LEASE_INVALID;
     }
-    return isRepeated(cursor) ? AckOutcome.ALREADY_COMMITTED : null;
+    return isRepeated(cursor, ack) ? AckOutcome.ALREADY_COMMITTED : null;
   }
 
   /**
    * A cycle that kept its lease and is sent again after a lost answer names a completed message.
    */
-  private boolean isRepeated(SpanCursor cursor) {
+  private static boolean isRepeated(SpanCursor cursor, StreamAck ack) {
     if (!ack.completed()
         || ack.transactionId() == null
         || ack.count() == 0
@@ -43,19 +44,18 @@ record AckByCount(StreamAck ack) {
         && (lease.popNumber == 0 || lease.find(key, -1) >= 0);
   }
 
-  private SpanCursor held(Partition partition) {
-    var named = partition.queue.groups.get(ack.group());
-    var cursor = named != null && partition.cursor(named) instanceof SpanCursor span ? span : null;
-    boolean held =
-        cursor != null
-            && cursor.lease != null
-            && cursor.lease.id.equals(AckBatch.leaseId(ack.leaseId()));
-    return held ? cursor : null;
+  private SpanCursor held(UUID tenant, StreamAck ack) {
+    var cursor = directory.find(tenant, ack.partition()).cursor(ack.group());
+    return cursor instanceof SpanCursor span
+            && span.lease != null
+            && span.lease.id.equals(AckBatch.leaseId(ack.leaseId()))
+        ? span
+        : null;
   }
 
   /** Does an acknowledgement that has no {@link #refusal}. */
-  StreamAck.Done apply(Writer writer, Partition partition) {
-    var cursor = held(partition);
+  StreamAck.Done apply(UUID tenant, StreamAck ack) {
+    var cursor = held(tenant, ack);
     var leased = cursor.lease.offsetsAbove(cursor.committed);
     int done = ack.completed() ? Math.min(ack.count(), leased.length) : 0;
     boolean whole = ack.completed() && done == leased.length;
@@ -68,11 +68,11 @@ record AckByCount(StreamAck ack) {
     cursor.unanswered = 0;
     boolean released = whole || !ack.completed();
     if (released) {
-      writer.delivery.leases.release(cursor);
+      leases.release(cursor);
     }
-    writer.delivery.ready(cursor);
-    writer.commit.dirty(cursor);
-    writer.history.acked(partition.queue, done, 0);
+    cursor.markReady();
+    cursor.markDirty();
+    history.acked(cursor.partition.queue, done, 0);
     return new StreamAck.Done(done, released);
   }
 }

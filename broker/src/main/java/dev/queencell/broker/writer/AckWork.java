@@ -15,7 +15,7 @@ import java.util.UUID;
  * fail on their own. See {@link AckBatch} for how they are decided.
  */
 final class AckWork extends WriterWork<AckOutcome[]> {
-  private final AckBatch group;
+  private final AckBatch batch;
 
   AckWork(
       UUID tenant,
@@ -25,7 +25,7 @@ final class AckWork extends WriterWork<AckOutcome[]> {
       FailedBatches failed) {
     super(tenant);
 
-    group = new AckBatch(tenant, partitionId, groupName, LeaseRule.NONE, items, failed);
+    batch = new AckBatch(partitionId, groupName, LeaseRule.NONE, items, failed);
   }
 
   @Override
@@ -35,36 +35,26 @@ final class AckWork extends WriterWork<AckOutcome[]> {
 
   @Override
   int messages() {
-    return group.items.size();
+    return batch.items.size();
   }
 
   @Override
-  void process(Writer writer) {
-    var step = group.prepare(writer, this);
-    if (step == Step.READING) {
-      return;
+  public void fail() {
+    future.complete(refused(messages(), AckOutcome.FLUSH_FAILED));
+  }
+
+  void process(Acknowledgements acks) {
+    var step = acks.prepare(batch, this);
+    if (step != Step.READING) {
+      var outcomes = step == Step.READY ? batch.acks.apply() : refused(messages(), batch.refusal);
+      acks.count(tenant, batch, outcomes);
+      finish(outcomes);
     }
-    var outcomes =
-        step == Step.READY ? group.acks.apply(writer) : refused(messages(), group.refusal);
-    var queue = group.queue(writer);
-    if (queue != null) {
-      int succeeded = 0;
-      for (var outcome : outcomes) {
-        succeeded += outcome.success() ? 1 : 0;
-      }
-      writer.history.acked(queue, succeeded, outcomes.length - succeeded);
-    }
-    finish(writer, outcomes);
   }
 
   static AckOutcome[] refused(int items, String error) {
     var all = new AckOutcome[items];
     Arrays.fill(all, AckOutcome.refused(error));
     return all;
-  }
-
-  @Override
-  public void fail() {
-    future.complete(refused(messages(), AckOutcome.FLUSH_FAILED));
   }
 }

@@ -5,14 +5,9 @@ import dev.queencell.broker.rule.AckRules.Verdict;
 
 /** The decision on an {@link AckBatch}, by the rules of its cursor's mode of delivery. */
 sealed interface Acks permits SpanAcks, MessageAcks {
-  static Acks of(GroupCursor cursor, AckBatch request) {
-    return cursor instanceof MessageCursor perMessage
-        ? new MessageAcks(perMessage, request)
-        : new SpanAcks((SpanCursor) cursor, request);
-  }
 
   /** Decides and changes nothing; called anew after each read, against what is true by then. */
-  AckBatch.Step prepare(Writer writer, WriterWork<?> waiter);
+  AckBatch.Step prepare(WriterWork<?> waiter);
 
   /** What becomes of an item; after a {@link #prepare} that was ready, like the next two. */
   Verdict verdict(int index);
@@ -21,5 +16,5 @@ sealed interface Acks permits SpanAcks, MessageAcks {
   long deadLetterBytes();
 
   /** Does what was decided; nothing may have changed since {@link #prepare}. */
-  AckOutcome[] apply(Writer writer);
+  AckOutcome[] apply();
 }

@@ -22,7 +22,8 @@ import java.util.stream.Stream;
  * groups of one tenant, nor many healthy groups hide a consumer that has died. Used by the writer's
  * thread.
  */
-record BacklogRanking(Writer writer) {
+record BacklogRanking(
+    OpenCommit commit, QueueDirectory directory, TenantPlans plans, GroupStates states) {
   private static final long DORMANT_MICROS = TimeUnit.DAYS.toMicros(1);
   private static final long ABSENT_MICROS = TimeUnit.SECONDS.toMicros(30);
 
@@ -71,9 +72,9 @@ record BacklogRanking(Writer writer) {
    * @param all lists every group, dormant ones too
    */
   ListedBacklogs list(boolean all) {
-    long nowMicros = writer.commit.createdAtMicros();
+    long nowMicros = commit.nowMicros();
     var counts = new ArrayList<Count>();
-    writer.directory.queues().forEach(queue -> count(queue, nowMicros, counts));
+    directory.queues().forEach(queue -> count(queue, nowMicros, counts));
     var lagging = new ArrayList<Count>();
     var dormant = new ArrayList<Count>();
     var caughtUp = new ArrayList<Count>();
@@ -119,7 +120,7 @@ record BacklogRanking(Writer writer) {
     for (var group : queue.groups.values()) {
       long lastMicros = Math.max(group.lastPopMicros, group.lastAckMicros);
       long seenMicros =
-          group.hasWaiting() ? nowMicros : Math.max(lastMicros, group.createdAtMicros);
+          group.consumers.count() > 0 ? nowMicros : Math.max(lastMicros, group.createdAtMicros);
       var consumer = nowMicros - seenMicros < ABSENT_MICROS ? Consumer.PRESENT : Consumer.ABSENT;
       long messages = pending.getOrDefault(group, 0L);
       into.add(new Count(queue, group, messages, consumer, seenMicros, pushedMicros));
@@ -130,7 +131,7 @@ record BacklogRanking(Writer writer) {
   }
 
   private Lane lane(Count count) {
-    return new Lane(writer.queues.plans.code(count.queue.key.tenant()), count.consumer);
+    return new Lane(plans.code(count.queue.key.tenant()), count.consumer);
   }
 
   /**
@@ -157,17 +158,15 @@ record BacklogRanking(Writer writer) {
   private GroupBacklog backlog(Count count, int cursorsMax) {
     var key = count.queue.key;
     var group =
-        count.group == null
-            ? null
-            : new GroupStates(writer).of(count.group, longest(count.group, cursorsMax));
-    var plan = writer.queues.plans.code(key.tenant());
+        count.group == null ? null : states.of(count.group, longest(count.group, cursorsMax));
+    var plan = plans.code(key.tenant());
     return new GroupBacklog(key.tenant(), plan, key.name(), count.messages, group);
   }
 
   private static Collection<GroupCursor> longest(Group group, int cursorsMax) {
     var longest = new PriorityQueue<>(Comparator.comparingLong(GroupCursor::pending));
     if (cursorsMax > 0) {
-      for (var cursor : GroupStates.cursors(group)) {
+      for (var cursor : group.cursors()) {
         if (cursor.hasPending()) {
           longest.add(cursor);
         }

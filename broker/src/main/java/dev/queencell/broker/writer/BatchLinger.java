@@ -1,7 +1,6 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.PopRequest;
-import java.util.function.Consumer;
 
 /**
  * Has a waiting pop wait a little longer for a fuller batch, where its queue asks for that with
@@ -19,13 +18,8 @@ final class BatchLinger {
   private long untilNanos;
   private Alarms.Alarm<Runnable> alarm;
 
-  /**
-   * Whether the pop is not to be served in this pass.
-   *
-   * @param touch has the group looked at once more
-   */
-  boolean holds(
-      Alarms<Runnable> alarms, Consumer<Group> touch, Group group, PopWork pop, long nanoTime) {
+  /** Whether the pop is not to be served in this pass. */
+  boolean holds(WriterClock clock, Group group, PopWork pop, long nanoTime) {
     long holdMs = Math.clamp(group.queue.options.minPopWaitTime(), 0, HOLD_MS_MAX);
     if (holdMs == 0 || !pop.waits || pop.request.batch() == 1) {
       return false;
@@ -46,7 +40,7 @@ final class BatchLinger {
     }
     if (alarm == null || until - alarm.at < 0) {
       end();
-      alarm = alarms.at(until, () -> touch.accept(group));
+      alarm = clock.at(until, () -> group.consumers.touch(null));
     }
     return true;
   }
@@ -55,8 +49,8 @@ final class BatchLinger {
    * Lets go of a pop whose time is over; true when it was held. A long commit keeps the writer from
    * serving the pop before its end.
    */
-  boolean lastCall(Group group, PopWork pop) {
-    boolean held = alarm != null && !group.parked.isEmpty() && group.parked.getFirst() == pop;
+  boolean lastCall(GroupPops pops, PopWork pop) {
+    boolean held = alarm != null && !pops.parked.isEmpty() && pops.parked.getFirst() == pop;
     if (held) {
       end();
     }

@@ -12,11 +12,6 @@ record CacheBudget(long budgetBytes, long heapBytes, LongSupplier partitions) {
   /** What a partition takes that a group has caught up with, see {@code PartitionMemoryIT}. */
   static final int PARTITION_BYTES = 400;
 
-  /** A share of this process's heap. */
-  CacheBudget(long budgetBytes, QueueDirectory directory) {
-    this(budgetBytes, Runtime.getRuntime().maxMemory(), directory::partitionCount);
-  }
-
   /** What the cache may hold now. */
   long bytes() {
     double quartersTaken = 4.0 * partitions.getAsLong() * PARTITION_BYTES / heapBytes;

@@ -1,6 +1,5 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.journal.Storage;
 import dev.queencell.broker.share.Shares;
@@ -25,6 +24,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.stream.Stream;
@@ -108,19 +108,18 @@ final class ColdReader {
    * @param before the segments in front of them, which must still be there when the rest comes
    */
   void fetch(
-      PopWork pop,
+      BooleanSupplier popIsOver,
       GroupCursor cursor,
       List<Segment> before,
       long from,
-      int messages,
-      Runnable then) {
+      int messages) {
     var partition = cursor.partition;
     var source = partition.source();
     long to = Math.min(partition.nextOffset, from + messages);
     int moves = cursor.moves;
     cursor.fetched = before;
     readFor(
-        pop,
+        popIsOver,
         cursor,
         (reader, bytesMax) ->
             reader.forward(
@@ -132,25 +131,23 @@ final class ColdReader {
             // Retention has deleted the offsets in between, so the cursor skips them.
             cursor.skipTo = Math.max(cursor.skipTo, found);
           }
-        },
-        then);
+        });
   }
 
   /**
    * Brings the newest segment below an offset that is not younger than an instant, for a group that
    * wants only the newest message, and makes its cursor ready.
    */
-  void newest(PopWork pop, GroupCursor cursor, long before, long notAfterMicros, Runnable then) {
+  void newest(BooleanSupplier popIsOver, GroupCursor cursor, long before, long notAfterMicros) {
     long partitionId = cursor.partition.id;
     cursor.fetched = List.of();
     // An empty segment says that nothing was found.
     var none = new Segment(0, 0, Long.MAX_VALUE, new byte[0]);
     readFor(
-        pop,
+        popIsOver,
         cursor,
         (reader, _) -> List.of(reader.newest(partitionId, before, notAfterMicros).orElse(none)),
-        _ -> {},
-        then);
+        _ -> {});
   }
 
   private interface BoundedReading {
@@ -163,18 +160,17 @@ final class ColdReader {
    * @param found sees the segments; not called when nothing was read
    */
   private void readFor(
-      PopWork pop,
+      BooleanSupplier popIsOver,
       GroupCursor cursor,
       BoundedReading reading,
-      Consumer<List<Segment>> found,
-      Runnable then) {
+      Consumer<List<Segment>> found) {
     int moves = cursor.beginFetch();
-    var share = fetchedShares.computeIfAbsent(cursor, _ -> shares.answers.open(pop.tenant));
+    var share = fetchedShares.computeIfAbsent(cursor, _ -> shares.answers.open(cursor.tenant()));
     share.resize(Segment.bytesOf(cursor.fetched));
     this.<Optional<List<Segment>>>read(
-        pop.tenant,
+        cursor.tenant(),
         reader -> {
-          long bytesMax = shares.answers.allowance(pop.tenant);
+          long bytesMax = shares.answers.allowance(cursor.tenant());
           if (bytesMax == 0) {
             return Optional.empty();
           }
@@ -186,10 +182,10 @@ final class ColdReader {
           segments.ifPresent(found);
           cursor.fetched =
               Stream.concat(cursor.fetched.stream(), segments.orElse(List.of()).stream()).toList();
-          if (cursor.moves != moves || pop.isOver() || cursor.fetched.isEmpty()) {
+          if (cursor.moves != moves || popIsOver.getAsBoolean() || cursor.fetched.isEmpty()) {
             drop(cursor);
           }
-          then.run();
+          cursor.endFetch();
         });
   }
 
@@ -269,7 +265,7 @@ final class ColdReader {
    */
   void messages(GroupCursor cursor, List<Long> offsets, Consumer<List<Segment>> then) {
     var wanted = ScatteredRead.of(cursor, offsets);
-    read(cursor.group.queue.key.tenant(), reader -> wanted.messages(reader, FETCH_BYTES_MAX), then);
+    read(cursor.tenant(), reader -> wanted.messages(reader, FETCH_BYTES_MAX), then);
   }
 
   /**
@@ -278,17 +274,16 @@ final class ColdReader {
    * @param gone is told the offset of each message that is stored no more
    */
   void fetchAt(
-      PopWork pop,
+      BooleanSupplier popIsOver,
       GroupCursor cursor,
       List<Segment> before,
       List<Long> offsets,
-      LongConsumer gone,
-      Runnable then) {
+      LongConsumer gone) {
     var partition = cursor.partition;
     var wanted = ScatteredRead.of(cursor, offsets);
     cursor.fetched = before;
     readFor(
-        pop,
+        popIsOver,
         cursor,
         (reader, bytesMax) -> wanted.segments(reader, Math.min(FETCH_BYTES_MAX, bytesMax)),
         segments -> {
@@ -300,17 +295,7 @@ final class ColdReader {
               cache.add(partition, segment);
             }
           }
-        },
-        then);
-  }
-
-  /** Reads the span {@code (after, end]} of a lease, which one answer has held. */
-  void span(Partition partition, long after, long end, Consumer<List<Segment>> then) {
-    var source = partition.source();
-    read(
-        partition.queue.key.tenant(),
-        reader -> reader.forward(source, after + 1, end + 1, Limits.BATCH_MAX, Long.MAX_VALUE),
-        then);
+        });
   }
 
   /** Finds the first offset at or after {@code from} written since an instant; or the end. */

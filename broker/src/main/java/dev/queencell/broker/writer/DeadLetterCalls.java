@@ -5,6 +5,7 @@ import dev.queencell.broker.engine.DeadLetterCommands.Row;
 import dev.queencell.broker.engine.DeadLetterCommands.Step;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.Transactions;
+import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.ReplayJob;
 import dev.queencell.broker.store.Slice;
 import java.util.List;
@@ -26,21 +27,21 @@ public record DeadLetterCalls(Term term) {
 
   /** A letter's stored payload or headers as their producer sent them; null stays null. */
   public Slice opened(Slice stored) {
-    return stored == null ? null : term.writer.commit.encryption.opened(stored);
+    return term.writer.encryption.opened(stored);
   }
 
   /** Removes rows of one queue; returns how many. */
   public int remove(UUID tenant, List<Row> rows) {
     return rows.isEmpty()
         ? 0
-        : WriterCalls.joined(term.ask(tenant, writer -> remove(writer, rows)));
+        : WriterCalls.joined(term.ask(tenant, writer -> remove(writer.directory, rows)));
   }
 
-  private static int remove(Writer writer, List<Row> rows) {
-    if (writer.queues.find(rows.getFirst().queueId()) == null) {
+  private int remove(QueueDirectory directory, List<Row> rows) {
+    if (!hasQueue(rows.getFirst().queueId())) {
       return 0;
     }
-    rows.forEach(row -> DeadLetterRemoval.remove(writer, row));
+    rows.forEach(directory::remove);
     return rows.size();
   }
 
@@ -50,7 +51,24 @@ public record DeadLetterCalls(Term term) {
    */
   public Transactions.Outcome replay(UUID tenant, Transactions.Push push, Row row) {
     var request = new Transactions.Request(tenant, List.of(push), List.of());
-    return TransactionCalls.execute(request, List.of(new DeadLetterRemoval(row)), term, null);
+    var removal =
+        new Rider() {
+          @Override
+          public List<EntryKey> keys() {
+            return List.of();
+          }
+
+          @Override
+          public boolean decide(RiderContext context) {
+            return hasQueue(row.queueId());
+          }
+
+          @Override
+          public void apply(RiderContext context) {
+            term.writer.directory.remove(row);
+          }
+        };
+    return TransactionCalls.execute(request, List.of(removal), term, null);
   }
 
   /** Moves a job's letters in their order, as far as the destination takes them. */

@@ -243,6 +243,6 @@ final class DedupWindows {
   }
 
   private long since(Partition partition) {
-    return commit.createdAtMicros() - partition.queue.options.dedupWindowSeconds() * 1_000_000L;
+    return commit.nowMicros() - partition.queue.options.dedupWindowSeconds() * 1_000_000L;
   }
 }

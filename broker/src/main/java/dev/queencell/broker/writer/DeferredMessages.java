@@ -28,10 +28,9 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * the writer's thread.
  */
 final class DeferredMessages {
-  private static final long MICROS = 1_000_000;
 
   /** A shorter wait is spent in memory, which spares it a copy and two reads. */
-  static final long WAIT_MICROS_MIN = 5 * MICROS;
+  static final long WAIT_MICROS_MIN = 5 * MessageCursor.MICROS;
 
   /** What PostgreSQL takes for a row and its three index entries, beside the copy. */
   static final int ROW_OVERHEAD_BYTES = 320;
@@ -40,10 +39,9 @@ final class DeferredMessages {
   private static final int EXPIRY_ROWS_MAX = 500;
 
   /** Due rows are counted, and old ones expired, at most so often unless more wait. */
-  private static final long REVIEW_MICROS = MICROS;
+  private static final long REVIEW_MICROS = MessageCursor.MICROS;
 
-  private final GroupCursor cursor;
-  private final Owner owner;
+  private final MessageCursor cursor;
   private final OpenCommit commit;
   private final ColdReader reader;
   private final Roaring64NavigableMap offsets = new Roaring64NavigableMap(false, false);
@@ -91,18 +89,6 @@ final class DeferredMessages {
     }
   }
 
-  /** What the cursor does for its deferred messages. */
-  interface Owner {
-    /** Takes a row into memory. */
-    OpenMessage keep(OpenRow row, long nowMicros);
-
-    /** Counts stored bytes towards the tenant's bound; fewer for a negative number. */
-    void chargeDeferred(long moreBytes);
-
-    /** Follows a change of the open messages. */
-    void settle();
-  }
-
   private interface Query {
     List<OpenRow> read(DeferredRows rows) throws SQLException;
   }
@@ -111,9 +97,9 @@ final class DeferredMessages {
     void accept(Read read, List<OpenRow> rows);
   }
 
-  DeferredMessages(GroupCursor cursor, Owner owner, OpenCommit commit, ColdReader reader) {
+  DeferredMessages(MessageCursor cursor, OpenCommit commit, ColdReader reader) {
     this.cursor = cursor;
-    this.owner = owner;
+
     this.commit = commit;
     this.reader = reader;
   }
@@ -182,8 +168,8 @@ final class DeferredMessages {
 
   private void charge(long moreBytes) {
     bytes += moreBytes;
-    cursor.partition.queue.copyBytes += moreBytes;
-    owner.chargeDeferred(moreBytes);
+
+    cursor.chargeDeferred(moreBytes);
   }
 
   private void remove(OpenRow row) {
@@ -226,7 +212,7 @@ final class DeferredMessages {
   private void deleteRow(long offset) {
     var key = new OpenKey(cursor.partition.id, cursor.group.id, offset);
     commit.rows().open.closed.add(key);
-    commit.dirty(cursor);
+    cursor.markDirty();
   }
 
   /**
@@ -276,14 +262,14 @@ final class DeferredMessages {
 
   private void load(List<OpenRow> rows, Runnable then) {
     rows.forEach(this::load);
-    owner.settle();
+    cursor.settle();
     then.run();
   }
 
   private void load(OpenRow row) {
     boolean comesAlone = alone.contains(row.offset());
     remove(row);
-    owner.keep(row, commit.createdAtMicros()).alone = comesAlone;
+    cursor.keep(row, commit.nowMicros()).alone = comesAlone;
   }
 
   /** Reads the rows of those offsets that are still deferred when the read ends. */
@@ -301,7 +287,7 @@ final class DeferredMessages {
     long partitionId = cursor.partition.id;
     long groupId = cursor.group.id;
     reader.ask(
-        cursor.partition.queue.key.tenant(),
+        cursor.tenant(),
         stored -> query.read(stored.deferred(partitionId, groupId)),
         rows -> {
           reads.remove(read);
@@ -311,7 +297,7 @@ final class DeferredMessages {
 
   /** Counts the due rows behind a place, loads the first of them, and notes the first rows left. */
   private void readByTime(DueKey after, int rowsMax, int loadsMax, Runnable then) {
-    long now = commit.createdAtMicros();
+    long now = commit.nowMicros();
     boolean fromFirst = after.equals(loaded);
     read(
         rows -> rows.byTime(after, now, rowsMax),
@@ -328,7 +314,7 @@ final class DeferredMessages {
               noteUpcoming(read, isWhole ? next : due.getLast(), isWhole);
             }
           }
-          owner.settle();
+          cursor.settle();
           then.run();
         });
   }
@@ -387,7 +373,9 @@ final class DeferredMessages {
   /** When the oldest message may expire by age. Retention can't tell: the segment may be gone. */
   private long expiryMicros() {
     int seconds = cursor.partition.queue.retention.allSeconds();
-    return seconds == 0 || count == 0 ? Long.MAX_VALUE : oldestMicros + seconds * MICROS;
+    return seconds == 0 || count == 0
+        ? Long.MAX_VALUE
+        : oldestMicros + seconds * MessageCursor.MICROS;
   }
 
   /** Starts a read that expires old messages or counts the due ones, if it is time for one. */
@@ -400,7 +388,7 @@ final class DeferredMessages {
     Runnable end =
         () -> {
           inReview = false;
-          owner.settle();
+          cursor.settle();
         };
     if (expiryMicros() <= nowMicros) {
       readAt(offsetsAt(0, Math.min(count, EXPIRY_ROWS_MAX)), rows -> expire(rows, end));
@@ -410,9 +398,9 @@ final class DeferredMessages {
   }
 
   private void expire(List<OpenRow> oldest, Runnable then) {
-    long keptMicros = cursor.partition.queue.retention.allSeconds() * MICROS;
+    long keptMicros = cursor.partition.queue.retention.allSeconds() * MessageCursor.MICROS;
     for (var row : oldest) {
-      if (keptMicros == 0 || row.createdAtMicros() + keptMicros > commit.createdAtMicros()) {
+      if (keptMicros == 0 || row.createdAtMicros() + keptMicros > commit.nowMicros()) {
         // An older message may have been deferred during the read.
         oldestMicros = countBelow(row.offset()) == 0 ? row.createdAtMicros() : oldestMicros;
         then.run();

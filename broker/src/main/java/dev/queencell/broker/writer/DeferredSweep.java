@@ -2,7 +2,6 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.store.Rows.OpenRow;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Function;
@@ -22,7 +21,7 @@ final class DeferredSweep extends WriterWork<DeferredSweep.Swept> {
   private Swept swept;
 
   /** A cursor, and the offset behind which it will start. */
-  private record Target(String queue, String group, long partitionId, long committed) {}
+  record Target(String queue, String group, long partitionId, long committed) {}
 
   /**
    * What a step has done.
@@ -32,7 +31,7 @@ final class DeferredSweep extends WriterWork<DeferredSweep.Swept> {
    */
   record Swept(long below, long copies) {}
 
-  private DeferredSweep(UUID tenant, Target target, Seek seek, long below) {
+  DeferredSweep(UUID tenant, Target target, Seek seek, long below) {
     super(tenant);
     this.target = target;
     this.seek = seek;
@@ -40,40 +39,13 @@ final class DeferredSweep extends WriterWork<DeferredSweep.Swept> {
   }
 
   /**
-   * Sweeps the cursors of a queue, on the caller's thread.
+   * The cursors of a queue that have deferred messages.
    *
    * @param group null for all
    * @param committed gives the offset behind which a partition's cursors will start; null to leave
    *     the partition out
-   * @return the messages that are gone by this, since only their copies were stored
    */
-  static long run(
-      WriterCalls calls,
-      UUID tenant,
-      String queue,
-      String group,
-      Function<Partition, Long> committed,
-      Seek seek) {
-    var targets = calls.onQueue(tenant, queue, found -> targets(found, group, committed));
-    var copies = new HashMap<Long, Long>();
-    for (var target : targets.orElse(List.of())) {
-      long ofCursor = 0;
-      for (long below = Long.MAX_VALUE; below > 0; ) {
-        long from = below;
-        var step =
-            WriterCalls.joined(
-                calls.start(
-                    tenant, term -> term.start(new DeferredSweep(tenant, target, seek, from))));
-        below = step.below;
-        ofCursor += step.copies;
-      }
-      copies.merge(target.partitionId, ofCursor, Math::max);
-    }
-    return copies.values().stream().mapToLong(Long::longValue).sum();
-  }
-
-  private static List<Target> targets(
-      Queue queue, String group, Function<Partition, Long> committed) {
+  static List<Target> targets(Queue queue, String group, Function<Partition, Long> committed) {
     var targets = new ArrayList<Target>();
     if (queue.copyBytes == 0) {
       return targets;
@@ -92,19 +64,17 @@ final class DeferredSweep extends WriterWork<DeferredSweep.Swept> {
     return targets;
   }
 
-  @Override
-  void process(Writer writer) {
+  void process(QueueDirectory directory, Cursors cursors) {
     if (swept != null) {
-      finish(writer, swept);
+      finish(swept);
       return;
     }
-    var queue = writer.directory.find(tenant, target.queue);
-    var group = queue == null ? null : queue.groups.get(target.group);
-    var partition = group == null ? null : queue.partitionsById.get(target.partitionId);
+    var queue = directory.find(tenant, target.queue);
+    var partition = queue == null ? null : queue.partitionsById.get(target.partitionId);
     if (partition == null
-        || !(partition.cursor(group) instanceof MessageCursor cursor)
+        || !(partition.cursor(target.group) instanceof MessageCursor cursor)
         || cursor.deferredCount() == 0) {
-      finish(writer, new Swept(0, 0));
+      finish(new Swept(0, 0));
       return;
     }
     var deferred = cursor.deferred();
@@ -114,19 +84,18 @@ final class DeferredSweep extends WriterWork<DeferredSweep.Swept> {
     long from = Math.max(first, end - MessageTimeouts.COMMIT_MESSAGES_MAX);
     var offsets = deferred.offsetsAt(from, end);
     if (seek.back()) {
-      group.defersFromMicros = writer.delivery.nowMicros() + REST_MICROS;
+      cursor.group.defersFromMicros = cursor.nowMicros() + REST_MICROS;
     }
-    writer.hold(this);
     deferred.readAt(
         offsets,
         rows -> {
-          long copies = rows.isEmpty() ? 0 : sweep(writer, cursor, rows);
+          long copies = rows.isEmpty() ? 0 : sweep(cursors, cursor, rows);
           swept = new Swept(from == first ? 0 : offsets.getFirst(), copies);
-          writer.resume(this);
+          resume();
         });
   }
 
-  private long sweep(Writer writer, MessageCursor cursor, List<OpenRow> rows) {
+  private long sweep(Cursors cursors, MessageCursor cursor, List<OpenRow> rows) {
     long firstOffset = cursor.partition.firstOffset;
     long place = Math.max(target.committed, firstOffset - 1);
     boolean skips = place >= cursor.nextWanted();
@@ -142,7 +111,7 @@ final class DeferredSweep extends WriterWork<DeferredSweep.Swept> {
     }
     if (repeatsFrom != Long.MAX_VALUE) {
       // Without this, a message whose row is gone would count as completed.
-      writer.delivery.move(cursor, repeatsFrom - 1, new Seek(Long.MAX_VALUE, true));
+      cursors.move(cursor, repeatsFrom - 1, new Seek(Long.MAX_VALUE, true));
     }
     cursor.settle();
     return copies;

@@ -10,17 +10,11 @@ import dev.queencell.broker.store.Slice;
  * Encryption at rest as a queue asks for it. A queue that asks for it while no key is loaded takes
  * nothing: a payload that was to be sealed is never stored in plain text.
  *
- * <p>Whoever appends on the writer asks {@link #refusal} first; {@link Writer#append} seals.
+ * <p>Whoever appends on the writer asks {@link #refusal} first; {@code Appends} encrypts.
  */
-final class Encryption {
+record Encryption(PayloadCipher cipher) {
   private static final String NO_KEY =
       "the queue is encrypted (encryptionEnabled) and this broker has no QUEEN_ENCRYPTION_KEY";
-
-  private final PayloadCipher cipher;
-
-  Encryption(PayloadCipher cipher) {
-    this.cipher = cipher;
-  }
 
   /** Why nothing can be appended to a queue with these options; null when it can. */
   String refusal(QueueOptions options) {
@@ -75,15 +69,9 @@ final class Encryption {
     return headers == null ? null : moved(headers, options).toBytes();
   }
 
-  /** Stored headers as their producer sent them; null stays null. */
-  Slice openedHeaders(Slice headers) {
-    return cipher.opened(headers);
-  }
-
-  /** A stored payload as its producer sent it, before it is appended anew. */
-  Slice opened(Slice payload) {
-    var plain = cipher.open(payload.array(), payload.offset(), payload.length());
-    return plain == null ? payload : Slice.of(plain);
+  /** A stored payload or headers as their producer sent them; null stays null. */
+  Slice opened(Slice stored) {
+    return cipher.opened(stored);
   }
 
   /** A value that belongs to no queue, as it is stored: sealed if there is a general key. */

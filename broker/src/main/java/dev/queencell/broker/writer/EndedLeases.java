@@ -25,10 +25,16 @@ final class EndedLeases {
   /** Oldest first. */
   private final Map<GroupCursor, List<Kept>> byCursor = new HashMap<>();
 
+  private final WriterClock clock;
+
   private record Kept(Lease lease, TenantShares.Share share) {}
 
+  EndedLeases(WriterClock clock) {
+    this.clock = clock;
+  }
+
   /** Keeps a lease that has just ended, if a transaction may still come for it. */
-  void add(GroupCursor cursor, Lease lease, Alarms<Runnable> alarms) {
+  void add(GroupCursor cursor, Lease lease) {
     if (!lease.awaitsTransactions()) {
       return;
     }
@@ -43,13 +49,13 @@ final class EndedLeases {
     } else if (earlier.size() == OF_CURSOR_MAX) {
       remove(cursor, earlier.getFirst().lease());
     }
-    var tenant = cursor.group.queue.key.tenant();
+    var tenant = cursor.tenant();
     if (budget.allowance(tenant) > 0) {
       var share = budget.open(tenant);
       share.resize(lease.shrink());
       byCursor.computeIfAbsent(cursor, _ -> new ArrayList<>(1)).add(new Kept(lease, share));
       long until = lease.deadlineNanos + AFTER_DEADLINE_NANOS;
-      lease.alarm = alarms.at(until, () -> remove(cursor, lease));
+      lease.alarm = clock.at(until, () -> remove(cursor, lease));
     }
   }
 

@@ -8,8 +8,12 @@ import dev.queencell.broker.store.Slice;
 import java.sql.SQLException;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 
 /**
  * Values by key, changed in memory and in the open commit at once: key-value state, timers, and the
@@ -17,13 +21,13 @@ import java.util.UUID;
  * Used by the writer's thread, but for what says otherwise.
  */
 final class Entries {
-  /** Read from anywhere. */
-  final EntrySums sums = new EntrySums();
+  /** The number and the stored bytes of each holder's entries; read from anywhere. */
+  private final Map<Holder, EntrySum> sums = new ConcurrentHashMap<>();
 
-  final EntryCache cache;
+  private final EntryCache cache;
   private final long epoch;
   private final OpenCommit commit;
-  private final MessageClock clock;
+  private final WriterClock clock;
   private final Map<EntryKey.Kind, EntrySchedule> schedule = new EnumMap<>(EntryKey.Kind.class);
   private final Map<Holder, Long> dueInCommit = new HashMap<>();
 
@@ -32,9 +36,10 @@ final class Entries {
 
   private long version;
 
+  /** A tenant's entries of a kind; without a tenant, everybody's. */
   private record Holder(UUID tenant, EntryKey.Kind kind) {}
 
-  Entries(long epoch, OpenCommit commit, MessageClock clock, EntryCache cache) {
+  Entries(long epoch, OpenCommit commit, WriterClock clock, EntryCache cache) {
     this.epoch = epoch;
     this.commit = commit;
     this.clock = clock;
@@ -49,7 +54,7 @@ final class Entries {
     version = snapshot.lastEntryVersion();
     for (var row : snapshot.entrySums()) {
       var kind = EntryKey.Kind.of(row.kind());
-      sums.add(row.tenant(), kind, new EntrySum(row.entries(), row.bytes()));
+      count(row.tenant(), kind, new EntrySum(row.entries(), row.bytes()));
       if (isWorkedOff(kind)) {
         // A new term knows no instant, so that it looks at once.
         schedule(kind).notAfter(row.tenant(), clock.now());
@@ -59,6 +64,20 @@ final class Entries {
 
   private static boolean isWorkedOff(EntryKey.Kind kind) {
     return kind == EntryKey.Kind.KV || kind == EntryKey.Kind.TIMER || kind == EntryKey.Kind.SQS;
+  }
+
+  /** Whether all keys are cached; if not, they are when {@code then} runs. */
+  boolean knows(List<EntryKey> keys, Runnable then) {
+    return cache.knows(keys, then);
+  }
+
+  /**
+   * The same for keys of the kind {@code SQS}, which need no read while all such entries are
+   * cached.
+   */
+  boolean knowsSqs(UUID tenant, List<EntryKey> keys, Runnable then) {
+    cache.inferAbsent(tenant, keys, sum(tenant, EntryKey.Kind.SQS).entries());
+    return knows(keys, then);
   }
 
   /** The entry of a key, or null. Only an entry of the key-value state comes with its value. */
@@ -77,7 +96,7 @@ final class Entries {
   /** Makes or replaces an entry. */
   Entry put(EntryKey key, long dueAtMicros, String attributes, byte[] value) {
     var before = get(key);
-    long now = commit.createdAtMicros();
+    long now = commit.nowMicros();
     int bytes = Slice.utf8(key.key() + attributes).length() + value.length;
     var entry =
         new Entry(
@@ -105,7 +124,7 @@ final class Entries {
             before.key(),
             before.version(),
             before.createdAtMicros(),
-            commit.createdAtMicros(),
+            commit.nowMicros(),
             dueAtMicros,
             before.bytes(),
             before.attributes(),
@@ -128,14 +147,14 @@ final class Entries {
 
   /** Versions follow the time, so that they also rise after a restore and in another cell. */
   private long nextVersion() {
-    version = Math.max(version + 1, commit.createdAtMicros());
+    version = Math.max(version + 1, commit.nowMicros());
     commit.rows().entries.mark(epoch, version);
     return version;
   }
 
   private void write(Entry entry, int moreEntries, int moreBytes) {
     commit.rows().entries.add(entry, moreEntries, moreBytes);
-    sums.add(entry.key().tenant(), entry.key().kind(), new EntrySum(moreEntries, moreBytes));
+    count(entry.key().tenant(), entry.key().kind(), new EntrySum(moreEntries, moreBytes));
     if (entry.key().kind() == EntryKey.Kind.SCHEDULES) {
       schedulesVersions.compute(entry.key().tenant(), (_, _) -> moreEntries < 0 ? null : version);
     }
@@ -161,13 +180,28 @@ final class Entries {
     return schedule.get(kind);
   }
 
-  /** The time by which entries are due; read from anywhere. */
-  long nowMicros() {
-    return clock.now();
-  }
-
   /** Read from anywhere. */
   long cacheBytes() {
     return cache.bytes();
+  }
+
+  private void count(UUID tenant, EntryKey.Kind kind, EntrySum more) {
+    sums.merge(new Holder(tenant, kind), more, Entries::plus);
+    sums.merge(new Holder(null, kind), more, Entries::plus);
+  }
+
+  private static EntrySum plus(EntrySum sum, EntrySum more) {
+    long entries = sum.entries() + more.entries();
+    return entries == 0 ? null : new EntrySum(entries, sum.bytes() + more.bytes());
+  }
+
+  /** The tenants that have entries, some of them more than once. For any thread. */
+  Stream<UUID> tenants() {
+    return sums.keySet().stream().map(Holder::tenant).filter(Objects::nonNull);
+  }
+
+  /** The sum of one tenant; of all tenants for null. For any thread. */
+  EntrySum sum(UUID tenant, EntryKey.Kind kind) {
+    return sums.getOrDefault(new Holder(tenant, kind), EntrySum.NONE);
   }
 }

@@ -13,7 +13,7 @@ public record EntryCalls(Term term) {
 
   /** The entries of one tenant and kind; of all tenants for null. */
   public EntrySum sum(UUID tenant, EntryKey.Kind kind) {
-    return term.writer.entries.sums.of(tenant, kind);
+    return term.writer.entries.sum(tenant, kind);
   }
 
   /** The heap of the entries in the writer's cache, as of the last commit. */

@@ -24,12 +24,12 @@ final class EntrySchedule {
 
   private static final UUID LAST_TENANT = new UUID(Long.MAX_VALUE, Long.MAX_VALUE);
 
-  private final MessageClock clock;
+  private final WriterClock clock;
   private final Map<UUID, Look> byTenant = new HashMap<>();
   private final NavigableSet<Look> byTime =
       new TreeSet<>(Comparator.comparingLong(Look::atMicros).thenComparing(Look::tenant));
 
-  EntrySchedule(MessageClock clock) {
+  EntrySchedule(WriterClock clock) {
     this.clock = clock;
   }
 

@@ -6,12 +6,10 @@ import dev.queencell.broker.store.Rows.GroupRow;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.SequencedSet;
-import java.util.Set;
+import java.util.Objects;
+import java.util.function.Function;
 
 /**
  * A consumer group on a queue: which partitions are ready for it, and who waits. Touched by its
@@ -23,6 +21,8 @@ final class Group {
   final String name;
 
   final long createdAtMicros;
+  final Consumers consumers;
+  private final OpenCommit commit;
 
   /** The group has a subscription: it reads new partitions from their beginning. */
   boolean registered;
@@ -58,26 +58,6 @@ final class Group {
   /** Cursors with something to deliver, in order. An entry may have become stale. */
   final ArrayDeque<GroupCursor> ready = new ArrayDeque<>();
 
-  /** Pops on the whole queue, in order of arrival. */
-  final LinkedHashSet<PopWork> parked = new LinkedHashSet<>();
-
-  /** Pops on one partition, by its name. */
-  final Map<String, SequencedSet<PopWork>> pinned = new HashMap<>();
-
-  /** Of the pinned pops, those that want an answer now. */
-  final Map<String, Set<PopWork>> impatientPinned = new HashMap<>();
-
-  /** The partitions whose pinned pops the next match must try. */
-  private final Set<String> pinnedDue = new LinkedHashSet<>();
-
-  /** Pops on the whole queue that want an answer now, and wait only for a read. */
-  final Set<PopWork> impatient = new LinkedHashSet<>();
-
-  /** Holds waiting pops for fuller batches. */
-  final BatchLinger fill = new BatchLinger();
-
-  final EmptyPolls polls = new EmptyPolls();
-
   /** Cursors whose next segments are being read. */
   int fetching;
 
@@ -93,7 +73,22 @@ final class Group {
   /** The group defers no message before this time, since a seek is under way. */
   long defersFromMicros;
 
-  Group(Queue queue, GroupRow row) {
+  /** The pops that are parked in a group. */
+  interface Consumers {
+    int count();
+
+    /** Whether a pop waits for this partition alone. */
+    boolean awaits(String partition);
+
+    /** Marks the group for the next match, with the pops that are pinned to a partition or null. */
+    void touch(String partition);
+
+    /** Marks the group for the next match, with all its pinned pops. */
+    void touchAll();
+  }
+
+  Group(Queue queue, GroupRow row, OpenCommit commit, Function<Group, Consumers> newConsumers) {
+    this.commit = commit;
     this.queue = queue;
     this.id = row.id();
     this.name = row.name();
@@ -103,6 +98,7 @@ final class Group {
     this.subscribedFromMicros = row.subscribedFromMicros();
     this.conflation = row.conflation();
     this.seeded = row.seeded();
+    this.consumers = newConsumers.apply(this);
   }
 
   GroupRow toRow() {
@@ -121,13 +117,6 @@ final class Group {
   /** Whether the group gets a cursor on each new partition. */
   boolean subscribes() {
     return registered && seeded;
-  }
-
-  /** The pops that wait in the group. */
-  List<PopWork> waiting() {
-    var all = new ArrayList<>(parked);
-    pinned.values().forEach(all::addAll);
-    return all;
   }
 
   /**
@@ -158,68 +147,26 @@ final class Group {
     return name.equals(PopRequest.QUEUE_MODE);
   }
 
-  boolean hasWaiting() {
-    return !parked.isEmpty() || !pinned.isEmpty();
+  /** Notes that a pop has come or ended. */
+  void popped() {
+    lastPopMicros = commit.nowMicros();
   }
 
-  void park(PopWork pop) {
-    if (pop.request.partition() == null) {
-      parked.add(pop);
-      if (!pop.waits) {
-        impatient.add(pop);
-      }
-    } else {
-      pinned.computeIfAbsent(pop.request.partition(), key -> new LinkedHashSet<>(2)).add(pop);
-      pinnedDue.add(pop.request.partition());
-      if (!pop.waits) {
-        impatientPinned
-            .computeIfAbsent(pop.request.partition(), _ -> new LinkedHashSet<>(2))
-            .add(pop);
-      }
-    }
+  /** Notes that the open commit answers an acknowledgement. */
+  void acknowledged() {
+    lastAckMicros = commit.nowMicros();
+    commit.serves(this);
   }
 
-  /** Marks a partition's pinned pops, if any, for the next match. */
-  void markPinned(String partition) {
-    if (pinned.containsKey(partition)) {
-      pinnedDue.add(partition);
-    }
+  /** The group's cursors, one for each partition that it reads. */
+  List<GroupCursor> cursors() {
+    return queue.partitions.values().stream()
+        .map(partition -> partition.cursor(this))
+        .filter(Objects::nonNull)
+        .toList();
   }
 
-  /** Marks the pinned pops of all partitions for the next match. */
-  void markAllPinned() {
-    pinnedDue.addAll(pinned.keySet());
-  }
-
-  /** Returns and clears the partitions that are marked for the match. */
-  List<String> takePinnedDue() {
-    if (pinnedDue.isEmpty()) {
-      return List.of();
-    }
-    var due = List.copyOf(pinnedDue);
-    pinnedDue.clear();
-    return due;
-  }
-
-  /** Removes a pop; true when the pop was waiting here. */
-  boolean unpark(PopWork pop) {
-    var partition = pop.request.partition();
-    if (partition == null) {
-      impatient.remove(pop);
-      boolean waited = parked.remove(pop);
-      if (parked.isEmpty()) {
-        fill.end();
-      }
-      return waited;
-    }
-    impatientPinned.computeIfPresent(
-        partition, (_, pops) -> pops.remove(pop) && pops.isEmpty() ? null : pops);
-    var waiting = pinned.get(partition);
-    boolean waited = waiting != null && waiting.remove(pop);
-    if (waited && waiting.isEmpty()) {
-      pinned.remove(partition);
-      pinnedDue.remove(partition);
-    }
-    return waited;
+  void changed(GroupCursor cursor) {
+    commit.dirty(cursor);
   }
 }

@@ -11,11 +11,9 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
-import java.util.stream.Stream;
+import java.util.function.Function;
 
 /**
  * The commands on consumer groups: list, resubscribe, seek, delete, and getting past one message.
@@ -33,16 +31,7 @@ public record GroupCalls(WriterCalls calls) {
   public List<GroupState> list(UUID tenant, String name) {
     return calls.onWriter(
         tenant,
-        writer ->
-            named(writer, tenant, name)
-                .map(group -> new GroupStates(writer).of(group, GroupStates.cursors(group)))
-                .toList());
-  }
-
-  private static Stream<Group> named(Writer writer, UUID tenant, String name) {
-    return writer.directory.poppedOf(tenant).stream()
-        .flatMap(queue -> queue.groups.values().stream())
-        .filter(group -> name == null || group.name.equals(name));
+        writer -> writer.directory.groupsOf(tenant, name).map(writer.groupStates::of).toList());
   }
 
   /**
@@ -51,7 +40,7 @@ public record GroupCalls(WriterCalls calls) {
    * @param all lists every group
    */
   public static ListedBacklogs listedBacklogs(Term term, boolean all) {
-    return WriterCalls.joined(term.ask(null, writer -> new BacklogRanking(writer).list(all)));
+    return WriterCalls.joined(term.ask(null, writer -> writer.backlogs.list(all)));
   }
 
   /** Notes the codes of some tenants' plans, which label their backlogs. */
@@ -60,7 +49,7 @@ public record GroupCalls(WriterCalls calls) {
       calls.onWriter(
           null,
           writer -> {
-            codes.forEach(writer.queues.plans::noteCode);
+            codes.forEach(writer.plans::noteCode);
             return null;
           });
     }
@@ -75,7 +64,7 @@ public record GroupCalls(WriterCalls calls) {
         WriterCalls.joined(term.ask(null, writer -> List.copyOf(writer.directory.queues())));
     for (int done = 0; done < queues.size(); ) {
       var rest = queues.subList(done, queues.size());
-      var step = WriterCalls.joined(term.ask(null, writer -> new GroupStates(writer).step(rest)));
+      var step = WriterCalls.joined(term.ask(null, writer -> writer.groupStates.step(rest)));
       step.forEach(consumer);
       done += step.size();
     }
@@ -86,8 +75,11 @@ public record GroupCalls(WriterCalls calls) {
    * ends the partition's lease. A conflating group delivers its newest message, so there every
    * pending offset is accepted, and completes the offsets below it.
    */
-  public Outcome deadLetter(CursorKey place, long offset, String cause) {
-    return intervene(place, () -> new Intervention.DeadLetter(place, offset, cause));
+  public Outcome deadLetter(CursorKey key, long offset, String cause) {
+    var lookup = new DeadLetterFiling.Lookup();
+    return calls.inSteps(
+        key.tenant(),
+        (writer, work) -> writer.groupAdmin.deadLetter(key, offset, cause, lookup, work));
   }
 
   /**
@@ -95,12 +87,8 @@ public record GroupCalls(WriterCalls calls) {
    *
    * @param leaseId null for whichever lease there is
    */
-  public Outcome endLease(CursorKey place, UUID leaseId) {
-    return intervene(place, () -> new Intervention.LeaseRelease(place, leaseId));
-  }
-
-  private Outcome intervene(CursorKey place, Supplier<Intervention> intervention) {
-    return WriterCalls.joined(calls.start(place.tenant(), term -> term.start(intervention.get())));
+  public Outcome endLease(CursorKey key, UUID leaseId) {
+    return calls.onWriter(key.tenant(), writer -> writer.groupAdmin.endLease(key, leaseId));
   }
 
   /**
@@ -110,35 +98,29 @@ public record GroupCalls(WriterCalls calls) {
    * @return the number of queues
    */
   public int resubscribe(UUID tenant, String name, Instant from) {
-    return calls.onWriter(
-        tenant,
-        writer -> {
-          var subscribed = named(writer, tenant, name).filter(group -> group.registered).toList();
-          subscribed.forEach(group -> GroupStart.resubscribe(writer.delivery, group, from));
-          return subscribed.size();
-        });
+    return calls.onWriter(tenant, writer -> writer.groupAdmin.resubscribe(tenant, name, from));
   }
 
   /**
    * Moves a group's cursors: live leases end, and what follows the new position is delivered again.
    * The offsets of an instant are read on the caller's thread.
    *
-   * @param place with a null partition for the whole queue
+   * @param key with a null partition for the whole queue
    * @param from the first message written since then is the next; null: the partition's end
    * @param groupsMax refuses a seek that would make a group beyond so many
    * @return the number of partitions; 0 when the queue or the partition is missing
    */
-  public int seek(CursorKey place, Instant from, int groupsMax) {
-    var tenant = place.tenant();
-    var group = place.group();
-    var queue = place.queue();
-    var partition = place.partition();
+  public int seek(CursorKey key, Instant from, int groupsMax) {
+    var tenant = key.tenant();
+    var group = key.group();
+    var queue = key.queue();
+    var partition = key.partition();
     var ends =
         calls.onWriter(
             tenant, writer -> ends(writer.directory.find(tenant, queue), partition, group));
     var starts = new HashMap<Long, Long>();
     ends.forEach(end -> starts.put(end.partition, end.next));
-    long since = from == null ? Long.MAX_VALUE : GroupStart.micros(from);
+    long since = from == null ? Long.MAX_VALUE : Cursors.micros(from);
     if (from != null && !ends.isEmpty()) {
       var one = ends.getFirst();
 
@@ -154,8 +136,7 @@ public record GroupCalls(WriterCalls calls) {
     var seek =
         new Seek(since, ends.stream().anyMatch(end -> starts.get(end.partition) <= end.passed));
     var _ =
-        DeferredSweep.run(
-            calls,
+        sweepDeferred(
             tenant,
             queue,
             group,
@@ -167,23 +148,40 @@ public record GroupCalls(WriterCalls calls) {
     for (int done = 0; done < all.size(); ) {
       var some = all.subList(done, Math.min(all.size(), done + PARTITIONS_PER_MOVE));
       var step =
-          calls
-              .<Optional<Moved>>onWriter(
-                  tenant,
-                  writer ->
-                      writer.directory.admitsGroup(
-                              tenant, writer.directory.find(tenant, queue), group, groupsMax)
-                          ? Optional.of(move(writer, tenant, queue, group, some, seek))
-                          : Optional.empty())
-              .orElseThrow(() -> GroupCommands.tooManyGroups(groupsMax));
+          calls.onWriter(tenant, writer -> writer.groupAdmin.move(key, some, seek, groupsMax));
+      if (step == null) {
+        throw GroupCommands.tooManyGroups(groupsMax);
+      }
       done += step.taken();
       moved += step.found();
     }
     return moved;
   }
 
-  /** How many partitions a step of a seek has taken, and how many of them were there. */
-  private record Moved(int taken, int found) {}
+  /**
+   * Ends deferred messages before a seek or a purge, in one commit for each {@link DeferredSweep}.
+   *
+   * @return the messages that are gone by this, since only their copies were stored
+   */
+  long sweepDeferred(
+      UUID tenant, String queue, String group, Function<Partition, Long> committed, Seek seek) {
+    var targets =
+        calls.onQueue(tenant, queue, found -> DeferredSweep.targets(found, group, committed));
+    var copies = new HashMap<Long, Long>();
+    for (var target : targets.orElse(List.of())) {
+      long ofCursor = 0;
+      for (long below = Long.MAX_VALUE; below > 0; ) {
+        long from = below;
+        var step =
+            WriterCalls.joined(
+                calls.submit(tenant, () -> new DeferredSweep(tenant, target, seek, from)));
+        below = step.below();
+        ofCursor += step.copies();
+      }
+      copies.merge(target.partitionId(), ofCursor, Math::max);
+    }
+    return copies.values().stream().mapToLong(Long::longValue).sum();
+  }
 
   /**
    * A partition's first kept and next offset at one moment, and the last one that a group has had.
@@ -194,47 +192,16 @@ public record GroupCalls(WriterCalls calls) {
     if (queue == null) {
       return List.of();
     }
-    var group = queue.groups.get(groupName);
+
     return queue.partitions.values().stream()
         .filter(partition -> partitionName == null || partition.name.equals(partitionName))
         .map(
             found -> {
-              var cursor = group == null ? null : found.cursor(group);
+              var cursor = found.cursor(groupName);
               long passed = cursor == null ? -1 : cursor.passedByPops();
               return new Ends(queue.id, found.id, found.firstOffset, found.nextOffset, passed);
             })
         .toList();
-  }
-
-  /** Sets the next offset to deliver for the first of some partitions, at least one. */
-  private static Moved move(
-      Writer writer,
-      UUID tenant,
-      String queueName,
-      String name,
-      List<Map.Entry<Long, Long>> starts,
-      Seek seek) {
-    var queue = writer.directory.find(tenant, queueName);
-    int moved = 0;
-    int taken = 0;
-    for (int ended = 0;
-        taken < starts.size() && ended < MessageTimeouts.COMMIT_MESSAGES_MAX;
-        taken++) {
-      var start = starts.get(taken);
-      var partition = queue == null ? null : queue.partitionsById.get(start.getKey());
-      if (partition != null) {
-        var group = writer.directory.group(queue, name);
-        var cursor = partition.cursor(group);
-        long committed = start.getValue() - 1;
-        ended += cursor == null ? 0 : cursor.openCount();
-        writer.delivery.move(
-            cursor == null ? writer.delivery.addCursor(group, partition, committed) : cursor,
-            committed,
-            seek);
-        moved++;
-      }
-    }
-    return new Moved(taken, moved);
   }
 
   /**
@@ -250,40 +217,8 @@ public record GroupCalls(WriterCalls calls) {
         tenant,
         writer -> {
           // What was decided before is committed first: a group's row must be there to go.
-          writer.flush(writer.clock.nanoTime());
-          int cursors = 0;
-          for (var group : named(writer, tenant, name).toList()) {
-            if (queue == null || group.queue.key.name().equals(queue)) {
-              cursors += delete(writer, group, deleteMetadata);
-            }
-          }
-          writer.queues.rowsLeft.set(true);
-          return cursors;
+          writer.flush();
+          return writer.groupAdmin.delete(tenant, name, queue, deleteMetadata);
         });
-  }
-
-  private static int delete(Writer writer, Group group, boolean deleteMetadata) {
-    for (var pop : group.waiting()) {
-      writer.consumers.pops.leave(pop);
-      pop.endEmpty();
-    }
-    var cursors = GroupStates.cursors(group);
-    for (var cursor : cursors) {
-      cursor.discard();
-      cursor.partition.removeCursor(cursor);
-      // What only this group had not completed is wanted by nobody.
-      writer.retention.completed(cursor.partition);
-    }
-    group.ready.clear();
-    group.seeding = false;
-    writer.directory.remove(group);
-    writer.commit.rows().deletedGroups.add(group.id);
-    if (!deleteMetadata && group.registered) {
-      writer.directory.resubscribe(group);
-    }
-    if (group.queue.awaited && group.queue.groups.isEmpty()) {
-      writer.directory.forget(group.queue);
-    }
-    return cursors.size();
   }
 }

@@ -3,6 +3,7 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.ReadPosition;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.store.Caller;
+import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Segment;
 import java.util.List;
@@ -10,9 +11,11 @@ import java.util.UUID;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * How far a group has come in a partition, and who holds which messages. Each mode of delivery is
- * one subclass, which {@link Deliveries#addCursor} chooses, with its {@link PopClaims.Offer} and
- * its {@link Acks}; the rest of the writer knows only this interface. Touched by the writer's
+ * How far a group has come in a partition, and who holds which messages. One subclass leases spans,
+ * the other single messages; each has its own offers and acknowledgements.
+ *
+ * <p>Nothing polls: a push, an acknowledgement, an expired lease or a finished read {@linkplain
+ * #markReady marks} the cursor, and the next match hands its messages out. Touched by the writer's
  * thread only.
  */
 abstract class GroupCursor {
@@ -50,22 +53,26 @@ abstract class GroupCursor {
   long skipTo;
 
   /**
-   * The delivery of the message of {@link #firstPending}.
+   * The message by which the group's lag is judged, and its delivery.
    *
+   * @param offset the partition's end without such a message
+   * @param dueMicros when the message is due; 0 when only its segment knows
+   * @param sinceMicros when an open message was written or is due; 0 when only its segment knows
    * @param leaseId null without a lease
    * @param holder who popped; null without a lease, and for a lease of an earlier term
    * @param retryInNanos 0 outside of a {@code retryDelay}
-   * @param sinceMicros when an open message was written or is due; 0 when only its segment knows
    * @param limited a limit of the partition, or the bound of open messages, holds messages back
    */
   record Head(
+      long offset,
+      long dueMicros,
+      long sinceMicros,
       UUID leaseId,
       Caller holder,
       long leaseLeftNanos,
       int attempts,
       int failures,
       long retryInNanos,
-      long sinceMicros,
       boolean limited) {}
 
   /** How many spans or messages a renewal has found alive, and the time left to the first. */
@@ -75,6 +82,46 @@ abstract class GroupCursor {
     this.group = group;
     this.partition = partition;
     this.committed = committed;
+  }
+
+  QueueOptions options() {
+    return partition.queue.options;
+  }
+
+  UUID tenant() {
+    return partition.queue.key.tenant();
+  }
+
+  /** Has the open commit write the cursor's row, as it stands when the commit closes. */
+  void markDirty() {
+    group.changed(this);
+  }
+
+  /** Puts the cursor into its group's ready list, if it has anything to deliver. */
+  void markReady() {
+    if (!isHeld() && (deliverable() > 0 || isBehindGap())) {
+      lineUp(false);
+      group.consumers.touch(partition.name);
+    }
+  }
+
+  /** Suspends delivery until an alarm, which calls {@link #resume}. */
+  void suspend(Suspension.Why why, Alarms.Alarm<Runnable> alarm) {
+    endSuspension();
+    suspension = new Suspension(why, alarm);
+  }
+
+  void resume() {
+    endSuspension();
+    markReady();
+  }
+
+  /** Ends a suspension, whatever its reason; the caller marks the cursor ready. */
+  void endSuspension() {
+    if (suspension != null) {
+      suspension.alarm().cancel();
+      suspension = null;
+    }
   }
 
   /** Numbers the next write of the row. The number wraps to 2, since 1 means an insert. */
@@ -92,11 +139,21 @@ abstract class GroupCursor {
     inReady = true;
   }
 
-  /** Blocks delivery until {@link Deliveries#fetched}; returns the cursor's {@link #moves}. */
+  /** Blocks delivery until {@link #endFetch}; returns the cursor's {@link #moves}. */
   int beginFetch() {
     fetching = true;
     group.fetching++;
     return moves;
+  }
+
+  /** Ends a read. The cursor is served first, before its segments leave the cache again. */
+  void endFetch() {
+    fetching = false;
+    group.fetching--;
+    if (isReady()) {
+      lineUp(true);
+    }
+    group.consumers.touch(partition.name);
   }
 
   /** The segment that holds an offset, if it is in memory; else null. */
@@ -111,11 +168,7 @@ abstract class GroupCursor {
 
   /** Whether pops must skip the cursor, even with messages pending. */
   boolean isHeld() {
-    return fetching
-        || suspension != null
-        || gone
-        || group.seeding
-        || group.queue.options.paused().pops();
+    return fetching || suspension != null || gone || group.seeding || options().paused().pops();
   }
 
   /** Whether the partition waits for more messages, by {@code windowBuffer}. */
@@ -154,21 +207,18 @@ abstract class GroupCursor {
 
   /** Whether the open messages of a failed batch come again one by one; SQS has no such rule. */
   boolean singlesOut() {
-    return partition.queue.options.sqs() == null;
+    return options().sqs() == null;
   }
 
   /** Adds the offsets of open messages that may have copies; others may be among them. */
   void addCopiedOffsets(Roaring64NavigableMap offsets) {}
 
-  /** When the message of {@link #firstPending} is due; 0 when only its segment knows. */
-  long firstDueMicros() {
-    return 0;
-  }
-
   // Position and counts.
 
   /** The offset up to which every message is completed or open. */
-  abstract long passed();
+  long passed() {
+    return committed;
+  }
 
   /** The same without the delayed messages that no pop has come upon yet. */
   long passedByPops() {
@@ -178,25 +228,36 @@ abstract class GroupCursor {
   /** Moves {@link #passed} on; the messages between that are not open count as completed. */
   abstract void pass(long last);
 
+  /** Completes every message below an offset that is not open, with the open commit. */
+  void completeBelow(long next) {
+    pass(next - 1);
+    markDirty();
+  }
+
   /** The most messages that a pop could get now, were the cursor not held. */
   abstract long deliverable();
 
   /** Open messages, which only a lease for each message has. */
-  abstract int openCount();
+  int openCount() {
+    return 0;
+  }
 
   /** Open messages that wait for a retry or for their own delay. */
-  abstract int waitingCount();
+  int waitingCount() {
+    return 0;
+  }
 
   /** Messages that are leased and not completed. */
   abstract long processing();
 
-  /** The message by which the group's lag is judged; the partition's end without one. */
-  abstract long firstPending();
-
-  abstract boolean isPending(long offset);
+  boolean isPending(long offset) {
+    return offset >= nextWanted();
+  }
 
   /** Whether the group has yet to complete a message of a segment. */
-  abstract boolean needs(Segment segment);
+  boolean needs(Segment segment) {
+    return passed() < segment.end() - 1;
+  }
 
   /** Whether messages have been handed to the group here. */
   abstract boolean wasDelivered();
@@ -232,10 +293,7 @@ abstract class GroupCursor {
   /** What has been counted towards {@code retryLimit} for such a message. */
   abstract int failuresOf(long offset);
 
-  /** Completes such a message. */
-  abstract void giveUp(long offset);
-
-  /** Ends all leases and counts, and starts behind an offset; see {@link Deliveries#move}. */
+  /** Ends all leases and counts, and starts behind an offset; see {@code Cursors.move}. */
   abstract void reset(long newCommitted, Seek seek);
 
   /** Follows a load, new options, or a partition whose start has moved; takes the next turn. */

@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer;
 
-import static dev.queencell.broker.writer.QueueTasks.instant;
+import static dev.queencell.broker.writer.WriterClock.instantOf;
 
 import dev.queencell.broker.engine.GroupCommands.QueueBacklog;
 import dev.queencell.broker.engine.GroupState;
@@ -11,13 +11,17 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 
 /**
  * Copies groups and their backlogs out of the writer's memory, as values for other threads. Used by
  * the writer's thread.
  */
-record GroupStates(Writer writer) {
+record GroupStates(
+    WriterClock clock,
+    OpenCommit commit,
+    QueueDirectory directory,
+    PopDiscovery discovery,
+    RecentErrors errors) {
 
   /** A step ends with the queue that brings it to so many cursors. */
   private static final int CURSORS_PER_STEP = 2_000;
@@ -25,23 +29,28 @@ record GroupStates(Writer writer) {
   /** The cursors by which a group is judged: those with the most deliveries of their message. */
   private static final int CURSORS_JUDGED_MAX = 8;
 
+  /** A group with all its cursors. */
+  GroupState of(Group group) {
+    return of(group, group.cursors());
+  }
+
   /** A group with some of its cursors. */
   GroupState of(Group group, Collection<GroupCursor> cursors) {
     var subscription =
         group.registered
             ? new GroupState.Subscription(
-                group.mode, instant(group.subscribedFromMicros), instant(group.createdAtMicros))
+                group.mode, instantOf(group.subscribedFromMicros), instantOf(group.createdAtMicros))
             : null;
     return new GroupState(
         group.name,
         group.queue.key.name(),
         group.conflation,
         group.queue.options,
-        instant(writer.commit.createdAtMicros()),
+        instantOf(commit.nowMicros()),
         subscription,
-        group.waiting().size() + writer.consumers.discovery.waitingFor(group),
-        group.lastPopMicros == 0 ? null : instant(group.lastPopMicros),
-        group.lastAckMicros == 0 ? null : instant(group.lastAckMicros),
+        group.consumers.count() + discovery.waitingFor(group),
+        group.lastPopMicros == 0 ? null : instantOf(group.lastPopMicros),
+        group.lastAckMicros == 0 ? null : instantOf(group.lastAckMicros),
         cursors.stream().map(this::of).toList());
   }
 
@@ -53,7 +62,7 @@ record GroupStates(Writer writer) {
         partition.name,
         new PartitionId(partition.queue.id, partition.id),
         cursor.pending(),
-        cursor.firstPending(),
+        head.offset(),
         dueAt(cursor, head),
         completed,
         cursor.wasDelivered() && completed > 0,
@@ -62,29 +71,28 @@ record GroupStates(Writer writer) {
         head.leaseId() != null || cursor.hasPending()
             ? delivery(cursor, head)
             : GroupState.Delivery.NONE,
-        cursor instanceof MessageCursor messages ? oldest(messages) : null);
+        cursor instanceof MessageCursor messages ? oldest(messages, head) : null);
   }
 
-  private GroupState.Oldest oldest(MessageCursor cursor) {
-    var message = cursor.oldestBesideFirst();
+  private GroupState.Oldest oldest(MessageCursor cursor, GroupCursor.Head head) {
+    var lag = new CursorLag(cursor);
+    var message = lag.oldestBeside(head);
     return message == null
         ? null
         : new GroupState.Oldest(
             message.offset,
-            instant(message.sinceMicros(false)),
-            delivery(cursor, cursor.head(message)));
+            instantOf(message.sinceMicros(false)),
+            delivery(cursor, lag.head(message)));
   }
 
   private static Instant dueAt(GroupCursor cursor, GroupCursor.Head head) {
-    long known = cursor.firstDueMicros();
-    if (known != 0) {
-      return instant(known);
+    if (head.dueMicros() != 0) {
+      return instantOf(head.dueMicros());
     }
-    long first = cursor.firstPending();
-    var cached = cachedDueAt(cursor, first);
+    var cached = cachedDueAt(cursor, head.offset());
     // Only a straggler has outlived its segment.
-    return cached == null && first < cursor.partition.firstOffset
-        ? instant(head.sinceMicros())
+    return cached == null && head.offset() < cursor.partition.firstOffset
+        ? instantOf(head.sinceMicros())
         : cached;
   }
 
@@ -92,7 +100,7 @@ record GroupStates(Writer writer) {
   private static Instant nextDueAt(GroupCursor cursor) {
     var ofNew = cachedDueAt(cursor, cursor.nextWanted());
     if (cursor instanceof MessageCursor messages && messages.dueDeferredCount() > 0) {
-      var ofDeferred = instant(messages.deferred().first().dueAtMicros());
+      var ofDeferred = instantOf(messages.deferred().first().dueAtMicros());
       return ofNew == null || ofDeferred.isBefore(ofNew) ? ofDeferred : ofNew;
     }
     return ofNew;
@@ -104,13 +112,13 @@ record GroupStates(Writer writer) {
         cursor.hasPending() && offset < partition.nextOffset ? partition.cachedAt(offset) : null;
     return cached == null
         ? null
-        : instant(Visibility.dueMicros(cached, offset, partition.queue.options));
+        : instantOf(Visibility.dueMicros(cached, offset, partition.queue.options));
   }
 
   private GroupState.Delivery delivery(GroupCursor cursor, GroupCursor.Head head) {
-    var now = writer.clock.instant();
+    var now = clock.instant();
     boolean tried = head.attempts() > 0 || head.failures() > 0;
-    var failure = tried ? writer.delivery.errors.of(cursor) : null;
+    var failure = tried ? errors.of(cursor) : null;
     return new GroupState.Delivery(
         head.leaseId(),
         head.leaseId() == null ? null : now.plusNanos(head.leaseLeftNanos()),
@@ -125,20 +133,12 @@ record GroupStates(Writer writer) {
             : new GroupState.Failure(failure.offset(), failure.text(), failure.atMicros()));
   }
 
-  /** The cursors of a group, one for each partition that it reads. */
-  static List<GroupCursor> cursors(Group group) {
-    return group.queue.partitions.values().stream()
-        .map(partition -> partition.cursor(group))
-        .filter(Objects::nonNull)
-        .toList();
-  }
-
   /** The backlogs of the first queues of a list, one for each; a deleted queue has none. */
   List<QueueBacklog> step(List<Queue> queues) {
     var backlogs = new ArrayList<QueueBacklog>();
     for (long cursors = 0; cursors < CURSORS_PER_STEP && backlogs.size() < queues.size(); ) {
       var queue = queues.get(backlogs.size());
-      boolean deleted = writer.queues.find(queue.id) == null;
+      boolean deleted = directory.find(queue.key.tenant(), queue.id) == null;
       backlogs.add(
           deleted ? new QueueBacklog(queue.key.tenant(), 0, 0, List.of()) : backlog(queue));
       cursors += 1 + (long) queue.partitions.size() * Math.max(1, queue.groups.size());
@@ -147,7 +147,7 @@ record GroupStates(Writer writer) {
   }
 
   private QueueBacklog backlog(Queue queue) {
-    var view = QueueTasks.view(queue, null, false);
+    var view = QueueViews.of(queue);
     List<GroupState> groups =
         view.pending() == 0
             ? List.of()
@@ -156,7 +156,7 @@ record GroupStates(Writer writer) {
   }
 
   private List<GroupCursor> judged(Group group) {
-    return cursors(group).stream()
+    return group.cursors().stream()
         .filter(GroupCursor::hasPending)
         .sorted(Comparator.comparingInt(cursor -> -cursor.head().attempts()))
         .limit(CURSORS_JUDGED_MAX)

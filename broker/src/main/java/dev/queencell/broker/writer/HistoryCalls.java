@@ -47,7 +47,7 @@ public record HistoryCalls(WriterCalls calls) {
         leases += cursor.processing() > 0 ? 1 : 0;
       }
     }
-    return new Activity(QueueTasks.view(queue, null, false), leases, queue.waiting().size());
+    return new Activity(QueueViews.of(queue), leases, queue.parkedPops());
   }
 
   /** The numbers under which the rows of a scope's queues are stored. */
@@ -60,8 +60,7 @@ public record HistoryCalls(WriterCalls calls) {
     return ofEach(scope, HistoryCalls::liveness);
   }
 
-  private static Liveness liveness(Writer writer, Queue queue) {
-    long now = writer.commit.createdAtMicros();
+  private static Liveness liveness(long now, Queue queue) {
     var partitions = queue.partitions.values();
     var created = partitions.stream().mapToLong(partition -> partition.createdAtMicros).toArray();
     var written = partitions.stream().mapToLong(partition -> partition.newestAtMicros).toArray();
@@ -75,16 +74,17 @@ public record HistoryCalls(WriterCalls calls) {
         countSince(written, now - TimeUnit.DAYS.toMicros(1)),
         countSince(written, now - TimeUnit.DAYS.toMicros(7)),
         countSince(created, now - TimeUnit.DAYS.toMicros(1)),
-        writes.getCount() == 0 ? null : QueueTasks.instant(writes.getMin()),
-        writes.getCount() == 0 ? null : QueueTasks.instant(writes.getMax()),
-        QueueTasks.view(queue, null, false).pending());
+        writes.getCount() == 0 ? null : WriterClock.instantOf(writes.getMin()),
+        writes.getCount() == 0 ? null : WriterClock.instantOf(writes.getMax()),
+        QueueViews.of(queue).pending());
   }
 
   private static long countSince(long[] times, long sinceMicros) {
     return LongStream.of(times).filter(micros -> micros >= sinceMicros).count();
   }
 
-  private <T> List<T> ofEach(Scope scope, BiFunction<Writer, Queue, T> value) {
+  /** Maps each queue of a scope, with the writer's time. */
+  private <T> List<T> ofEach(Scope scope, BiFunction<Long, Queue, T> value) {
     return calls.onWriter(
         scope.tenant(),
         writer -> {
@@ -93,7 +93,7 @@ public record HistoryCalls(WriterCalls calls) {
               scope.tenant() == null ? directory.queues() : directory.queuesOf(scope.tenant());
           return queues.stream()
               .filter(queue -> queue.isIn(scope))
-              .map(queue -> value.apply(writer, queue))
+              .map(queue -> value.apply(writer.commit.nowMicros(), queue))
               .toList();
         });
   }
@@ -105,9 +105,7 @@ public record HistoryCalls(WriterCalls calls) {
             null,
             writer ->
                 writer.directory.queues().stream()
-                    .map(
-                        queue ->
-                            new Pending(queue.id, QueueTasks.view(queue, null, false).pending()))
+                    .map(queue -> new Pending(queue.id, QueueViews.of(queue).pending()))
                     .filter(queue -> queue.messages() > 0)
                     .toList()));
   }
@@ -133,14 +131,21 @@ public record HistoryCalls(WriterCalls calls) {
             writer ->
                 owned && !queue.partitionsById.containsKey(place.partition())
                     ? Optional.empty()
-                    : Optional.of(write(writer, tenant, trace, queue == null ? 0 : queue.id))));
+                    : Optional.of(
+                        write(
+                            writer.commit,
+                            term.queues.sums,
+                            tenant,
+                            trace,
+                            queue == null ? 0 : queue.id))));
   }
 
-  private static UUID write(Writer writer, UUID tenant, Trace trace, long queueId) {
+  private static UUID write(
+      OpenCommit commit, TenantSums sums, UUID tenant, Trace trace, long queueId) {
     var key = TransactionKey.of(trace.transactionId());
     var row =
         new TraceRow(
-            writer.commit.mint(),
+            commit.mint(),
             tenant,
             queueId,
             UUID.fromString(trace.partitionId()),
@@ -150,9 +155,9 @@ public record HistoryCalls(WriterCalls calls) {
             trace.eventType(),
             trace.data(),
             trace.names(),
-            writer.commit.createdAtMicros());
-    writer.commit.rows().traces.add(row);
-    writer.queues.sums.addTraceBytes(tenant, row.storedBytes());
+            commit.nowMicros());
+    commit.rows().traces.add(row);
+    sums.addTraceBytes(tenant, row.storedBytes());
     return row.id();
   }
 }

@@ -1,6 +1,5 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.store.QueueOptions;
 
 /**
@@ -44,58 +43,6 @@ final class LeaseExpiry {
     }
     int now = Math.min(unanswered + 1, most);
     return new Decision(retries, now, !single && now >= most - 1, single && now == most);
-  }
-
-  /** Ends a cursor's lease whose deadline has passed. */
-  static void expired(Deliveries delivery, SpanCursor cursor) {
-    var lease = cursor.lease;
-    boolean single = cursor.group.conflation || lease.end <= cursor.nextWanted();
-    var options = cursor.partition.queue.options;
-    var decision = decide(options, single, cursor.retries, cursor.unanswered);
-    delivery.history.add(cursor.partition.queue, QueueCount.FAILURES, 1);
-    if (decision.givesUp()) {
-      giveUp(delivery, cursor, lease, new DeadLetterFiling());
-      return;
-    }
-    delivery.leases.release(cursor);
-    cursor.unanswered = decision.unanswered();
-    if (decision.oneByOne()) {
-      cursor.singlyUpTo = lease.end;
-    }
-    if (decision.retries() != cursor.retries) {
-      cursor.retries = decision.retries();
-      delivery.commit.dirty(cursor);
-    }
-    delivery.ready(cursor);
-  }
-
-  /**
-   * Takes a message away: as a dead letter, or without a trace where the queue keeps none. Its last
-   * lease holds the partition while the message is read; whoever moves the cursor meanwhile is
-   * right.
-   */
-  private static void giveUp(
-      Deliveries delivery, SpanCursor cursor, Lease lease, DeadLetterFiling poison) {
-    boolean files = cursor.partition.queue.options.deadLetters();
-    Runnable again = () -> giveUp(delivery, cursor, lease, poison);
-    if (cursor.lease != lease || (files && poison.reads(delivery, cursor, lease.end, again))) {
-      return;
-    }
-    if (!files) {
-      cursor.pass(lease.end);
-    } else if (poison.holds(lease.end)) {
-      int leases = Math.max(cursor.retries, cursor.unanswered) + 1;
-      poison.file(
-          delivery,
-          cursor,
-          lease.end,
-          cause(cursor.partition.queue.options, cursor.unanswered),
-          leases);
-      cursor.pass(lease.end);
-    }
-    delivery.leases.release(cursor);
-    delivery.commit.dirty(cursor);
-    delivery.ready(cursor);
   }
 
   /** The error of a dead letter that its expired leases have made. */

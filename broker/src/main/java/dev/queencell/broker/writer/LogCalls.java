@@ -9,7 +9,6 @@ import dev.queencell.broker.engine.Readers;
 import dev.queencell.broker.engine.Scope;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.platform.sql.Statements;
-import dev.queencell.platform.sql.Tx;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -44,15 +43,16 @@ public record LogCalls(WriterCalls calls) {
    * @param name of the partitions; null for all
    */
   public PartitionState.Listing partitions(Scope scope, String name, int partitionsMax) {
-    return calls.onWriter(scope.tenant(), writer -> partitions(writer, scope, name, partitionsMax));
+    return calls.onWriter(
+        scope.tenant(), writer -> partitions(writer.directory, scope, name, partitionsMax));
   }
 
   private static PartitionState.Listing partitions(
-      Writer writer, Scope scope, String name, int partitionsMax) {
+      QueueDirectory directory, Scope scope, String name, int partitionsMax) {
     var found = new ArrayList<Partition>();
     var groups = new HashSet<String>();
     int visited = 0;
-    for (var queue : writer.directory.queuesOf(scope.tenant())) {
+    for (var queue : directory.queuesOf(scope.tenant())) {
       if (queue.isIn(scope)) {
         groups.addAll(queue.groups.keySet());
         var partitions =
@@ -139,7 +139,8 @@ public record LogCalls(WriterCalls calls) {
           var views = new ArrayList<LogView>();
           long bytesLeft = bytesMax;
           for (var entry : entries) {
-            views.add(view(writer, tenant, entry, Math.min(bytesLeft, entry.bytesMax())));
+            var partition = writer.directory.find(tenant, entry.queue(), entry.partition());
+            views.add(view(writer.moving, partition, entry, Math.min(bytesLeft, entry.bytesMax())));
             for (var segment : views.getLast().cached()) {
               bytesLeft -= segment.frames().length;
             }
@@ -148,15 +149,14 @@ public record LogCalls(WriterCalls calls) {
             var names =
                 entries.stream()
                     .map(entry -> new AppendWatch.Name(tenant, entry.queue(), entry.partition()));
-            writer.appends.watch(names.toList(), woken);
+            writer.appendWatch.watch(names.toList(), woken);
           }
           return views;
         });
   }
 
-  private static LogView view(Writer writer, UUID tenant, LogView.Entry entry, long bytesMax) {
-    var queue = writer.directory.find(tenant, entry.queue());
-    var partition = queue == null ? null : queue.partitions.get(entry.partition());
+  private static LogView view(
+      MovingTenants moving, Partition partition, LogView.Entry entry, long bytesMax) {
     if (partition == null) {
       return new LogView(entry, null, null, false, 0, 0, List.of());
     }
@@ -172,16 +172,17 @@ public record LogCalls(WriterCalls calls) {
         entry,
         partition.source(),
         partition.uuid(),
-        entry.partitionId() != null && !isNamed(writer, tenant, entry.partitionId(), partition),
+        entry.partitionId() != null && !isNamed(moving, entry.partitionId(), partition),
         partition.firstOffset,
         partition.sealedEnd(),
         cached);
   }
 
   /** Whether an id is that of a partition, also from before its cluster has moved. */
-  private static boolean isNamed(Writer writer, UUID tenant, String id, Partition partition) {
+  private static boolean isNamed(MovingTenants moving, String id, Partition partition) {
     var named = PartitionId.parse(id);
-    return named != null && writer.moving.present(tenant, named).toUuid().equals(partition.uuid());
+    return named != null
+        && moving.present(partition.queue.key.tenant(), named).toUuid().equals(partition.uuid());
   }
 
   /**
@@ -193,12 +194,8 @@ public record LogCalls(WriterCalls calls) {
     return calls.onWriter(
         tenant,
         writer -> {
-          long micros = writer.commit.createdAtMicros() - 1;
-          writer
-              .commit
-              .rows()
-              .changes
-              .add(session -> new Tx(session, SQL).change("tell_safe_time", micros));
+          long micros = writer.commit.nowMicros() - 1;
+          writer.commit.change(SQL, "tell_safe_time", micros);
           return micros;
         });
   }

@@ -10,15 +10,11 @@ import dev.queencell.broker.store.Segment;
  * consumers are dead. Used by the writer's thread.
  */
 final class LookAhead {
-  private static final long MICROS = 1_000_000;
 
   /** A busy cursor moves all the time, and is looked at so often. */
-  private static final long LOOK_MICROS = MICROS;
+  private static final long LOOK_MICROS = MessageCursor.MICROS;
 
-  private final GroupCursor cursor;
-  private final Owner owner;
-  private final OpenCommit commit;
-  private final ColdReader reader;
+  private final MessageCursor cursor;
 
   /** The head at which the last look has stopped, and when that message is due. */
   private long stoppedAt = -1;
@@ -27,23 +23,8 @@ final class LookAhead {
   private long nextMicros;
   private boolean reading;
 
-  /** What the cursor does for its look-ahead. */
-  interface Owner {
-    /** How long to wait before a message of some bytes may be deferred; 0 for at once. */
-    long deferralPauseMicros(int bytes);
-
-    /** Defers the first new message, and moves the cursor behind it. */
-    void passDeferred(OpenMessage message, Segment alone);
-
-    /** Follows a change of the open messages. */
-    void settle();
-  }
-
-  LookAhead(GroupCursor cursor, Owner owner, OpenCommit commit, ColdReader reader) {
+  LookAhead(MessageCursor cursor) {
     this.cursor = cursor;
-    this.owner = owner;
-    this.commit = commit;
-    this.reader = reader;
   }
 
   /** When the next look is due; {@link Long#MAX_VALUE} while the head is known. */
@@ -63,7 +44,8 @@ final class LookAhead {
     stoppedAt = -1;
   }
 
-  void look(long nowMicros) {
+  void look(ColdReader reader) {
+    long nowMicros = cursor.nowMicros();
     boolean isDue = dueMicros() <= nowMicros;
     nextMicros = nextMicros <= nowMicros ? nowMicros + LOOK_MICROS : nextMicros;
     if (!isDue) {
@@ -79,7 +61,7 @@ final class LookAhead {
     int moves = cursor.moves;
     reading = true;
     reader.read(
-        cursor.partition.queue.key.tenant(),
+        cursor.tenant(),
         stored -> stored.forward(source, head, head + 1, 1, Long.MAX_VALUE),
         found -> {
           reading = false;
@@ -90,7 +72,7 @@ final class LookAhead {
               passDelayed(found.getFirst());
             }
           }
-          owner.settle();
+          cursor.settle();
         });
   }
 
@@ -103,25 +85,25 @@ final class LookAhead {
     if (cursor.gone || cursor.fetching || cursor.group.seeding) {
       return;
     }
-    long now = commit.createdAtMicros();
-    long queueDelayMicros = Visibility.delayMicros(cursor.partition.queue.options);
+    long now = cursor.nowMicros();
+    long queueDelayMicros = Visibility.delayMicros(cursor.options());
     var walk = new Segment.Walk();
     for (long next = cursor.nextWanted(); next < segment.end(); next++) {
       var frame = walk.frameAt(segment, next);
-      long delayMicros = frame.delaySeconds() * MICROS;
+      long delayMicros = frame.delaySeconds() * MessageCursor.MICROS;
       long due = segment.createdAtMicros() + Math.max(delayMicros, queueDelayMicros);
       if (delayMicros <= queueDelayMicros || due <= now + DeferredMessages.WAIT_MICROS_MIN) {
         stopAt(next, due);
         return;
       }
-      long pauseMicros = owner.deferralPauseMicros(frame.sizeBytes());
+      long pauseMicros = cursor.deferralPauseMicros(frame.sizeBytes());
       if (pauseMicros > 0) {
         nextMicros = now + pauseMicros;
         return;
       }
       var message = new OpenMessage(next, TransactionKey.of(frame), segment.createdAtMicros());
       message.dueMicros = due;
-      owner.passDeferred(message, walk.only(segment, next));
+      cursor.passDeferred(message, walk.only(segment, next));
     }
     nextMicros = now;
   }

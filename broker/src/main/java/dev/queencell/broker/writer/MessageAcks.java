@@ -8,7 +8,6 @@ import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.rule.AckRules;
 import dev.queencell.broker.rule.AckRules.Verdict;
 import dev.queencell.broker.share.TenantShares;
-import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.AckBatch.Step;
 import dev.queencell.broker.writer.OpenMessage.State;
@@ -34,7 +33,12 @@ final class MessageAcks implements Acks {
   private static final int COMMIT_LETTERS_MAX = 1_000;
 
   private final MessageCursor cursor;
-  private final AckBatch request;
+  private final AckBatch batch;
+  private final OpenCommit commit;
+  private final ColdReader reader;
+  private final TenantShares answers;
+  private final RecentErrors errors;
+  private final DeadLetterFiling deadLetters;
   private final List<AckItem> items;
   private final UUID[] leaseIds;
 
@@ -72,10 +76,22 @@ final class MessageAcks implements Acks {
   /** A lease id (or null) and a transaction id; their n-th ack is for their n-th message. */
   private record Name(UUID leaseId, TransactionKey key) {}
 
-  MessageAcks(MessageCursor cursor, AckBatch request) {
+  MessageAcks(
+      MessageCursor cursor,
+      AckBatch batch,
+      OpenCommit commit,
+      ColdReader reader,
+      TenantShares answers,
+      RecentErrors errors,
+      DeadLetterFiling deadLetters) {
     this.cursor = cursor;
-    this.request = request;
-    this.items = request.items;
+    this.commit = commit;
+    this.reader = reader;
+    this.answers = answers;
+    this.errors = errors;
+    this.deadLetters = deadLetters;
+    this.batch = batch;
+    this.items = batch.items;
     this.leaseIds = new UUID[items.size()];
     this.messages = new OpenMessage[items.size()];
     this.verdicts = new Verdict[items.size()];
@@ -87,20 +103,19 @@ final class MessageAcks implements Acks {
   }
 
   @Override
-  public Step prepare(Writer writer, WriterWork<?> waiter) {
-    long now = writer.delivery.nowMicros();
-    var lookup = request.lookedUp();
+  public Step prepare(WriterWork<?> waiter) {
+    long now = commit.nowMicros();
+    var lookup = batch.lookedUp;
     var named = new HashMap<Name, OpenMessage>();
     deciding.clear();
-    if (cursor.deferredCount() > 0 && loadsDeferred(writer, waiter, now)) {
+    if (cursor.deferredCount() > 0 && loadsDeferred(waiter, now)) {
       return Step.READING;
     }
     for (int i = 0; i < messages.length; i++) {
       messages[i] = find(i, named, now);
       verdicts[i] = messages[i] == null ? whyNot(i, lookup, now) : Verdict.DONE;
       if (verdicts[i] == null) {
-        request.lookUp(writer, waiter);
-        return Step.READING;
+        return Step.SEARCH;
       }
       if (messages[i] != null) {
         deciding.merge(messages[i], i, (a, b) -> status(b).compareTo(status(a)) > 0 ? b : a);
@@ -117,7 +132,7 @@ final class MessageAcks implements Acks {
             firstFailure = Math.min(firstFailure, message.offset);
           }
         });
-    if (readsLetters(writer, waiter) || waitsForNextCommit(writer, waiter)) {
+    if (readsLetters(waiter) || waitsForNextCommit(waiter)) {
       return Step.READING;
     }
     for (int i = 0; i < messages.length; i++) {
@@ -132,7 +147,7 @@ final class MessageAcks implements Acks {
   }
 
   /** Loads the deferred messages that the call may name; true when the work waits for that. */
-  private boolean loadsDeferred(Writer writer, WriterWork<?> waiter, long now) {
+  private boolean loadsDeferred(WriterWork<?> waiter, long now) {
     var offsets = new TreeSet<Long>();
     var byKey = new ArrayList<Integer>(0);
     for (int i = 0; i < messages.length; i++) {
@@ -144,26 +159,25 @@ final class MessageAcks implements Acks {
       }
     }
     if (!offsets.isEmpty()) {
-      cursor.deferred().loadAt(List.copyOf(offsets), () -> writer.resume(waiter));
+      cursor.deferred().loadAt(List.copyOf(offsets), waiter::resume);
     } else if (!byKey.isEmpty()) {
-      var keys = byKey.stream().map(index -> request.keys[index]).distinct().toList();
+      var keys = byKey.stream().map(index -> batch.keys[index]).distinct().toList();
       cursor
           .deferred()
           .loadByKeys(
               keys,
               () -> {
                 byKey.stream().filter(this::isNotInMemory).forEach(notDeferred::set);
-                writer.resume(waiter);
+                waiter.resume();
               });
     } else {
       return false;
     }
-    writer.hold(waiter);
     return true;
   }
 
   private boolean isNotInMemory(int index) {
-    return cursor.open.withKey(request.keys[index], -1) == null;
+    return cursor.open.withKey(batch.keys[index], -1) == null;
   }
 
   /** Whether a lease holds no message here any more; false for none. */
@@ -172,12 +186,11 @@ final class MessageAcks implements Acks {
     return leaseId != null && (ofLease == null || !ofLease.isHeld(now));
   }
 
-  private boolean waitsForNextCommit(Writer writer, WriterWork<?> waiter) {
-    if (letters.isEmpty() || writer.commit.rows().deadLetters.size() < COMMIT_LETTERS_MAX) {
+  private boolean waitsForNextCommit(WriterWork<?> waiter) {
+    if (letters.isEmpty() || commit.rows().deadLetters.size() < COMMIT_LETTERS_MAX) {
       return false;
     }
-    writer.hold(waiter);
-    writer.commit.later.execute(() -> writer.resume(waiter));
+    commit.later(waiter::resume);
     return true;
   }
 
@@ -187,7 +200,7 @@ final class MessageAcks implements Acks {
 
   /** The open message that an acknowledgement may act on, or null. */
   private OpenMessage find(int index, Map<Name, OpenMessage> named, long now) {
-    var key = request.keys[index];
+    var key = batch.keys[index];
     var leaseId = leaseIds[index];
     if (items.get(index).offset() >= 0) {
       var message = cursor.open.at(items.get(index).offset());
@@ -215,7 +228,7 @@ final class MessageAcks implements Acks {
   }
 
   private boolean mayActOn(OpenMessage message, UUID leaseId, long now) {
-    var accepted = request.unnamed.accepted();
+    var accepted = batch.unnamed.accepted();
     if (leaseId == null && accepted.isEmpty()) {
       return message.deliveries > 0;
     }
@@ -225,7 +238,7 @@ final class MessageAcks implements Acks {
 
   /** Why an ack matches no open message; null when only a search in the segments can tell. */
   private Verdict whyNot(int index, AckLookup lookup, long now) {
-    var key = request.keys[index];
+    var key = batch.keys[index];
     long offset = items.get(index).offset();
     var atOffset = offset < 0 ? cursor.open.withKey(key, -1) : cursor.open.at(offset);
     if (atOffset != null) {
@@ -249,7 +262,7 @@ final class MessageAcks implements Acks {
   }
 
   private AckRules.Decision decide(OpenMessage message) {
-    var options = cursor.partition.queue.options;
+    var options = cursor.options();
     var before =
         new AckRules.Before(
             message.offset - 1,
@@ -276,13 +289,13 @@ final class MessageAcks implements Acks {
     return hasUnblamed
         && countsAsFailure(message)
         && cursor.singlesOut()
-        && request.failedBatches.contains(items.get(deciding.get(message)), message);
+        && batch.failedBatches.contains(items.get(deciding.get(message)), message);
   }
 
   private boolean countsAsFailure(OpenMessage message) {
     var status = fate(message);
     return status == AckStatus.FAILED
-        || (status == AckStatus.RETRY && cursor.partition.queue.options.countsDeliveries());
+        || (status == AckStatus.RETRY && cursor.options().countsDeliveries());
   }
 
   private boolean becomesLetter(OpenMessage message) {
@@ -296,7 +309,7 @@ final class MessageAcks implements Acks {
   }
 
   /** Collects the messages that become dead letters; true when the work waits for a read. */
-  private boolean readsLetters(Writer writer, WriterWork<?> waiter) {
+  private boolean readsLetters(WriterWork<?> waiter) {
     var wanted = new ArrayList<Long>(0);
     for (var message : deciding.keySet()) {
       if (becomesLetter(message) && !letters.containsKey(message.offset)) {
@@ -307,7 +320,7 @@ final class MessageAcks implements Acks {
       return false;
     }
     if (share == null) {
-      share = writer.delivery.answers.open(waiter.tenant);
+      share = answers.open(waiter.tenant);
       var _ = waiter.future.whenComplete((_, _) -> share.close());
     }
     wanted.sort(null);
@@ -317,28 +330,27 @@ final class MessageAcks implements Acks {
       var cached = cursor.partition.cachedAt(offset);
       if (cached == null) {
         missing.add(offset);
-      } else if (hasLetterRoom(writer, waiter)) {
+      } else if (hasLetterRoom()) {
         keep(walk.only(cached, offset));
       }
     }
-    if (missing.isEmpty() || !hasLetterRoom(writer, waiter)) {
+    if (missing.isEmpty() || !hasLetterRoom()) {
       return false;
     }
-    writer.hold(waiter);
-    read(writer, waiter, missing);
+    read(waiter, missing);
     return true;
   }
 
-  private void read(Writer writer, WriterWork<?> waiter, List<Long> offsets) {
-    writer.reader.messages(
+  private void read(WriterWork<?> waiter, List<Long> offsets) {
+    reader.messages(
         cursor,
         offsets,
         found -> {
           found.forEach(this::keep);
-          if (found.size() < offsets.size() && hasLetterRoom(writer, waiter)) {
-            read(writer, waiter, offsets.subList(found.size(), offsets.size()));
+          if (found.size() < offsets.size() && hasLetterRoom()) {
+            read(waiter, offsets.subList(found.size(), offsets.size()));
           } else {
-            writer.resume(waiter);
+            waiter.resume();
           }
         });
   }
@@ -350,11 +362,10 @@ final class MessageAcks implements Acks {
   }
 
   /** Whether another dead letter fits. A tenant's concurrent acks share one memory budget. */
-  private boolean hasLetterRoom(Writer writer, WriterWork<?> waiter) {
+  private boolean hasLetterRoom() {
     return letterBytes < DEAD_LETTER_BYTES_MAX
         && letters.size() < Limits.BATCH_MAX
-        && (letterBytes < TenantShares.SMALL_BYTES
-            || writer.delivery.answers.allowance(waiter.tenant) > 0);
+        && (letterBytes < TenantShares.SMALL_BYTES || answers.allowance(cursor.tenant()) > 0);
   }
 
   @Override
@@ -368,8 +379,8 @@ final class MessageAcks implements Acks {
   }
 
   @Override
-  public AckOutcome[] apply(Writer writer) {
-    var delivery = writer.delivery;
+  public AckOutcome[] apply() {
+
     var filed = new boolean[messages.length];
     var heldBy = new UUID[messages.length];
     for (int i = 0; i < messages.length; i++) {
@@ -384,11 +395,10 @@ final class MessageAcks implements Acks {
           } else if (fate(message) == AckStatus.GIVE_BACK) {
             cursor.giveBack(message);
           } else if (verdicts[index] == Verdict.DONE) {
-            fail(delivery, message, items.get(index));
+            fail(message, items.get(index));
           }
         });
-    cursor.group.lastAckMicros = delivery.nowMicros();
-    delivery.commit.serves(cursor.group);
+    cursor.group.acknowledged();
     cursor.settle();
     var outcomes = new AckOutcome[messages.length];
     for (int i = 0; i < outcomes.length; i++) {
@@ -398,22 +408,22 @@ final class MessageAcks implements Acks {
     return outcomes;
   }
 
-  private void fail(Deliveries delivery, OpenMessage message, AckItem item) {
+  private void fail(OpenMessage message, AckItem item) {
     var error = item.error();
     var decision = decide(message);
-    var queue = cursor.partition.queue;
+
     long offset = message.offset;
-    long now = delivery.nowMicros();
-    delivery.history.add(queue, QueueCount.FAILURES, 1);
+    long now = commit.nowMicros();
+    errors.failed(cursor, offset, decision.committed() == offset ? null : error);
     if (decision.deadLetter() >= 0) {
       var cause = Objects.requireNonNullElse(error, AckBatch.RETRIES_EXHAUSTED);
-      DeadLetterFiling.file(delivery, cursor, letters.get(offset), offset, cause, message.failures);
+      deadLetters.file(cursor, letters.get(offset), offset, cause, message.failures);
     }
     if (decision.committed() == offset) {
       cursor.close(message);
       return;
     }
-    long delayMicros = queue.options.retryDelayMs(message.deliveries) * 1_000;
+    long delayMicros = cursor.options().retryDelayMs(message.deliveries) * 1_000;
     message.failures = decision.retries();
     message.unanswered = 0;
     message.alone |=
@@ -423,8 +433,5 @@ final class MessageAcks implements Acks {
             && cursor.singlesOut();
     var state = delayMicros == 0 ? State.VISIBLE : State.WAITING;
     cursor.place(message, state, null, delayMicros == 0 ? 0 : now + delayMicros);
-    if (error != null) {
-      delivery.errors.add(cursor, offset, error, now);
-    }
   }
 }

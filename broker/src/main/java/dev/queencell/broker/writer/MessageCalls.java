@@ -95,8 +95,7 @@ public final class MessageCalls {
     }
     int bounded = Math.clamp(seconds, 1, Limits.LEASE_SECONDS_MAX);
     return calls.start(
-        tenant,
-        term -> term.ask(tenant, writer -> writer.delivery.leases.renew(tenant, id, bounded)));
+        tenant, term -> term.ask(tenant, writer -> writer.leases.renew(tenant, id, bounded)));
   }
 
   /**

@@ -4,6 +4,7 @@ import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.ReadPosition;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.rule.DeliveryLog;
+import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Rows.CopyRow;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.OpenKey;
@@ -24,11 +25,14 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * DeferredMessages}; what was handed out and is not open is completed. {@link #committed} stays the
  * offset up to which no segment is needed.
  *
+ * <p>In a {@code shared} queue any number of consumers work on a partition at once, and messages
+ * that came back are delivered before new ones. In an {@code ordered} queue no message is delivered
+ * while an earlier one is leased or waits.
+ *
  * <p>Whoever changes open messages calls {@link #settle} after the last change. The cursor has one
  * alarm, at the earliest instant at which something changes by itself.
  */
-abstract sealed class MessageCursor extends GroupCursor
-    implements DeferredMessages.Owner, LookAhead.Owner permits SharedCursor, OrderedCursor {
+final class MessageCursor extends GroupCursor {
   static final long MICROS = 1_000_000;
 
   OpenMessages open = OpenMessages.NONE;
@@ -67,21 +71,50 @@ abstract sealed class MessageCursor extends GroupCursor
   private Alarms.Alarm<Runnable> alarm;
   private long alarmMicros;
 
-  private final Deliveries delivery;
+  private final boolean ordered;
+  private final OpenCommit commit;
+  private final ColdReader reader;
+  private final OpenBudget budget;
+  private final Leases leases;
+  private final MessageTimeouts timeouts;
 
-  MessageCursor(Deliveries delivery, Group group, Partition partition, long committed) {
+  MessageCursor(
+      Group group,
+      Partition partition,
+      long committed,
+      OpenCommit commit,
+      ColdReader reader,
+      OpenBudget budget,
+      Leases leases,
+      MessageTimeouts timeouts) {
     super(group, partition, committed);
-    this.delivery = delivery;
+    this.ordered = QueueOptions.DELIVERY_ORDERED.equals(options().delivery());
+    this.commit = commit;
+    this.reader = reader;
+    this.budget = budget;
+    this.leases = leases;
+    this.timeouts = timeouts;
+  }
+
+  /** The time of the open commit, by which open messages fall due. */
+  long nowMicros() {
+    return commit.nowMicros();
   }
 
   /** The open messages that a pop may take now, in the order of their delivery. */
-  abstract Iterator<OpenMessage> returned();
+  Iterator<OpenMessage> returned() {
+    return ordered ? open.visibleHead() : open.visible().iterator();
+  }
 
   /** Whether new messages may follow, once all {@link #returned} ones are taken. */
-  abstract boolean admitsNew();
+  boolean admitsNew() {
+    return !ordered || open.visible().size() == open.size();
+  }
 
   /** Whether no message may overtake another, and no lease act after its deadline. */
-  abstract boolean keepsOrder();
+  boolean keepsOrder() {
+    return ordered;
+  }
 
   @Override
   long passed() {
@@ -110,7 +143,7 @@ abstract sealed class MessageCursor extends GroupCursor
 
   /** Whether messages that wait long leave memory. In order, a partition has few open messages. */
   boolean defers() {
-    return !keepsOrder() && partition.queue.options.sqs() == null;
+    return !keepsOrder() && options().sqs() == null;
   }
 
   int deferredCount() {
@@ -126,9 +159,20 @@ abstract sealed class MessageCursor extends GroupCursor
     return deferred != null && deferred.contains(offset);
   }
 
+  /** The deferred message that falls due first, as a copy; null without one. */
+  OpenMessage firstDeferred() {
+    var row = deferred == null ? null : deferred.first();
+    return row == null ? null : new OpenMessage(row);
+  }
+
+  /** When the first new message is due; 0 when no look-ahead has seen it. */
+  long firstNewDueMicros() {
+    return lookAhead == null ? 0 : lookAhead.headDueMicros();
+  }
+
   DeferredMessages deferred() {
     if (deferred == null) {
-      deferred = new DeferredMessages(this, this, delivery.commit, delivery.reader);
+      deferred = new DeferredMessages(this, commit, reader);
     }
     return deferred;
   }
@@ -152,56 +196,8 @@ abstract sealed class MessageCursor extends GroupCursor
   }
 
   @Override
-  long firstPending() {
-    var first = first();
-    return first == null ? nextWanted() : first.offset;
-  }
-
-  @Override
-  long firstDueMicros() {
-    var first = keepsOrder() ? null : first();
-    if (first == null) {
-      return 0;
-    }
-    boolean waitedForItsTime =
-        first.state == State.WAITING || (first.deferred && first.deliveries == 0);
-    return waitedForItsTime ? first.dueMicros : 0;
-  }
-
-  /**
-   * The open message by which lag is judged; null for the first new message. Without order that is
-   * the oldest one that is due, and while none is due the one that comes next.
-   */
-  private OpenMessage first() {
-    if (keepsOrder()) {
-      return open.after(-1);
-    }
-    var row = deferred == null ? null : deferred.first();
-    var outside = row == null ? null : new OpenMessage(row);
-    var first = open.firstNotWaiting();
-    if (outside != null && outside.dueMicros <= delivery.nowMicros()) {
-      outside.state = State.VISIBLE;
-      first = first == null || since(outside) < since(first) ? outside : first;
-    }
-    long newDueMicros = lookAhead == null ? 0 : lookAhead.headDueMicros();
-    if (first != null) {
-      return newDueMicros != 0 && newDueMicros < since(first) ? null : first;
-    }
-    var inside = open.waiting().isEmpty() ? null : open.waiting().first();
-    first =
-        inside == null || (outside != null && outside.dueMicros < inside.dueMicros)
-            ? outside
-            : inside;
-    return first == null || (undelivered() > 0 && newDueMicros < first.dueMicros) ? null : first;
-  }
-
-  private long since(OpenMessage message) {
-    return message.sinceMicros(!keepsOrder() && partition.queue.options.delaysMessages());
-  }
-
-  @Override
   boolean isPending(long offset) {
-    return offset >= nextWanted() || isOpen(offset);
+    return super.isPending(offset) || isOpen(offset);
   }
 
   private boolean isOpen(long offset) {
@@ -211,7 +207,7 @@ abstract sealed class MessageCursor extends GroupCursor
   @Override
   boolean needs(Segment segment) {
     var first = open.after(segment.base() - 1);
-    return passed() < segment.end() - 1 || (first != null && first.offset < segment.end());
+    return super.needs(segment) || (first != null && first.offset < segment.end());
   }
 
   @Override
@@ -236,40 +232,41 @@ abstract sealed class MessageCursor extends GroupCursor
 
   /** How many more messages {@code partitionConcurrency} lets be leased. */
   int concurrencyRoom() {
-    int limit = partition.queue.options.partitionConcurrency();
+    int limit = options().partitionConcurrency();
     return limit == 0 ? Integer.MAX_VALUE : Math.max(0, limit - open.leasedCount());
   }
 
   /** How many deliveries {@code partitionRate} allows now; at 0 the partition is suspended. */
   int rateRoom() {
-    int limit = partition.queue.options.partitionRate();
+    int limit = options().partitionRate();
     if (limit == 0) {
       return Integer.MAX_VALUE;
     }
-    long now = delivery.nowMicros();
+    long now = nowMicros();
     int room = log.room(now, limit, rateWindowMicros());
     if (room == 0) {
       long free = log.nextRoomMicros(limit, rateWindowMicros());
-      delivery.suspend(this, Suspension.Why.RATE, delivery.nanosAt(free));
+      reader.drop(this);
+      suspend(Suspension.Why.RATE, timeouts.alarmAt(free, this::resume));
     }
     return room;
   }
 
   /** Counts deliveries towards {@code partitionRate}. */
   void delivered(int messages, long nowMicros) {
-    if (partition.queue.options.partitionRate() > 0) {
+    if (options().partitionRate() > 0) {
       log = log.plus(nowMicros, messages, rateWindowMicros());
       logChanged = true;
     }
   }
 
   private long rateWindowMicros() {
-    return partition.queue.options.partitionRateSeconds() * MICROS;
+    return options().partitionRateSeconds() * MICROS;
   }
 
   /** Opens a new message, whose state, lease and due time are set. */
   void add(OpenMessage message) {
-    message.openedAtMicros = delivery.nowMicros();
+    message.openedAtMicros = nowMicros();
     keep(message);
     changed(message);
   }
@@ -277,13 +274,13 @@ abstract sealed class MessageCursor extends GroupCursor
   /** Opens a new message whose due time is set, and defers it. */
   void addDeferred(OpenMessage message, Segment alone) {
     message.state = State.WAITING;
-    message.openedAtMicros = delivery.nowMicros();
+    message.openedAtMicros = nowMicros();
     writeCopy(message, alone);
     storeDeferred(message);
   }
 
-  @Override
-  public void passDeferred(OpenMessage message, Segment alone) {
+  /** Defers the first new message without a pop, and moves the cursor behind it. */
+  void passDeferred(OpenMessage message, Segment alone) {
     addDeferred(message, alone);
     headDueMicros = 0;
     long before = passedByPops();
@@ -296,14 +293,15 @@ abstract sealed class MessageCursor extends GroupCursor
     return Math.min(beforeLookAhead, passed());
   }
 
-  @Override
-  public long deferralPauseMicros(int bytes) {
-    return delivery.budget.defers(group, bytes).pauseMicros;
+  /** How long to wait before a message of some bytes may be deferred; 0 for at once. */
+  long deferralPauseMicros(int bytes) {
+    return budget.defers(group, bytes).pauseMicros;
   }
 
-  @Override
-  public void chargeDeferred(long moreBytes) {
-    delivery.budget.deferred(this, moreBytes);
+  /** Counts stored bytes of deferred messages; fewer for a negative number. */
+  void chargeDeferred(long moreBytes) {
+    partition.queue.copyBytes += moreBytes;
+    budget.deferred(this, moreBytes);
   }
 
   /** Defers a waiting message that has a copy. */
@@ -326,13 +324,12 @@ abstract sealed class MessageCursor extends GroupCursor
 
   private void writeCopy(OpenMessage message, Segment alone) {
     message.copyBytes = alone.frames().length;
-    delivery
-        .commit
+    commit
         .rows()
         .open
         .copies
         .add(new CopyRow(partition.id, group.id, message.offset, alone.frames()));
-    delivery.commit.dirty(this);
+    markDirty();
   }
 
   private void keep(OpenMessage message) {
@@ -341,7 +338,7 @@ abstract sealed class MessageCursor extends GroupCursor
     }
     open.add(message);
     list(message);
-    delivery.budget.opened(this);
+    budget.opened(this);
     partition.queue.copyBytes += message.copyBytes;
   }
 
@@ -388,16 +385,16 @@ abstract sealed class MessageCursor extends GroupCursor
   private void release(OpenMessage message) {
     unlist(message);
     open.remove(message);
-    delivery.budget.closed(this);
+    budget.closed(this);
     partition.queue.copyBytes -= message.copyBytes;
   }
 
   private void list(OpenMessage message) {
     if (message.state == State.LEASED && open.anyOf(message.leaseId) == null) {
-      delivery.leases.add(message.leaseId, this);
+      leases.add(message.leaseId, this);
     }
     if (message.state == State.WAITING) {
-      delivery.budget.waiting(this, 1);
+      budget.waiting(this, 1);
     }
     open.list(message);
   }
@@ -405,17 +402,17 @@ abstract sealed class MessageCursor extends GroupCursor
   private void unlist(OpenMessage message) {
     open.unlist(message);
     if (message.state == State.WAITING) {
-      delivery.budget.waiting(this, -1);
+      budget.waiting(this, -1);
     }
     if (message.state == State.LEASED && open.anyOf(message.leaseId) == null) {
-      delivery.leases.remove(message.leaseId, this);
+      leases.remove(message.leaseId, this);
     }
   }
 
   private void changed(OpenMessage message) {
     if (unwritten.isEmpty()) {
       unwritten = new ArrayList<>();
-      delivery.commit.dirty(this);
+      markDirty();
     }
     if (!message.dirty) {
       message.dirty = true;
@@ -424,8 +421,7 @@ abstract sealed class MessageCursor extends GroupCursor
   }
 
   /** After open messages have changed: advances the committed offset, sets alarm and readiness. */
-  @Override
-  public void settle() {
+  void settle() {
     if (gone) {
       return;
     }
@@ -438,24 +434,24 @@ abstract sealed class MessageCursor extends GroupCursor
     if (at != Long.MAX_VALUE && (alarm == null || at < alarmMicros)) {
       cancelAlarm();
       alarmMicros = at;
-      alarm = delivery.alarms.at(delivery.nanosAt(at), () -> ring());
+      alarm = timeouts.alarmAt(at, this::ring);
     }
     if (open.size() == 0) {
       open = OpenMessages.NONE;
     }
-    delivery.ready(this);
+    markReady();
   }
 
   /** When messages are next to be deferred, or the deferred ones reviewed. */
   private long deferralDueMicros() {
-    long now = delivery.nowMicros();
+    long now = nowMicros();
     deferred = deferred == null || deferred.isIdle() ? null : deferred;
     long at = deferred == null ? Long.MAX_VALUE : deferred.dueMicros(now);
     if (!awaitsRead && !open.waiting().isEmpty() && waitsLong(open.waiting().last(), now)) {
       at = Math.min(at, defersFromMicros);
     }
-    if (lookAhead == null && partition.queue.options.delaysMessages()) {
-      lookAhead = new LookAhead(this, this, delivery.commit, delivery.reader);
+    if (lookAhead == null && options().delaysMessages()) {
+      lookAhead = new LookAhead(this);
     }
     return lookAhead == null ? at : Math.min(at, lookAhead.dueMicros());
   }
@@ -473,20 +469,20 @@ abstract sealed class MessageCursor extends GroupCursor
 
   private void ring() {
     alarm = null;
-    headDueMicros = headDueMicros <= delivery.nowMicros() ? 0 : headDueMicros;
-    delivery.chores.begin(this);
+    headDueMicros = headDueMicros <= nowMicros() ? 0 : headDueMicros;
+    timeouts.begin(this);
     if (deferred != null) {
-      deferred.review(delivery.nowMicros());
+      deferred.review(nowMicros());
     }
     if (lookAhead != null) {
-      lookAhead.look(delivery.nowMicros());
+      lookAhead.look(reader);
     }
     settle();
   }
 
   @Override
   Renewal renew(UUID leaseId, int seconds) {
-    long now = delivery.nowMicros();
+    long now = nowMicros();
     long wished = now + seconds * MICROS;
     int renewed = 0;
     long earliest = Long.MAX_VALUE;
@@ -519,10 +515,10 @@ abstract sealed class MessageCursor extends GroupCursor
     }
     message.deliveries = Math.max(0, message.deliveries - 1);
     place(message, State.VISIBLE, null, 0);
-    if (partition.queue.options.partitionRate() > 0) {
+    if (options().partitionRate() > 0) {
       log = log.minus(message.leasedAtMicros, rateWindowMicros());
       logChanged = true;
-      delivery.endSuspension(this);
+      endSuspension();
     }
   }
 
@@ -544,12 +540,12 @@ abstract sealed class MessageCursor extends GroupCursor
     return open.at(offset) == null ? 0 : open.at(offset).failures;
   }
 
-  @Override
+  /** Completes a message that a person has made a dead letter. */
   void giveUp(long offset) {
     if (!complete(offset)) {
       headDueMicros = 0;
       pass(offset);
-      delivery.commit.dirty(this);
+      markDirty();
       settle();
     }
   }
@@ -600,7 +596,7 @@ abstract sealed class MessageCursor extends GroupCursor
   @Override
   void discard() {
     gone = true;
-    delivery.budget.unstarve(this);
+    budget.unstarve(this);
     List.copyOf(open.all()).forEach(message -> forget(message));
     if (deferred != null) {
       deferred.clear();
@@ -620,53 +616,23 @@ abstract sealed class MessageCursor extends GroupCursor
 
   @Override
   Head head() {
-    return head(first());
+    return new CursorLag(this).head();
   }
 
-  /**
-   * The oldest open message, unless lag follows the age of that one too; else null. The deferred
-   * message that falls due first stands for all deferred ones.
-   */
-  OpenMessage oldestBesideFirst() {
-    var row = deferred == null ? null : deferred.first();
-    var oldest = open.after(-1);
-    if (row != null && (oldest == null || row.offset() < oldest.offset)) {
-      oldest = new OpenMessage(row);
-    }
-    boolean retries =
-        oldest != null && !keepsOrder() && oldest.state == State.WAITING && oldest.deliveries > 0;
-    return oldest == null || (oldest.offset == firstPending() && !retries) ? null : oldest;
-  }
-
-  /** The delivery of an open message, or for null of the first new one. */
-  Head head(OpenMessage first) {
-    int rate = partition.queue.options.partitionRate();
-    boolean usedUp = rate > 0 && log.room(delivery.nowMicros(), rate, rateWindowMicros()) == 0;
-    boolean limited = pending() > processing() && (lacksRoom() || usedUp || concurrencyRoom() == 0);
-    if (first == null) {
-      return new Head(null, null, 0, 0, 0, 0, 0, limited);
-    }
-    long leftNanos = Math.max(0, first.dueMicros - delivery.nowMicros()) * 1_000;
-    boolean leased = first.state == State.LEASED;
-    boolean retries = first.state == State.WAITING && first.deliveries > 0;
-    return new Head(
-        leased ? first.leaseId : null,
-        leased ? first.holder : null,
-        leased ? leftNanos : 0,
-        first.deliveries,
-        first.failures,
-        retries ? leftNanos : 0,
-        keepsOrder() ? first.createdAtMicros : since(first),
-        limited);
+  /** Whether a limit of the partition, or the bound of open messages, holds messages back. */
+  boolean isLimited() {
+    int rate = options().partitionRate();
+    boolean usedUp = rate > 0 && log.room(nowMicros(), rate, rateWindowMicros()) == 0;
+    return pending() > processing() && (lacksRoom() || usedUp || concurrencyRoom() == 0);
   }
 
   /** Whether the bound of open messages holds messages back, also between two tries. */
   private boolean lacksRoom() {
     return starved
-        || (headDueMicros != 0 && defers() && delivery.budget.isFull(group))
+        || (headDueMicros != 0 && defers() && budget.isFull(group))
         || (group.terms != null
             && undelivered() + dueDeferredCount() > 0
-            && delivery.budget.room(group, group.terms) == 0);
+            && budget.room(group, group.terms) == 0);
   }
 
   @Override
@@ -677,7 +643,7 @@ abstract sealed class MessageCursor extends GroupCursor
       deferred.addOffsetsTo(offsets);
       isDeferred = offsets::contains;
     }
-    return open.position(group.name, passed(), isDeferred, delivery.nowMicros());
+    return open.position(group.name, passed(), isDeferred, nowMicros());
   }
 
   @Override
@@ -718,8 +684,7 @@ abstract sealed class MessageCursor extends GroupCursor
   }
 
   /** Takes a row into memory; its deadline is capped, in case the wall clock has gone back. */
-  @Override
-  public OpenMessage keep(OpenRow row, long nowMicros) {
+  OpenMessage keep(OpenRow row, long nowMicros) {
     var message = new OpenMessage(row);
     if (message.state == State.LEASED) {
       long latest = nowMicros + Limits.LEASE_SECONDS_MAX * MICROS;

@@ -30,7 +30,9 @@ final class MessageOffer implements PopClaims.Offer {
 
   private final MessageCursor cursor;
   private final PopClaims claims;
-  private final Deliveries delivery;
+  private final ColdReader reader;
+  private final OpenBudget budget;
+  private final MessageTimeouts timeouts;
   private final Visibility visible;
   private final boolean autoAck;
   private final List<Piece> pieces = new ArrayList<>(1);
@@ -62,10 +64,17 @@ final class MessageOffer implements PopClaims.Offer {
     READING
   }
 
-  MessageOffer(MessageCursor cursor, PopClaims claims) {
+  MessageOffer(
+      MessageCursor cursor,
+      PopClaims claims,
+      ColdReader reader,
+      OpenBudget budget,
+      MessageTimeouts timeouts) {
     this.cursor = cursor;
     this.claims = claims;
-    this.delivery = claims.delivery;
+    this.reader = reader;
+    this.budget = budget;
+    this.timeouts = timeouts;
     this.visible = claims.visibility(cursor);
     this.autoAck = claims.pop.request.autoAck();
     this.next = cursor.nextWanted();
@@ -76,11 +85,11 @@ final class MessageOffer implements PopClaims.Offer {
       return;
     }
     left = Math.min(claims.wanted(), Math.min(cursor.concurrencyRoom(), cursor.rateRoom()));
-    if (left == 0 || delivery.chores.redrives(cursor, claims.pop.request.terms().redrive(), left)) {
+    if (left == 0 || timeouts.redrives(cursor, claims.pop.request.terms().redrive(), left)) {
       return;
     }
     var end = addReturned();
-    tooOld.forEach(message -> cursor.close(message));
+    tooOld.forEach(cursor::close);
     if (end == End.EXHAUSTED && !cursor.starved && cursor.dueDeferredCount() > 0) {
       end = loadDeferred();
     }
@@ -92,7 +101,7 @@ final class MessageOffer implements PopClaims.Offer {
     if (end == End.READING) {
       cursor.settle();
     } else if (pieces.isEmpty()) {
-      delivery.reader.drop(cursor);
+      reader.drop(cursor);
       pass();
     } else {
       claims.offer(this);
@@ -143,7 +152,7 @@ final class MessageOffer implements PopClaims.Offer {
    * a delivery of the messages behind it.
    */
   private boolean comesAlone(OpenMessage message) {
-    var options = cursor.partition.queue.options;
+    var options = cursor.options();
     return !autoAck
         && (message.alone
             || (message.failures > 0 && cursor.keepsOrder() && options.countsDeliveries()));
@@ -178,18 +187,12 @@ final class MessageOffer implements PopClaims.Offer {
       }
       message = cursor.open.after(message.offset);
     }
-    delivery.reader.fetchAt(
-        claims.pop,
-        cursor,
-        seen,
-        offsets,
-        gone -> cursor.complete(gone),
-        () -> delivery.fetched(cursor));
+    reader.fetchAt(claims.pop::isOver, cursor, seen, offsets, cursor::complete);
     return End.READING;
   }
 
   private int room() {
-    return delivery.budget.room(cursor.group, claims.pop.request.terms()) - claims.opening;
+    return budget.room(cursor.group, claims.pop.request.terms()) - claims.opening;
   }
 
   /** Loads due deferred messages, which the pop then finds among the returned ones. */
@@ -200,19 +203,17 @@ final class MessageOffer implements PopClaims.Offer {
       return End.COMPLETE;
     }
     int ahead =
-        room - left > delivery.budget.held(cursor.group) + 2 * LOAD_AHEAD_MESSAGES
-            ? LOAD_AHEAD_MESSAGES
-            : 0;
+        room - left > budget.held(cursor.group) + 2 * LOAD_AHEAD_MESSAGES ? LOAD_AHEAD_MESSAGES : 0;
     int messages = Math.min(autoAck ? left : Math.min(left, room), READ_AHEAD_MESSAGES) + ahead;
-    delivery.budget.loading(cursor, messages);
+    budget.loading(cursor, messages);
     cursor.beginFetch();
     cursor
         .deferred()
         .loadDue(
             messages,
             () -> {
-              delivery.budget.loading(cursor, -messages);
-              delivery.fetched(cursor);
+              budget.loading(cursor, -messages);
+              cursor.endFetch();
             });
     return End.READING;
   }
@@ -242,7 +243,7 @@ final class MessageOffer implements PopClaims.Offer {
       seen.clear();
     }
     int messages = Math.max(left, READ_AHEAD_MESSAGES);
-    delivery.reader.fetch(claims.pop, cursor, seen, next, messages, () -> delivery.fetched(cursor));
+    reader.fetch(claims.pop::isOver, cursor, seen, next, messages);
     return End.READING;
   }
 
@@ -290,11 +291,11 @@ final class MessageOffer implements PopClaims.Offer {
     }
     boolean fitsMemory =
         setAside.size() < Limits.BATCH_MAX
-            && places - 1 > delivery.budget.held(cursor.group) + claims.opening + setAside.size();
+            && places - 1 > budget.held(cursor.group) + claims.opening + setAside.size();
     var deferral =
         !cursor.defers() || (fitsMemory && !MessageCursor.waitsLong(delayed, now))
             ? OpenBudget.Deferral.NO
-            : delivery.budget.defers(cursor.group, frame.sizeBytes());
+            : budget.defers(cursor.group, frame.sizeBytes());
     if (deferral == OpenBudget.Deferral.NOW) {
       var alone = new Segment(delayed.offset, 1, segment.createdAtMicros(), frame.alone());
       toDefer.add(new Piece(delayed, alone, true));
@@ -318,13 +319,13 @@ final class MessageOffer implements PopClaims.Offer {
     toDefer.forEach(piece -> cursor.addDeferred(piece.message(), piece.segment()));
     toDefer.clear();
     if (next > cursor.nextWanted()) {
-      PopTtl.complete(delivery, cursor, next);
+      cursor.completeBelow(next);
     }
     if (headDueMicros != 0) {
       cursor.headDueMicros = headDueMicros;
     }
     if (starved) {
-      delivery.budget.starve(cursor);
+      budget.starve(cursor);
       claims.pop.limited = true;
     }
     cursor.settle();
@@ -348,9 +349,7 @@ final class MessageOffer implements PopClaims.Offer {
       var message = piece.message();
       message.firstDeliveredMicros = message.deliveries == 0 ? now : message.firstDeliveredMicros;
       message.deliveries = Math.max(message.deliveries, message.deliveries + 1);
-      if (message.deliveries > 1) {
-        delivery.counters.redeliveries.increment();
-      }
+
       if (!autoAck) {
         lease(message, piece.isNew(), now);
       } else if (!piece.isNew()) {

@@ -1,17 +1,12 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.MessageTerms.Redrive;
-import dev.queencell.broker.engine.PushItem;
-import dev.queencell.broker.engine.Received;
-import dev.queencell.broker.engine.TransactionKey;
-import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.OpenMessage.State;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.UUID;
 import java.util.function.BiConsumer;
 
 /**
@@ -34,8 +29,12 @@ final class MessageTimeouts {
    */
   static final int COMMIT_MESSAGES_MAX = 2_000;
 
-  private final Deliveries delivery;
-  private final Appender appender;
+  private final WriterClock clock;
+  private final OpenCommit commit;
+  private final ColdReader reader;
+  private final Leases leases;
+  private final QueueMinutes history;
+  private final DeadLetterFiling deadLetters;
 
   /** The cursors whose deadlines wait for a later commit, see {@link MessageCursor#overdue}. */
   private final ArrayDeque<MessageCursor> overdue = new ArrayDeque<>();
@@ -45,14 +44,24 @@ final class MessageTimeouts {
 
   private long deadlinesMicros;
 
-  /** Appends a message like {@link Writer#append}. */
-  interface Appender {
-    void append(Partition partition, UUID id, PushItem item, UUID traceId, TransactionKey key);
+  MessageTimeouts(
+      WriterClock clock,
+      OpenCommit commit,
+      ColdReader reader,
+      Leases leases,
+      QueueMinutes history,
+      DeadLetterFiling deadLetters) {
+    this.clock = clock;
+    this.commit = commit;
+    this.reader = reader;
+    this.leases = leases;
+    this.history = history;
+    this.deadLetters = deadLetters;
   }
 
-  MessageTimeouts(Deliveries delivery, Appender appender) {
-    this.delivery = delivery;
-    this.appender = appender;
+  /** Sets a cursor's alarm for a message time. */
+  Alarms.Alarm<Runnable> alarmAt(long micros, Runnable ring) {
+    return clock.atMicros(micros, ring);
   }
 
   /** When a cursor's next chore is due; {@link Long#MAX_VALUE} for never. */
@@ -107,7 +116,7 @@ final class MessageTimeouts {
 
   private void postpone(MessageCursor cursor) {
     if (overdue.isEmpty()) {
-      delivery.commit.later.execute(this::catchUp);
+      commit.later(this::catchUp);
     }
     cursor.overdue = true;
     overdue.add(cursor);
@@ -115,7 +124,7 @@ final class MessageTimeouts {
 
   /** Handles postponed deadlines. A cursor that fills the commit goes to the back of the line. */
   private void catchUp() {
-    long now = delivery.nowMicros();
+    long now = commit.nowMicros();
     while (!overdue.isEmpty() && takesDeadline(now)) {
       var cursor = overdue.remove();
       boolean last = overdue.isEmpty();
@@ -127,15 +136,14 @@ final class MessageTimeouts {
         return;
       }
     }
-    delivery.commit.later.execute(this::catchUp);
+    commit.later(this::catchUp);
   }
 
   private void expire(MessageCursor cursor, OpenMessage message) {
-    var options = cursor.partition.queue.options;
+    var options = cursor.options();
     boolean single = !cursor.singlesOut() || singleOutLease(cursor, message);
     var decision = LeaseExpiry.decide(options, single, message.failures, message.unanswered);
-    delivery.counters.leasesExpired.increment();
-    delivery.history.add(cursor.partition.queue, QueueCount.FAILURES, 1);
+    history.leaseExpired(cursor.partition.queue);
     var state = State.SPENT;
     if (!decision.givesUp()) {
       state = State.VISIBLE;
@@ -153,12 +161,12 @@ final class MessageTimeouts {
    * message of a larger pop may never have run either, so it must not lose a retry.
    */
   private boolean singleOutLease(MessageCursor cursor, OpenMessage message) {
-    message.alone |= message.leaseSize > 1 && cursor.partition.queue.options.countsDeliveries();
+    message.alone |= message.leaseSize > 1 && cursor.options().countsDeliveries();
     if (message.leaseSize == 1 || message.alone) {
       return message.leaseSize == 1;
     }
     var held = new ArrayList<OpenMessage>();
-    for (var other : delivery.leases.held(cursor.partition.queue.key.tenant(), message.leaseId)) {
+    for (var other : leases.held(cursor.tenant(), message.leaseId)) {
       if (other instanceof MessageCursor perMessage && perMessage.singlesOut()) {
         held.addAll(perMessage.open.of(message.leaseId));
       }
@@ -169,7 +177,7 @@ final class MessageTimeouts {
 
   /** Ends the leases and waits that are due, and starts the read for dead letters or copies. */
   void begin(MessageCursor cursor) {
-    long now = delivery.nowMicros();
+    long now = commit.nowMicros();
     passDeadlines(cursor, now);
     while (copyEnd(cursor) <= now) {
       cursor.close(cursor.open.after(-1));
@@ -204,7 +212,7 @@ final class MessageTimeouts {
       List<OpenMessage> messages,
       BiConsumer<OpenMessage, Segment> chore,
       Runnable then) {
-    delivery.reader.messages(
+    reader.messages(
         cursor,
         messages.stream().map(message -> message.offset).toList(),
         found -> {
@@ -224,14 +232,14 @@ final class MessageTimeouts {
   }
 
   private void giveUp(MessageCursor cursor, OpenMessage message, Segment alone) {
-    var options = cursor.partition.queue.options;
+    var options = cursor.options();
     if (message.state != State.SPENT) {
       return;
     }
     if (options.deadLetters()) {
       var cause = LeaseExpiry.cause(options, message.unanswered);
       int leases = Math.max(message.failures, message.unanswered) + 1;
-      DeadLetterFiling.file(delivery, cursor, alone, message.offset, cause, leases);
+      deadLetters.file(cursor, alone, message.offset, cause, leases);
     }
     cursor.close(message);
   }
@@ -246,7 +254,7 @@ final class MessageTimeouts {
   }
 
   private void defer(MessageCursor cursor, OpenMessage message, Segment alone) {
-    long now = delivery.nowMicros();
+    long now = commit.nowMicros();
     if (message.state != State.WAITING
         || cursor.defersFromMicros > now
         || !MessageCursor.waitsLong(message, now)) {
@@ -270,7 +278,7 @@ final class MessageTimeouts {
    * @param redrive null for none
    */
   boolean redrives(MessageCursor cursor, Redrive redrive, int messagesMax) {
-    if (redrive == null || target(cursor, redrive) == null) {
+    if (redrive == null || deadLetters.target(cursor, redrive) == null) {
       return false;
     }
     var due = new ArrayList<OpenMessage>();
@@ -287,84 +295,15 @@ final class MessageTimeouts {
     if (!due.isEmpty()) {
       cursor.beginFetch();
       read(
-          cursor,
-          due,
-          (message, alone) -> move(cursor, redrive, message, alone),
-          () -> delivery.fetched(cursor));
+          cursor, due, (message, alone) -> move(cursor, redrive, message, alone), cursor::endFetch);
     }
     return !due.isEmpty();
   }
 
-  /**
-   * The queue of a redrive; null when it is missing or takes no messages. A native queue that has
-   * taken the name of a deleted SQS queue counts as missing, since SQS could not read it.
-   */
-  private Queue target(GroupCursor cursor, Redrive redrive) {
-    var source = cursor.partition.queue;
-    var encryption = delivery.commit.encryption;
-    var queue = delivery.directory.find(source.key.tenant(), redrive.toQueue());
-    boolean takes =
-        queue != null
-            && queue != source
-            && (queue.options.sqs() == null) == (source.options.sqs() == null)
-            && !queue.options.paused().pushes()
-            && encryption.refusal(queue.options) == null
-            && encryption.refusal(source.options) == null;
-    return takes ? queue : null;
-  }
-
   private void move(MessageCursor cursor, Redrive redrive, OpenMessage message, Segment alone) {
-    if (message.state == State.VISIBLE && redrive(cursor, redrive, alone, message.offset)) {
+    if (message.state == State.VISIBLE
+        && deadLetters.redrive(cursor, redrive, alone, message.offset)) {
       cursor.close(message);
     }
-  }
-
-  /**
-   * Appends a message to the queue of a redrive; the caller completes it in its source.
-   *
-   * @return false when that queue takes no message
-   */
-  boolean redrive(GroupCursor cursor, Redrive redrive, Segment segment, long offset) {
-    var target = target(cursor, redrive);
-    if (target == null) {
-      return false;
-    }
-    var source = cursor.partition.queue;
-    var item = redrive.moved().apply(received(cursor, segment, offset));
-    // An encrypted message stays encrypted in any queue.
-    boolean seals = target.options.encryptionEnabled();
-    append(target, seals ? item : delivery.commit.encryption.stored(item, source.options));
-    delivery.history.deadLettered(source);
-    return true;
-  }
-
-  /** A message with its deliveries so far. One that is not open has had none. */
-  private Received received(GroupCursor cursor, Segment segment, long offset) {
-    var open = cursor instanceof MessageCursor messages ? messages.open.at(offset) : null;
-    var encryption = delivery.commit.encryption;
-    var frame = segment.frameAt(offset);
-    return new Received(
-        new Received.Handle(cursor.partition.uuid(), offset, open == null ? null : open.leaseId),
-        cursor.partition.name,
-        open == null ? 0 : open.deliveries,
-        open == null ? 0 : open.firstDeliveredMicros,
-        open == null ? segment.createdAtMicros() : open.createdAtMicros,
-        0,
-        frame,
-        encryption.opened(frame.payload()),
-        encryption.openedHeaders(frame.headers()));
-  }
-
-  /** Appends a redriven message, without deduplication. */
-  private void append(Queue queue, PushItem item) {
-    var key = queue.key;
-    var partition = delivery.directory.partition(key.tenant(), key.name(), item.partition(), null);
-    if (item.delaySeconds() > 0) {
-      delivery.directory.delaysMessages(queue);
-    }
-    var id = item.id() == null ? delivery.commit.mint() : item.id();
-    appender.append(partition, id, item, null, null);
-    delivery.history.pushed(queue, 1);
-    delivery.commit.messagesAppended++;
   }
 }

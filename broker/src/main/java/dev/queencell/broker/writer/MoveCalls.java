@@ -2,7 +2,6 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.store.Rows.HighestIds;
-import java.sql.SQLException;
 import java.util.UUID;
 
 /** The commands of a tenant's move between cells, in one term. Thread-safe. */
@@ -14,21 +13,11 @@ public record MoveCalls(Term term) {
    * @param gone whether the tenant is gone for good
    */
   public void shut(UUID tenant, boolean gone) {
-    onWriter(writer -> shut(writer, tenant, gone));
-  }
-
-  private static Void shut(Writer writer, UUID tenant, boolean gone) throws SQLException {
-    writer.moving.shut(tenant, gone);
-    writer.history.flush();
-    writer.delivery.leases.writeAll();
-    writer.flush(writer.clock.nanoTime());
-    for (var pop : writer.consumers.pops.allParked()) {
-      if (pop.tenant.equals(tenant)) {
-        writer.consumers.pops.leave(pop);
-        pop.refuse(EngineUnavailableException.moving(gone));
-      }
-    }
-    return null;
+    onWriter(
+        writer -> {
+          writer.shut(tenant, gone);
+          return null;
+        });
   }
 
   /** Serves a tenant again. */
@@ -43,21 +32,20 @@ public record MoveCalls(Term term) {
 
   /** Deletes one of a tenant's queues; false when none is left. */
   public boolean deleteQueue(UUID tenant) {
-    return onWriter(writer -> deleteQueue(writer, tenant));
-  }
-
-  private static boolean deleteQueue(Writer writer, UUID tenant) throws SQLException {
-    var queue = writer.directory.poppedOf(tenant).stream().findAny().orElse(null);
-    if (queue != null && queue.awaited) {
-      writer.directory.forget(queue);
-      return true;
-    }
-    return queue != null && QueueTasks.delete(writer, tenant, queue.key.name());
+    return onWriter(
+        writer -> {
+          var queue = writer.directory.poppedOf(tenant).stream().findAny().orElse(null);
+          if (queue != null && queue.awaited) {
+            writer.directory.forget(queue);
+            return true;
+          }
+          return queue != null && writer.deleteQueue(tenant, queue.key.name());
+        });
   }
 
   /** The time that the writer gives to messages now. */
   public long clockMicros() {
-    return onWriter(writer -> writer.commit.createdAtMicros());
+    return onWriter(writer -> writer.commit.nowMicros());
   }
 
   /**
@@ -67,7 +55,7 @@ public record MoveCalls(Term term) {
    * @return the numbers before the free ones
    */
   public HighestIds reserveIds(long queues, long partitions, long groups, long partitionFloor) {
-    return onWriter(writer -> writer.queues.reserve(queues, partitions, groups, partitionFloor));
+    return onWriter(writer -> writer.directory.reserve(queues, partitions, groups, partitionFloor));
   }
 
   private <T> T onWriter(WriterTask.Body<T> body) {

@@ -60,10 +60,12 @@ final class OpenBudget {
     }
   }
 
-  /** Is set once, by {@link Term}: whether a full disk refuses new data of a tenant. */
-  Predicate<UUID> lacksDisk = _ -> false;
+  private final WriterClock clock;
+  private final OpenCommit commit;
 
-  private final Deliveries delivery;
+  /** Whether a full disk refuses new data of a tenant. */
+  private final Predicate<UUID> lacksDisk;
+
   private final Budget<UUID> open;
   private final Map<UUID, Account> accounts = new HashMap<>();
 
@@ -88,8 +90,10 @@ final class OpenBudget {
     boolean isRetryScheduled;
   }
 
-  OpenBudget(Deliveries delivery, long heapBytes) {
-    this.delivery = delivery;
+  OpenBudget(WriterClock clock, OpenCommit commit, Predicate<UUID> lacksDisk, long heapBytes) {
+    this.clock = clock;
+    this.commit = commit;
+    this.lacksDisk = lacksDisk;
     this.open = new Budget<>(heapBytes / HEAP_PARTS / Limits.OPEN_MESSAGE_BYTES);
   }
 
@@ -128,11 +132,11 @@ final class OpenBudget {
     if (isFull(group)) {
       return Deferral.NO;
     }
-    if (delivery.nowMicros() < group.defersFromMicros) {
+    if (commit.nowMicros() < group.defersFromMicros) {
       return Deferral.LATER;
     }
     var account = accounts.computeIfAbsent(group.queue.key.tenant(), _ -> new Account());
-    long now = delivery.clock.nanoTime();
+    long now = clock.nanoTime();
     if (account.deferrals == null) {
       account.deferrals = new Pace(DEFERRAL_BYTES_PER_SECOND, DEFERRAL_BURST_BYTES, now);
     }
@@ -172,12 +176,12 @@ final class OpenBudget {
   }
 
   void opened(MessageCursor cursor) {
-    open.take(cursor.group.queue.key.tenant(), 1);
+    open.take(cursor.tenant(), 1);
     cursor.group.openMessages++;
   }
 
   void closed(MessageCursor cursor) {
-    var tenant = cursor.group.queue.key.tenant();
+    var tenant = cursor.tenant();
     open.giveBack(tenant, 1);
     cursor.group.openMessages--;
     var account = accounts.get(tenant);
@@ -185,8 +189,8 @@ final class OpenBudget {
       return;
     }
     if (!account.starved.isEmpty() && account.freed++ == 0) {
-      delivery.alarms.at(
-          delivery.clock.nanoTime(),
+      clock.at(
+          clock.nanoTime(),
           () -> {
             wake(account, account.freed);
             account.freed = 0;
@@ -196,7 +200,7 @@ final class OpenBudget {
   }
 
   private Account account(MessageCursor cursor) {
-    return accounts.computeIfAbsent(cursor.group.queue.key.tenant(), _ -> new Account());
+    return accounts.computeIfAbsent(cursor.tenant(), _ -> new Account());
   }
 
   private void forgetIfEmpty(MessageCursor cursor, Account account) {
@@ -204,7 +208,7 @@ final class OpenBudget {
         && account.deferredBytes == 0
         && account.starved.isEmpty()
         && held(cursor.group) == 0) {
-      accounts.remove(cursor.group.queue.key.tenant());
+      accounts.remove(cursor.tenant());
     }
   }
 
@@ -232,8 +236,8 @@ final class OpenBudget {
   private void retrySoon(Account account) {
     if (!account.isRetryScheduled && !account.starved.isEmpty()) {
       account.isRetryScheduled = true;
-      delivery.alarms.at(
-          delivery.clock.nanoTime() + RETRY_NANOS,
+      clock.at(
+          clock.nanoTime() + RETRY_NANOS,
           () -> {
             account.isRetryScheduled = false;
             wake(account, RETRY_CURSORS);
@@ -248,7 +252,7 @@ final class OpenBudget {
         account.starved.values().stream().flatMap(all -> all.stream().limit(cursorsMax)).toList();
     for (var cursor : woken) {
       unstarve(cursor);
-      delivery.ready(cursor);
+      cursor.markReady();
     }
   }
 }

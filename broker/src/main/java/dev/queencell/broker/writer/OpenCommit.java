@@ -3,6 +3,8 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.journal.Commit;
+import dev.queencell.platform.sql.Statements;
+import dev.queencell.platform.sql.Tx;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -18,29 +20,29 @@ import java.util.function.Consumer;
 final class OpenCommit {
   private static final int CHECKPOINT_ROWS_MAX = 10_000;
 
-  final Encryption encryption;
-
   /** The number of messages that the commit appends. */
   int messagesAppended;
 
   /** Tenants for which the commit answers a lagging consumer. */
   final Set<UUID> behind = new HashSet<>();
 
-  /** Runs something with a later commit, when others have had their turn. */
-  final Executor later;
-
   final List<Work> answers = new ArrayList<>();
+
+  /** The partitions that have an {@link OpenSegment}. */
+  final List<Partition> opened = new ArrayList<>();
+
   private final IdMint mint;
+  private final Executor later;
 
   private final List<GroupCursor> dirtyCursors = new ArrayList<>();
   private final List<Partition> checkpointDue = new ArrayList<>();
   private final List<Partition> contentsChanged = new ArrayList<>();
   private Commit rows = new Commit();
-  private long createdAtMicros;
+  private long nowMicros;
 
-  OpenCommit(Encryption encryption, Executor later, IdMint mint) {
+  OpenCommit(Executor later, IdMint mint) {
     this.mint = mint;
-    this.encryption = encryption;
+
     this.later = later;
   }
 
@@ -48,21 +50,31 @@ final class OpenCommit {
     return rows;
   }
 
-  /** The creation time of the commit's messages. */
-  long createdAtMicros() {
-    return createdAtMicros;
+  /** Adds a statement on rows that the writer does not keep in memory. */
+  void change(Statements statements, String name, Object... parameters) {
+    rows.changes.add(session -> new Tx(session, statements).change(name, parameters));
+  }
+
+  /** The time of all decisions of the commit, and the creation time of its messages. */
+  long nowMicros() {
+    return nowMicros;
+  }
+
+  /** Runs a task with a later commit, when others have had their turn. */
+  void later(Runnable task) {
+    later.execute(task);
   }
 
   void stamp(long micros) {
-    createdAtMicros = micros;
+    nowMicros = micros;
   }
 
   UUID mint(PushTag tag) {
-    return mint.next(createdAtMicros, tag);
+    return mint.next(nowMicros, tag);
   }
 
   UUID mint() {
-    return mint.next(createdAtMicros);
+    return mint.next(nowMicros);
   }
 
   /** Answers a work once the commit is durable. */
@@ -79,7 +91,7 @@ final class OpenCommit {
 
   /** Marks a cursor as changed: its row is written as it stands when the commit closes. */
   void dirty(GroupCursor cursor) {
-    cursor.partition.usedAtSeconds = (int) (createdAtMicros / 1_000_000);
+    cursor.partition.usedAtSeconds = (int) (nowMicros / 1_000_000);
 
     if (!cursor.dirty) {
       cursor.dirty = true;

@@ -7,8 +7,8 @@ import java.util.UUID;
 
 /**
  * A message that a group has been handed, or has set aside until its delay is over, and has not
- * completed. Times are microseconds of the {@link MessageClock}. State, lease and due time place
- * the message in its {@link OpenMessages}, and change only through {@link MessageCursor}.
+ * completed. Times are microseconds of the {@link WriterClock}. State, lease and due time place the
+ * message in its {@link OpenMessages}, and change only through {@link MessageCursor}.
  */
 final class OpenMessage {
   enum State {

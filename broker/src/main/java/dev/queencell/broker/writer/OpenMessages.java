@@ -4,6 +4,7 @@ import dev.queencell.broker.engine.ReadPosition;
 import dev.queencell.broker.engine.TransactionKey;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Iterator;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Set;
@@ -116,6 +117,25 @@ final class OpenMessages {
   /** The visible messages by offset; a view. */
   Collection<OpenMessage> visible() {
     return visible;
+  }
+
+  /** The messages in front of the first one that is not visible. */
+  Iterator<OpenMessage> visibleHead() {
+    return new Iterator<>() {
+      private OpenMessage next = after(-1);
+
+      @Override
+      public boolean hasNext() {
+        return next != null && next.state == OpenMessage.State.VISIBLE;
+      }
+
+      @Override
+      public OpenMessage next() {
+        var message = next;
+        next = after(message.offset);
+        return message;
+      }
+    };
   }
 
   /** The spent messages by offset; a view. */

@@ -50,7 +50,7 @@ final class Overload {
   private static final double QUEUE_SHARE_MIN = 0.125;
 
   private final Clock clock;
-  private final Alarms<Runnable> alarms;
+  private final WriterClock alarms;
   private final PushHolds holds;
   private final CellLoad load;
   private final Consumer<Runnable> answering;
@@ -64,13 +64,19 @@ final class Overload {
   private long reviewedAtNanos;
   private boolean releasing;
 
-  Overload(Alarms<Runnable> alarms, EngineCounters counters, EngineConfig config) {
-    this.clock = config.clock();
+  Overload(
+      Clock clock,
+      WriterClock alarms,
+      PushHolds holds,
+      CellLoad load,
+      Consumer<Runnable> answering,
+      int holdMsMax) {
+    this.clock = clock;
     this.alarms = alarms;
-    this.holds = config.shares().pushHolds;
-    this.load = new CellLoad(config.host().newCpuGauge(), counters.works);
-    this.answering = config.answering();
-    this.holdNanosMax = config.pace().pushHoldMs() * 1_000_000L;
+    this.holds = holds;
+    this.load = load;
+    this.answering = answering;
+    this.holdNanosMax = holdMsMax * 1_000_000L;
   }
 
   /** Counts a new segment of a queue. */

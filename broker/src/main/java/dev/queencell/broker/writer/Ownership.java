@@ -2,7 +2,6 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.journal.Commit;
-import dev.queencell.broker.journal.Storage;
 import dev.queencell.broker.store.Database;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -53,36 +52,9 @@ final class Ownership {
     }
   }
 
-  private Ownership(Term term, RepeatedWorks repeated) {
+  Ownership(Term term, RepeatedWorks repeated) {
     this.term = term;
     this.repeated = repeated;
-  }
-
-  /**
-   * Loads a term and settles the commits in doubt, once no earlier epoch can write any more. The
-   * writer has not started.
-   */
-  static Ownership load(
-      long epoch,
-      EngineCounters counters,
-      TenantPlans plans,
-      EngineConfig config,
-      Storage storage,
-      Doubts doubts,
-      RepeatedWorks repeated)
-      throws SQLException {
-    try (var snapshot = storage.snapshot()) {
-      var ids = snapshot.ids();
-      var term = new Term(epoch, counters, plans, ids, config, storage);
-      try {
-        TermLoader.load(term, snapshot);
-        doubts.settle(snapshot);
-      } catch (SQLException | RuntimeException e) {
-        term.writer.journal().close();
-        throw e;
-      }
-      return new Ownership(term, repeated);
-    }
   }
 
   void startWriter() {
@@ -173,7 +145,7 @@ final class Ownership {
     writer.journal().close();
     thread.join(JOIN_MS);
     writer.reader.close();
-    writer.delivery.overload.end();
+    writer.overload.end();
     var left = new ArrayList<>(writer.notRepeated());
     left.addAll(writer.waiting());
     left.addAll(writer.inbox.close());

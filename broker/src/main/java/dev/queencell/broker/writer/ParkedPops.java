@@ -1,94 +1,89 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.api.plan.PlanHeaders;
-import dev.queencell.broker.engine.GroupCommands;
-import dev.queencell.broker.engine.PopRequest;
-import dev.queencell.broker.rule.DeliveryOptions;
+import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.store.QueueCount;
-import dev.queencell.platform.HttpProblem;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.function.Predicate;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
 
-/** Begins and ends the waits of pops. Used by the writer's thread. */
+/**
+ * Begins and ends the waits of pops. Used by the writer's thread.
+ *
+ * <p>A pop whose tenant has no room for one more answer leases nothing until its clients have taken
+ * some answers. A long poll then ends empty at its time; any other pop is refused after a while,
+ * since its queue is not empty.
+ */
 final class ParkedPops {
   /** The grace in which a timed-out pop takes what is there, after waiting for reads or a batch. */
   private static final long LAST_CALL_NANOS = 2_000_000;
 
-  private final Consumers consumers;
-  private final Deliveries delivery;
+  private static final long ROOM_CHECK_NANOS = 5_000_000;
+  private static final long ROOM_WAIT_NANOS_MAX = 10_000_000_000L;
 
-  ParkedPops(Consumers consumers) {
-    this.consumers = consumers;
-    this.delivery = consumers.delivery;
+  private final WriterClock clock;
+  private final OpenCommit commit;
+  private final ColdReader reader;
+  private final PopDiscovery discovery;
+  private final TenantShares answers;
+  private final QueueMinutes history;
+  private final EngineCounters counters;
+  private final Map<UUID, Set<PopWork>> withoutRoom = new HashMap<>();
+  private boolean checkScheduled;
+
+  /** The number of pops without room at the last check; read from anywhere. */
+  volatile int countWithoutRoom;
+
+  ParkedPops(
+      WriterClock clock,
+      OpenCommit commit,
+      ColdReader reader,
+      PopDiscovery discovery,
+      TenantShares answers,
+      QueueMinutes history,
+      EngineCounters counters) {
+    this.clock = clock;
+    this.commit = commit;
+    this.reader = reader;
+    this.discovery = discovery;
+    this.answers = answers;
+    this.history = history;
+    this.counters = counters;
   }
 
-  /** Parks a new pop. One that is no long poll stays only until the end of this pass. */
-  void arrive(PopWork pop) {
-    if (pop.request.leaseId() != null) {
-      delivery.leases.releaseRepeated(pop);
-    }
-    if (pop.isOver()) {
-      return;
-    }
-    var request = pop.request;
-    if (request.groupsMax() != PlanHeaders.NO_LIMIT && !findsGroup(request)) {
-      pop.reject(GroupCommands.tooManyGroups(request.groupsMax()));
-      return;
-    }
-    if (request.queue() == null) {
-      consumers.discovery.arrive(pop);
+  /**
+   * Parks a pop. One that is no long poll stays only until the end of this pass.
+   *
+   * @param group null for a discovery pop
+   */
+  void park(PopWork pop, Group group) {
+    if (group == null) {
+      discovery.arrive(pop);
     } else {
-      var queue = delivery.directory.popped(pop.tenant, request.queue());
-      var refusal = request.conflation() ? DeliveryOptions.conflationRefusal(queue.options) : null;
-      if (refusal != null) {
-        pop.reject(HttpProblem.badRequest(refusal));
-        return;
-      }
-      var group = delivery.directory.group(queue, request.group());
-      // Conflation is stored with the subscription, so a pinned pop that asks for it subscribes.
-      if (request.partition() == null || request.conflation()) {
-        GroupStart.register(delivery, group, request);
-      } else {
-        GroupStart.seedPinned(delivery, group, request);
-      }
       pop.asks(group);
       pop.group = group;
-      group.park(pop);
-      group.lastPopMicros = delivery.commit.createdAtMicros();
-      consumers.match.touched.add(group);
+      GroupPops.of(group).park(pop);
+      group.popped();
     }
     if (pop.waits) {
       // Times out after this pass, so that a pop which expired in the inbox still gets messages.
-      long now = delivery.clock.nanoTime();
+      long now = clock.nanoTime();
       endAt(pop, now + Math.max(1, pop.deadlineNanos - now));
     }
-    delivery.counters.parked.increment();
-  }
-
-  /** Whether the pop's group exists or may be made; for a discovery pop, on some of its queues. */
-  private boolean findsGroup(PopRequest request) {
-    var directory = delivery.directory;
-    Predicate<Queue> admits =
-        queue ->
-            directory.admitsGroup(request.tenant(), queue, request.group(), request.groupsMax());
-    if (request.queue() != null) {
-      return admits.test(directory.findPopped(request.tenant(), request.queue()));
-    }
-    var queues =
-        directory.queuesOf(request.tenant()).stream()
-            .filter(queue -> queue.matches(request))
-            .toList();
-    return queues.isEmpty() || queues.stream().anyMatch(admits);
+    counters.parked.increment();
   }
 
   void endAt(PopWork pop, long nanoTime) {
-    pop.alarm = delivery.alarms.at(nanoTime, () -> timedOut(pop));
+    pop.alarm = clock.at(nanoTime, () -> timedOut(pop));
   }
 
   private void timedOut(PopWork pop) {
     if (!pop.isOver() && lastCall(pop)) {
-      endAt(pop, delivery.clock.nanoTime() + LAST_CALL_NANOS);
+      endAt(pop, clock.nanoTime() + LAST_CALL_NANOS);
       markForMatch(pop);
       return;
     }
@@ -99,28 +94,30 @@ final class ParkedPops {
   }
 
   /** Marks a parked pop for the next match. */
-  void markForMatch(PopWork pop) {
+  private void markForMatch(PopWork pop) {
     if (pop.group == null) {
-      consumers.discovery.mark(pop);
+      discovery.mark(pop);
     } else {
-      pop.group.markPinned(pop.request.partition());
-      delivery.touch(pop.group);
+      pop.group.consumers.touch(pop.request.partition());
     }
   }
 
   private static boolean lastCall(PopWork pop) {
-    return pop.reads.lastCall() || (pop.group != null && pop.group.fill.lastCall(pop.group, pop));
+    var pops = pop.group == null ? null : GroupPops.of(pop.group);
+    return pop.reads.lastCall() || (pops != null && pops.linger.lastCall(pops, pop));
   }
 
   /** Unparks a pop, and ends its reads and its timeout. */
   void leave(PopWork pop) {
-    pop.reads.end(delivery.reader);
-    consumers.rooms.leave(pop);
-    if (pop.group == null && consumers.discovery.leave(pop)) {
-      delivery.counters.parked.decrement();
-    } else if (pop.group != null && pop.group.unpark(pop)) {
-      pop.group.lastPopMicros = delivery.commit.createdAtMicros();
-      delivery.counters.parked.decrement();
+    pop.reads.end(reader);
+    if (awaitsRoom(pop)) {
+      withoutRoom.get(pop.tenant).remove(pop);
+    }
+    if (pop.group == null && discovery.leave(pop)) {
+      counters.parked.decrement();
+    } else if (pop.group != null && GroupPops.of(pop.group).unpark(pop)) {
+      pop.group.popped();
+      counters.parked.decrement();
     }
     if (pop.alarm != null) {
       pop.alarm.cancel();
@@ -132,21 +129,21 @@ final class ParkedPops {
    * or its answer has no room yet.
    */
   void endIfImpatient(PopWork pop, boolean readUnderWay) {
-    if (pop.waits || readUnderWay || pop.isOver() || consumers.rooms.holds(pop)) {
+    if (pop.waits || readUnderWay || pop.isOver() || awaitsRoom(pop)) {
       return;
     }
     leave(pop);
     if (pop.take()) {
       pop.serve(pop.nothing(), 0);
       countEmpty(pop);
-      delivery.commit.answer(pop);
+      commit.answer(pop);
     }
   }
 
   private void countEmpty(PopWork pop) {
-    delivery.counters.popEmpty.increment();
+    counters.popEmpty.increment();
     if (pop.group != null && !pop.group.queue.awaited) {
-      delivery.history.add(pop.group.queue, QueueCount.POP_EMPTY, 1);
+      history.add(pop.group.queue, QueueCount.POP_EMPTY, 1);
     }
   }
 
@@ -158,11 +155,56 @@ final class ParkedPops {
     }
   }
 
-  /** All parked pops, of all tenants. */
-  List<PopWork> allParked() {
-    var all = new ArrayList<>(consumers.discovery.all());
-    delivery.directory.queues().forEach(queue -> all.addAll(queue.waiting()));
-    delivery.directory.awaited.all().forEach(queue -> all.addAll(queue.waiting()));
+  /** Answers the pops that are parked in a group without messages. */
+  void endEmpty(Group group) {
+    endEmpty(GroupPops.of(group).waiting());
+  }
+
+  /** The discovery pops of all tenants, and the pops that are parked in some groups. */
+  List<PopWork> all(Stream<Group> groups) {
+    var all = new ArrayList<>(discovery.all());
+    groups.forEach(group -> all.addAll(GroupPops.of(group).waiting()));
     return all;
+  }
+
+  /** Has a pop wait until its tenant has room for another answer. */
+  void waitForRoom(PopWork pop) {
+    // Segments that were read for this pop may be what fills the tenant's budget.
+    pop.reads.end(reader);
+    withoutRoom.computeIfAbsent(pop.tenant, _ -> new LinkedHashSet<>()).add(pop);
+    if (pop.alarm == null) {
+      pop.alarm = clock.at(clock.nanoTime() + ROOM_WAIT_NANOS_MAX, () -> refuse(pop));
+    }
+    scheduleCheck();
+  }
+
+  boolean awaitsRoom(PopWork pop) {
+    return !withoutRoom.isEmpty() && withoutRoom.getOrDefault(pop.tenant, Set.of()).contains(pop);
+  }
+
+  private void refuse(PopWork pop) {
+    leave(pop);
+    pop.reject(answers.noRoom());
+  }
+
+  private void scheduleCheck() {
+    if (!checkScheduled && !withoutRoom.isEmpty()) {
+      checkScheduled = true;
+      clock.at(clock.nanoTime() + ROOM_CHECK_NANOS, this::checkRoom);
+    }
+  }
+
+  private void checkRoom() {
+    withoutRoom.forEach(
+        (tenant, pops) -> {
+          if (answers.allowance(tenant) > 0) {
+            pops.forEach(this::markForMatch);
+            pops.clear();
+          }
+        });
+    withoutRoom.values().removeIf(Set::isEmpty);
+    countWithoutRoom = withoutRoom.values().stream().mapToInt(Set::size).sum();
+    checkScheduled = false;
+    scheduleCheck();
   }
 }

@@ -201,6 +201,12 @@ final class Partition {
     return at < cursors.length && cursors[at].group == group ? cursors[at] : null;
   }
 
+  /** The cursor of the group with this name, or null. */
+  GroupCursor cursor(String groupName) {
+    var group = queue.groups.get(groupName);
+    return group == null ? null : cursor(group);
+  }
+
   GroupCursor addCursor(GroupCursor cursor) {
     int at = cursorsBefore(cursor.group);
     var grown = Arrays.copyOf(cursors, cursors.length + 1);
@@ -242,6 +248,15 @@ final class Partition {
     }
     var segment = cached.get(at);
     return offset < segment.end() ? segment : null;
+  }
+
+  /** The id of a message whose segment is open or cached; null when it must be read. */
+  UUID idInMemory(long offset) {
+    if (open != null && offset >= open.base) {
+      return open.idAt(offset);
+    }
+    var segment = cachedAt(offset);
+    return segment == null ? null : segment.frameAt(offset).id();
   }
 
   /** Caches a segment; false when it is cached already. */

@@ -38,14 +38,14 @@ record PopCalls(Terms terms, WriterCalls calls) implements PopWork.Calls {
     pop.stopWaitingForTerm();
     var term = terms.now();
     if (term != null) {
-      var _ = term.tell(pop.tenant, writer -> writer.consumers.pops.leave(pop));
+      var _ = term.tell(pop.tenant, writer -> writer.parked.leave(pop));
     }
   }
 
   @Override
   public void giveBack(PopWork pop, UUID leaseId) {
     if (leaseId != null) {
-      Consumer<Writer> giveBack = writer -> writer.delivery.leases.giveBack(pop, leaseId);
+      Consumer<Writer> giveBack = writer -> writer.leases.giveBack(pop.tenant, leaseId, pop.number);
       var _ = calls.start(pop.tenant, term -> term.tell(pop.tenant, giveBack));
     }
   }

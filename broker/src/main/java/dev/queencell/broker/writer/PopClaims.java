@@ -25,14 +25,11 @@ final class PopClaims {
   /** An answer ends with the message that exceeds this, or its tenant's allowance. */
   private static final long ANSWER_BYTES_MAX = 32L * 1024 * 1024;
 
-  /** A message that was due for longer shows that its consumers lag. */
-  private static final long BEHIND_MICROS = 50_000;
-
   /** The cold reads that one pop may start in one pass. */
   private static final int READS_MAX = 8;
 
-  private final Consumers consumers;
-  final Deliveries delivery;
+  private final Offers source;
+  private final long nowMicros;
   final PopWork pop;
   final long nanoTime;
   final UUID leaseId;
@@ -40,7 +37,7 @@ final class PopClaims {
   /** The messages that the offers so far would open. */
   int opening;
 
-  private final List<Offer> offers = new ArrayList<>(1);
+  final List<Offer> offers = new ArrayList<>(1);
   private final Set<GroupCursor> reading = new LinkedHashSet<>(0);
 
   private final boolean patient;
@@ -49,7 +46,9 @@ final class PopClaims {
   /** The wanted messages that the reads under way will bring. */
   private int coming;
 
-  private int width;
+  /** The partitions that autopilot has chosen; 0 without autopilot. */
+  int width;
+
   private int messages;
   private long bytes;
 
@@ -72,17 +71,17 @@ final class PopClaims {
     List<Run> take();
   }
 
-  PopClaims(Consumers consumers, PopWork pop, long nanoTime) {
-    this.consumers = consumers;
-    this.delivery = consumers.delivery;
+  PopClaims(
+      Offers source, PopWork pop, UUID leaseId, long allowance, long nowMicros, long nanoTime) {
+    this.source = source;
     this.pop = pop;
+    this.leaseId = leaseId;
+    this.nowMicros = nowMicros;
     this.nanoTime = nanoTime;
     this.wanted = pop.request.batch();
     this.patient = pop.reads.mayGoOn();
-    this.allowance = Math.min(ANSWER_BYTES_MAX, delivery.answers.allowance(pop.tenant));
-    this.bytesMax = allowance;
-    var chosen = pop.request.leaseId();
-    this.leaseId = pop.request.autoAck() ? null : chosen == null ? delivery.commit.mint() : chosen;
+    this.allowance = Math.min(ANSWER_BYTES_MAX, allowance);
+    this.bytesMax = this.allowance;
   }
 
   /** Collects offers from a group's ready partitions; true when they added messages. */
@@ -115,7 +114,7 @@ final class PopClaims {
     return waits;
   }
 
-  private boolean isShadow() {
+  boolean isShadow() {
     return pop.request.width() == Width.SHADOW;
   }
 
@@ -131,7 +130,7 @@ final class PopClaims {
     if (request.width() != Width.AUTOPILOT && request.width() != Width.SHADOW) {
       return sent;
     }
-    int share = Math.ceilDiv(group.ready.size(), Math.max(1, group.parked.size()));
+    int share = Math.ceilDiv(group.ready.size(), Math.max(1, GroupPops.of(group).parked.size()));
     width = Math.clamp(share, 1, request.batch());
     return isShadow() ? sent : width;
   }
@@ -146,7 +145,7 @@ final class PopClaims {
           Math.max(
               bytesMax, Math.clamp(bytes + Segment.bytesOf(cursor.fetched), 1, ANSWER_BYTES_MAX));
     }
-    offerNext(cursor);
+    source.collect(cursor, this);
     if (cursor.fetching) {
       reading.add(cursor);
       if (patient) {
@@ -156,25 +155,8 @@ final class PopClaims {
     }
   }
 
-  private void offerNext(GroupCursor cursor) {
-    var visible = visibility(cursor);
-    if (cursor.isBehindGap()) {
-      // The messages that the cursor still wanted are gone for good; its row says so from here on.
-      PopTtl.complete(delivery, cursor, cursor.partition.nextOffset);
-    } else if (visible.ttlMicros() > 0) {
-      PopTtl.stepOver(delivery, cursor, visible);
-    }
-    if (!cursor.fetching && cursor.hasPending()) {
-      if (cursor instanceof MessageCursor perMessage) {
-        new MessageOffer(perMessage, this).offerNext();
-      } else {
-        new SpanOffer((SpanCursor) cursor, this).offerNext();
-      }
-    }
-  }
-
   Visibility visibility(GroupCursor cursor) {
-    return Visibility.of(cursor.partition.queue.options, delivery.nowMicros());
+    return Visibility.of(cursor.options(), nowMicros);
   }
 
   /** The messages that the pop still wants, beside those that its reads will bring. */
@@ -227,59 +209,32 @@ final class PopClaims {
     wanted -= offer.count();
   }
 
-  /** Serves the pop with the offers. False when there are none, or the pop waits for its reads. */
-  boolean serve() {
+  /**
+   * Ends the collecting. False when there is no offer, or the pop waits for its reads; the cursors
+   * are then ready for others.
+   */
+  boolean settle() {
     if (!reading.isEmpty()) {
       pop.reads.addRound(reading);
     }
     if (offers.isEmpty() || (patient && !reading.isEmpty())) {
       offers.reversed().forEach(offer -> offer.cursor().lineUp(true));
-      if (!pop.untake()) {
-        consumers.pops.leave(pop);
-      } else if (lacksRoom && reading.isEmpty()) {
-        // Segments that were read for this pop may be what fills the tenant's budget.
-        pop.reads.end(delivery.reader);
-        consumers.rooms.add(pop);
-      }
       return false;
     }
-    consumers.pops.leave(pop);
-    var claims = new ArrayList<Claim>(offers.size());
-    for (var offer : offers) {
-      claims.add(take(offer));
-    }
-    var result = new PopResult(leaseId, claims, pop.policy, isShadow() ? 0 : width, bytes);
-    if (result.sharedBytes() > 0) {
-      var share = delivery.answers.open(pop.tenant);
-      share.resize(result.sharedBytes());
-      pop.holds(share);
-    }
-    pop.serve(result, messages);
-    if (width > 0) {
-      (isShadow() ? delivery.counters.autopilotShadow : delivery.counters.autopilotOn).chose(width);
-    }
-    delivery.counters.popMessages.add(messages);
-    delivery.commit.answer(pop);
     return true;
   }
 
-  private Claim take(Offer offer) {
-    var cursor = offer.cursor();
-    int count = offer.count();
-    if (!cursor.fetched.isEmpty()) {
-      delivery.reader.drop(cursor);
-    }
-    var runs = offer.take();
-    var head = runs.getFirst();
-    long delay = Visibility.delayMicros(cursor.partition.queue.options);
-    long due = Visibility.dueMicros(head.createdAtMicros(), head.frames(), head.skip(), delay);
-    long lagMicros = delivery.commit.createdAtMicros() - due;
-    delivery.history.popped(cursor.partition.queue, count, lagMicros);
-    cursor.group.behind = lagMicros > BEHIND_MICROS;
-    delivery.overload.taken(cursor.group, count, wanted <= 0 || !hasRoom(), lagMicros, nanoTime);
-    cursor.group.polls.served(nanoTime);
-    delivery.commit.serves(cursor.group);
-    return claimOf(cursor, count, runs);
+  /** Whether only its tenant's budget of answers keeps messages from the pop. */
+  boolean awaitsRoom() {
+    return lacksRoom && reading.isEmpty();
+  }
+
+  boolean isFull() {
+    return wanted <= 0 || !hasRoom();
+  }
+
+  PopResult result(List<Claim> taken) {
+    return new PopResult(leaseId, taken, pop.policy, isShadow() ? 0 : width, bytes);
   }
 
   static Claim claimOf(GroupCursor cursor, int count, List<Run> runs) {
@@ -301,7 +256,7 @@ final class PopClaims {
       return Math.min(exact, Limits.LEASE_SECONDS_MAX);
     }
     int wished = pop.request.leaseSeconds();
-    int own = cursor.partition.queue.options.leaseTime();
+    int own = cursor.options().leaseTime();
     return Math.clamp(wished > 0 ? wished : own, 1, Limits.LEASE_SECONDS_MAX);
   }
 }

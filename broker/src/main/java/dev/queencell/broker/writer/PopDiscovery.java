@@ -1,7 +1,5 @@
 package dev.queencell.broker.writer;
 
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -9,32 +7,18 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Consumer;
 
 /**
- * Discovery pops name no queue but a namespace or a task. Among the queues that have something for
- * such a pop the higher {@code priority} comes first, and of equal ones that which was served
- * longest ago. Used by the writer's thread.
+ * The parked discovery pops, which name no queue but a namespace or a task, and the changes that
+ * may serve them. Used by the writer's thread.
  */
 final class PopDiscovery {
-
-  private static final Comparator<Group> BY_RANK =
-      Comparator.<Group>comparingInt(group -> -group.queue.options.priority())
-          .thenComparingLong(group -> group.queue.served);
-
-  private final Consumers consumers;
-  private final Deliveries delivery;
 
   private final Map<UUID, Set<PopWork>> waiting = new HashMap<>();
 
   /** The changes since the last match, for each tenant with parked discovery pops. */
   private final Map<UUID, Due> due = new TreeMap<>();
-
-  private long servings;
-
-  PopDiscovery(Consumers consumers) {
-    this.consumers = consumers;
-    this.delivery = consumers.delivery;
-  }
 
   /** What may have changed for the pops of one tenant. */
   private static final class Due {
@@ -85,10 +69,6 @@ final class PopDiscovery {
   void arrive(PopWork pop) {
     waiting.computeIfAbsent(pop.tenant, key -> new LinkedHashSet<>()).add(pop);
     mark(pop);
-  }
-
-  boolean isWaiting(UUID tenant) {
-    return waiting.containsKey(tenant);
   }
 
   /** How many discovery pops wait for a group. */
@@ -145,8 +125,8 @@ final class PopDiscovery {
     return waiting.values().stream().flatMap(Set::stream).toList();
   }
 
-  /** Serves the discovery pops that a marked change concerns. */
-  void match(long nanoTime) {
+  /** Visits the pops that a marked change concerns, and clears the marks. */
+  void takeDue(Consumer<PopWork> serve) {
     if (due.isEmpty()) {
       return;
     }
@@ -156,45 +136,9 @@ final class PopDiscovery {
         (tenant, what) -> {
           for (var pop : List.copyOf(waiting.getOrDefault(tenant, Set.of()))) {
             if (!pop.reads.areUnderWay() && what.concerns(pop)) {
-              serve(pop, nanoTime);
+              serve.accept(pop);
             }
           }
         });
-  }
-
-  private void serve(PopWork pop, long nanoTime) {
-    if (!pop.take()) {
-      consumers.pops.leave(pop);
-      return;
-    }
-    var claims = new PopClaims(consumers, pop, nanoTime);
-    boolean fetching = false;
-    var candidates = new ArrayList<Group>();
-    for (var queue : List.copyOf(delivery.directory.queuesOf(pop.tenant))) {
-      if (queue.matches(pop.request)
-          && delivery.directory.admitsGroup(
-              pop.tenant, queue, pop.request.group(), pop.request.groupsMax())) {
-        var group = delivery.directory.group(queue, pop.request.group());
-        GroupStart.register(delivery, group, pop.request);
-        group.lastPopMicros = delivery.commit.createdAtMicros();
-        pop.asks(group);
-        fetching |= group.fetching > 0;
-        if (!group.ready.isEmpty()) {
-          candidates.add(group);
-        }
-      }
-    }
-    candidates.sort(BY_RANK);
-    var serving = new ArrayList<Queue>();
-    for (var group : candidates) {
-      if (claims.claimReady(group)) {
-        serving.add(group.queue);
-      }
-      fetching |= group.fetching > 0;
-    }
-    if (claims.serve()) {
-      serving.forEach(queue -> queue.served = ++servings);
-    }
-    consumers.pops.endIfImpatient(pop, fetching);
   }
 }

@@ -42,10 +42,9 @@ final class PopRepeat extends WriterWork<Repeated> {
     return WorkKind.POP;
   }
 
-  @Override
-  void process(Writer writer) {
+  void process(OpenCommit commit, Leases leases, ColdReader reader) {
     var held = new LinkedHashMap<MessageCursor, List<OpenMessage>>();
-    for (var holder : writer.delivery.leases.held(tenant, leaseId)) {
+    for (var holder : leases.held(tenant, leaseId)) {
       if (holder instanceof MessageCursor cursor
           && cursor.group.name.equals(PopRequest.QUEUE_MODE)
           && cursor.group.queue.key.name().equals(queueName)) {
@@ -55,12 +54,12 @@ final class PopRepeat extends WriterWork<Repeated> {
       }
     }
     var all = held.values().stream().flatMap(List::stream).toList();
-    long now = writer.delivery.nowMicros();
+    long now = commit.nowMicros();
     if (all.isEmpty() || !all.stream().allMatch(message -> isIntact(message, all.size(), now))) {
-      finish(writer, new Repeated(PopResult.EMPTY, all.isEmpty()));
-    } else if (held.entrySet().stream().noneMatch(e -> reads(writer, e.getKey(), e.getValue()))) {
+      finish(new Repeated(PopResult.EMPTY, all.isEmpty()));
+    } else if (held.entrySet().stream().noneMatch(e -> reads(reader, e.getKey(), e.getValue()))) {
       all.forEach(message -> message.leaseSize = all.size());
-      finish(writer, new Repeated(renew(writer.delivery, held), false));
+      finish(new Repeated(renew(held, now), false));
     }
   }
 
@@ -71,26 +70,25 @@ final class PopRepeat extends WriterWork<Repeated> {
   }
 
   /** Takes a cursor's messages from the cache; true when the work waits for a read instead. */
-  private boolean reads(Writer writer, MessageCursor cursor, List<OpenMessage> messages) {
+  private boolean reads(ColdReader reader, MessageCursor cursor, List<OpenMessage> messages) {
     messages.forEach(m -> read.computeIfAbsent(m, _ -> cursor.partition.cachedAt(m.offset)));
     var missing = messages.stream().filter(message -> !read.containsKey(message)).toList();
     if (!missing.isEmpty()) {
-      writer.hold(this);
-      writer.reader.messages(
+      reader.messages(
           cursor,
           missing.stream().map(message -> message.offset).toList(),
           found -> {
             for (int i = 0; i < found.size(); i++) {
               read.put(missing.get(i), found.get(i));
             }
-            writer.resume(this);
+            resume();
           });
     }
     return !missing.isEmpty();
   }
 
-  private PopResult renew(Deliveries delivery, Map<MessageCursor, List<OpenMessage>> held) {
-    long due = delivery.nowMicros() + leaseSeconds * MessageCursor.MICROS;
+  private PopResult renew(Map<MessageCursor, List<OpenMessage>> held, long now) {
+    long due = now + leaseSeconds * MessageCursor.MICROS;
     var claims = new ArrayList<Claim>();
     held.forEach(
         (cursor, messages) -> {

@@ -25,7 +25,7 @@ import java.util.UUID;
 final class PushWork extends WriterWork<List<PushOutcome>> {
   private static final int ITEM_OVERHEAD_BYTES = 128;
 
-  private final RepeatedPushes repeats;
+  private final Tries repeats;
   private final List<PushItem> items;
   private final PushOutcome[] outcomes;
   private final TransactionKey[] keys;
@@ -37,10 +37,25 @@ final class PushWork extends WriterWork<List<PushOutcome>> {
   private int unreadOriginals;
   private boolean committed;
 
+  /** Knows the tries of repeated pushes. */
+  interface Tries {
+    /** Its cause keeps the item out of the spool. */
+    Failure SUPERSEDED =
+        new Failure(PushOutcome.Cause.REFUSED, "in_doubt", "another try has begun");
+
+    /** The refusal of a try that is superseded; nobody waits for its answer. */
+    static EngineUnavailableException superseded() {
+      return EngineUnavailableException.inDoubt(SUPERSEDED.text());
+    }
+
+    /** Whether a later try of an item's push has begun. */
+    boolean isSuperseded(UUID tenant, PushItem item);
+  }
+
   /** A key already used by this request; the same key in another partition is another message. */
   private record OwnKey(long partitionId, TransactionKey key) {}
 
-  PushWork(UUID tenant, List<PushItem> items, RepeatedPushes repeats) {
+  PushWork(UUID tenant, List<PushItem> items, Tries repeats) {
     super(tenant);
     this.repeats = repeats;
     this.items = items;
@@ -86,9 +101,8 @@ final class PushWork extends WriterWork<List<PushOutcome>> {
         && (disk.marksPassed() == 2 || items.stream().anyMatch(item -> !item.wasSpooled()));
   }
 
-  @Override
-  void process(Writer writer) {
-    originalOffsets = writer.originals(this, items, keys);
+  void process(Appends appends, QueueDirectory directory, ColdReader reader) {
+    originalOffsets = appends.originals(this, items, keys);
     if (originalOffsets == null) {
       return;
     }
@@ -99,8 +113,8 @@ final class PushWork extends WriterWork<List<PushOutcome>> {
     int run = 0;
     for (int i = 0; i < outcomes.length; i++) {
       var item = items.get(i);
-      var partition = writer.directory.partition(tenant, item.queue(), item.partition(), previous);
-      outcomes[i] = append(writer, partition, item, own, i);
+      var partition = directory.partition(tenant, item, previous);
+      outcomes[i] = append(appends, reader, partition, item, own, i);
       if (previous != null && partition.queue != previous.queue) {
         earlier.merge(previous.queue, run, Integer::sum);
         run = 0;
@@ -110,17 +124,22 @@ final class PushWork extends WriterWork<List<PushOutcome>> {
     }
     if (!earlier.isEmpty()) {
       earlier.merge(previous.queue, run, Integer::sum);
-      earlier.forEach(writer.history::pushed);
+      earlier.forEach(appends::count);
     } else if (previous != null) {
-      writer.history.pushed(previous.queue, run);
+      appends.count(previous.queue, run);
     }
-    writer.commit.messagesAppended += items.size();
-    finish(writer, Arrays.asList(outcomes));
+
+    finish(Arrays.asList(outcomes));
   }
 
   private PushOutcome append(
-      Writer writer, Partition partition, PushItem item, Map<OwnKey, PushOutcome> own, int index) {
-    var noKey = writer.commit.encryption.refusal(partition.queue.options);
+      Appends appends,
+      ColdReader reader,
+      Partition partition,
+      PushItem item,
+      Map<OwnKey, PushOutcome> own,
+      int index) {
+    var noKey = appends.refusal(partition.queue);
     if (noKey != null) {
       return PushOutcome.failed(item.transactionId(), Failure.refused(noKey));
     }
@@ -128,7 +147,7 @@ final class PushWork extends WriterWork<List<PushOutcome>> {
     if (repeats.isSuperseded(tenant, item)) {
       return item.wasSpooled()
           ? new PushOutcome(Status.DUPLICATE, item.id(), item.transactionId())
-          : PushOutcome.failed(item.transactionId(), RepeatedPushes.SUPERSEDED);
+          : PushOutcome.failed(item.transactionId(), Tries.SUPERSEDED);
     }
     OwnKey ownKey = null;
     if (key != null && keys.length > 1) {
@@ -139,17 +158,13 @@ final class PushWork extends WriterWork<List<PushOutcome>> {
       }
     }
     if (originalOffsets[index] >= 0) {
-      return duplicate(writer, partition, item, originalOffsets[index], index);
+      return duplicate(reader, partition, item, originalOffsets[index], index);
     }
-    var refusal = item.wasSpooled() ? null : refusalOf(writer, partition.queue, item);
+    var refusal = item.wasSpooled() ? null : refusalOf(appends, partition.queue, item);
     if (refusal != null) {
       return PushOutcome.failed(item.transactionId(), refusal);
     }
-    var id = item.id() == null ? writer.commit.mint(item.tag()) : item.id();
-    if (item.delaySeconds() > 0) {
-      writer.directory.delaysMessages(partition.queue);
-    }
-    writer.append(partition, id, item, null, key);
+    var id = appends.append(partition, item.id(), item, null, key);
     var outcome = new PushOutcome(Status.QUEUED, id, item.transactionId());
     if (ownKey != null) {
       own.put(ownKey, outcome);
@@ -158,7 +173,7 @@ final class PushWork extends WriterWork<List<PushOutcome>> {
   }
 
   /** Why a queue refuses an item now; null when the queue accepts it. */
-  private static Failure refusalOf(Writer writer, Queue queue, PushItem item) {
+  private static Failure refusalOf(Appends appends, Queue queue, PushItem item) {
     var tooLate = queue.retention.delayRefusal(item.delaySeconds());
     if (tooLate != null) {
       return Failure.refused(tooLate);
@@ -167,15 +182,15 @@ final class PushWork extends WriterWork<List<PushOutcome>> {
       return PushOutcome.QUEUE_PAUSED;
     }
     var full = queue.options.backPressure() ? PushOutcome.BACK_PRESSURE : PushOutcome.QUEUE_FULL;
-    return queue.size.hasRoom(writer.clock) ? null : full;
+    return appends.isFull(queue) ? full : null;
   }
 
   private PushOutcome duplicate(
-      Writer writer, Partition partition, PushItem item, long offset, int index) {
-    var id = writer.idInMemory(partition, offset);
+      ColdReader reader, Partition partition, PushItem item, long offset, int index) {
+    var id = partition.idInMemory(offset);
     if (id == null) {
       unreadOriginals++;
-      writer.reader.messageId(
+      reader.messageId(
           partition,
           offset,
           found -> {

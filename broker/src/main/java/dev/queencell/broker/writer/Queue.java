@@ -8,11 +8,8 @@ import dev.queencell.broker.rule.RetentionPolicy;
 import dev.queencell.broker.store.QueueCounts;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Ring;
-import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Rows.QueueRow;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
@@ -118,17 +115,9 @@ final class Queue {
         awaited);
   }
 
-  Group add(GroupRow row) {
-    var group = new Group(this, row);
-    groups.put(row.name(), group);
-    return group;
-  }
-
-  /** The pops that are parked on the queue, in all its groups. */
-  List<PopWork> waiting() {
-    var all = new ArrayList<PopWork>();
-    groups.values().forEach(group -> all.addAll(group.waiting()));
-    return all;
+  /** The number of pops that are parked on the queue, in all its groups. */
+  int parkedPops() {
+    return groups.values().stream().mapToInt(group -> group.consumers.count()).sum();
   }
 
   /** Whether the queue has more partitions than its plan's cap, which empty ones may cause. */

@@ -1,20 +1,24 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.DeadLetterCommands;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.DeadLetterRow;
 import dev.queencell.broker.store.Rows.GroupRow;
+import dev.queencell.broker.store.Rows.HighestIds;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import java.util.Collection;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -32,6 +36,8 @@ final class QueueDirectory {
   private final OpenCommit commit;
   private final QueueMinutes history;
   private final TenantMeters tenants;
+  private final TenantPlans plans;
+  private final Function<Group, Group.Consumers> newConsumers;
   private final TenantQueues queues = new TenantQueues();
 
   /**
@@ -39,16 +45,44 @@ final class QueueDirectory {
    * groups of consumers that have come first, so that these miss nothing; for everybody else there
    * is no such queue.
    */
-  final TenantQueues awaited = new TenantQueues();
+  private final TenantQueues awaited = new TenantQueues();
 
   private long partitionCount;
+  private long queueId;
+  private long partitionId;
+  private long groupId;
 
-  QueueDirectory(QueueIndex all, OpenCommit commit, QueueMinutes history, TenantMeters tenants) {
-
+  QueueDirectory(
+      QueueIndex all,
+      HighestIds ids,
+      TenantPlans plans,
+      OpenCommit commit,
+      QueueMinutes history,
+      TenantMeters tenants,
+      Function<Group, Group.Consumers> newConsumers) {
     this.all = all;
+    this.plans = plans;
     this.commit = commit;
     this.history = history;
     this.tenants = tenants;
+    this.newConsumers = newConsumers;
+    this.queueId = ids.queueId();
+    this.partitionId = ids.partitionId();
+    this.groupId = ids.groupId();
+  }
+
+  /**
+   * Keeps numbers free for rows that come from another cell.
+   *
+   * @param partitionFloor all partitions get higher numbers from here on
+   * @return the numbers before the free ones
+   */
+  HighestIds reserve(long queues, long partitions, long groups, long partitionFloor) {
+    var before = new HighestIds(queueId, Math.max(partitionId, partitionFloor), groupId, 0);
+    queueId += queues;
+    partitionId = before.partitionId() + partitions;
+    groupId += groups;
+    return before;
   }
 
   Collection<Queue> queues() {
@@ -62,6 +96,19 @@ final class QueueDirectory {
   /** The queues of one tenant that may have groups: with those that are only awaited. */
   List<Queue> poppedOf(UUID tenant) {
     return Stream.concat(queuesOf(tenant).stream(), awaited.of(tenant).stream()).toList();
+  }
+
+  /** The groups of all queues, also of awaited ones. */
+  Stream<Group> groups() {
+    return Stream.concat(queues().stream(), awaited.all().stream())
+        .flatMap(queue -> queue.groups.values().stream());
+  }
+
+  /** A tenant's groups of one name, or for null of all names; one for each queue that they read. */
+  Stream<Group> groupsOf(UUID tenant, String name) {
+    return poppedOf(tenant).stream()
+        .flatMap(queue -> queue.groups.values().stream())
+        .filter(group -> name == null || group.name.equals(name));
   }
 
   long partitionCount() {
@@ -79,41 +126,56 @@ final class QueueDirectory {
     return queues.find(tenant, name);
   }
 
+  /** A tenant's queue by number, or null. */
+  Queue find(UUID tenant, long id) {
+    return all.find(tenant, id);
+  }
+
+  /** The queue of a snapshot; null when that queue is gone. */
+  Queue find(SqsQueue seen) {
+    var queue = find(seen.tenant(), seen.name());
+    return queue != null && queue.id == seen.id() && queue.options.sqs() != null ? queue : null;
+  }
+
+  /** A partition by its names, or null. */
+  Partition find(UUID tenant, String queueName, String name) {
+    var queue = find(tenant, queueName);
+    return queue == null ? null : queue.partitions.get(name);
+  }
+
   /** A tenant's partition by its id; null when the tenant has no such partition. */
   Partition find(UUID tenant, PartitionId id) {
     var queue = all.find(tenant, id.queue());
     return queue == null ? null : queue.partitionsById.get(id.partition());
   }
 
-  /** The partition of an item, if it exists and has a deduplication window. */
-  Partition deduplicating(UUID tenant, PushItem item) {
-    var queue = find(tenant, item.queue());
-    return queue == null || queue.options.dedupWindowSeconds() <= 0
-        ? null
-        : queue.partitions.get(item.partition());
-  }
-
   /** Finds a queue, or creates it with the implicit lease time. */
   Queue queue(UUID tenant, String name) {
-    var queue = find(tenant, name);
-    return queue != null
-        ? queue
-        : create(tenant, name, part(name, 0), part(name, 1), underPlan(tenant, IMPLICIT));
+    return queue(tenant, name, IMPLICIT);
   }
 
   /** Finds a queue, or creates it with {@code encryptionEnabled}. */
   Queue queueForEncrypted(UUID tenant, String name) {
+    return queue(tenant, name, IMPLICIT_ENCRYPTED);
+  }
+
+  private Queue queue(UUID tenant, String name, QueueOptions options) {
     var queue = find(tenant, name);
     return queue != null
         ? queue
-        : create(tenant, name, part(name, 0), part(name, 1), underPlan(tenant, IMPLICIT_ENCRYPTED));
+        : create(tenant, name, part(name, 0), part(name, 1), underPlan(tenant, options));
   }
 
   /**
    * The options with which a tenant's new queue starts: these, and its plan's default retention.
    */
   QueueOptions underPlan(UUID tenant, QueueOptions options) {
-    return OptionsJson.retaining(options, all.plans.retentionSeconds(tenant, commit.rows()));
+    return OptionsJson.retaining(options, defaultRetentionSeconds(tenant));
+  }
+
+  /** The default retention of a tenant's plan; the open commit stores a changed one. */
+  int defaultRetentionSeconds(UUID tenant) {
+    return plans.retentionSeconds(tenant, commit);
   }
 
   /** A queue that exists or is awaited; else null. */
@@ -128,13 +190,13 @@ final class QueueDirectory {
     if (queue == null) {
       // At the bound, the oldest awaited queues without a parked pop are deleted.
       awaited.of(tenant).stream()
-          .filter(old -> old.groups.values().stream().noneMatch(Group::hasWaiting))
+          .filter(old -> old.parkedPops() == 0)
           .limit(Math.max(0, awaited.of(tenant).size() + 1 - Limits.AWAITED_QUEUES_MAX))
           .toList()
           .forEach(this::forget);
-      queue = newQueue(all.nextQueueId(), tenant, name);
+      queue = newQueue(++queueId, tenant, name);
       queue.awaited = true;
-      add(queue, "", "", IMPLICIT, commit.createdAtMicros());
+      add(queue, "", "", IMPLICIT, commit.nowMicros());
       write(queue);
     }
     return queue;
@@ -142,11 +204,8 @@ final class QueueDirectory {
 
   /** Deletes an awaited queue with its groups. */
   void forget(Queue queue) {
-    uncount(queue);
+    delete(queue);
     awaited.remove(queue);
-    history.drop(queue);
-    queue.groups.values().forEach(group -> group.seeding = false);
-    commit.rows().deletedQueues.add(queue.id);
     all.rowsLeft.set(true);
   }
 
@@ -154,12 +213,12 @@ final class QueueDirectory {
   Queue create(UUID tenant, String name, String namespace, String task, QueueOptions options) {
     var queue = awaited.find(tenant, name);
     if (queue == null) {
-      queue = newQueue(all.nextQueueId(), tenant, name);
+      queue = newQueue(++queueId, tenant, name);
     } else {
       awaited.remove(queue);
       queue.awaited = false;
     }
-    add(queue, namespace, task, options, commit.createdAtMicros());
+    add(queue, namespace, task, options, commit.nowMicros());
     write(queue);
     return queue;
   }
@@ -203,34 +262,37 @@ final class QueueDirectory {
     }
   }
 
+  /** Deletes a queue; retention sweeps its rows later. */
   void remove(Queue queue) {
-    uncount(queue);
+    delete(queue);
     queues.remove(queue);
-    queue.groups.values().forEach(group -> group.seeding = false);
-
     partitionCount -= queue.partitions.size();
     all.remove(queue);
   }
 
   /**
-   * A partition, created with its queue when it is new.
+   * The partition of an item, created with its queue when it is new.
    *
    * @param previous the partition of the item before, which most often is the same; or null
    */
-  Partition partition(UUID tenant, String queueName, String name, Partition previous) {
+  Partition partition(UUID tenant, PushItem item, Partition previous) {
     if (previous != null
-        && previous.name.equals(name)
-        && previous.queue.key.name().equals(queueName)) {
+        && previous.name.equals(item.partition())
+        && previous.queue.key.name().equals(item.queue())) {
       return previous;
     }
-    var queue = queue(tenant, queueName);
+    return partition(queue(tenant, item.queue()), item.partition());
+  }
+
+  /** A partition, created when it is new. */
+  Partition partition(Queue queue, String name) {
     var partition = queue.partitions.get(name);
     return partition != null ? partition : create(queue, name);
   }
 
   private Partition create(Queue queue, String name) {
-    long createdAt = commit.createdAtMicros();
-    var partition = new Partition(queue, all.nextPartitionId(), name, createdAt, Contents.NONE);
+    long createdAt = commit.nowMicros();
+    var partition = new Partition(queue, ++partitionId, name, createdAt, Contents.NONE);
     partition.keyless = true;
     add(partition);
     history.add(queue, QueueCount.PARTITIONS_CREATED, 1);
@@ -241,7 +303,7 @@ final class QueueDirectory {
 
   /** Records the plan's cap in a queue that outgrows it, and follows the cap's later changes. */
   private void noteCap(Queue queue) {
-    int cap = all.plans.partitionsMax(queue.key.tenant());
+    int cap = plans.partitionsMax(queue.key.tenant());
     int noted = queue.options.partitionsMax();
     boolean matters = noted != 0 || queue.partitions.size() > cap;
     // The message groups of SQS have a limit and a cleanup of their own.
@@ -271,8 +333,8 @@ final class QueueDirectory {
   Group group(Queue queue, String name) {
     var group = queue.groups.get(name);
     if (group == null) {
-      long now = commit.createdAtMicros();
-      var row = new GroupRow(all.nextGroupId(), queue.id, name, false, "all", 0, false, true, now);
+      long now = commit.nowMicros();
+      var row = new GroupRow(++groupId, queue.id, name, false, "all", 0, false, true, now);
       group = add(queue, row);
       commit.rows().groups.add(row);
     }
@@ -286,17 +348,32 @@ final class QueueDirectory {
         || all.sums.of(tenant).groups() < groupsMax;
   }
 
+  /** Whether a queue has this partition, or its tenant's FIFO queues may have one more. */
+  boolean admitsMessageGroup(Queue queue, String partition, int groupsMax) {
+    if (!queue.isFifo() || partitionCount < groupsMax || queue.partitions.containsKey(partition)) {
+      return true;
+    }
+    long groups = 0;
+    for (var own : queuesOf(queue.key.tenant())) {
+      groups += own.isFifo() ? own.partitions.size() : 0;
+    }
+    return groups < groupsMax;
+  }
+
   /** Takes a new or a stored group into memory. */
   Group add(Queue queue, GroupRow row) {
-    var group = queue.add(row);
+    var group = new Group(queue, row, commit, newConsumers);
+    queue.groups.put(row.name(), group);
     all.sums.addGroups(queue.key.tenant(), group.isQueueMode() ? 0 : 1);
     return group;
   }
 
-  /** Takes a group out of memory. */
+  /** Deletes a group that has no cursors. */
   void remove(Group group) {
     group.queue.groups.remove(group.name);
     all.sums.addGroups(group.queue.key.tenant(), group.isQueueMode() ? 0 : -1);
+    commit.rows().deletedGroups.add(group.id);
+    all.rowsLeft.set(true);
   }
 
   /** Puts a dead letter into the open commit, and counts it. */
@@ -304,6 +381,18 @@ final class QueueDirectory {
     commit.rows().deadLetters.add(letter);
     partition.addDeadLetters(1);
     addDeadLetterBytes(partition.queue, letter.storedBytes());
+    history.deadLettered(partition.queue);
+  }
+
+  /** Removes the row of a dead letter whose queue exists. */
+  void remove(DeadLetterCommands.Row row) {
+    commit.rows().deadLettersGone.add(row.id());
+    var queue = all.find(row.queueId());
+    addDeadLetterBytes(queue, -row.storedBytes());
+    var partition = queue.partitionsById.get(row.partitionId());
+    if (partition != null) {
+      partition.addDeadLetters(-1);
+    }
   }
 
   /** Changes the bytes of a queue's dead letters, and its tenant's sum. */
@@ -312,18 +401,20 @@ final class QueueDirectory {
     all.sums.addDeadLetterBytes(queue.key.tenant(), more);
   }
 
-  /** Subtracts a deleted queue from its tenant's totals. */
-  private void uncount(Queue queue) {
+  private void delete(Queue queue) {
     long named = queue.groups.values().stream().filter(group -> !group.isQueueMode()).count();
     all.sums.addGroups(queue.key.tenant(), -named);
     addDeadLetterBytes(queue, -queue.deadLetterBytes);
+    history.drop(queue);
+    queue.groups.values().forEach(group -> group.seeding = false);
+    commit.rows().deletedQueues.add(queue.id);
   }
 
   /** Gives the subscription of a group that is gone to a new group, which has no cursors yet. */
   void resubscribe(Group gone) {
     var row =
         new GroupRow(
-            all.nextGroupId(),
+            ++groupId,
             gone.queue.id,
             gone.name,
             true,

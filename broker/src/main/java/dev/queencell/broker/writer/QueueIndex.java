@@ -1,7 +1,6 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
-import dev.queencell.broker.store.Rows.HighestIds;
 import java.util.Collection;
 import java.util.Map;
 import java.util.UUID;
@@ -9,29 +8,18 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * All queues of a term by number, and the numbers of what is new. Every thread may find a queue and
- * read what is fixed or atomic in it; the writer's thread alone changes anything.
+ * The queues of a term as other threads see them. Every thread may find a queue, and read what is
+ * fixed or atomic in it; the writer's thread alone changes anything.
  */
 final class QueueIndex {
   /** A queue, a group or a partition is gone, and its rows are left. */
   final AtomicBoolean rowsLeft = new AtomicBoolean(true);
 
   final TenantSums sums = new TenantSums();
-  final TenantPlans plans;
 
   private final Map<Long, Queue> byId = new ConcurrentHashMap<>();
   private final Map<Queue.Key, SqsQueue> sqs = new ConcurrentHashMap<>();
   private final Map<Queue.Key, SqsQueue> sqsWithRunningMove = new ConcurrentHashMap<>();
-  private long queueId;
-  private long partitionId;
-  private long groupId;
-
-  QueueIndex(HighestIds ids, TenantPlans plans) {
-    this.plans = plans;
-    this.queueId = ids.queueId();
-    this.partitionId = ids.partitionId();
-    this.groupId = ids.groupId();
-  }
 
   /** A queue by number, or null. */
   Queue find(long id) {
@@ -77,31 +65,5 @@ final class QueueIndex {
       sqs.put(key, view);
       sqsWithRunningMove.compute(key, (_, _) -> view.sqs().runningMove() == null ? null : view);
     }
-  }
-
-  /**
-   * Keeps numbers free for rows that come from another cell; on the writer's thread.
-   *
-   * @param partitionFloor all partitions get higher numbers from here on
-   * @return the numbers before the free ones
-   */
-  HighestIds reserve(long queues, long partitions, long groups, long partitionFloor) {
-    var before = new HighestIds(queueId, Math.max(partitionId, partitionFloor), groupId, 0);
-    queueId += queues;
-    partitionId = before.partitionId() + partitions;
-    groupId += groups;
-    return before;
-  }
-
-  long nextQueueId() {
-    return ++queueId;
-  }
-
-  long nextPartitionId() {
-    return ++partitionId;
-  }
-
-  long nextGroupId() {
-    return ++groupId;
   }
 }

@@ -5,7 +5,6 @@ import dev.queencell.broker.engine.History.Named;
 import dev.queencell.broker.engine.History.Unwritten;
 import dev.queencell.broker.engine.Metering.LastMinute;
 import dev.queencell.broker.engine.Metering.QueueMinute;
-import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.store.QueueCounts;
 import dev.queencell.broker.store.Rows.MinuteRow;
@@ -33,9 +32,9 @@ final class QueueMinutes {
   private static final int STEP_ROWS = 500;
   private static final long STEP_PAUSE_NANOS = 50_000_000;
 
-  private final Clock clock;
+  private final WriterClock clock;
   private final OpenCommit commit;
-  private final Alarms<Runnable> alarms;
+  private final EngineCounters counters;
   private final ProcessSampler sampler;
   private final Set<Queue> touched = new LinkedHashSet<>();
 
@@ -49,10 +48,11 @@ final class QueueMinutes {
   /** The counts of a closed minute since the epoch; by key, so that no deleted queue stays. */
   private record Minute(int minute, Map<Queue.Key, QueueCounts> queues) {}
 
-  QueueMinutes(Clock clock, OpenCommit commit, Alarms<Runnable> alarms, ProcessSampler sampler) {
+  QueueMinutes(
+      WriterClock clock, OpenCommit commit, EngineCounters counters, ProcessSampler sampler) {
     this.clock = clock;
     this.commit = commit;
-    this.alarms = alarms;
+    this.counters = counters;
     this.sampler = sampler;
   }
 
@@ -88,6 +88,18 @@ final class QueueMinutes {
   void completedUnnamed(Queue queue, long messages) {
     add(queue, QueueCount.ACK_SUCCESS, messages);
     queue.meters.acksSucceeded.add(messages);
+    counters.ackMessages.add(messages);
+  }
+
+  /** Counts the completion of a message by its handle. */
+  void ackedByHandle(Queue queue, boolean succeeded) {
+    acked(queue, succeeded ? 1 : 0, succeeded ? 0 : 1);
+    counters.ackMessages.add(succeeded ? 1 : 0);
+  }
+
+  void leaseExpired(Queue queue) {
+    add(queue, QueueCount.FAILURES, 1);
+    counters.leasesExpired.increment();
   }
 
   void deadLettered(Queue queue) {
@@ -103,9 +115,9 @@ final class QueueMinutes {
     if (queue.minuteCounts == null) {
       queue.minuteCounts = new QueueCounts();
       if (touched.isEmpty()) {
-        minute = (int) (commit.createdAtMicros() / MICROS_PER_MINUTE);
-        long leftMicros = MICROS_PER_MINUTE - commit.createdAtMicros() % MICROS_PER_MINUTE;
-        alarms.at(clock.nanoTime() + leftMicros * 1_000, this::closeAndWriteSome);
+        minute = (int) (commit.nowMicros() / MICROS_PER_MINUTE);
+        long leftMicros = MICROS_PER_MINUTE - commit.nowMicros() % MICROS_PER_MINUTE;
+        clock.at(clock.nanoTime() + leftMicros * 1_000, this::closeAndWriteSome);
       }
       touched.add(queue);
     }
@@ -127,7 +139,7 @@ final class QueueMinutes {
   private void writeSome() {
     write(Math.min(STEP_ROWS, closed.size()));
     if (!closed.isEmpty()) {
-      alarms.at(clock.nanoTime() + STEP_PAUSE_NANOS, this::writeSome);
+      clock.at(clock.nanoTime() + STEP_PAUSE_NANOS, this::writeSome);
     }
   }
 
@@ -201,7 +213,7 @@ final class QueueMinutes {
   private static QueueCounts unwritten(Queue queue) {
     var counts = queue.minuteCounts.copy();
     counts.set(QueueCount.PARTITION_COUNT, queue.partitions.size());
-    counts.set(QueueCount.PARKED, queue.waiting().size());
+    counts.set(QueueCount.PARKED, queue.parkedPops());
     return counts;
   }
 

@@ -1,7 +1,5 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.host.Clock;
-
 /**
  * How many messages a queue holds that some group has yet to complete, for {@code maxSize}: behind
  * the slowest cursor of each partition, or all that are kept where no group reads. Pushes count up;
@@ -22,7 +20,7 @@ final class QueueSize {
   }
 
   /** Whether one more message may be taken. */
-  boolean hasRoom(Clock clock) {
+  boolean hasRoom(WriterClock clock) {
     int limit = queue.options.maxSize();
     if (limit <= 0) {
       atMost = Long.MAX_VALUE;

@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.store.QueueCount;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 import java.util.UUID;
@@ -33,10 +34,24 @@ final class RecentErrors {
   private final SequencedMap<UUID, SequencedMap<CursorId, Failure>> byTenant =
       new LinkedHashMap<>();
 
-  void add(GroupCursor cursor, long offset, String text, long atMicros) {
-    var tenant = cursor.group.queue.key.tenant();
+  private final OpenCommit commit;
+  private final QueueMinutes history;
+
+  RecentErrors(OpenCommit commit, QueueMinutes history) {
+    this.commit = commit;
+    this.history = history;
+  }
+
+  /** Counts a failed delivery, and keeps its error unless that is null. */
+  void failed(GroupCursor cursor, long offset, String text) {
+    history.add(cursor.partition.queue, QueueCount.FAILURES, 1);
+    if (text == null) {
+      return;
+    }
+    var tenant = cursor.tenant();
     var own = byTenant.computeIfAbsent(tenant, _ -> new LinkedHashMap<>());
-    own.putLast(CursorId.of(cursor), new Failure(offset, cut(text), atMicros, cursor.moves));
+    own.putLast(
+        CursorId.of(cursor), new Failure(offset, cut(text), commit.nowMicros(), cursor.moves));
     byTenant.putLast(tenant, own);
     if (own.size() > ERRORS_PER_TENANT_MAX) {
       own.pollFirstEntry();
@@ -48,7 +63,7 @@ final class RecentErrors {
 
   /** The last failure of a message that the cursor has yet to complete; null when none is known. */
   Failure of(GroupCursor cursor) {
-    var own = byTenant.get(cursor.group.queue.key.tenant());
+    var own = byTenant.get(cursor.tenant());
     var failure = own == null ? null : own.get(CursorId.of(cursor));
     boolean current =
         failure != null && failure.moves == cursor.moves && cursor.isPending(failure.offset);

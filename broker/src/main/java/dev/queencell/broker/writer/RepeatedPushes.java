@@ -1,10 +1,8 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.Engine;
-import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.engine.PushItem;
-import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.share.Payer;
 import dev.queencell.broker.store.Frames;
@@ -29,10 +27,7 @@ import java.util.concurrent.locks.ReentrantLock;
  * earlier try may still be on its way or in a spool, so from then on only the latest try may
  * append. Outlives terms. Thread-safe.
  */
-final class RepeatedPushes {
-  /** Its cause keeps the item out of the spool. */
-  static final PushOutcome.Failure SUPERSEDED =
-      new PushOutcome.Failure(PushOutcome.Cause.REFUSED, "in_doubt", "another try has begun");
+final class RepeatedPushes implements PushWork.Tries {
 
   /** Twice the time within which a proxy repeats a push. */
   private static final int SEARCH_SECONDS = 60;
@@ -69,8 +64,8 @@ final class RepeatedPushes {
     }
   }
 
-  /** Whether a later try of an item's push has begun. */
-  boolean isSuperseded(UUID tenant, PushItem item) {
+  @Override
+  public boolean isSuperseded(UUID tenant, PushItem item) {
     if (!any) {
       return false;
     }
@@ -80,11 +75,6 @@ final class RepeatedPushes {
     }
     // A repeat spools its messages without their tags, so a spooled one is a first try's.
     return item.wasSpooled() && latest(tenant, PushTag.valueIn(item.id())) != null;
-  }
-
-  /** The refusal of a try that is superseded; nobody waits for its answer. */
-  static EngineUnavailableException superseded() {
-    return EngineUnavailableException.inDoubt(SUPERSEDED.text());
   }
 
   private synchronized Object latest(UUID tenant, long tag) {
@@ -138,7 +128,10 @@ final class RepeatedPushes {
       }
     }
     // The writer answers after its commit, so all that it has appended can be read.
-    var tails = calls.onWriter(tenant, writer -> tails(writer, tenant, tags.keySet()));
+    var tails =
+        calls.onWriter(
+            tenant,
+            writer -> tails(writer.directory, writer.commit.nowMicros(), tenant, tags.keySet()));
     long deadlineNanos = WriterCalls.deadlineNanos(calls.clock);
     var found = new HashMap<Long, UUID>();
     var unknown = new HashSet<Target>();
@@ -163,17 +156,18 @@ final class RepeatedPushes {
   }
 
   /** A partition that does not exist holds no earlier try, and is left out. */
-  private static Map<Target, Tail> tails(Writer writer, UUID tenant, Set<Target> targets) {
+  private static Map<Target, Tail> tails(
+      QueueDirectory directory, long now, UUID tenant, Set<Target> targets) {
     var tails = new HashMap<Target, Tail>();
     for (var target : targets) {
-      var queue = writer.directory.find(tenant, target.queue);
+      var queue = directory.find(tenant, target.queue);
       var partition = queue == null ? null : queue.partitions.get(target.partition);
       if (partition != null) {
         boolean isWhole =
             partition.firstOffset == 0
                 || (keepsLongEnough(queue.retention.allSeconds())
                     && keepsLongEnough(queue.options.completedRetentionSeconds()));
-        long now = writer.commit.createdAtMicros();
+
         tails.put(target, new Tail(partition.source(), partition.nextOffset, now, isWhole));
       }
     }

@@ -25,8 +25,7 @@ final class ReplayWork extends WriterWork<Step> {
     super(job.tenant());
     this.job = job;
     this.letters = letters;
-    this.keys =
-        letters.stream().map(Letter::item).map(RiderContext::key).toArray(TransactionKey[]::new);
+    this.keys = letters.stream().map(Letter::item).map(Appends::key).toArray(TransactionKey[]::new);
   }
 
   @Override
@@ -34,33 +33,36 @@ final class ReplayWork extends WriterWork<Step> {
     return letters.stream().mapToLong(letter -> letter.item().contentBytes()).sum();
   }
 
-  @Override
-  void process(Writer writer) {
-    var destination = writer.directory.find(tenant, job.order().destination());
-    var source = writer.queues.find(tenant, job.queueId());
+  void process(Appends appends, QueueDirectory directory, OpenCommit commit) {
+    var destination = directory.find(tenant, job.order().destination());
+    var source = directory.find(tenant, job.queueId());
     if (source == null) {
       job = job.ended(ReplayJob.State.FAILED, "the queue was deleted");
     } else if (letters.isEmpty()) {
       if (job.isRunning() && source.options.encryptionEnabled()) {
-        writer.directory.queueForEncrypted(tenant, job.order().destination());
+        directory.queueForEncrypted(tenant, job.order().destination());
       } else if (job.isRunning()) {
-        writer.directory.queue(tenant, job.order().destination());
+        directory.queue(tenant, job.order().destination());
       }
-      writer.commit.rows().replayJobs.add(job);
+      commit.rows().replayJobs.add(job);
     } else if (destination == null) {
       job = job.ended(ReplayJob.State.FAILED, "the destination queue was deleted");
-      writer.commit.rows().replayJobs.add(job);
+      commit.rows().replayJobs.add(job);
     } else {
-      var originals = writer.originals(this, letters.stream().map(Letter::item).toList(), keys);
+      var originals = appends.originals(this, letters.stream().map(Letter::item).toList(), keys);
       if (originals == null) {
         return;
       }
-      append(writer, destination, originals);
+      if (append(appends, directory, destination, originals)) {
+        commit.rows().replayJobs.add(job);
+      }
     }
-    finish(writer, new Step(job, waitsFor));
+    finish(new Step(job, waitsFor));
   }
 
-  private void append(Writer writer, Queue destination, long[] originals) {
+  /** Moves letters as far as the destination takes them; true when the job has advanced. */
+  private boolean append(
+      Appends appends, QueueDirectory directory, Queue destination, long[] originals) {
     int passed = 0;
     int moved = 0;
     var removed = new HashSet<UUID>();
@@ -69,22 +71,19 @@ final class ReplayWork extends WriterWork<Step> {
       if (removed.contains(letter.mark().id())) {
         continue;
       }
-      waitsFor = obstacle(writer, destination);
+      waitsFor = obstacle(appends, destination);
       if (waitsFor != null) {
         break;
       }
       if (originals[passed] < 0) {
         var item =
-            letter.wasEncrypted()
-                ? new RiderContext(writer, this).keptEncrypted(letter.item())
-                : letter.item();
-        var partition = writer.directory.partition(tenant, item.queue(), item.partition(), null);
-        writer.append(partition, writer.commit.mint(), item, letter.traceId(), keys[passed]);
-        DeadLetterRemoval.remove(
-            writer,
+            letter.wasEncrypted() ? appends.keptEncrypted(tenant, letter.item()) : letter.item();
+        var partition = directory.partition(tenant, item, null);
+        appends.append(partition, null, item, letter.traceId(), keys[passed]);
+        directory.remove(
             new Row(job.queueId(), letter.partitionId(), letter.mark().id(), letter.storedBytes()));
         for (var sibling : letter.siblings()) {
-          DeadLetterRemoval.remove(writer, sibling);
+          directory.remove(sibling);
           removed.add(sibling.id());
         }
         moved++;
@@ -92,22 +91,21 @@ final class ReplayWork extends WriterWork<Step> {
       job = job.past(letter.mark(), originals[passed] < 0 ? 1 + letter.siblings().size() : 0);
     }
     if (passed > 0) {
-      writer.history.pushed(destination, moved);
-      writer.commit.messagesAppended += moved;
-      writer.commit.rows().replayJobs.add(job);
+      appends.count(destination, moved);
     }
+    return passed > 0;
   }
 
-  private static String obstacle(Writer writer, Queue destination) {
+  private static String obstacle(Appends appends, Queue destination) {
     if (destination.options.paused().pushes()) {
       return "pushes to the destination queue are paused";
     }
-    if (writer.term.disk.refuses(destination.key.tenant())) {
+    if (appends.isDiskFull(destination.key.tenant())) {
       return "the cell's disk is full";
     }
-    return destination.size.hasRoom(writer.clock)
-        ? writer.commit.encryption.refusal(destination.options)
-        : "the destination queue is full (maxSize)";
+    return appends.isFull(destination)
+        ? "the destination queue is full (maxSize)"
+        : appends.refusal(destination);
   }
 
   @Override

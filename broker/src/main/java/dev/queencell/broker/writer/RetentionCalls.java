@@ -117,7 +117,7 @@ public final class RetentionCalls {
    * Removes entries of deleted partitions, but for those that have changed since they were read.
    */
   public void removeEntries(List<Entry> read) {
-    WriterCalls.joined(TransactionCalls.start(term, null, new EntryRemoval(read)));
+    WriterCalls.joined(TransactionCalls.start(term, null, Rider.removing(read)));
   }
 
   /** Takes deleted traces out of their tenant's stored bytes. */
@@ -152,7 +152,7 @@ public final class RetentionCalls {
     return onWriter(
         writer -> {
           writer.slots.moveOn(ring, next);
-          return writer.commit.createdAtMicros();
+          return writer.commit.nowMicros();
         });
   }
 

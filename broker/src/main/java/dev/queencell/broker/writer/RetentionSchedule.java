@@ -53,12 +53,17 @@ final class RetentionSchedule {
    */
   record Dead(Partition partition, Start start) {}
 
-  RetentionSchedule(Deliveries delivery, DedupBudget windows, RetentionConfig config) {
-    this.commit = delivery.commit;
-    this.directory = delivery.directory;
-    this.history = delivery.history;
+  RetentionSchedule(
+      OpenCommit commit,
+      QueueDirectory directory,
+      QueueMinutes history,
+      DedupBudget windows,
+      int cleanupDays) {
+    this.commit = commit;
+    this.directory = directory;
+    this.history = history;
     this.windows = windows;
-    this.cleanupMicros = config.partitionCleanupDays() * SECONDS_PER_DAY * MICROS;
+    this.cleanupMicros = cleanupDays * SECONDS_PER_DAY * MICROS;
   }
 
   /** When the next partition is due, by the message clock; read from anywhere. */
@@ -154,7 +159,7 @@ final class RetentionSchedule {
    */
   List<Partition> take(int partitionsMax) {
     var taken = new ArrayList<Partition>();
-    long now = commit.createdAtMicros();
+    long now = commit.nowMicros();
     while (taken.size() < partitionsMax) {
       var partition = due.takeDue(now);
       if (partition == null) {
@@ -211,12 +216,9 @@ final class RetentionSchedule {
 
   /** Every group has completed everything below; without a group nothing is completed. */
   private static long completedBelow(Partition partition) {
-    if (partition.queue.options.sqs() != null) {
+    if (partition.queue.options.sqs() != null && partition.cursor(PopRequest.QUEUE_MODE) == null) {
       // An SQS queue keeps its messages for queue mode, also before the first receive.
-      var group = partition.queue.groups.get(PopRequest.QUEUE_MODE);
-      if (group == null || partition.cursor(group) == null) {
-        return 0;
-      }
+      return 0;
     }
     long below = partition.cursors().length == 0 ? 0 : Long.MAX_VALUE;
     for (var cursor : partition.cursors()) {
@@ -238,7 +240,7 @@ final class RetentionSchedule {
    * @return all whose dead rows are to be deleted
    */
   List<Dead> expire(List<Partition> partitions, Map<Long, List<Head>> heads) {
-    long now = commit.createdAtMicros();
+    long now = commit.nowMicros();
     var dead = new ArrayList<Dead>();
     for (var partition : partitions) {
       if (directory.isThere(partition)) {
@@ -346,7 +348,7 @@ final class RetentionSchedule {
    * stream's state.
    */
   int removeUnused(List<Partition> partitions, Set<Long> stillNeeded) {
-    long now = commit.createdAtMicros();
+    long now = commit.nowMicros();
     int removed = 0;
     for (var partition : partitions) {
       boolean unusedStill =

@@ -12,7 +12,21 @@ import java.util.List;
 public interface Rider {
   /** Removes entries that were read outside the writer, but for those that have changed since. */
   static Rider removing(List<Entry> read) {
-    return new EntryRemoval(read);
+    return new Rider() {
+      @Override
+      public List<EntryKey> keys() {
+        return read.stream().map(Entry::key).toList();
+      }
+
+      @Override
+      public void apply(RiderContext context) {
+        for (var entry : read) {
+          if (context.isCurrent(entry)) {
+            context.remove(entry.key());
+          }
+        }
+      }
+    };
   }
 
   /** Every key that the rider looks at or changes. */

@@ -5,7 +5,6 @@ import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.StreamAck;
 import dev.queencell.broker.engine.TransactionKey;
-import dev.queencell.broker.rule.DedupWindow;
 import dev.queencell.broker.rule.DeliveryOptions;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
@@ -22,24 +21,44 @@ import java.util.stream.Stream;
  */
 public final class RiderContext {
 
-  final Writer writer;
+  private final OpenCommit commit;
+  private final Encryption encryption;
+  private final QueueDirectory directory;
+  private final Entries entries;
+  private final Appends appends;
+  private final AckByCount streamAcks;
+  private final MovingTenants moving;
   private final WriterWork<?> work;
   private final UUID tenant;
 
-  RiderContext(Writer writer, WriterWork<?> work) {
-    this.writer = writer;
+  RiderContext(
+      WriterWork<?> work,
+      OpenCommit commit,
+      Encryption encryption,
+      QueueDirectory directory,
+      Entries entries,
+      Appends appends,
+      AckByCount streamAcks,
+      MovingTenants moving) {
     this.work = work;
     this.tenant = work.tenant;
+    this.commit = commit;
+    this.encryption = encryption;
+    this.directory = directory;
+    this.entries = entries;
+    this.appends = appends;
+    this.streamAcks = streamAcks;
+    this.moving = moving;
   }
 
   /** The time of the transaction's commit, in microseconds since the epoch. */
   public long nowMicros() {
-    return writer.commit.createdAtMicros();
+    return commit.nowMicros();
   }
 
   /** A new message id. */
   public UUID mintId() {
-    return writer.commit.mint();
+    return commit.mint();
   }
 
   /**
@@ -47,138 +66,125 @@ public final class RiderContext {
    * state comes with its value.
    */
   public Entry entry(EntryKey key) {
-    return writer.entries.get(key);
+    return entries.get(key);
   }
 
   /** Whether an entry that was read outside the writer is unchanged since. */
   public boolean isCurrent(Entry read) {
-    return writer.entries.isCurrent(read);
+    return entries.isCurrent(read);
   }
 
   /** The number of the tenant's entries of a kind. */
   public long entryCount(EntryKey.Kind kind) {
-    return writer.entries.sums.of(tenant, kind).entries();
+    return entries.sum(tenant, kind).entries();
   }
 
   /** Makes or replaces an entry. */
   public Entry put(EntryKey key, long dueAtMicros, String attributes, byte[] value) {
     if (key.kind() == EntryKey.Kind.TIMER) {
       // Stores the default for the queue that the timer may make.
-      var _ = writer.queues.plans.retentionSeconds(tenant, writer.commit.rows());
+      var _ = directory.defaultRetentionSeconds(tenant);
     }
-    return writer.entries.put(key, dueAtMicros, attributes, value);
+    return entries.put(key, dueAtMicros, attributes, value);
   }
 
   /** Gives an entry of the key-value state another expiry, and keeps its version. */
   public Entry prolong(Entry before, long dueAtMicros) {
-    return writer.entries.prolong(before, dueAtMicros);
+    return entries.prolong(before, dueAtMicros);
   }
 
   /** Removes the entry of a key, if it has one. */
   public void remove(EntryKey key) {
-    writer.entries.remove(key);
+    entries.remove(key);
   }
 
   /** A value that belongs to no queue, as it is stored: encrypted if there is a general key. */
   public byte[] stored(Slice value) {
-    return writer.commit.encryption.storedWithoutQueue(value);
+    return encryption.storedWithoutQueue(value);
   }
 
   /** A value of an encrypted queue, as it is stored: encrypted whenever this broker has a key. */
   public byte[] sealed(Slice value) {
-    return writer.commit.encryption.sealedIfPossible(value);
+    return encryption.sealedIfPossible(value);
   }
 
   /** A stored value as its client sent it. */
   public Slice opened(Slice stored) {
-    return writer.commit.encryption.opened(stored);
+    return encryption.opened(stored);
   }
 
   /** The name of a partition's queue; null when the tenant has no such partition. */
   public String queueOf(PartitionId id) {
-    var partition = writer.directory.find(tenant, id);
+    var partition = directory.find(tenant, id);
     return partition == null ? null : partition.queue.key.name();
   }
 
   /** Whether a queue exists and has {@code encryptionEnabled}. */
   public boolean isEncrypted(String queueName) {
-    var queue = writer.directory.find(tenant, queueName);
+    var queue = queue(queueName);
     return queue != null && queue.options.encryptionEnabled();
   }
 
   /** Why no stream can read a queue that exists; null when one can. */
   public String cycleRefusal(String queueName) {
-    return DeliveryOptions.cycleRefusal(writer.directory.find(tenant, queueName).options);
+    return DeliveryOptions.cycleRefusal(queue(queueName).options);
   }
 
   /** Whether the offsets of an acknowledgement's lease are known; if not, they are read first. */
   public boolean isReady(StreamAck ack) {
-    return new AckByCount(ack).isReady(writer, partition(ack), work);
+    return streamAcks.isReady(ack, work);
   }
 
   /** Why an acknowledgement can't be done, for people; null when it can. */
   public String refusal(StreamAck ack) {
-    return new AckByCount(ack).refusal(writer, partition(ack));
+    return streamAcks.refusal(tenant, ack);
   }
 
   /** Does an acknowledgement that has no refusal. */
   public StreamAck.Done acknowledge(StreamAck ack) {
-    return new AckByCount(ack).apply(writer, partition(ack));
-  }
-
-  private Partition partition(StreamAck ack) {
-    return writer.directory.find(tenant, ack.partition());
+    return streamAcks.apply(tenant, ack);
   }
 
   /** Whether deduplication knows all keys; if not, the transaction waits for a read. */
   public boolean areKnown(List<PushItem> items) {
-    var keys = items.stream().map(RiderContext::key).toArray(TransactionKey[]::new);
-    return writer.originals(work, items, keys) != null;
+    var keys = items.stream().map(Appends::key).toArray(TransactionKey[]::new);
+    return appends.originals(work, items, keys) != null;
   }
 
   /** The offset of the message that has the item's transaction id; negative when there is none. */
   public long originalOffset(PushItem item) {
-    var partition = deduplicating(item);
-    return partition == null ? DedupWindow.ABSENT : writer.dedup.find(partition, key(item));
-  }
-
-  private Partition deduplicating(PushItem item) {
-    return item.transactionId() == null ? null : writer.directory.deduplicating(tenant, item);
-  }
-
-  static TransactionKey key(PushItem item) {
-    return item.transactionId() == null ? null : TransactionKey.of(item.transactionId());
+    return appends.originalOffset(tenant, item);
   }
 
   /** Why a queue takes no message; null when it does. */
   public String refusal(String queueName) {
-    var queue = writer.directory.find(tenant, queueName);
-    return queue == null ? null : writer.commit.encryption.refusal(queue.options);
+    var queue = queue(queueName);
+    return queue == null ? null : appends.refusal(queue);
   }
 
   /** Whether a queue takes only messages that were promised before. */
   public boolean isPaused(String queueName) {
-    var queue = writer.directory.find(tenant, queueName);
+    var queue = queue(queueName);
     return queue != null && queue.options.paused().pushes();
   }
 
   public boolean hasQueue(String queueName) {
-    return writer.directory.find(tenant, queueName) != null;
+    return queue(queueName) != null;
   }
 
   /** Whether a queue that exists has reached its {@code maxSize}. */
   public boolean isFull(String queueName) {
-    return !writer.directory.find(tenant, queueName).size.hasRoom(writer.clock);
+    return appends.isFull(queue(queueName));
   }
 
   /** Whether the disk has no room for more of the tenant's data. */
   public boolean isDiskFull() {
-    return writer.term.disk.refuses(tenant);
+    return appends.isDiskFull(tenant);
   }
 
   /** Whether a tenant moves or has moved; a rider in the broker's own turn leaves its entries. */
   public boolean isMoving(UUID other) {
-    return writer.moving.refusal(other) != null;
+    return moving.refusal(other) != null;
   }
 
   /**
@@ -189,7 +195,7 @@ public final class RiderContext {
    */
   public boolean isPending(
       String queueName, String partitionName, long offset, long appendedAtMicros) {
-    var partition = writer.directory.find(tenant, queueName).partitions.get(partitionName);
+    var partition = queue(queueName).partitions.get(partitionName);
     if (partition == null || partition.createdAtMicros > appendedAtMicros) {
       return false;
     }
@@ -200,12 +206,12 @@ public final class RiderContext {
 
   /** Creates a queue as a push would, unless it exists. */
   public void createQueue(String queueName) {
-    writer.directory.queue(tenant, queueName);
+    directory.queue(tenant, queueName);
   }
 
   /** Creates a queue with {@code encryptionEnabled}, unless it exists. */
   public void createEncrypted(String queueName) {
-    writer.directory.queueForEncrypted(tenant, queueName);
+    directory.queueForEncrypted(tenant, queueName);
   }
 
   /**
@@ -213,30 +219,25 @@ public final class RiderContext {
    * stays encrypted, also in a queue that does not ask for it.
    */
   public PushItem keptEncrypted(PushItem opened) {
-    var queue = writer.directory.queueForEncrypted(tenant, opened.queue());
-    return queue.options.encryptionEnabled()
-        ? opened
-        : writer.commit.encryption.stored(opened, QueueDirectory.IMPLICIT_ENCRYPTED);
+    return appends.keptEncrypted(tenant, opened);
   }
 
   /** Appends a message, also a duplicate; returns its offset. */
   public long append(PushItem item) {
-    var partition = partition(item);
+    var partition = directory.partition(tenant, item, null);
     long offset = partition.nextOffset;
     boolean newKey = item.transactionId() != null && originalOffset(item) < 0;
-    var id = item.id() == null ? writer.commit.mint() : item.id();
-    writer.append(partition, id, item, null, newKey ? key(item) : null);
-    writer.history.pushed(partition.queue, 1);
-    writer.commit.messagesAppended++;
+    appends.append(partition, item.id(), item, null, newKey ? Appends.key(item) : null);
+    appends.count(partition.queue, 1);
     return offset;
   }
 
   /** Files a timer's message, which never had an offset, as a dead letter of its queue. */
   public void deadLetter(PushItem item, String cause, int failures) {
-    var partition = partition(item);
-    var commit = writer.commit;
-    var payload = commit.encryption.moved(item.payload(), partition.queue.options);
-    writer.directory.file(
+    var partition = directory.partition(tenant, item, null);
+
+    var payload = encryption.moved(item.payload(), partition.queue.options);
+    directory.file(
         partition,
         new DeadLetterRow(
             commit.mint(),
@@ -249,14 +250,19 @@ public final class RiderContext {
             payload.toBytes(),
             cause,
             failures,
-            commit.createdAtMicros(),
+            commit.nowMicros(),
             null,
             item.producer() == null ? null : item.producer().toBytes(),
-            commit.encryption.movedHeaders(item.headers(), partition.queue.options)));
-    writer.history.deadLettered(partition.queue);
+            encryption.movedHeaders(item.headers(), partition.queue.options)));
   }
 
-  private Partition partition(PushItem item) {
-    return writer.directory.partition(tenant, item.queue(), item.partition(), null);
+  /** A queue of the tenant, or null. */
+  Queue queue(String name) {
+    return directory.find(tenant, name);
+  }
+
+  /** Whether the entries of all keys are cached; if not, the transaction waits for a read. */
+  boolean knows(List<EntryKey> keys) {
+    return entries.knows(keys, work::resume);
   }
 }

@@ -3,12 +3,10 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.AckStatus;
-import dev.queencell.broker.engine.PopResult.Run;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.rule.AckRules;
 import dev.queencell.broker.rule.AckRules.Verdict;
 import dev.queencell.broker.store.QueueCount;
-import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.AckBatch.LeaseRule;
 import dev.queencell.broker.writer.AckBatch.Step;
 import java.util.ArrayList;
@@ -25,7 +23,12 @@ import java.util.Objects;
  */
 final class SpanAcks implements Acks {
   private final SpanCursor cursor;
-  private final AckBatch request;
+  private final AckBatch batch;
+  private final Leases leases;
+  private final EndedLeases ended;
+  private final QueueMinutes history;
+  private final RecentErrors errors;
+  private final DeadLetterFiling deadLetters;
   private final List<AckItem> items;
   private final TransactionKey[] keys;
   private final AckStatus[] statuses;
@@ -33,7 +36,7 @@ final class SpanAcks implements Acks {
   /** Null when the items name several leases: a span has one holder. */
   private final LeaseRule rule;
 
-  private final DeadLetterFiling poison = new DeadLetterFiling();
+  private final DeadLetterFiling.Lookup poison = new DeadLetterFiling.Lookup();
 
   // The inputs and the result of the latest decision.
   private boolean leased;
@@ -46,20 +49,32 @@ final class SpanAcks implements Acks {
   /** In a transaction: the verdict of each item that {@link #late} has judged. */
   private Verdict[] lateVerdicts;
 
-  SpanAcks(SpanCursor cursor, AckBatch request) {
+  SpanAcks(
+      SpanCursor cursor,
+      AckBatch batch,
+      Leases leases,
+      EndedLeases ended,
+      QueueMinutes history,
+      RecentErrors errors,
+      DeadLetterFiling deadLetters) {
     this.cursor = cursor;
-    this.request = request;
-    this.items = request.items;
-    this.keys = request.keys;
+    this.leases = leases;
+    this.ended = ended;
+    this.history = history;
+    this.errors = errors;
+    this.deadLetters = deadLetters;
+    this.batch = batch;
+    this.items = batch.items;
+    this.keys = batch.keys;
     this.offsets = new long[keys.length];
     this.statuses = new AckStatus[keys.length];
     Arrays.setAll(statuses, i -> items.get(i).status());
-    this.rule = ruleOf(request);
+    this.rule = ruleOf(batch);
   }
 
-  private static LeaseRule ruleOf(AckBatch request) {
+  private static LeaseRule ruleOf(AckBatch batch) {
     String named = null;
-    for (var item : request.items) {
+    for (var item : batch.items) {
       if (item.leaseId() != null && !item.leaseId().isEmpty()) {
         if (named != null && !named.equals(item.leaseId())) {
           return null;
@@ -67,37 +82,36 @@ final class SpanAcks implements Acks {
         named = item.leaseId();
       }
     }
-    return named == null ? request.unnamed : LeaseRule.of(named);
+    return named == null ? batch.unnamed : LeaseRule.of(named);
   }
 
   @Override
-  public Step prepare(Writer writer, WriterWork<?> waiter) {
+  public Step prepare(WriterWork<?> waiter) {
     var lease = cursor.lease;
-    var live = lease != null && lease.isLive(writer.clock.nanoTime()) ? lease : null;
+    var live = lease != null && lease.isLive(leases.nanoTime()) ? lease : null;
     late = null;
     if (rule == null || rule.refuses(live)) {
-      if (rule == null || !Arrays.stream(keys).allMatch(key -> wasCompleted(writer, key))) {
-        return request.refused(AckOutcome.LEASE_INVALID);
+      if (rule == null || !Arrays.stream(keys).allMatch(this::wasCompleted)) {
+        return batch.refused(AckOutcome.LEASE_INVALID);
       }
       Arrays.fill(offsets, AckRules.BELOW_CURSOR);
-      return decide(writer, waiter);
+      return decide(waiter);
     }
     leased = rule.limits(live);
     if (lease != null && !lease.hasKeys()) {
-      readKeys(writer, cursor, waiter);
+      leases.readKeys(cursor, waiter::resume);
       return Step.READING;
     }
-    if (!resolve(writer) && request.lookedUp() == null) {
-      request.lookUp(writer, waiter);
-      return Step.READING;
+    if (!resolve() && batch.lookedUp == null) {
+      return Step.SEARCH;
     }
-    return decide(writer, waiter);
+    return decide(waiter);
   }
 
   /** Whether this is a transaction, and its lease has completed a message with the key. */
-  private boolean wasCompleted(Writer writer, TransactionKey key) {
-    if (request.inTransaction && late == null) {
-      late = new LateAcks(cursor, writer.delivery.leases.ended, rule, keys);
+  private boolean wasCompleted(TransactionKey key) {
+    if (batch.inTransaction && late == null) {
+      late = new LateAcks(cursor, ended, rule, keys);
     }
     return late != null && late.knows(key);
   }
@@ -115,7 +129,7 @@ final class SpanAcks implements Acks {
   }
 
   /** Finds the offsets of the items; false when one is unknown. */
-  private boolean resolve(Writer writer) {
+  private boolean resolve() {
     var lease = cursor.lease;
     if (lease != null && lease.findInOrder(keys, cursor.committed, offsets)) {
       return true;
@@ -124,10 +138,10 @@ final class SpanAcks implements Acks {
     boolean ascending = true;
     for (int i = 0; i < keys.length; i++) {
       offsets[i] = lease == null ? AckRules.UNKNOWN : lease.find(keys[i], cursor.committed);
-      if (offsets[i] < 0 && wasCompleted(writer, keys[i])) {
+      if (offsets[i] < 0 && wasCompleted(keys[i])) {
         offsets[i] = AckRules.BELOW_CURSOR;
-      } else if (offsets[i] < 0 && request.lookedUp() != null) {
-        offsets[i] = request.lookedUp().resolve(keys[i], cursor.committed, leased);
+      } else if (offsets[i] < 0 && batch.lookedUp != null) {
+        offsets[i] = batch.lookedUp.resolve(keys[i], cursor.committed, leased);
       }
       all &= offsets[i] != AckRules.UNKNOWN;
       ascending &= i == 0 || offsets[i] > offsets[i - 1];
@@ -156,7 +170,7 @@ final class SpanAcks implements Acks {
         (key, ofKey) -> {
           var messages = inLease.getOrDefault(key, List.of());
           if (!messages.contains(offsets[ofKey.getFirst()])) {
-            messages = request.lookedUp().offsetsAbove(key);
+            messages = batch.lookedUp.offsetsAbove(key);
           }
           var paired = AckRules.pair(ofKey.size(), messages, cursor.committed);
           for (int i = 0; i < paired.length; i++) {
@@ -165,33 +179,8 @@ final class SpanAcks implements Acks {
         });
   }
 
-  /** Reads the keys of a lease that was loaded without them. */
-  static void readKeys(Writer writer, SpanCursor cursor, WriterWork<?> waiter) {
-    var lease = cursor.lease;
-    var partition = cursor.partition;
-    // A conflating lease was given for its last message alone.
-    long committed = cursor.group.conflation ? lease.end - 1 : cursor.committed;
-    writer.hold(waiter);
-    writer.reader.span(
-        partition,
-        committed,
-        lease.end,
-        segments -> {
-          if (!lease.hasKeys()) {
-            lease.index(segments.stream().map(s -> run(s, committed + 1, lease.end)).toList());
-          }
-          writer.resume(waiter);
-        });
-  }
-
-  private static Run run(Segment segment, long from, long last) {
-    int skip = (int) Math.max(0, from - segment.base());
-    int count = (int) Math.min(segment.count(), last + 1 - segment.base()) - skip;
-    return Run.of(segment, skip, Math.max(0, count));
-  }
-
-  private Step decide(Writer writer, WriterWork<?> waiter) {
-    var options = cursor.partition.queue.options;
+  private Step decide(WriterWork<?> waiter) {
+    var options = cursor.options();
     var lease = cursor.lease;
     decision =
         AckRules.decide(
@@ -205,23 +194,22 @@ final class SpanAcks implements Acks {
                 options.countsDeliveries()),
             offsets,
             statuses);
-    lateVerdicts = request.inTransaction ? new Verdict[keys.length] : null;
-    for (int i = 0; request.inTransaction && i < keys.length; i++) {
-      if (verdict(i) == Verdict.DONE_BEFORE && wasCompleted(writer, keys[i])) {
+    lateVerdicts = batch.inTransaction ? new Verdict[keys.length] : null;
+    for (int i = 0; batch.inTransaction && i < keys.length; i++) {
+      if (verdict(i) == Verdict.DONE_BEFORE && wasCompleted(keys[i])) {
         lateVerdicts[i] = late.claim(keys[i]);
       }
     }
-    return decision.deadLetter() < 0 ? Step.READY : findPoison(writer, waiter);
+    return decision.deadLetter() < 0 ? Step.READY : findPoison(waiter);
   }
 
-  private Step findPoison(Writer writer, WriterWork<?> waiter) {
-    if (poison.reads(writer.delivery, cursor, decision.deadLetter(), () -> writer.resume(waiter))) {
-      writer.hold(waiter);
+  private Step findPoison(WriterWork<?> waiter) {
+    if (deadLetters.reads(poison, cursor, decision.deadLetter(), waiter::resume)) {
       return Step.READING;
     }
     return poison.holds(decision.deadLetter())
         ? Step.READY
-        : request.refused(AckOutcome.DLQ_REJECTED);
+        : batch.refused(AckOutcome.DLQ_REJECTED);
   }
 
   @Override
@@ -230,21 +218,23 @@ final class SpanAcks implements Acks {
   }
 
   @Override
-  public AckOutcome[] apply(Writer writer) {
+  public AckOutcome[] apply() {
     long dead = decision.deadLetter();
     if (dead >= 0) {
-      poison.file(writer.delivery, cursor, dead, cause(dead), cursor.retries);
+      deadLetters.file(cursor, poison.segment, dead, cause(dead), cursor.retries);
     }
     boolean givenBack = isGivenBack();
     if (decision.signalAt() != Long.MAX_VALUE && !givenBack) {
-      noteFailure(writer, decision.signalAt());
+      long failed = decision.signalAt();
+      // An error is kept only while its message comes again.
+      errors.failed(cursor, failed, failed > decision.committed() ? error(failed) : null);
     }
     boolean released = decision.release() && cursor.lease != null;
     long conflated = conflated();
     if (conflated > 0) {
-      writer.history.add(cursor.partition.queue, QueueCount.CONFLATED, conflated);
+      history.add(cursor.partition.queue, QueueCount.CONFLATED, conflated);
     }
-    countUnnamed(writer);
+    countUnnamed();
     noteCompleted();
     boolean changed =
         decision.committed() != cursor.committed || decision.retries() != cursor.retries;
@@ -255,20 +245,19 @@ final class SpanAcks implements Acks {
     }
     cursor.committed = decision.committed();
     cursor.retries = decision.retries();
-    cursor.group.lastAckMicros = writer.commit.createdAtMicros();
-    writer.commit.serves(cursor.group);
+    cursor.group.acknowledged();
     if (decision.batchCompleted()) {
       cursor.attempts = 0;
     }
     if (released) {
-      writer.delivery.leases.release(cursor);
+      leases.release(cursor);
     }
     if (decision.release() && !decision.batchCompleted() && !givenBack) {
-      writer.delivery.suspendAfterFailure(cursor);
+      backOff();
     }
-    writer.delivery.ready(cursor);
+    cursor.markReady();
     if (changed || released) {
-      writer.commit.dirty(cursor);
+      cursor.markDirty();
     }
     var outcomes = new AckOutcome[items.size()];
     for (int i = 0; i < outcomes.length; i++) {
@@ -280,6 +269,14 @@ final class SpanAcks implements Acks {
       }
     }
     return outcomes;
+  }
+
+  /** Suspends the partition after a failed delivery, if its queue has a {@code retryDelay}. */
+  private void backOff() {
+    long millis = cursor.options().retryDelayMs(cursor.attempts);
+    if (millis > 0) {
+      leases.suspend(cursor, Suspension.Why.RETRY, leases.nanoTime() + millis * 1_000_000);
+    }
   }
 
   /** Whether the span ends at a message that is given back, and not at a failure. */
@@ -295,7 +292,7 @@ final class SpanAcks implements Acks {
   }
 
   /** Counts the leased messages that are completed only by the acknowledgement of a later one. */
-  private void countUnnamed(Writer writer) {
+  private void countUnnamed() {
     long unnamed =
         cursor.lease == null
             ? 0
@@ -305,8 +302,7 @@ final class SpanAcks implements Acks {
     }
     if (unnamed > 0) {
       cursor.lease.skips = true;
-      writer.history.completedUnnamed(cursor.partition.queue, unnamed);
-      writer.delivery.counters.ackMessages.add(unnamed);
+      history.completedUnnamed(cursor.partition.queue, unnamed);
     }
   }
 
@@ -319,7 +315,7 @@ final class SpanAcks implements Acks {
     if (lease != null) {
       lease.completed =
           Math.min(lease.end, Math.min(decision.committed(), decision.signalAt() - 1));
-      for (int i = 0; request.inTransaction && i < offsets.length; i++) {
+      for (int i = 0; batch.inTransaction && i < offsets.length; i++) {
         lease.transacted(offsets[i]);
       }
     }
@@ -340,15 +336,6 @@ final class SpanAcks implements Acks {
     return lateVerdicts != null && lateVerdicts[index] != null
         ? lateVerdicts[index]
         : decision.verdict(offsets[index], items.get(index).status());
-  }
-
-  /** Counts the failed delivery, and keeps its error while the message comes again. */
-  private void noteFailure(Writer writer, long offset) {
-    writer.history.add(cursor.partition.queue, QueueCount.FAILURES, 1);
-    var error = error(offset);
-    if (error != null && offset > decision.committed()) {
-      writer.delivery.errors.add(cursor, offset, error, writer.commit.createdAtMicros());
-    }
   }
 
   private String cause(long offset) {

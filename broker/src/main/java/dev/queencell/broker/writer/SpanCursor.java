@@ -3,7 +3,6 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.ReadPosition;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.store.Rows.CursorRow;
-import dev.queencell.broker.store.Segment;
 import java.util.UUID;
 
 /**
@@ -11,6 +10,11 @@ import java.util.UUID;
  * acknowledgement completes all messages before its own.
  */
 final class SpanCursor extends GroupCursor {
+  /**
+   * With so many messages pending, a partition is delivered before its {@code windowBuffer} ends.
+   */
+  static final int WINDOW_MESSAGES = 100;
+
   /** The live lease, or null. */
   Lease lease;
 
@@ -28,21 +32,16 @@ final class SpanCursor extends GroupCursor {
   /** Up to this offset each lease covers one message; -1 for no such offset. */
   long singlyUpTo = -1;
 
-  private final Deliveries delivery;
+  private final Leases leases;
 
-  SpanCursor(Deliveries delivery, Group group, Partition partition, long committed) {
+  SpanCursor(Leases leases, Group group, Partition partition, long committed) {
     super(group, partition, committed);
-    this.delivery = delivery;
+    this.leases = leases;
   }
 
   @Override
   boolean isHeld() {
     return lease != null || super.isHeld();
-  }
-
-  @Override
-  long passed() {
-    return committed;
   }
 
   @Override
@@ -60,31 +59,6 @@ final class SpanCursor extends GroupCursor {
   }
 
   @Override
-  int openCount() {
-    return 0;
-  }
-
-  @Override
-  int waitingCount() {
-    return 0;
-  }
-
-  @Override
-  long firstPending() {
-    return nextWanted();
-  }
-
-  @Override
-  boolean isPending(long offset) {
-    return offset >= nextWanted();
-  }
-
-  @Override
-  boolean needs(Segment segment) {
-    return committed < segment.end() - 1;
-  }
-
-  @Override
   boolean wasDelivered() {
     return attemptBase >= 0;
   }
@@ -96,36 +70,38 @@ final class SpanCursor extends GroupCursor {
 
   @Override
   Head head() {
-    long nanoTime = delivery.clock.nanoTime();
+    long nanoTime = leases.nanoTime();
     boolean retrying = suspension != null && suspension.why() == Suspension.Why.RETRY;
     return new Head(
+        nextWanted(),
+        0,
+        0,
         lease == null ? null : lease.id,
         lease == null ? null : lease.holder,
         lease == null ? 0 : lease.deadlineNanos - nanoTime,
         lease != null || attemptBase == nextWanted() ? attempts : 0,
         retries,
         retrying ? Math.max(0, suspension.alarm().at - nanoTime) : 0,
-        0,
         false);
   }
 
   @Override
   ReadPosition position() {
-    long leftNanos = lease == null ? 0 : lease.deadlineNanos - delivery.clock.nanoTime();
-    var expiresAt = delivery.clock.instant().plusNanos(leftNanos);
+    long leftNanos = lease == null ? 0 : lease.deadlineNanos - leases.nanoTime();
+    var expiresAt = leases.instantIn(leftNanos);
     return new ReadPosition.Span(group.name, committed, leftNanos > 0 ? lease.end : -1, expiresAt);
   }
 
   @Override
   Renewal renew(UUID leaseId, int seconds) {
-    long now = delivery.clock.nanoTime();
+    long now = leases.nanoTime();
     if (!lease.isLive(now)) {
       return new Renewal(0, Long.MAX_VALUE);
     }
     long wished = now + seconds * 1_000_000_000L;
     if (wished - lease.deadlineNanos > 0) {
       lease.deadlineNanos = wished;
-      delivery.commit.dirty(this);
+      markDirty();
     }
     return new Renewal(1, lease.deadlineNanos - now);
   }
@@ -143,9 +119,9 @@ final class SpanCursor extends GroupCursor {
     if (lease == null || (leaseId != null && !leaseId.equals(lease.id))) {
       return false;
     }
-    delivery.leases.release(this);
-    delivery.commit.dirty(this);
-    delivery.ready(this);
+    leases.release(this);
+    markDirty();
+    markReady();
     return true;
   }
 
@@ -160,30 +136,25 @@ final class SpanCursor extends GroupCursor {
   }
 
   @Override
-  void giveUp(long offset) {
-    delivery.move(this, offset, Seek.TO_THE_END);
-  }
-
-  @Override
   void reset(long newCommitted, Seek seek) {
-    delivery.leases.release(this);
+    leases.release(this);
     if (newCommitted < committed) {
-      delivery.leases.ended.clear(this);
+      leases.forgetEnded(this);
     }
     pass(newCommitted);
     singlyUpTo = -1;
-    delivery.ready(this);
+    markReady();
   }
 
   @Override
   public void reconsider() {
-    delivery.ready(this);
+    markReady();
   }
 
   @Override
   void discard() {
-    delivery.leases.release(this);
-    delivery.leases.ended.clear(this);
+    leases.release(this);
+    leases.forgetEnded(this);
   }
 
   /** The last leased offset; -1 without a lease. */
@@ -230,8 +201,8 @@ final class SpanCursor extends GroupCursor {
     retries = row.retries();
     if (row.leaseMs() > 0) {
       var id = new UUID(row.leaseHigh(), row.leaseLow());
-      lease = new Lease(id, row.leaseEnd(), delivery.clock.nanoTime() + row.leaseMs() * 1_000_000);
-      delivery.leases.watch(this);
+      lease = new Lease(id, row.leaseEnd(), leases.nanoTime() + row.leaseMs() * 1_000_000);
+      leases.watch(this);
     }
   }
 }

@@ -21,7 +21,8 @@ final class SpanOffer implements PopClaims.Offer {
 
   private final SpanCursor cursor;
   private final PopClaims claims;
-  private final Deliveries delivery;
+  private final ColdReader reader;
+  private final Leases leases;
   private final PopWork pop;
   private final Visibility visible;
   private List<Run> runs;
@@ -29,10 +30,11 @@ final class SpanOffer implements PopClaims.Offer {
   private long last;
   private int attempt = 1;
 
-  SpanOffer(SpanCursor cursor, PopClaims claims) {
+  SpanOffer(SpanCursor cursor, PopClaims claims, ColdReader reader, Leases leases) {
     this.cursor = cursor;
     this.claims = claims;
-    this.delivery = claims.delivery;
+    this.reader = reader;
+    this.leases = leases;
     this.pop = claims.pop;
     this.visible = claims.visibility(cursor);
   }
@@ -80,7 +82,7 @@ final class SpanOffer implements PopClaims.Offer {
       }
     }
     if (missing && (found.isEmpty() || claims.waitsForReads())) {
-      delivery.reader.fetch(pop, cursor, seen, offset, left, () -> delivery.fetched(cursor));
+      reader.fetch(pop::isOver, cursor, seen, offset, left);
       return;
     }
 
@@ -98,7 +100,7 @@ final class SpanOffer implements PopClaims.Offer {
 
   private boolean gathers(Segment head) {
     long gathering = visible.untilGatheredMicros(head);
-    if (gathering > 0 && cursor.pending() < Deliveries.WINDOW_MESSAGES) {
+    if (gathering > 0 && cursor.pending() < SpanCursor.WINDOW_MESSAGES) {
       suspend(Suspension.Why.WINDOW, gathering);
       return true;
     }
@@ -107,7 +109,7 @@ final class SpanOffer implements PopClaims.Offer {
 
   private void suspend(Suspension.Why why, long micros) {
     // One microsecond more, so that the alarm never rings before the message is due.
-    delivery.suspend(cursor, why, claims.nanoTime + (micros + 1) * 1_000);
+    leases.suspend(cursor, why, claims.nanoTime + (micros + 1) * 1_000);
   }
 
   /** Offers the newest due message; its acknowledgement completes all older ones. */
@@ -127,7 +129,7 @@ final class SpanOffer implements PopClaims.Offer {
       }
       if (segment == null || segment.base() >= end) {
         long notAfter = visible.nowMicros() - visible.delayMicros();
-        delivery.reader.newest(pop, cursor, end, notAfter, () -> delivery.fetched(cursor));
+        reader.newest(pop::isOver, cursor, end, notAfter);
         return;
       }
       long hidden = visible.untilVisibleMicros(segment);
@@ -139,7 +141,7 @@ final class SpanOffer implements PopClaims.Offer {
       }
       int at = hidden > 0 ? -1 : visible.lastDue(segment, from, to);
       if (at >= 0 && visible.isExpired(segment, at)) {
-        PopTtl.complete(delivery, cursor, segment.base() + at + 1);
+        cursor.completeBelow(segment.base() + at + 1);
         break;
       }
       if (at >= 0) {
@@ -150,7 +152,7 @@ final class SpanOffer implements PopClaims.Offer {
       soonest = Math.min(soonest, hidden > 0 ? hidden : visible.untilDueMicros(segment, from));
       end = read ? start : segment.base();
     }
-    delivery.reader.drop(cursor);
+    reader.drop(cursor);
     if (cursor.hasPending()) {
       suspend(Suspension.Why.DELAY, Math.min(soonest, NEWEST_SUSPENSION_MICROS_MAX));
     }
@@ -198,18 +200,15 @@ final class SpanOffer implements PopClaims.Offer {
       cursor.lease.popNumber = pop.number;
       cursor.lease.holder = pop.request.caller();
       cursor.lease.index(runs);
-      durable = !cursor.partition.queue.options.relaxesLeases();
+      durable = !cursor.options().relaxesLeases();
       cursor.lease.unwritten = !durable;
-      delivery.leases.watch(cursor);
-      if (attempt > 1) {
-        delivery.counters.redeliveries.add(count);
-      }
+      leases.watch(cursor);
     }
     if (durable) {
-      delivery.commit.dirty(cursor);
+      cursor.markDirty();
     }
     // After an auto-ack the partition may be ready again; a leased partition is not.
-    delivery.ready(cursor);
+    cursor.markReady();
     return attempt == 1 ? runs : runs.stream().map(run -> run.delivered(attempt, 0)).toList();
   }
 }

@@ -19,7 +19,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 
 /**
  * What the SQS front asks of the writer, beside pops. A method that returns a future does not
@@ -58,7 +57,7 @@ public record SqsCalls(WriterCalls calls) {
 
   /** The current time of the clock that stamps messages. */
   public long nowMicros() {
-    return calls.term().writer.entries.nowMicros();
+    return calls.term().nowMicros();
   }
 
   /**
@@ -68,37 +67,22 @@ public record SqsCalls(WriterCalls calls) {
    */
   public Creation create(UUID tenant, String name, Change change, int queuesMax) {
     var options = OptionsJson.ofNewSqsQueue(change.options(), change.sqs());
-    return await(tenant, () -> new SqsNameWork.Create(tenant, name, options, queuesMax));
+    return calls.inSteps(
+        tenant, (writer, work) -> writer.sqsQueues.create(name, options, queuesMax, work));
   }
 
   /** Compare-and-set of a queue's options; false when they have changed or the queue is gone. */
   public boolean change(SqsQueue seen, Change change) {
-    return calls.onWriter(
-        seen.tenant(),
-        writer -> {
-          var queue = find(writer, seen);
-          if (queue == null || !queue.options.sqs().equals(seen.sqs())) {
-            return false;
-          }
-          var withSqs = OptionsJson.withSqs(queue.options, change.sqs());
-          if (change.options().isEmpty()) {
-            queue.options = withSqs;
-            writer.directory.write(queue);
-          } else {
-            var options = OptionsJson.apply(withSqs, change.options(), false);
-            QueueTasks.change(writer, queue, queue.namespace, queue.task, options);
-          }
-          return true;
-        });
+    return calls.onWriter(seen.tenant(), writer -> writer.sqsQueues.change(seen, change));
   }
 
   /** Deletes a queue with its messages, and keeps its name taken for a while. */
   public void delete(SqsQueue queue) {
     var tenant = queue.tenant();
-    await(tenant, () -> new SqsNameWork.Reserve(tenant, queue.name()));
+    calls.<Void>inSteps(tenant, (writer, work) -> writer.sqsQueues.reserve(queue.name(), work));
     calls.onWriter(
         tenant,
-        writer -> find(writer, queue) != null && QueueTasks.delete(writer, tenant, queue.name()));
+        writer -> writer.directory.find(queue) != null && writer.deleteQueue(tenant, queue.name()));
   }
 
   /** Deletes all messages of a queue, those in flight and the delayed ones too. */
@@ -110,8 +94,8 @@ public record SqsCalls(WriterCalls calls) {
     return calls
         .onWriter(
             queue.tenant(),
-            writer -> new SqsCounts(find(writer, queue), writer.commit.createdAtMicros()))
-        .finish(calls);
+            writer -> new SqsCounts(writer.directory.find(queue), writer.commit.nowMicros()))
+        .finish(calls::readSegments);
   }
 
   /**
@@ -157,7 +141,8 @@ public record SqsCalls(WriterCalls calls) {
 
   /** Deletes received messages; one outcome for each, in order. */
   public CompletableFuture<List<HandleOutcome>> complete(SqsQueue queue, List<Handle> handles) {
-    return new MessageLeases(calls).complete(queue.tenant(), queue.name(), handles);
+    return calls.submit(
+        queue.tenant(), () -> new HandleWork.Completion(queue.tenant(), queue.name(), handles));
   }
 
   /**
@@ -167,28 +152,22 @@ public record SqsCalls(WriterCalls calls) {
    */
   public CompletableFuture<List<HandleOutcome>> hide(
       SqsQueue queue, List<VisibilityChange> changes, int secondsMax) {
-    return new MessageLeases(calls).hide(queue.tenant(), queue.name(), changes, secondsMax);
+    return calls.submit(
+        queue.tenant(),
+        () -> new HandleWork.DeadlineChange(queue.tenant(), queue.name(), changes, secondsMax));
   }
 
   /** Returns the messages of a recent lease again, unless one was deleted or changed. */
   public CompletableFuture<Repeated> repeat(
       SqsQueue queue, UUID leaseId, int leaseSeconds, int withinSeconds) {
-    return new MessageLeases(calls)
-        .repeat(queue.tenant(), queue.name(), leaseId, leaseSeconds, withinSeconds);
+    return calls.submit(
+        queue.tenant(),
+        () -> new PopRepeat(queue.tenant(), queue.name(), leaseId, leaseSeconds, withinSeconds));
   }
 
   /** Does a step of a move task; false when some of the messages are left in the source. */
   public boolean move(SqsQueue source, UUID taskId, List<Move> moves) {
-    return await(source.tenant(), () -> new SqsMoveWork(source, taskId, moves));
-  }
-
-  private <T> T await(UUID tenant, Supplier<WriterWork<T>> work) {
-    return Answers.await(calls.start(tenant, term -> term.start(work.get())));
-  }
-
-  /** The writer's queue for a snapshot; null when the queue is gone. For the writer's thread. */
-  static Queue find(Writer writer, SqsQueue seen) {
-    var queue = writer.directory.find(seen.tenant(), seen.name());
-    return queue != null && queue.id == seen.id() && queue.options.sqs() != null ? queue : null;
+    return Answers.await(
+        calls.submit(source.tenant(), () -> new SqsMoveWork(source, taskId, moves)));
   }
 }

@@ -5,8 +5,10 @@ import dev.queencell.broker.engine.SqsCommands;
 import dev.queencell.broker.engine.SqsCommands.Counts;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.store.SegmentReader;
+import dev.queencell.broker.store.SqlFunction;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /**
@@ -39,9 +41,9 @@ final class SqsCounts {
     if (queue == null) {
       return;
     }
-    var group = queue.groups.get(PopRequest.QUEUE_MODE);
+
     for (var partition : queue.partitions.values()) {
-      var cursor = group == null ? null : partition.cursor(group);
+      var cursor = partition.cursor(PopRequest.QUEUE_MODE);
       long from = partition.firstOffset;
       if (cursor != null) {
         from = Math.max(from, cursor.nextWanted());
@@ -80,12 +82,12 @@ final class SqsCounts {
   }
 
   /** Searches for the delayed messages on the caller's thread, and returns the counts. */
-  Counts finish(WriterCalls calls) {
+  Counts finish(Function<SqlFunction<SegmentReader, Long>, Long> read) {
     long allDelayed = delayed;
     for (var tail : tails) {
       allDelayed +=
           tail.to
-              - calls.readSegments(
+              - read.apply(
                   reader -> reader.firstSince(tail.source, tail.from, tail.to, tail.sinceMicros));
     }
     return new Counts(waiting - allDelayed, inFlight, allDelayed);

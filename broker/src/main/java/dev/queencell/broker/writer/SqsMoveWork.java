@@ -41,18 +41,17 @@ final class SqsMoveWork extends WriterWork<Boolean> {
         .sum();
   }
 
-  @Override
-  void process(Writer writer) {
-    var source = SqsCalls.find(writer, addressed);
+  void process(Appends appends, QueueDirectory directory) {
+    var source = directory.find(addressed);
     var before = source == null ? null : source.options.sqs().runningMove();
     if (before == null || !before.id().equals(taskId)) {
-      finish(writer, false);
+      finish(false);
       return;
     }
     var task = before;
     int passed = 0;
     while (passed < moves.size() && task.status() == MoveStatus.RUNNING) {
-      var next = move(writer, source, task, moves.get(passed));
+      var next = move(appends, directory, source, task, moves.get(passed));
       if (next == null) {
         break;
       }
@@ -62,14 +61,15 @@ final class SqsMoveWork extends WriterWork<Boolean> {
     if (!task.equals(before)) {
       source.options =
           OptionsJson.withSqs(source.options, source.options.sqs().withNewestMove(task));
-      writer.directory.write(source);
+      directory.write(source);
     }
-    finish(writer, passed == moves.size());
+    finish(passed == moves.size());
   }
 
   /** Moves a message and returns the updated task; null when the destination refuses it now. */
-  private MoveTask move(Writer writer, Queue source, MoveTask task, Move move) {
-    var partition = writer.directory.find(tenant, PartitionId.of(move.handle().partitionId()));
+  private MoveTask move(
+      Appends appends, QueueDirectory directory, Queue source, MoveTask task, Move move) {
+    var partition = directory.find(tenant, PartitionId.of(move.handle().partitionId()));
     var group = source.groups.get(PopRequest.QUEUE_MODE);
     if (partition == null
         || group == null
@@ -81,27 +81,22 @@ final class SqsMoveWork extends WriterWork<Boolean> {
     if (item == null) {
       return failed(task, "A message names no queue that it came from; set a DestinationArn.");
     }
-    var destination = writer.directory.find(tenant, item.queue());
+    var destination = directory.find(tenant, item.queue());
     if (destination == null
         || destination == source
         || destination.options.sqs() == null
         || item.queue().endsWith(SqsCommands.FIFO_SUFFIX) != addressed.isFifo()) {
       return failed(task, "The destination of a message does not exist.");
     }
-    if (SqsSendWork.obstacle(writer, destination) != null
-        || writer.term.disk.refuses(tenant)
-        || writer.commit.encryption.refusal(source.options) != null) {
+    if (SqsSendWork.obstacle(appends, destination) != null
+        || appends.isDiskFull(tenant)
+        || appends.refusal(source) != null) {
       return null;
     }
-    if (SqsSendWork.lacksRoomForGroup(writer, destination, item.partition(), task.groupsMax())) {
+    if (!directory.admitsMessageGroup(destination, item.partition(), task.groupsMax())) {
       return failed(task, "The plan allows no more message groups (max_message_groups).");
     }
-    // An encrypted message stays encrypted in any queue.
-    if (!destination.options.encryptionEnabled()) {
-      item = writer.commit.encryption.stored(item, source.options);
-    }
-    SqsSendWork.append(writer, destination, item, writer.commit.mint());
-    writer.history.pushed(destination, 1);
+    appends.move(source, destination, null, item);
     cursor.complete(move.handle().offset());
     long moved = task.moved() + 1;
     return task.with(

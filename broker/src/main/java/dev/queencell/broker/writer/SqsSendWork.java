@@ -1,6 +1,5 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.engine.SqsCommands;
 import dev.queencell.broker.engine.SqsCommands.Obstacle;
@@ -11,6 +10,7 @@ import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.writer.PushWork.Tries;
 import dev.queencell.platform.Json;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +33,7 @@ final class SqsSendWork extends WriterWork<List<Sent>> {
   private final SqsQueue addressed;
   private final List<Send> sends;
   private final int groupsMax;
-  private final RepeatedPushes repeats;
+  private final Tries repeats;
   private final Map<Long, UUID> stored;
   private final List<EntryKey> keys = new ArrayList<>(0);
   private long bytes;
@@ -61,11 +61,7 @@ final class SqsSendWork extends WriterWork<List<Sent>> {
    * @param stored the ids of the messages that an earlier try has stored, by their tags
    */
   SqsSendWork(
-      SqsQueue queue,
-      List<Send> sends,
-      int groupsMax,
-      RepeatedPushes repeats,
-      Map<Long, UUID> stored) {
+      SqsQueue queue, List<Send> sends, int groupsMax, Tries repeats, Map<Long, UUID> stored) {
     super(queue.tenant());
     this.addressed = queue;
     this.sends = sends;
@@ -112,86 +108,72 @@ final class SqsSendWork extends WriterWork<List<Sent>> {
     return disk.refuses(tenant);
   }
 
-  @Override
-  void process(Writer writer) {
-    if (!keys.isEmpty() && !knowsEntries(writer, this, keys)) {
+  void process(Appends appends, QueueDirectory directory, Entries entries, long now) {
+    if (!keys.isEmpty() && !entries.knowsSqs(tenant, keys, this::resume)) {
       return;
     }
     if (!sends.isEmpty() && repeats.isSuperseded(tenant, sends.getFirst().item())) {
-      refuse(RepeatedPushes.superseded());
+      refuse(Tries.superseded());
+      abandon();
       return;
     }
-    var queue = SqsCalls.find(writer, addressed);
+    var queue = directory.find(addressed);
     var outcomes = new ArrayList<Sent>(sends.size());
     for (var send : sends) {
-      outcomes.add(queue == null ? Sent.refused(Obstacle.NO_QUEUE) : send(writer, queue, send));
+      outcomes.add(
+          queue == null
+              ? Sent.refused(Obstacle.NO_QUEUE)
+              : send(appends, directory, entries, queue, send, now));
     }
     if (queue != null) {
-      writer.history.pushed(queue, sends.size());
+      appends.count(queue, sends.size());
     }
-    finish(writer, outcomes);
+    finish(outcomes);
   }
 
-  /** Whether the entries are cached; if not, starts their read, after which the work runs again. */
-  static boolean knowsEntries(Writer writer, WriterWork<?> work, List<EntryKey> keys) {
-    long stored = writer.entries.sums.of(work.tenant, EntryKey.Kind.SQS).entries();
-    writer.entries.cache.inferAbsent(work.tenant, keys, stored);
-    boolean known = writer.entries.cache.knows(keys, () -> writer.resume(work));
-    if (!known) {
-      writer.hold(work);
-    }
-    return known;
-  }
-
-  private Sent send(Writer writer, Queue queue, Send send) {
-    long now = writer.commit.createdAtMicros();
+  private Sent send(
+      Appends appends,
+      QueueDirectory directory,
+      Entries entries,
+      Queue queue,
+      Send send,
+      long now) {
     var tag = send.item().tag();
     if (!stored.isEmpty() && stored.containsKey(tag.value())) {
       return new Sent(stored.get(tag.value()), 0, 0, false, null);
     }
     var key = send.deduplicationId() == null ? null : keyOf(send.deduplicationId());
     var groupKey = send.deduplicationGroup() == null ? null : groupKeyOf(send);
-    var first = key == null ? null : writer.entries.get(key);
+    var first = key == null ? null : entries.get(key);
     if (groupKey != null
         && (first == null || !isInForce(first, queue, now) || Original.of(first).byGroup())) {
-      first = writer.entries.get(groupKey);
+      first = entries.get(groupKey);
     }
     if (first != null && isInForce(first, queue, now)) {
       var original = Original.of(first);
       boolean duplicate = !PushTag.isOwn(send.item(), original.id());
       return new Sent(original.id(), first.updatedAtMicros(), original.offset(), duplicate, null);
     }
-    var obstacle = obstacle(writer, queue);
-    if (obstacle == null && lacksRoomForGroup(writer, queue, send.item().partition(), groupsMax)) {
+    var obstacle = obstacle(appends, queue);
+    if (obstacle == null
+        && !directory.admitsMessageGroup(queue, send.item().partition(), groupsMax)) {
       obstacle = Obstacle.TOO_MANY_GROUPS;
     }
     if (obstacle != null) {
       return Sent.refused(obstacle);
     }
-    var id = writer.commit.mint(tag);
-    long offset = append(writer, queue, send.item(), id);
+    var partition = directory.partition(queue, send.item().partition());
+    long offset = partition.nextOffset;
+    var id = appends.append(partition, null, send.item(), null, null);
     if (key != null) {
       var attributes = new Original(id, offset, groupKey != null).attributes();
       long dueMicros = now + SqsCommands.DEDUPLICATION_MICROS;
-      writer.entries.put(key, dueMicros, attributes, NO_VALUE);
+      entries.put(key, dueMicros, attributes, NO_VALUE);
       if (groupKey != null) {
-        writer.entries.put(groupKey, dueMicros, attributes, NO_VALUE);
+        entries.put(groupKey, dueMicros, attributes, NO_VALUE);
       }
     }
     return new Sent(id, now, offset, false, null);
-  }
-
-  /** Appends a message to an SQS queue, and returns its offset. */
-  static long append(Writer writer, Queue queue, PushItem item, UUID id) {
-    if (item.delaySeconds() > 0) {
-      writer.directory.delaysMessages(queue);
-    }
-    var partition =
-        writer.directory.partition(queue.key.tenant(), queue.key.name(), item.partition(), null);
-    long offset = partition.nextOffset;
-    writer.append(partition, id, item, null, null);
-    writer.commit.messagesAppended++;
-    return offset;
   }
 
   /** A purge and a deletion end all deduplication ids at once, without touching their entries. */
@@ -202,27 +184,13 @@ final class SqsSendWork extends WriterWork<List<Sent>> {
   }
 
   /** Why a queue takes no message now; null when it does. */
-  static Obstacle obstacle(Writer writer, Queue queue) {
-    if (writer.commit.encryption.refusal(queue.options) != null) {
+  static Obstacle obstacle(Appends appends, Queue queue) {
+    if (appends.refusal(queue) != null) {
       return Obstacle.NO_ENCRYPTION_KEY;
     }
     if (queue.options.paused().pushes()) {
       return Obstacle.PAUSED;
     }
-    return queue.size.hasRoom(writer.clock) ? null : Obstacle.FULL;
-  }
-
-  /** Whether a message would give its tenant's FIFO queues more partitions than they may have. */
-  static boolean lacksRoomForGroup(Writer writer, Queue queue, String partition, int groupsMax) {
-    if (!queue.isFifo()
-        || writer.directory.partitionCount() < groupsMax
-        || queue.partitions.containsKey(partition)) {
-      return false;
-    }
-    long groups = 0;
-    for (var own : writer.directory.queuesOf(queue.key.tenant())) {
-      groups += own.isFifo() ? own.partitions.size() : 0;
-    }
-    return groups >= groupsMax;
+    return appends.isFull(queue) ? Obstacle.FULL : null;
   }
 }

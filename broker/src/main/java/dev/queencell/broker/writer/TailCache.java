@@ -80,11 +80,6 @@ final class TailCache {
     this.partitions = partitions;
   }
 
-  static TailCache of(EngineConfig config, LongSupplier partitions) {
-    var unread = config.shares().pushHolds.unread;
-    return new TailCache(config.tailCacheBytes(), partitions, unread::waiting);
-  }
-
   void add(Partition partition, Segment segment) {
     if (!partition.cache(segment)) {
       return;

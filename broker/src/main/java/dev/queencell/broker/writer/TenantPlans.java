@@ -1,10 +1,8 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.PlanTerms;
-import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.journal.Snapshot;
 import dev.queencell.platform.sql.Statements;
-import dev.queencell.platform.sql.Tx;
 import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.Map;
@@ -37,7 +35,7 @@ final class TenantPlans {
   }
 
   /** The default retention of a tenant's new queues; 0 for none. A commit stores a changed one. */
-  int retentionSeconds(UUID tenant, Commit commit) {
+  int retentionSeconds(UUID tenant, OpenCommit commit) {
     int stored = storedSeconds.getOrDefault(tenant, 0);
     var plan = named.get(tenant);
     if (plan == null || plan.retentionSeconds() == stored) {
@@ -45,7 +43,7 @@ final class TenantPlans {
     }
     int seconds = plan.retentionSeconds();
     storedSeconds.put(tenant, seconds);
-    commit.changes.add(session -> new Tx(session, SQL).change("plans/put", tenant, seconds));
+    commit.change(SQL, "plans/put", tenant, seconds);
     return seconds;
   }
 
@@ -67,11 +65,11 @@ final class TenantPlans {
   }
 
   /** Removes the terms of a tenant that is deleted. */
-  void forget(UUID tenant, Commit commit) {
+  void forget(UUID tenant, OpenCommit commit) {
     named.remove(tenant);
     codes.remove(tenant);
     if (storedSeconds.remove(tenant) != null) {
-      commit.changes.add(session -> new Tx(session, SQL).change("plans/forget", tenant));
+      commit.change(SQL, "plans/forget", tenant);
     }
   }
 }

@@ -38,7 +38,7 @@ public final class Term {
   public final Clock clock;
   final Disk disk;
   final EngineCounters counters;
-  final QueueIndex queues;
+  final QueueIndex queues = new QueueIndex();
   final Writer writer;
   final MovingTenants moving = new MovingTenants();
 
@@ -52,40 +52,22 @@ public final class Term {
   private final Host host;
   private final CountDownLatch ended = new CountDownLatch(1);
 
-  /** Opens the writer's session; its memory is empty and its thread is not started. */
-  Term(
-      long epoch,
-      EngineCounters counters,
-      TenantPlans plans,
-      HighestIds ids,
-      EngineConfig config,
-      Storage storage)
-      throws SQLException {
-    this(epoch, counters, plans, ids, config, storage, storage.journal(epoch));
-  }
-
   /**
    * An empty term on temporary tables. No owner has its epoch, so the fence keeps its reads out.
    */
   static Term scratch(EngineCounters counters, EngineConfig config) throws SQLException {
     var storage = new PostgresStorage(config.database(), CommitWatch.NONE);
     var journal = storage.scratchJournal();
-    var term =
-        new Term(
-            -1,
-            counters,
-            new TenantPlans(new HashMap<>()),
-            new HighestIds(0, 0, 0, 0),
-            config,
-            storage,
-            journal);
+    var plans = new TenantPlans(new HashMap<>());
+    var term = new Term(-1, counters, plans, new HighestIds(0, 0, 0, 0), config, storage, journal);
     for (var ring : Ring.values()) {
       term.writer.slots.moveOn(ring, Ring.KEPT);
     }
     return term;
   }
 
-  private Term(
+  /** A term whose memory is empty, and whose writer has not started. */
+  Term(
       long epoch,
       EngineCounters counters,
       TenantPlans plans,
@@ -100,11 +82,8 @@ public final class Term {
     this.disk = database.disk();
     this.host = config.host();
     this.counters = counters;
-    this.queues = new QueueIndex(ids, plans);
 
-    this.writer =
-        new Writer(this, storage, journal, new MessageClock(clock, ids.createdAtMicros()), config);
-    writer.delivery.budget.lacksDisk = disk::refuses;
+    this.writer = new Writer(this, storage, journal, ids, plans, config);
   }
 
   /** Gives the writer work; refused at once when the term is over. */
@@ -114,12 +93,6 @@ public final class Term {
     } else {
       work.refuse(EngineUnavailableException.termOver());
     }
-  }
-
-  /** Why the writer does not take a work now; null when it does. */
-  EngineUnavailableException refusal(Work work) {
-    var moves = moving.refusal(work.tenant);
-    return moves == null && work.lacksRoom(disk) ? EngineUnavailableException.diskFull() : moves;
   }
 
   <T> CompletableFuture<T> start(WriterWork<T> work) {
@@ -133,7 +106,7 @@ public final class Term {
    * @param tenant whose turn it takes; null: the broker's own
    */
   <T> CompletableFuture<T> ask(UUID tenant, WriterTask.Body<T> body) {
-    return start(new WriterTask<>(tenant, body));
+    return start(new WriterTask<T>(tenant, (self, work) -> work.finish(body.run(self))));
   }
 
   /** The same without a value. */
@@ -188,7 +161,7 @@ public final class Term {
 
   /** The time by which messages and entries are due; no later message is older. */
   public long nowMicros() {
-    return writer.entries.nowMicros();
+    return writer.clock.now();
   }
 
   /** The groups, dead letters and traces of a tenant; of all tenants for null. */
@@ -203,17 +176,17 @@ public final class Term {
 
   /** Pops that wait for room for their answer. */
   public int popsWithoutRoom() {
-    return writer.consumers.rooms.count;
+    return writer.parked.countWithoutRoom;
   }
 
   /** The open messages of all tenants. */
   public BudgetUse openMessages() {
-    return writer.delivery.budget.use();
+    return writer.budget.use();
   }
 
   /** The heap of the leases that are kept after their end. */
   public BudgetUse endedLeases() {
-    return writer.delivery.leases.ended.use();
+    return writer.ended.use();
   }
 
   /** Reads of the writer that wait for their turn. */

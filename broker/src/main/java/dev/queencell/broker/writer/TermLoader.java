@@ -7,6 +7,7 @@ import dev.queencell.broker.store.Rows.GroupRow;
 import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /**
  * Builds a term's memory from one snapshot of the storage, after the fence has been cleared and
@@ -14,36 +15,42 @@ import java.util.Map;
  * of them.
  */
 final class TermLoader {
-  private final Term term;
+  private final QueueDirectory directory;
+  private final Cursors cursors;
+  private final RetentionSchedule retention;
+  private final WriterClock clock;
+  private final OpenCommit commit;
 
-  /** With the awaited queues, which the term does not find by id. */
   private final Map<Long, Queue> queues = new HashMap<>();
 
   private final Map<Long, Group> groups = new HashMap<>();
   private final Map<Long, Partition> partitions = new HashMap<>();
 
-  private TermLoader(Term term) {
-    this.term = term;
+  TermLoader(
+      QueueDirectory directory,
+      Cursors cursors,
+      RetentionSchedule retention,
+      WriterClock clock,
+      OpenCommit commit) {
+    this.directory = directory;
+    this.cursors = cursors;
+    this.retention = retention;
+    this.clock = clock;
+    this.commit = commit;
   }
 
-  /** Fills the empty memory of a term whose writer has not started. */
-  static void load(Term term, Snapshot snapshot) throws SQLException {
-    new TermLoader(term).load(snapshot);
-  }
-
-  private void load(Snapshot snapshot) throws SQLException {
-    snapshot.queues().forEach(row -> queues.put(row.id(), term.writer.directory.load(row)));
+  void load(Snapshot snapshot) throws SQLException {
+    snapshot.queues().forEach(row -> queues.put(row.id(), directory.load(row)));
     snapshot.groups().forEach(this::addGroup);
     snapshot.partitions(this::addPartition);
     snapshot.cursors(Limits.LEASE_SECONDS_MAX * 1_000L, this::addCursor);
-    var delivery = term.writer.delivery;
-    snapshot.openMessages(row -> delivery.load(cursor(row.partitionId(), row.groupId()), row));
-    snapshot.rates(row -> delivery.load(cursor(row.partitionId(), row.groupId()), row));
+    snapshot.openMessages(
+        row ->
+            withCursor(row.partitionId(), row.groupId(), cursor -> cursor.load(row, clock.now())));
+    snapshot.rates(
+        row ->
+            withCursor(row.partitionId(), row.groupId(), cursor -> cursor.load(row, clock.now())));
     snapshot.deadLetterSums().forEach(this::addDeadLetters);
-    snapshot.traceSums().forEach(sum -> term.queues.sums.addTraceBytes(sum.tenant(), sum.bytes()));
-    term.writer.entries.load(snapshot);
-    term.moving.load(snapshot);
-    term.queues.plans.load(snapshot);
     placeMissingCursors();
     sortFifoGroups(snapshot);
   }
@@ -51,31 +58,31 @@ final class TermLoader {
   private void addGroup(GroupRow row) {
     var queue = queues.get(row.queueId());
     if (queue != null) {
-      groups.put(row.id(), term.writer.directory.add(queue, row));
+      groups.put(row.id(), directory.add(queue, row));
     }
   }
 
   private void addPartition(Snapshot.StoredPartition stored) {
     var row = stored.row();
-    var queue = term.queues.find(row.queueId());
-    if (queue == null) {
+    var queue = queues.get(row.queueId());
+    if (queue == null || queue.awaited) {
       return;
     }
     var partition =
         new Partition(queue, row.id(), row.name(), row.createdAtMicros(), stored.contents());
-    term.writer.directory.add(partition);
-    term.writer.retention.watch(partition);
+    directory.add(partition);
+    retention.watch(partition);
     partitions.put(partition.id, partition);
     if (stored.rolledForward()) {
       // Its next offset came from segments that the next checkpoint's mark will cover.
-      term.writer.commit.checkpointDue(partition);
+      commit.checkpointDue(partition);
     }
   }
 
   private void addDeadLetters(Snapshot.DeadLetterSum sum) {
-    var queue = term.queues.find(sum.queueId());
-    if (queue != null) {
-      term.writer.directory.addDeadLetterBytes(queue, sum.bytes());
+    var queue = queues.get(sum.queueId());
+    if (queue != null && !queue.awaited) {
+      directory.addDeadLetterBytes(queue, sum.bytes());
     }
     var partition = partitions.get(sum.partitionId());
     if (partition != null) {
@@ -89,16 +96,20 @@ final class TermLoader {
     if (group == null || partition == null) {
       return;
     }
-    var cursor = term.writer.delivery.addCursor(group, partition, row.committed());
+    var cursor = cursors.add(group, partition, row.committed());
     cursor.revision = row.revision();
     cursor.load(row);
   }
 
-  /** Null for a cursor whose group or partition is deleted. */
-  private GroupCursor cursor(long partitionId, long groupId) {
+  /** Does nothing for a cursor whose group or partition is deleted. */
+  private void withCursor(long partitionId, long groupId, Consumer<MessageCursor> action) {
     var group = groups.get(groupId);
     var partition = partitions.get(partitionId);
-    return group == null || partition == null ? null : partition.cursor(group);
+    if (group != null
+        && partition != null
+        && partition.cursor(group) instanceof MessageCursor cursor) {
+      action.accept(cursor);
+    }
   }
 
   /** A registered group without a row on a partition is at its beginning there. */
@@ -106,8 +117,8 @@ final class TermLoader {
     for (var group : groups.values()) {
       for (var partition : group.queue.partitions.values()) {
         var cursor = partition.cursor(group);
-        if (cursor == null && group.registered && group.seeded) {
-          cursor = term.writer.delivery.addCursor(group, partition, partition.firstOffset - 1);
+        if (cursor == null && group.subscribes()) {
+          cursor = cursors.add(group, partition, partition.firstOffset - 1);
         }
         if (cursor != null) {
           cursor.reconsider();

@@ -1,8 +1,14 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.Engine.Role;
+import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.journal.CommitProbe;
+import dev.queencell.broker.journal.Snapshot;
 import dev.queencell.broker.journal.Storage;
+import dev.queencell.broker.writer.Ownership.Doubt;
 import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.FutureTask;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,9 +21,12 @@ import org.slf4j.LoggerFactory;
 public final class TermRunner {
   private static final Logger LOG = LoggerFactory.getLogger(TermRunner.class);
 
+  /** Who waits for a commit in doubt is told so after this: before their clients give up. */
+  private static final long DOUBT_MAX_NANOS = 26_000_000_000L;
+
   private final Terms terms;
   private final EngineConfig config;
-  private final Doubts doubts;
+  private final List<Doubt> doubts = new ArrayList<>();
   private final RepeatedWorks repeated = new RepeatedWorks();
 
   /** Null between terms, so that a term's memory is free before the next one is loaded. */
@@ -26,7 +35,6 @@ public final class TermRunner {
   public TermRunner(Terms terms, EngineConfig config) {
     this.terms = terms;
     this.config = config;
-    this.doubts = new Doubts(config.clock());
   }
 
   /**
@@ -35,8 +43,39 @@ public final class TermRunner {
    */
   public Term load(long epoch, Storage storage) throws SQLException {
     var plans = new TenantPlans(terms.plans);
-    current = Ownership.load(epoch, terms.counters, plans, config, storage, doubts, repeated);
-    return current.term;
+    try (var snapshot = storage.snapshot()) {
+      var ids = snapshot.ids();
+      var term =
+          new Term(epoch, terms.counters, plans, ids, config, storage, storage.journal(epoch));
+      try {
+        term.writer.load(snapshot);
+        settleDoubts(snapshot);
+      } catch (SQLException | RuntimeException e) {
+        term.writer.journal().close();
+        throw e;
+      }
+      current = new Ownership(term, repeated);
+      return term;
+    }
+  }
+
+  /** Answers those whose commit was in doubt, by a snapshot from behind the fence. */
+  private void settleDoubts(Snapshot snapshot) throws SQLException {
+    for (var doubt : List.copyOf(doubts)) {
+      boolean happened = CommitProbe.happened(snapshot, doubt.commit());
+      LOG.info(
+          "a commit in doubt {} ({} requests)",
+          happened ? "had happened" : "had not happened",
+          doubt.answers().size());
+      doubts.remove(doubt);
+      for (var work : doubt.answers()) {
+        if (happened) {
+          work.answer();
+        } else {
+          work.refuse(EngineUnavailableException.termOver());
+        }
+      }
+    }
   }
 
   /** Gives up a loaded term that has not served. */
@@ -77,18 +116,27 @@ public final class TermRunner {
 
   /** No term can begin now: refuses the undone works, and those that were in doubt for too long. */
   public void refuseOverdue() {
-    doubts.refuseOld();
+    // The doubts stay: what turns out to be leased to a client that has gone is given back.
+    for (var doubt : doubts) {
+      if (config.clock().nanoTime() - doubt.sinceNanos() >= DOUBT_MAX_NANOS) {
+        doubt.refuse(Work.class);
+      }
+    }
     repeated.refuse();
   }
 
-  /** Answers pushes in doubt at once, so that the spool takes those with transaction ids. */
+  /**
+   * Answers pushes in doubt at once: a standby may stay away for long, and the spool takes those
+   * with transaction ids.
+   */
   public void refusePushesInDoubt() {
-    doubts.refusePushes();
+    doubts.forEach(doubt -> doubt.refuse(PushWork.class));
   }
 
   /** This broker will not learn what became of earlier terms' works: refuses them all. */
   public void refuseAll() {
-    doubts.forget();
+    doubts.forEach(doubt -> doubt.refuse(Work.class));
+    doubts.clear();
     repeated.refuse();
   }
 

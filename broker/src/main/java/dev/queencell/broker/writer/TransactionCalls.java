@@ -116,9 +116,9 @@ public record TransactionCalls(WriterCalls calls) {
         return TransactionWork.rejected(
             indices.getFirst(), id == null ? AckOutcome.noUuid(text) : AckOutcome.NOT_OWNED);
       }
-      var group = new AckBatch(work.tenant, id, entry.getKey().group(), unnamed, items, failed);
-      group.inTransaction = true;
-      work.acks.put(group, indices);
+      var batch = new AckBatch(id, entry.getKey().group(), unnamed, items, failed);
+      batch.inTransaction = true;
+      work.batches.put(batch, indices);
     }
     return null;
   }

@@ -16,10 +16,13 @@ import dev.queencell.broker.engine.Transactions.Request;
 import dev.queencell.broker.engine.Transactions.Result;
 import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.rule.AckRules.Verdict;
+import dev.queencell.broker.share.TenantShares;
+import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.writer.AckBatch.Step;
+import dev.queencell.broker.writer.PushWork.Tries;
 import dev.queencell.platform.HttpProblem;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -34,15 +37,18 @@ import java.util.stream.Stream;
 
 /**
  * A transaction on the writer. Its preparation decides everything and changes nothing; it runs
- * again after each read that it asks for. {@link #apply} then does all of it, riders first, then
- * pushes, so that one commit carries the whole.
+ * again after each read that it asks for. It then does all of it, riders first, then pushes, so
+ * that one commit carries the whole.
  */
 final class TransactionWork extends WriterWork<Outcome> {
   /** Of an id in a refusal's text; the index of the operation says the rest. */
   private static final int ID_CHARS_MAX = 100;
 
-  /** The acknowledgements of each partition and group, with the indices of their operations. */
-  final Map<AckBatch, List<Integer>> acks = new LinkedHashMap<>();
+  /** Dead letters that are allowed also while the tenant's answers take all its room. */
+  private static final long LETTER_BYTES_MIN = 1024 * 1024;
+
+  /** The acknowledgements of each partition and batch, with the indices of their operations. */
+  final Map<AckBatch, List<Integer>> batches = new LinkedHashMap<>();
 
   /** Null for the broker's own transactions, which have no tags. */
   private final RepeatedPushes repeats;
@@ -63,8 +69,14 @@ final class TransactionWork extends WriterWork<Outcome> {
 
   private Outcome refusal;
 
-  /** Null until an acknowledgement makes a dead letter. */
-  private DeadLetterShare deadLetters;
+  /**
+   * Counts the dead letters, which are held until the commit, among the tenant's answers; null
+   * without any.
+   */
+  private Share letters;
+
+  /** The dead letters may be as large together as the answer to one pop. */
+  private long letterBytesMax;
 
   /** A key in a partition, by names: the partition may not exist yet. */
   private record OwnKey(String queue, String partition, TransactionKey key) {}
@@ -81,7 +93,7 @@ final class TransactionWork extends WriterWork<Outcome> {
     for (int i = 0; i < items.length; i++) {
       if (operations.get(i) instanceof Push(var item, _, _)) {
         items[i] = item;
-        var key = RiderContext.key(item);
+        var key = Appends.key(item);
         var leader =
             key == null
                 ? null
@@ -117,28 +129,41 @@ final class TransactionWork extends WriterWork<Outcome> {
             || riders.stream().anyMatch(Rider::grows));
   }
 
-  @Override
-  void process(Writer writer) {
+  void process(
+      RiderContext context,
+      Appends appends,
+      QueueDirectory directory,
+      Acknowledgements acks,
+      QueueMinutes history,
+      TenantShares answers) {
     if (repeats != null && pushes().anyMatch(item -> repeats.isSuperseded(tenant, item))) {
-      writer.dedup.release(this);
-      refuse(RepeatedPushes.superseded());
+      refuse(Tries.superseded());
+      abandon();
       return;
     }
-    var step = prepareRiders(writer);
+    var step = prepareRiders(context);
     if (step == Step.READY) {
-      step = preparePushes(writer);
+      step = preparePushes(context, appends);
     }
     long letterBytes = 0;
-    for (var each = acks.keySet().iterator(); step == Step.READY && each.hasNext(); ) {
-      var group = each.next();
-      step = prepareAcks(writer, group);
-      if (step == Step.READY && group.acks.deadLetterBytes() > 0) {
-        step = holdDeadLetter(writer, group, letterBytes);
-        letterBytes += group.acks.deadLetterBytes();
+    for (var each = batches.keySet().iterator(); step == Step.READY && each.hasNext(); ) {
+      var batch = each.next();
+      step = prepareAcks(acks, batch);
+      if (step == Step.READY && batch.acks.deadLetterBytes() > 0) {
+        step = holdDeadLetter(answers, batch, letterBytes);
+        letterBytes += batch.acks.deadLetterBytes();
       }
     }
-    if (step != Step.READING) {
-      finish(writer, step == Step.READY ? Outcome.done(apply(writer)) : refusal);
+    if (step == Step.REFUSED) {
+      finish(refusal);
+    } else if (step == Step.READY) {
+      riders.forEach(rider -> rider.apply(context));
+      var results = new Result[items.length];
+      Set<Queue> touched = new HashSet<>();
+      applyPushes(appends, directory, results, touched);
+      applyAcks(acks, results, touched);
+      touched.forEach(queue -> history.add(queue, QueueCount.TRANSACTIONS, 1));
+      finish(Outcome.done(List.of(results)));
     }
   }
 
@@ -174,12 +199,10 @@ final class TransactionWork extends WriterWork<Outcome> {
     return Outcome.done(List.of(results));
   }
 
-  private Step prepareRiders(Writer writer) {
-    if (!writer.entries.cache.knows(entryKeys, () -> writer.resume(this))) {
-      writer.hold(this);
+  private Step prepareRiders(RiderContext context) {
+    if (!context.knows(entryKeys)) {
       return Step.READING;
     }
-    var context = new RiderContext(writer, this);
     for (var rider : riders) {
       if (!rider.isReady(context)) {
         return Step.READING;
@@ -192,10 +215,10 @@ final class TransactionWork extends WriterWork<Outcome> {
     return Step.READY;
   }
 
-  private Step preparePushes(Writer writer) {
+  private Step preparePushes(RiderContext context, Appends appends) {
     for (var item : items) {
-      var queue = item == null ? null : writer.directory.find(tenant, item.queue());
-      var problem = queue == null ? null : writer.commit.encryption.refusal(queue.options);
+      var queue = item == null ? null : context.queue(item.queue());
+      var problem = queue == null ? null : appends.refusal(queue);
       problem =
           problem == null && queue != null
               ? queue.retention.delayRefusal(item.delaySeconds())
@@ -209,7 +232,7 @@ final class TransactionWork extends WriterWork<Outcome> {
         return Step.REFUSED;
       }
     }
-    var originals = writer.originals(this, Arrays.asList(items), keys);
+    var originals = appends.originals(this, Arrays.asList(items), keys);
     if (originals == null) {
       return Step.READING;
     }
@@ -226,51 +249,53 @@ final class TransactionWork extends WriterWork<Outcome> {
     return Step.READY;
   }
 
-  private Step prepareAcks(Writer writer, AckBatch group) {
-    var step = group.prepare(writer, this);
+  private Step prepareAcks(Acknowledgements acks, AckBatch batch) {
+    var step = acks.prepare(batch, this);
     if (step == Step.REFUSED) {
-      var code = group.refusal.equals(AckOutcome.LEASE_INVALID) ? code(Verdict.NOT_HELD) : null;
-      refusal = rejected(acks.get(group).getFirst(), group.refusal, code);
+      var code = batch.refusal.equals(AckOutcome.LEASE_INVALID) ? code(Verdict.NOT_HELD) : null;
+      refusal = rejected(batches.get(batch).getFirst(), batch.refusal, code);
     }
-    for (int i = 0; i < group.items.size() && step == Step.READY; i++) {
-      var verdict = group.acks.verdict(i);
+    for (int i = 0; i < batch.items.size() && step == Step.READY; i++) {
+      var verdict = batch.acks.verdict(i);
       if (verdict != Verdict.DONE) {
-        return refuse(writer, acks.get(group).get(i), why(verdict, group.items.get(i)), verdict);
+        return refuse(acks, batches.get(batch).get(i), why(verdict, batch.items.get(i)), verdict);
       }
     }
     return step;
   }
 
-  private Step holdDeadLetter(Writer writer, AckBatch group, long bytesBefore) {
-    if (deadLetters == null) {
-      var share = new DeadLetterShare(writer.delivery.answers, tenant);
+  private Step holdDeadLetter(TenantShares answers, AckBatch batch, long bytesBefore) {
+    if (letters == null) {
+      letters = answers.open(tenant);
+      letterBytesMax = Math.max(LETTER_BYTES_MIN, answers.allowance(tenant));
+      var share = letters;
       var _ = future.whenComplete((outcome, failure) -> share.close());
-      deadLetters = share;
     }
-    if (deadLetters.admits(bytesBefore, group.acks.deadLetterBytes())) {
+    letters.resize(Math.max(letters.bytes(), bytesBefore + batch.acks.deadLetterBytes()));
+    if (bytesBefore < letterBytesMax) {
       return Step.READY;
     }
     var error =
         "the dead letters of this transaction exceed %d bytes; send them in several transactions"
-            .formatted(deadLetters.bytesMax);
-    refusal = rejected(acks.get(group).getFirst(), error);
+            .formatted(letterBytesMax);
+    refusal = rejected(batches.get(batch).getFirst(), error);
     return Step.REFUSED;
   }
 
   /** Refuses the transaction. One with a new acknowledgement in any partition is no repetition. */
-  private Step refuse(Writer writer, int index, String error, Verdict verdict) {
+  private Step refuse(Acknowledgements acks, int index, String error, Verdict verdict) {
     boolean mayRepeat = verdict == Verdict.REPEATED || verdict == Verdict.DONE_BEFORE;
     boolean hasNew = false;
-    for (var each = acks.keySet().iterator(); mayRepeat && !hasNew && each.hasNext(); ) {
-      var group = each.next();
-      var step = group.prepare(writer, this);
+    for (var each = batches.keySet().iterator(); mayRepeat && !hasNew && each.hasNext(); ) {
+      var batch = each.next();
+      var step = acks.prepare(batch, this);
       if (step == Step.READING) {
         return step;
       }
       hasNew =
           step == Step.READY
-              && IntStream.range(0, group.items.size())
-                  .anyMatch(i -> group.acks.verdict(i) == Verdict.DONE);
+              && IntStream.range(0, batch.items.size())
+                  .anyMatch(i -> batch.acks.verdict(i) == Verdict.DONE);
     }
     refusal = rejected(index, error, hasNew ? null : code(verdict));
     return Step.REFUSED;
@@ -320,42 +345,35 @@ final class TransactionWork extends WriterWork<Outcome> {
         Reason.ACK_REJECTED, "QTXN " + error + "; transaction rolled back", index, List.of(), code);
   }
 
-  /** Does what was decided, with nothing between. */
-  private List<Result> apply(Writer writer) {
-    var context = new RiderContext(writer, this);
-    riders.forEach(rider -> rider.apply(context));
-    var results = new Result[items.length];
-    Set<Queue> touched = new HashSet<>();
+  private void applyPushes(
+      Appends appends, QueueDirectory directory, Result[] results, Set<Queue> touched) {
     for (int i = 0; i < results.length; i++) {
       if (leaders.containsKey(i)) {
         var first = results[leaders.get(i)];
         results[i] = new Result(true, first.messageId(), true, null, false, first.offset());
       } else if (operations.get(i) instanceof Push(var sent, var traceId, var wasEncrypted)) {
-        var item = wasEncrypted ? context.keptEncrypted(sent) : sent;
-        var partition = writer.directory.partition(tenant, item.queue(), item.partition(), null);
-        var id = writer.commit.mint(sent.tag());
-        results[i] = new Result(true, id, false, null, false, partition.nextOffset);
-        if (item.delaySeconds() > 0) {
-          writer.directory.delaysMessages(partition.queue);
-        }
-        writer.append(partition, id, item, traceId, keys[i]);
+        var item = wasEncrypted ? appends.keptEncrypted(tenant, sent) : sent;
+        var partition = directory.partition(tenant, item, null);
+        long offset = partition.nextOffset;
+        var id = appends.append(partition, null, item, traceId, keys[i]);
+        results[i] = new Result(true, id, false, null, false, offset);
         touched.add(partition.queue);
-        writer.history.pushed(partition.queue, 1);
+        appends.count(partition.queue, 1);
       }
-      writer.commit.messagesAppended += items[i] == null ? 0 : 1;
     }
-    for (var group : acks.keySet()) {
-      var outcomes = group.acks.apply(writer);
-      touched.add(group.queue(writer));
-      writer.history.acked(group.queue(writer), outcomes.length, 0);
+  }
+
+  private void applyAcks(Acknowledgements acks, Result[] results, Set<Queue> touched) {
+    for (var batch : batches.keySet()) {
+      var outcomes = batch.acks.apply();
+      touched.add(batch.cursor.partition.queue);
+      acks.count(tenant, batch, outcomes);
       for (int i = 0; i < outcomes.length; i++) {
         var acked = outcomes[i];
-        results[acks.get(group).get(i)] =
+        results[batches.get(batch).get(i)] =
             new Result(acked.success(), null, false, acked.error(), acked.deadLettered(), -1);
       }
     }
-    touched.forEach(queue -> writer.history.add(queue, QueueCount.TRANSACTIONS, 1));
-    return List.of(results);
   }
 
   @Override

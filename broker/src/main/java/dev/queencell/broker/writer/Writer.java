@@ -1,14 +1,16 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.IdMint;
-import dev.queencell.broker.engine.PushItem;
-import dev.queencell.broker.engine.TransactionKey;
-import dev.queencell.broker.host.Clock;
+import dev.queencell.broker.engine.OptionRefusedException;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.journal.Journal;
+import dev.queencell.broker.journal.Snapshot;
 import dev.queencell.broker.journal.Storage;
-import dev.queencell.broker.rule.DedupWindow;
+import dev.queencell.broker.share.TenantShares;
+import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.Rows.HashRow;
+import dev.queencell.broker.store.Rows.HighestIds;
 import dev.queencell.broker.store.Rows.SegmentRow;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentCodec;
@@ -16,15 +18,15 @@ import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
 
 /**
  * The thread that owns all queues, decides everything about them in memory, and makes its decisions
@@ -36,35 +38,55 @@ import java.util.function.Consumer;
  * CommitPace} asks for a pause, and a push whose consumer is parked is appended and leased by the
  * same commit. Memory runs ahead of the commit; when a commit fails, the whole term's memory is
  * dropped and loaded anew, so that it never holds what PostgreSQL does not.
+ *
+ * <p>The writer also wires the rooms together. Each part gets the parts that it uses, and no room
+ * knows the writer.
  */
-final class Writer {
+final class Writer implements WriterWork.Processor {
   private static final int COMMIT_WORKS_MAX = 4_096;
   private static final long COMMIT_BYTES_MAX = 8L * 1024 * 1024;
   private static final long CHECKPOINT_INTERVAL_NANOS = 5_000_000_000L;
   private static final long WAIT_NANOS_MAX = 3_600_000_000_000L;
 
-  final Term term;
-  final Clock clock;
+  // The parts at which the commands of the *Calls classes enter.
   final Inbox inbox;
-  final AppendWatch appends = new AppendWatch();
-  final QueueIndex queues;
+  final WriterClock clock;
   final OpenCommit commit;
+  final Encryption encryption;
+  final QueueIndex queues;
+  final TenantPlans plans;
+  final MovingTenants moving;
   final QueueMinutes history;
   final QueueDirectory directory;
   final ColdReader reader;
-  final Deliveries delivery;
-  final Consumers consumers;
-  final RetentionSchedule retention;
-  final TableSlots slots = new TableSlots();
   final Entries entries;
-  final DedupWindows dedup;
-  final MovingTenants moving;
+  final AppendWatch appendWatch = new AppendWatch();
+  final TableSlots slots = new TableSlots();
+  final Overload overload;
+  final EndedLeases ended;
+  final Leases leases;
+  final OpenBudget budget;
+  final Cursors cursors;
+  final ParkedPops parked;
+  final RetentionSchedule retention;
+  final QueueAdmin queueAdmin;
+  final GroupAdmin groupAdmin;
+  final SqsQueues sqsQueues;
+  final GroupStates groupStates;
+  final BacklogRanking backlogs;
+  final Inventories inventories;
 
   private final Journal journal;
+  private final Disk disk;
   private final CommitPace pace;
-  private final MessageClock messageClock;
   private final TailCache cache;
-  private final Alarms<Runnable> alarms = new Alarms<>();
+  private final DedupWindows dedup;
+  private final Appends appends;
+  private final PopDiscovery discovery = new PopDiscovery();
+  private final PopMatch match;
+  private final Acknowledgements acks;
+  private final AckByCount streamAcks;
+  private final TenantShares answers;
   private final SegmentPacker packer =
       new SegmentPacker(Runtime.getRuntime().availableProcessors());
   private final EngineCounters counters;
@@ -75,60 +97,107 @@ final class Writer {
   /** Index of the gathered work that is being processed; the list's size once all are done. */
   private int turn;
 
+  /** The works that wait for a read, so that they can be refused if the term ends before. */
   private final Set<Work> held = new LinkedHashSet<>();
-  private final List<Partition> opened = new ArrayList<>();
+
   private long nextCheckpointNanos;
   private volatile boolean stopping;
   volatile long cacheBytes;
   volatile long partitionCount;
 
   Writer(
-      Term term, Storage storage, Journal journal, MessageClock messageClock, EngineConfig config) {
-    this.term = term;
-    this.clock = config.clock();
+      Term term,
+      Storage storage,
+      Journal journal,
+      HighestIds ids,
+      TenantPlans plans,
+      EngineConfig config) {
     this.journal = journal;
-    this.pace = new CommitPace(config.pace(), clock.nanoTime());
-    this.messageClock = messageClock;
-    this.counters = term.counters;
-    this.queues = term.queues;
-    this.moving = term.moving;
-    this.answering = config.answering();
-    this.inbox = new Inbox(clock, counters.works, config.shares().pace::active);
+    this.plans = plans;
+    var shares = config.shares();
+    var host = config.host();
+    long heapBytes = Runtime.getRuntime().maxMemory();
     Executor later =
         task -> {
-          var _ = term.tell(null, writer -> task.run());
+          var _ = term.tell(null, _ -> task.run());
         };
-    this.commit =
-        new OpenCommit(
-            new Encryption(config.cipher()), later, new IdMint(config.host().randomSeed()));
-    this.history = new QueueMinutes(clock, commit, alarms, term.sampler);
-    this.directory = new QueueDirectory(queues, commit, history, counters.tenants);
-    this.cache = TailCache.of(config, directory::partitionCount);
-    this.reader =
+    counters = term.counters;
+    queues = term.queues;
+    moving = term.moving;
+    disk = term.disk;
+    answers = shares.answers;
+    answering = config.answering();
+    clock = new WriterClock(term.clock, ids.createdAtMicros());
+    pace = new CommitPace(config.pace(), clock.nanoTime());
+    inbox = new Inbox(term.clock, counters.works, shares.pace::active);
+    commit = new OpenCommit(later, new IdMint(host.randomSeed()));
+    encryption = new Encryption(config.cipher());
+    history = new QueueMinutes(clock, commit, counters, term.sampler);
+    var touched = new LinkedHashSet<GroupPops>();
+    Function<Group, Group.Consumers> consumers = group -> new GroupPops(group, touched, discovery);
+    directory =
+        new QueueDirectory(queues, ids, plans, commit, history, counters.tenants, consumers);
+    LongSupplier partitions = directory::partitionCount;
+    cache = new TailCache(config.tailCacheBytes(), partitions, shares.pushHolds.unread::waiting);
+    Callable<Storage.Reader> opener = () -> storage.reader(term.epoch);
+    reader =
         new ColdReader(
-            () -> storage.reader(term.epoch),
-            config.host().newReadExecutor(),
-            term::readFailed,
-            later,
-            cache,
-            counters,
-            config.shares());
-    this.delivery =
-        new Deliveries(
-            commit,
-            messageClock,
-            this::append,
-            alarms,
-            reader,
+            opener, host.newReadExecutor(), term::readFailed, later, cache, counters, shares);
+
+    dedup =
+        new DedupWindows(
+            commit, reader, new CacheBudget(config.dedupBytes(), heapBytes, partitions));
+    var entryBudget = new CacheBudget(config.entryCacheBytes(), heapBytes, partitions);
+    entries = new Entries(term.epoch, commit, clock, new EntryCache(reader, entryBudget));
+    appends = new Appends(clock, commit, encryption, directory, dedup, history, disk);
+    var load = new CellLoad(host.newCpuGauge(), counters.works);
+    overload =
+        new Overload(
+            term.clock, clock, shares.pushHolds, load, answering, config.pace().pushHoldMs());
+
+    var deadLetters = new DeadLetterFiling(commit, encryption, directory, reader, history, appends);
+    var errors = new RecentErrors(commit, history);
+    ended = new EndedLeases(clock);
+    leases = new Leases(clock, reader, history, deadLetters, ended);
+    budget = new OpenBudget(clock, commit, disk::refuses, heapBytes);
+    var timeouts = new MessageTimeouts(clock, commit, reader, leases, history, deadLetters);
+    cursors = new Cursors(commit, reader, budget, leases, timeouts);
+    parked = new ParkedPops(clock, commit, reader, discovery, answers, history, counters);
+    var offers = new Offers(reader, leases, budget, timeouts);
+    var server =
+        new PopServer(commit, reader, offers, parked, answers, history, counters, overload);
+    match =
+        new PopMatch(
+            touched,
+            config.pace().pollHoldMs(),
+            clock,
             directory,
-            history,
-            counters,
-            config);
-    this.consumers = new Consumers(delivery, config.pace().pollHoldMs());
-    this.dedup = new DedupWindows(commit, reader, new CacheBudget(config.dedupBytes(), directory));
-    var entryCache = new EntryCache(reader, new CacheBudget(config.entryCacheBytes(), directory));
-    this.entries = new Entries(term.epoch, commit, messageClock, entryCache);
-    this.retention = new RetentionSchedule(delivery, dedup.budget, config.retention());
+            cursors,
+            discovery,
+            parked,
+            server);
+    acks =
+        new Acknowledgements(
+            commit, directory, reader, leases, ended, history, errors, deadLetters, answers);
+    streamAcks = new AckByCount(directory, leases, history);
+
+    int cleanupDays = config.retention().partitionCleanupDays();
+    retention = new RetentionSchedule(commit, directory, history, dedup.budget, cleanupDays);
+    queueAdmin = new QueueAdmin(directory, encryption, cursors, discovery, retention);
+    groupAdmin = new GroupAdmin(directory, cursors, parked, errors, deadLetters, retention);
+    sqsQueues = new SqsQueues(commit, directory, entries, queueAdmin);
+    groupStates = new GroupStates(clock, commit, directory, discovery, errors);
+    backlogs = new BacklogRanking(commit, directory, plans, groupStates);
+    inventories = new Inventories(directory, queues.sums, entries, moving);
+  }
+
+  /** Fills the empty memory, before the writer starts. */
+  void load(Snapshot snapshot) throws SQLException {
+    new TermLoader(directory, cursors, retention, clock, commit).load(snapshot);
+    snapshot.traceSums().forEach(sum -> queues.sums.addTraceBytes(sum.tenant(), sum.bytes()));
+    entries.load(snapshot);
+    moving.load(snapshot);
+    plans.load(snapshot);
   }
 
   /** Runs passes until {@link #stop}. An exception ends the term; see {@link #unfinished()}. */
@@ -155,7 +224,7 @@ final class Writer {
       return goesOn;
     } finally {
       if (!goesOn) {
-        appends.wakeAll();
+        appendWatch.wakeAll();
         packer.close();
       }
     }
@@ -179,7 +248,7 @@ final class Writer {
 
   private long untilAlarmNanos() {
     long now = clock.nanoTime();
-    return alarms.untilNext(now, untilCheckpointNanos(now));
+    return clock.untilAlarmNanos(now, untilCheckpointNanos(now));
   }
 
   /**
@@ -199,33 +268,74 @@ final class Writer {
   /** One pass of the loop: decides the gathered works, commits, and answers them. */
   private void pass() throws SQLException {
     long now = clock.nanoTime();
-    commit.stamp(messageClock.stamp(now));
+    commit.stamp(clock.stamp(now));
     for (turn = 0; turn < gathered.size(); turn++) {
       process(gathered.get(turn));
     }
-    for (var due = alarms.takeDue(now); due != null; due = alarms.takeDue(now)) {
-      due.run();
-    }
+    clock.runDueAlarms(now);
     sealSegments();
-    consumers.match.run(now);
+    match.run(now);
     flush(now);
     gathered.clear();
   }
 
   private void process(Work work) throws SQLException {
-    var refusal = term.refusal(work);
-    if (refusal != null) {
+    var refusal = moving.refusal(work.tenant);
+    if (refusal != null || work.lacksRoom(disk)) {
       dedup.release(work);
-      work.refuse(refusal);
-    } else if (work instanceof WriterWork<?> own) {
-      own.process(this);
+      work.refuse(refusal != null ? refusal : EngineUnavailableException.diskFull());
+    } else if (work instanceof PopWork pop) {
+      if (pop.request.leaseId() != null) {
+        leases.releaseRepeated(pop.request);
+      }
+      match.arrive(pop);
     } else {
-      consumers.pops.arrive((PopWork) work);
+      decide((WriterWork<?>) work);
+    }
+  }
+
+  private void decide(WriterWork<?> work) throws SQLException {
+    work.begin(this);
+    try {
+      dispatch(work);
+    } catch (OptionRefusedException e) {
+      // A refused option has changed nothing, so only this request fails and the term goes on.
+      work.future.completeExceptionally(e);
+      return;
+    }
+    if (work.isWaiting()) {
+      held.add(work);
+    }
+  }
+
+  /** Hands a work the parts that it uses. */
+  private void dispatch(WriterWork<?> work) throws SQLException {
+    switch (work) {
+      case PushWork push -> push.process(appends, directory, reader);
+      case AckWork ack -> ack.process(acks);
+      case SqsSendWork send -> send.process(appends, directory, entries, commit.nowMicros());
+      case HandleWork byHandles -> byHandles.process(directory, moving, history);
+      case WriterTask<?> task -> task.process(this);
+      case TransactionWork transaction -> {
+        var context =
+            new RiderContext(
+                work, commit, encryption, directory, entries, appends, streamAcks, moving);
+        transaction.process(context, appends, directory, acks, history, answers);
+      }
+      case PopRepeat repeat -> repeat.process(commit, leases, reader);
+      case SqsMoveWork move -> move.process(appends, directory);
+      case ReplayWork replay -> replay.process(appends, directory, commit);
+      case DeferredSweep sweep -> sweep.process(directory, cursors);
+      default -> throw new IllegalArgumentException("no room takes a " + work.getClass());
     }
   }
 
   /** Commits the open commit, unless it is empty, and answers the works that it carried. */
-  void flush(long nanoTime) throws SQLException {
+  void flush() throws SQLException {
+    flush(clock.nanoTime());
+  }
+
+  private void flush(long nanoTime) throws SQLException {
     sealSegments();
     commit.closeCursors(nanoTime, retention::completed);
     addCheckpoint(nanoTime);
@@ -239,7 +349,7 @@ final class Writer {
       counters.works.committed(commit.answers);
       commit.begin();
       // Later appends of this pass go to a new segment, which needs a later time.
-      commit.stamp(messageClock.stamp(clock.nanoTime()));
+      commit.stamp(clock.stamp(clock.nanoTime()));
     }
     cacheBytes = cache.bytes();
     partitionCount = directory.partitionCount();
@@ -257,11 +367,12 @@ final class Writer {
   }
 
   private void sealSegments() {
+    var opened = commit.opened;
     if (opened.isEmpty()) {
       return;
     }
     var segments = new Segment[opened.size()];
-    Arrays.setAll(segments, i -> opened.get(i).open.seal(commit.createdAtMicros()));
+    Arrays.setAll(segments, i -> opened.get(i).open.seal(commit.nowMicros()));
     var packed = packer.pack(segments);
     for (int i = 0; i < segments.length; i++) {
       addSealed(opened.get(i), segments[i], packed[i]);
@@ -293,43 +404,15 @@ final class Writer {
     partition.sealed(createdAt, packed.bytes().length);
     commit.checkpointDue(partition);
     retention.watch(partition);
-    delivery.appended(partition, segment);
-    appends.appended(partition);
-  }
-
-  /**
-   * Appends a message to the open commit; its offset is fixed from here on.
-   *
-   * @param traceId null for none
-   * @param key of the transaction id that the client chose, or null
-   */
-  void append(Partition partition, UUID id, PushItem item, UUID traceId, TransactionKey key) {
-    if (partition.open == null) {
-      partition.open = new OpenSegment(partition.nextOffset);
-      opened.add(partition);
-    }
-    boolean deduplicates = key != null && partition.queue.options.dedupWindowSeconds() > 0;
-    if (deduplicates) {
-      dedup.add(partition, key, partition.nextOffset, commit.createdAtMicros());
-    }
-    var stored = commit.encryption.stored(item, partition.queue.options);
-    partition.open.add(id, stored, traceId, deduplicates ? key : null);
-    partition.nextOffset++;
-    partition.queue.size.grew();
-  }
-
-  /** The id of a message whose segment is open or cached; null when it must be read. */
-  UUID idInMemory(Partition partition, long offset) {
-    if (partition.open != null && offset >= partition.open.base) {
-      return partition.open.idAt(offset);
-    }
-    var segment = partition.cachedAt(offset);
-    return segment == null ? null : segment.frameAt(offset).id();
+    overload.appended(partition.queue, segment);
+    cursors.appended(partition);
+    discovery.mark(partition.queue);
+    appendWatch.appended(partition);
   }
 
   private void addCheckpoint(long nanoTime) {
     if (commit.isCheckpointDue() && nanoTime - nextCheckpointNanos >= 0 && commit.checkpoint()) {
-      commit.rows().checkpointMicros = commit.createdAtMicros() + 1;
+      commit.rows().checkpointMicros = commit.nowMicros() + 1;
       nextCheckpointNanos = nanoTime + CHECKPOINT_INTERVAL_NANOS;
     }
   }
@@ -340,25 +423,59 @@ final class Writer {
         : WAIT_NANOS_MAX;
   }
 
-  /** Removes a deleted queue from every cache, schedule and index of the writer. */
-  void drop(Queue queue) {
-    delivery.leases.drop(queue);
-    history.drop(queue);
+  /**
+   * Deletes a queue, and removes it from every cache, schedule and index; false without such a
+   * queue.
+   */
+  boolean deleteQueue(UUID tenant, String name) throws SQLException {
+    var queue = directory.find(tenant, name);
+    if (queue == null) {
+      return false;
+    }
+    // What was decided before is committed first; the deletion is a commit of its own.
+    flush();
+    queue.groups.values().forEach(parked::endEmpty);
+    for (var partition : queue.partitions.values()) {
+      Arrays.stream(partition.cursors()).forEach(GroupCursor::discard);
+      dedup.budget.remove(partition);
+    }
     commit.drop(queue);
-    queue.partitions.values().forEach(dedup.budget::remove);
     cache.drop(queue);
-    appends.drop(queue);
+    appendWatch.drop(queue);
     retention.drop(queue);
     directory.remove(queue);
+    flush();
+    queues.rowsLeft.set(true);
+    return true;
+  }
+
+  /**
+   * Refuses a moving tenant's work from here on, and commits all that memory knows of the tenant.
+   */
+  void shut(UUID tenant, boolean gone) throws SQLException {
+    moving.shut(tenant, gone);
+    history.flush();
+    leases.writeAll();
+    flush();
+    for (var pop : parkedPops()) {
+      if (pop.tenant.equals(tenant)) {
+        parked.leave(pop);
+        pop.refuse(EngineUnavailableException.moving(gone));
+      }
+    }
+  }
+
+  List<PopWork> parkedPops() {
+    return parked.all(directory.groups());
   }
 
   private void stopInOrder() throws SQLException {
     long now = clock.nanoTime();
     history.flush();
-    consumers.pops.endEmpty(consumers.pops.allParked());
-    delivery.leases.writeAll();
+    parked.endEmpty(parkedPops());
+    leases.writeAll();
     nextCheckpointNanos = now;
-    commit.stamp(messageClock.stamp(now));
+    commit.stamp(clock.stamp(now));
     flush(now);
   }
 
@@ -368,19 +485,20 @@ final class Writer {
     inbox.wake();
   }
 
-  /** Remembers work that waits for a read, so that it can be refused if the term ends before. */
-  void hold(Work work) {
-    held.add(work);
+  @Override
+  public void finished(WriterWork<?> work) {
+    dedup.release(work);
+    commit.answer(work);
   }
 
-  /** Forgets a held work whose request has timed out. */
-  void abandon(Work work) {
+  @Override
+  public void abandon(WriterWork<?> work) {
     held.remove(work);
     dedup.release(work);
   }
 
-  /** Processes a held work again, now that its read has finished. */
-  void resume(WriterWork<?> work) {
+  @Override
+  public void resume(WriterWork<?> work) {
     held.remove(work);
     try {
       process(work);
@@ -389,47 +507,11 @@ final class Writer {
     }
   }
 
-  /**
-   * For each item the offset of the message that has its key in the deduplication window, or {@link
-   * DedupWindow#ABSENT}. Null when some keys must be read first; the work is processed anew after
-   * the last read.
-   *
-   * @param keys null for an item that is not looked at
-   */
-  long[] originals(WriterWork<?> work, List<PushItem> items, TransactionKey[] keys) {
-    var offsets = new long[keys.length];
-    Map<Partition, List<TransactionKey>> unread = new LinkedHashMap<>(0);
-    for (int i = 0; i < keys.length; i++) {
-      var partition = keys[i] == null ? null : directory.deduplicating(work.tenant, items.get(i));
-      offsets[i] = partition == null ? DedupWindow.ABSENT : dedup.find(partition, keys[i]);
-      if (offsets[i] == DedupWindow.UNREAD || unread.containsKey(partition)) {
-        unread.computeIfAbsent(partition, none -> new ArrayList<>()).add(keys[i]);
-      }
-    }
-    if (unread.isEmpty()) {
-      return offsets;
-    }
-    readKeys(unread, work);
-    return null;
-  }
-
-  private void readKeys(Map<Partition, List<TransactionKey>> wanted, WriterWork<?> work) {
-    hold(work);
-    var unread = new AtomicInteger(wanted.size());
-    Runnable then =
-        () -> {
-          if (unread.decrementAndGet() == 0) {
-            resume(work);
-          }
-        };
-    wanted.forEach((partition, keys) -> dedup.load(partition, keys, work, then));
-  }
-
   /** The works that wait for a read or for messages; after its thread has ended. */
   List<Work> waiting() {
     var waiting = new ArrayList<Work>(held);
-    for (var pop : consumers.pops.allParked()) {
-      consumers.pops.leave(pop);
+    for (var pop : parkedPops()) {
+      parked.leave(pop);
       waiting.add(pop);
     }
     return waiting;

@@ -11,7 +11,6 @@ import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PlanTerms;
 import dev.queencell.broker.engine.TenantTotals;
 import dev.queencell.broker.host.Clock;
-import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.ReadSessions;
@@ -27,6 +26,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Brings a request's thread to the writer and back: runs a function on the writer's thread and
@@ -108,8 +108,11 @@ public final class WriterCalls {
 
   /** Runs a statement in the shared commit, on rows that the writer does not keep in memory. */
   public void store(UUID tenant, Statements statements, String name, Object... parameters) {
-    Commit.Change change = session -> new Tx(session, statements).change(name, parameters);
-    onWriter(tenant, writer -> writer.commit.rows().changes.add(change));
+    joined(
+        start(
+            tenant,
+            term ->
+                term.tell(tenant, writer -> writer.commit.change(statements, name, parameters))));
   }
 
   /** Refuses a tenant that moves or has moved. Does not block. */
@@ -199,6 +202,16 @@ public final class WriterCalls {
   /** Runs a function on the writer's thread, in a tenant's turn. */
   <T> T onWriter(UUID tenant, WriterTask.Body<T> body) {
     return joined(start(tenant, term -> term.ask(tenant, body)));
+  }
+
+  /** The same for a function that may wait for reads. */
+  <T> T inSteps(UUID tenant, WriterTask.Steps<T> steps) {
+    return joined(submit(tenant, () -> new WriterTask<>(tenant, steps)));
+  }
+
+  /** Starts a work like {@link #start}; each term gets a new one. */
+  <T> CompletableFuture<T> submit(UUID tenant, Supplier<WriterWork<T>> work) {
+    return start(tenant, term -> term.start(work.get()));
   }
 
   /**

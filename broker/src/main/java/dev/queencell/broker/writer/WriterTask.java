@@ -2,7 +2,6 @@ package dev.queencell.broker.writer;
 
 import static dev.queencell.broker.share.Payer.HOUSE;
 
-import dev.queencell.broker.engine.OptionRefusedException;
 import java.sql.SQLException;
 import java.util.UUID;
 
@@ -13,27 +12,26 @@ final class WriterTask<T> extends WriterWork<T> {
     T run(Writer writer) throws SQLException;
   }
 
-  private final Body<T> body;
-
-  WriterTask(UUID tenant, Body<T> body) {
-    super(tenant == null ? HOUSE : tenant);
-    this.body = body;
+  /** A function that may wait for reads, and then runs again; it finishes the work itself. */
+  interface Steps<T> {
+    void run(Writer writer, WriterWork<T> work) throws SQLException;
   }
 
-  @Override
+  private final Steps<T> steps;
+
+  WriterTask(UUID tenant, Steps<T> steps) {
+    super(tenant == null ? HOUSE : tenant);
+    this.steps = steps;
+  }
+
   void process(Writer writer) throws SQLException {
-    try {
-      finish(writer, body.run(writer));
-    } catch (OptionRefusedException e) {
-      // A refused option has changed nothing, so only this request fails and the term goes on.
-      future.completeExceptionally(e);
-    }
+    steps.run(writer, this);
   }
 
   /** The writer's own tasks, such as the result of a read, belong to their term. */
   @Override
   public boolean again() {
-    return !tenant.equals(HOUSE);
+    return super.again() && !tenant.equals(HOUSE);
   }
 
   @Override

@@ -1,27 +1,61 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
-import java.sql.SQLException;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
-/** Work that decides for itself on the memory of the writer, and is answered with a value. */
+/**
+ * Work that is decided on the writer's thread, and answered with a value. The writer calls the
+ * subclass's {@code process} method with the parts that it uses. That method either {@link
+ * #finish}es the work, or starts a read whose end {@link #resume}s it.
+ */
 abstract class WriterWork<T> extends Work {
   final CompletableFuture<T> future = new CompletableFuture<>();
   private T value;
+
+  /**
+   * Null unless the work is undecided, so that a work which outlives its term keeps no memory of
+   * it.
+   */
+  private Processor processor;
+
+  /** The writer that has taken the work from its inbox. */
+  interface Processor {
+    void finished(WriterWork<?> work);
+
+    void resume(WriterWork<?> work);
+
+    void abandon(WriterWork<?> work);
+  }
 
   WriterWork(UUID tenant) {
     super(tenant);
   }
 
-  /** Decides, changes the writer's memory and its open commit. */
-  abstract void process(Writer writer) throws SQLException;
+  final void begin(Processor writer) {
+    processor = writer;
+  }
+
+  final boolean isWaiting() {
+    return processor != null;
+  }
+
+  /** Processes the waiting work again from its start. */
+  final void resume() {
+    processor.resume(this);
+  }
+
+  /** Gives up the work, whose request has timed out or was refused. */
+  final void abandon() {
+    processor.abandon(this);
+    processor = null;
+  }
 
   /** Ends the processing; the value is given out once the open commit is durable. */
-  final void finish(Writer writer, T value) {
+  final void finish(T value) {
     this.value = value;
-    writer.dedup.release(this);
-    writer.commit.answer(this);
+    processor.finished(this);
+    processor = null;
   }
 
   @Override
@@ -36,6 +70,7 @@ abstract class WriterWork<T> extends Work {
 
   @Override
   public boolean again() {
+    processor = null;
     return true;
   }
 }

@@ -58,11 +58,11 @@ class DeferredMessagesTest {
   }
 
   private int inMemory() {
-    return simulation.engine().calls().onWriter(null, writer -> writer.delivery.budget.total());
+    return simulation.engine().calls().onWriter(null, writer -> writer.budget.total());
   }
 
   private Instant now() {
-    return QueueTasks.instant(simulation.engine().calls().term().nowMicros());
+    return WriterClock.instantOf(simulation.engine().calls().term().nowMicros());
   }
 
   private CursorKey place(String partition) {
@@ -224,7 +224,8 @@ class DeferredMessagesTest {
     assertEquals(4_510, queue.cursor().open().waiting());
 
     var back = new Seek(0, true);
-    DeferredSweep.run(simulation.engine().calls(), queue.tenant(), "q", null, _ -> 9L, back);
+    new GroupCalls(simulation.engine().calls())
+        .sweepDeferred(queue.tenant(), "q", null, _ -> 9L, back);
     assertEquals(10, queue.cursor().open().messages());
     pass(8);
     assertEquals(4_510, queue.cursor().open().waiting());

@@ -16,7 +16,7 @@ class EntryScheduleTest {
       IntStream.range(0, 400).mapToObj(n -> new UUID(1, n)).toList();
 
   private final VirtualClock time = new VirtualClock(0, 1_000_000_000);
-  private final MessageClock clock = new MessageClock(time, 0);
+  private final WriterClock clock = new WriterClock(time, 0);
   private final EntrySchedule schedule = new EntrySchedule(clock);
 
   /** A step of 10 ms, after which the crowd's tenants have due entries left. */

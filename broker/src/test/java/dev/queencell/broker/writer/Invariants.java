@@ -13,6 +13,7 @@ import java.util.Objects;
 
 /** What holds for the writer's memory between any two passes. */
 final class Invariants {
+  private final Term term;
   private final Writer writer;
   private final Map<Long, Contents> storedPartitions = new HashMap<>();
   private final Map<List<Long>, CursorRow> storedCursors = new HashMap<>();
@@ -20,8 +21,9 @@ final class Invariants {
   private final Map<List<Long>, Map<Long, OpenRow>> storedOpen = new HashMap<>();
   private int openMessages;
 
-  private Invariants(Writer writer, Snapshot durable) throws SQLException {
-    this.writer = writer;
+  private Invariants(Term term, Snapshot durable) throws SQLException {
+    this.term = term;
+    this.writer = term.writer;
     durable.partitions(stored -> storedPartitions.put(stored.row().id(), stored.contents()));
     durable.cursors(
         Long.MAX_VALUE, row -> storedCursors.put(List.of(row.partitionId(), row.groupId()), row));
@@ -34,16 +36,16 @@ final class Invariants {
   }
 
   /** Checks the memory in itself, and against what the next term would load. */
-  static void check(Writer writer, Snapshot durable) throws SQLException {
-    var invariants = new Invariants(writer, durable);
-    writer.directory.queues().forEach(invariants::check);
+  static void check(Term term, Snapshot durable) throws SQLException {
+    var invariants = new Invariants(term, durable);
+    term.writer.directory.queues().forEach(invariants::check);
     invariants.checkCounts();
   }
 
   /** Checks a writer that has no work, no read under way and no alarm that is due. */
   static void checkAtRest(Writer writer) {
-    for (var pop : writer.consumers.pops.allParked()) {
-      if (pop.group == null || pop.isOver() || writer.consumers.rooms.holds(pop)) {
+    for (var pop : writer.parkedPops()) {
+      if (pop.group == null || pop.isOver() || writer.parked.awaitsRoom(pop)) {
         continue;
       }
       var pinned = pop.request.partition();
@@ -151,7 +153,7 @@ final class Invariants {
           !isDeferred || (row.deferred() && row.copyBytes() > 0 && row.offset() <= cursor.passed()),
           "a deferred message was handed out, and has a copy",
           row);
-      due += isDeferred && row.dueAtMicros() <= writer.delivery.nowMicros() ? 1 : 0;
+      due += isDeferred && row.dueAtMicros() <= writer.commit.nowMicros() ? 1 : 0;
     }
     require(
         cursor.dueDeferredCount() <= due + 1,
@@ -170,7 +172,7 @@ final class Invariants {
           "an open message keeps its segment, or has a copy",
           row);
       if (message.state == OpenMessage.State.LEASED) {
-        var holders = writer.delivery.leases.held(partition.queue.key.tenant(), message.leaseId);
+        var holders = writer.leases.held(partition.queue.key.tenant(), message.leaseId);
         require(Collections.frequency(holders, cursor) == 1, "a lease is found by its id", row);
         leased++;
       }
@@ -183,9 +185,9 @@ final class Invariants {
   }
 
   private void checkCounts() {
-    require(openMessages == writer.delivery.budget.total(), "open messages add up", openMessages);
-    long parked = writer.delivery.counters.parked.sum();
-    require(parked == writer.consumers.pops.allParked().size(), "parked pops add up", parked);
+    require(openMessages == writer.budget.total(), "open messages add up", openMessages);
+    long parked = term.counters.parked.sum();
+    require(parked == writer.parkedPops().size(), "parked pops add up", parked);
     long partitions =
         writer.directory.queues().stream().mapToLong(queue -> queue.partitions.size()).sum();
     require(partitions == writer.partitionCount, "partitions add up", partitions);

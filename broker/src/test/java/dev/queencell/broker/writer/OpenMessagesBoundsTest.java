@@ -85,7 +85,7 @@ class OpenMessagesBoundsTest {
 
     int step =
         largestStep(
-            () -> (int) QueueTasks.view(stored, null, false).processing(),
+            () -> (int) QueueViews.of(stored).processing(),
             () -> {
               simulation.hold();
               simulation.clock().advance(11_000_000_000L);
@@ -106,7 +106,7 @@ class OpenMessagesBoundsTest {
 
     int step =
         largestStep(
-            writer().delivery.budget::total,
+            writer().budget::total,
             () -> assertEquals(5_000, purges.purge(queue.tenant(), "q", null).orElseThrow()));
 
     assertEquals(2_000, step);
@@ -117,8 +117,7 @@ class OpenMessagesBoundsTest {
     pushToPartitions(5, numbers(1_000));
     popAll();
 
-    int step =
-        largestStep(writer().delivery.budget::total, () -> assertEquals(5, queue.seekToEnd()));
+    int step = largestStep(writer().budget::total, () -> assertEquals(5, queue.seekToEnd()));
 
     assertEquals(2_000, step);
   }
@@ -128,7 +127,7 @@ class OpenMessagesBoundsTest {
     pushToPartitions(3, "a", "b");
     var one = MessageTerms.ordinary(1);
     var held = queue.pop(1, null, one);
-    var reads = writer().delivery.counters.coldReads;
+    var reads = simulation.engine().calls().term().counters.coldReads;
     long before = reads.sum();
     var waiting = queue.start(1, 60_000, null, one);
     simulation.pass(Duration.ofSeconds(1));

@@ -312,7 +312,7 @@ class OpenMessagesTest {
             queue.tenant(),
             writer -> {
               var partition = writer.directory.find(queue.tenant(), "q").partitions.get("p");
-              writer.delivery.move(partition.cursors()[0], -1, new Seek(0, true));
+              writer.cursors.move(partition.cursors()[0], -1, new Seek(0, true));
               return true;
             });
     simulation.kill();

@@ -24,7 +24,7 @@ public enum PlantedFault {
                         .filter(PlantedFault::skips)
                         .forEach(
                             cursor ->
-                                writer.delivery.move(
+                                writer.cursors.move(
                                     cursor, cursor.committed + 1, Seek.TO_THE_END)));
       }
     }
@@ -36,7 +36,7 @@ public enum PlantedFault {
     void afterLoad(Term term) {
       for (var cursor : cursors(term.writer)) {
         if (cursor.processing() > 0) {
-          term.writer.delivery.move(cursor, cursor.committed, Seek.TO_THE_END);
+          term.writer.cursors.move(cursor, cursor.committed, Seek.TO_THE_END);
         }
       }
     }

@@ -206,7 +206,7 @@ public final class Simulation implements AutoCloseable {
     try {
       try {
         if (term.writer.step(false)) {
-          Invariants.check(term.writer, storage.view());
+          Invariants.check(term, storage.view());
           planted.afterPass(term);
         } else {
           endTerm(null);

@@ -38,7 +38,10 @@ class TailCacheTest {
 
   private Group group(long id) {
     return new Group(
-        partition.queue, new GroupRow(id, 1, "g" + id, true, "all", 0, false, true, 0));
+        partition.queue,
+        new GroupRow(id, 1, "g" + id, true, "all", 0, false, true, 0),
+        null,
+        _ -> null);
   }
 
   private static Segment segment(int base) {

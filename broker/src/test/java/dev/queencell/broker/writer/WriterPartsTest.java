@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 class WriterPartsTest {
   @Test
   void messageTimeNeverGoesBackWhateverTheWallClockSays() {
-    var clock = new MessageClock(new VirtualClock(0, 1_000), 5_000);
+    var clock = new WriterClock(new VirtualClock(0, 1_000), 5_000);
     long first = clock.stamp(0);
     assertEquals(5_001, first);
     assertEquals(5_002, clock.stamp(0));

@@ -16,6 +16,7 @@ import dev.queencell.broker.engine.MessageTerms;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.Received;
+import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.store.Slice;
 import java.time.Duration;
 import java.util.List;
@@ -24,7 +25,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Messages by their handles, repeated pops and redrives. */
-class MessageLeasesTest {
+class HandleWorkTest {
   private final Simulation simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config);
   private final UUID tenant = UUID.randomUUID();
   private final SimulatedQueue shared = queue(tenant, "shared", "shared");
@@ -43,20 +44,25 @@ class MessageLeasesTest {
     return new MessageTerms(PlanHeaders.NO_LIMIT, seconds, false, null);
   }
 
-  private MessageLeases leases() {
-    return new MessageLeases(simulation.engine().calls());
+  private SqsCalls sqs() {
+    return new SqsCalls(simulation.engine().calls());
+  }
+
+  /** Handles name their queue by tenant and name alone. */
+  private static SqsQueue named(UUID owner, String name) {
+    return new SqsQueue(owner, 0, name, 0, null);
   }
 
   private HandleOutcome complete(SimulatedQueue queue, Received message) {
-    return leases()
-        .complete(queue.tenant(), queue.name(), List.of(message.handle()))
+    return sqs()
+        .complete(named(queue.tenant(), queue.name()), List.of(message.handle()))
         .join()
         .getFirst();
   }
 
   private HandleOutcome hide(SimulatedQueue queue, Received message, int seconds) {
     var change = List.of(new Received.VisibilityChange(message.handle(), seconds));
-    return leases().hide(queue.tenant(), queue.name(), change, 100).join().getFirst();
+    return sqs().hide(named(queue.tenant(), queue.name()), change, 100).join().getFirst();
   }
 
   private void pass(long seconds) {
@@ -143,7 +149,7 @@ class MessageLeasesTest {
   }
 
   private PopResult.Repeated repeat(UUID leaseId) {
-    return leases().repeat(tenant, "ordered", leaseId, 10, 300).join();
+    return sqs().repeat(named(tenant, "ordered"), leaseId, 10, 300).join();
   }
 
   @Test

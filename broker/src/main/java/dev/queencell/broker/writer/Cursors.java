@@ -8,41 +8,95 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Where a group starts. The first queue-wide pop of a group registers it and places its cursor on
- * every partition that exists then; partitions that come later are read from their beginning. The
- * stored record wins over whatever later pops ask for. A start at an instant is read from
- * PostgreSQL beside the writer; until then the cursors stand, unwritten, at the end. Used by the
- * writer's thread.
+ * Places the cursors of groups: where a group starts, and where a seek or a purge moves it. Used by
+ * the writer's thread.
+ *
+ * <p>The first queue-wide pop of a group registers it and places its cursor on every partition that
+ * exists then; partitions that come later are read from their beginning. The stored record wins
+ * over whatever later pops ask for. A start at an instant is read from PostgreSQL beside the
+ * writer; until then the cursors stand, unwritten, at the end.
  */
-final class GroupStart {
-  static final String NEW = "new";
-  static final String ALL = "all";
-  static final String TIMESTAMP = "timestamp";
+record Cursors(
+    OpenCommit commit,
+    ColdReader reader,
+    OpenBudget budget,
+    Leases leases,
+    MessageTimeouts timeouts) {
+  private static final String NEW = "new";
+  private static final String ALL = "all";
+  private static final String TIMESTAMP = "timestamp";
 
   private static final int CURSORS_PER_COMMIT = 1_000;
 
   /** The end of the year 9999. */
   private static final long SECONDS_MAX = 253_402_300_799L;
 
-  private GroupStart() {}
+  /** Gives a group a cursor on a partition, of the queue's mode of delivery. */
+  GroupCursor add(Group group, Partition partition, long committed) {
+    return partition.addCursor(
+        partition.queue.options.leasesSpans()
+            ? new SpanCursor(leases, group, partition, committed)
+            : new MessageCursor(
+                group, partition, committed, commit, reader, budget, leases, timeouts));
+  }
 
-  static void register(Deliveries delivery, Group group, PopRequest request) {
+  /**
+   * Places a cursor anew, as if nothing had been delivered from there on; its leases and its
+   * suspension end.
+   */
+  void move(GroupCursor cursor, long committed, Seek seek) {
+    cursor.endSuspension();
+    reader.drop(cursor);
+    cursor.skipTo = 0;
+    cursor.moves++;
+    cursor.reset(committed, seek);
+    cursor.markDirty();
+  }
+
+  /** Makes a partition with new messages ready for every group that reads it. */
+  void appended(Partition partition) {
+    for (var group : partition.queue.groups.values()) {
+      var cursor = partition.cursor(group);
+      if (cursor == null && (group.subscribes() || group.consumers.awaits(partition.name))) {
+        cursor = placeNew(group, partition);
+      }
+      if (cursor != null) {
+        if (cursor.isGathering() && cursor.pending() >= SpanCursor.WINDOW_MESSAGES) {
+          cursor.endSuspension();
+        }
+        follow(cursor);
+      }
+    }
+  }
+
+  /**
+   * Follows a cursor's new head: it may be ready, or a matter for the cursor's {@link LookAhead}.
+   */
+  private static void follow(GroupCursor cursor) {
+    if (cursor instanceof MessageCursor messages && cursor.options().delaysMessages()) {
+      messages.settle();
+    } else {
+      cursor.markReady();
+    }
+  }
+
+  void register(Group group, PopRequest request) {
     if (group.seeding || group.subscribes()) {
       return;
     }
     boolean fresh = !group.registered;
     if (fresh) {
-      subscribe(delivery, group, request);
+      subscribe(group, request);
     }
     group.seeded = true;
     if (group.mode.equals(ALL) || (fresh && group.mode.equals(NEW))) {
-      placeAll(delivery, group);
+      placeAll(group);
     } else {
-      placeSince(delivery, group);
+      placeSince(group);
     }
   }
 
-  private static void subscribe(Deliveries delivery, Group group, PopRequest request) {
+  private void subscribe(Group group, PopRequest request) {
     group.registered = true;
     group.conflation =
         request.conflation() && !group.isQueueMode() && group.queue.options.leasesSpans();
@@ -51,7 +105,7 @@ final class GroupStart {
       group.subscribedFromMicros = 0;
     } else if (request.from() == null) {
       group.mode = NEW;
-      group.subscribedFromMicros = delivery.commit.createdAtMicros();
+      group.subscribedFromMicros = commit.nowMicros();
     } else {
       group.mode = TIMESTAMP;
       group.subscribedFromMicros = micros(request.from());
@@ -59,26 +113,25 @@ final class GroupStart {
   }
 
   /** Gives a group a cursor on each partition where it has none; returns the new ones. */
-  private static List<GroupCursor> addCursors(
-      Deliveries delivery, Group group, boolean atBeginning) {
+  private List<GroupCursor> addCursors(Group group, boolean atBeginning) {
     var placed = new ArrayList<GroupCursor>();
     for (var partition : group.queue.partitions.values()) {
       if (partition.cursor(group) == null) {
         long nextWanted = atBeginning ? partition.firstOffset : partition.nextOffset;
-        placed.add(delivery.addCursor(group, partition, nextWanted - 1));
+        placed.add(add(group, partition, nextWanted - 1));
       }
     }
     return placed;
   }
 
-  private static void placeAll(Deliveries delivery, Group group) {
-    var placed = addCursors(delivery, group, group.mode.equals(ALL));
+  private void placeAll(Group group) {
+    var placed = addCursors(group, group.mode.equals(ALL));
     if (placed.size() <= CURSORS_PER_COMMIT) {
-      placed.forEach(cursor -> write(delivery, cursor));
+      placed.forEach(Cursors::write);
       group.sortReady(Map.of());
-      delivery.commit.rows().groups.add(group.toRow());
+      commit.rows().groups.add(group.toRow());
     } else {
-      writeSome(delivery, group, begin(group), placed.iterator());
+      writeSome(group, begin(group), placed.iterator());
     }
   }
 
@@ -93,41 +146,42 @@ final class GroupStart {
    * Writes placed cursors, some with each commit, so that others are served between; and at the end
    * the group. Before that a restart knows nothing of its subscription.
    */
-  private static void writeSome(
-      Deliveries delivery, Group group, int seeding, Iterator<GroupCursor> placed) {
+  private void writeSome(Group group, int seeding, Iterator<GroupCursor> placed) {
     boolean goesOn = group.seeding && group.seedings == seeding;
     for (int i = 0; i < CURSORS_PER_COMMIT && goesOn && placed.hasNext(); i++) {
-      write(delivery, placed.next());
+      write(placed.next());
     }
     if (goesOn && placed.hasNext()) {
-      delivery.commit.later.execute(() -> writeSome(delivery, group, seeding, placed));
+      commit.later(() -> writeSome(group, seeding, placed));
       return;
     }
     group.fetching--;
     if (goesOn) {
       group.seeding = false;
-      delivery.commit.rows().groups.add(group.toRow());
-      delivery.seeded(group);
+      commit.rows().groups.add(group.toRow());
+      group.cursors().forEach(Cursors::follow);
+      group.sortReady(Map.of());
+      group.consumers.touchAll();
     } else {
       // The group's cursors were deleted meanwhile; a pop may still wait for the seeding to end.
-      delivery.touch(group);
+      group.consumers.touch(null);
     }
   }
 
-  private static void write(Deliveries delivery, GroupCursor placed) {
+  private static void write(GroupCursor placed) {
     if (placed.committed >= placed.partition.firstOffset && !placed.gone) {
       // Without a row the cursor would be at the beginning after a restart.
-      delivery.commit.dirty(placed);
+      placed.markDirty();
     }
-    delivery.ready(placed);
+    placed.markReady();
   }
 
   /** Places the cursors by the subscription's instant, once that has been read. */
-  private static void placeSince(Deliveries delivery, Group group) {
+  private void placeSince(Group group) {
     int seeding = begin(group);
-    addCursors(delivery, group, false);
+    addCursors(group, false);
     long sinceMicros = group.subscribedFromMicros;
-    delivery.reader.read(
+    reader.read(
         group.queue.key.tenant(),
         reader -> reader.firstOffsetsSince(group.queue.id, sinceMicros),
         starts -> {
@@ -140,12 +194,12 @@ final class GroupStart {
               placed.add(cursor);
             }
           }
-          writeSome(delivery, group, seeding, placed.iterator());
+          writeSome(group, seeding, placed.iterator());
         });
   }
 
   /** Places a cursor for a pop on one partition, if the group has none there yet. */
-  static void seedPinned(Deliveries delivery, Group group, PopRequest request) {
+  void seedPinned(Group group, PopRequest request) {
     var partition = group.queue.partitions.get(request.partition());
     if (partition == null || partition.cursor(group) != null) {
       return;
@@ -157,44 +211,44 @@ final class GroupStart {
     } else if (!group.isQueueMode() && from != null) {
       sinceMicros = micros(from);
     } else if (!group.isQueueMode() && request.fromNew()) {
-      write(delivery, delivery.addCursor(group, partition, partition.nextOffset - 1));
+      write(add(group, partition, partition.nextOffset - 1));
       return;
     }
     if (sinceMicros <= 0) {
-      write(delivery, delivery.addCursor(group, partition, partition.firstOffset - 1));
+      write(add(group, partition, partition.firstOffset - 1));
       return;
     }
-    var cursor = delivery.addCursor(group, partition, partition.nextOffset - 1);
+    var cursor = add(group, partition, partition.nextOffset - 1);
     cursor.beginFetch();
-    delivery.reader.startSince(
+    reader.startSince(
         partition,
         partition.firstOffset,
         sinceMicros,
         start -> {
           if (cursor.revision == 0 && !cursor.dirty && !cursor.gone) {
             cursor.committed = start - 1;
-            delivery.commit.dirty(cursor);
+            cursor.markDirty();
           }
-          delivery.fetched(cursor);
+          cursor.endFetch();
         });
   }
 
   /** Places a cursor on a partition that came after the group did. */
-  static GroupCursor placeNew(Deliveries delivery, Group group, Partition partition) {
-    if (group.registered && delivery.commit.createdAtMicros() < group.subscribedFromMicros) {
+  private GroupCursor placeNew(Group group, Partition partition) {
+    if (group.registered && commit.nowMicros() < group.subscribedFromMicros) {
       // The subscription begins in the future, so the group skips this partition's messages.
-      var cursor = delivery.addCursor(group, partition, partition.nextOffset - 1);
-      delivery.commit.dirty(cursor);
+      var cursor = add(group, partition, partition.nextOffset - 1);
+      cursor.markDirty();
       return cursor;
     }
-    return delivery.addCursor(group, partition, partition.firstOffset - 1);
+    return add(group, partition, partition.firstOffset - 1);
   }
 
   /** Changes the instant from which a group subscribes; moves no cursor. */
-  static void resubscribe(Deliveries delivery, Group group, Instant from) {
+  void resubscribe(Group group, Instant from) {
     group.mode = TIMESTAMP;
     group.subscribedFromMicros = micros(from);
-    delivery.commit.rows().groups.add(group.toRow());
+    commit.rows().groups.add(group.toRow());
   }
 
   /** The first microsecond at or after an instant, within what PostgreSQL and the wire can hold. */
