@@ -3,19 +3,20 @@ package dev.queencell.broker.ephemeral;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.ephemeral.EphemeralQueue.Popped;
+import dev.queencell.broker.http.LongPoll;
 import dev.queencell.broker.http.MissingFeatures;
 import dev.queencell.broker.http.Query;
-import dev.queencell.platform.Interrupts;
+import dev.queencell.broker.http.ThreadExchange;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.Semaphore;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 
 /**
- * One pop, on its request's thread. A waiting pop stands in its group's line and sleeps until it is
- * woken, a lease ends, its window closes or its time is over.
+ * One pop, on its request's thread. A waiting pop queues in its group and sleeps in a {@link
+ * LongPoll} until it is woken, a lease ends, its window closes or its time is over.
  */
 final class EphemeralPop implements AutoCloseable {
   final String name;
@@ -27,15 +28,19 @@ final class EphemeralPop implements AutoCloseable {
   private final int batch;
   private final boolean autoAck;
   private final long deadlineNanos;
-  private final Semaphore woken = new Semaphore(0);
 
-  /** The group in whose line it stands, or null. */
-  private Subscription line;
+  /** Completed when another attempt may succeed; each sleep has a new one. */
+  private volatile CompletableFuture<Void> woken = new CompletableFuture<>();
+
+  /** One object for all sleeps, so that the pop keeps its position among the waiting ones. */
+  private final Runnable wake = this::wakeUp;
+
+  /** The group in which the pop is queued; null until it waits. */
+  private Subscription queuedIn;
 
   private long windowEndNanos = Long.MAX_VALUE;
   private long wakeNanos;
   private List<Popped> taken = List.of();
-  private volatile boolean gone;
 
   EphemeralPop(EphemeralQueues queues, UUID tenant, Query query, int timeoutDefaultMs) {
     MissingFeatures.refuse(query);
@@ -56,15 +61,21 @@ final class EphemeralPop implements AutoCloseable {
     return queues.use(tenant, name, this::attempt);
   }
 
-  /** Waits. The deletion of the queue ends the wait, as does {@code over} once the pop is woken. */
-  void await(BooleanSupplier over) {
+  /**
+   * Waits until the pop has its messages, its client leaves, or its queue is deleted.
+   *
+   * @param over ends the wait too; is asked whenever the pop is woken
+   */
+  void await(ThreadExchange exchange, BooleanSupplier over) {
     boolean done = over.getAsBoolean();
-    while (!done) {
-      Interrupts.await(() -> woken.tryAcquire(wakeNanos - queues.now(), TimeUnit.NANOSECONDS));
-      woken.drainPermits();
-      boolean ended = gone || Thread.currentThread().isInterrupted();
-      done = ended || over.getAsBoolean() || queues.find(tenant, name, this::attempt).orElse(true);
+    while (!done && LongPoll.sleep(exchange, woken, wakeNanos - queues.now())) {
+      woken = new CompletableFuture<>();
+      done = over.getAsBoolean() || queues.find(tenant, name, this::attempt).orElse(true);
     }
+  }
+
+  private void wakeUp() {
+    woken.complete(null);
   }
 
   private boolean attempt(EphemeralQueue queue, long now, LongConsumer room) {
@@ -81,8 +92,8 @@ final class EphemeralPop implements AutoCloseable {
       taken = queue.take(group, due, autoAck, now);
       return true;
     }
-    group.join(partition, woken);
-    line = group;
+    group.join(partition, wake);
+    queuedIn = group;
     wakeNanos = Math.min(endNanos, group.nextLeaseEndNanos());
     return false;
   }
@@ -91,16 +102,10 @@ final class EphemeralPop implements AutoCloseable {
     return taken;
   }
 
-  /** The client has left: the pop takes nothing any more. From any thread. */
-  void abandon() {
-    gone = true;
-    woken.release();
-  }
-
   @Override
   public void close() {
-    if (line != null) {
-      queues.leave(line, partition, woken);
+    if (queuedIn != null) {
+      queues.leave(queuedIn, partition, wake);
     }
   }
 }

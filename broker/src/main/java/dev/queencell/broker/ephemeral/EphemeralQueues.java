@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -149,8 +148,8 @@ final class EphemeralQueues {
     return true;
   }
 
-  synchronized void leave(Subscription group, String partition, Semaphore pop) {
-    group.leave(partition, pop);
+  synchronized void leave(Subscription group, String partition, Runnable wake) {
+    group.leave(partition, wake);
   }
 
   synchronized void forEach(Consumer<EphemeralQueue> action) {

@@ -13,7 +13,6 @@ import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
-import dev.queencell.http.selector.ClientWatch;
 import dev.queencell.platform.Housekeeping;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
@@ -128,7 +127,7 @@ public final class EphemeralRoutes implements AutoCloseable {
     var pop = new EphemeralPop(queues, tenant, request.query(), config.popDefaultTimeoutMs());
     var share = request.hold(pops.take(tenant, WAIT_BYTES, WAIT_BYTES));
     try (pop) {
-      if (!ClientWatch.hasEnded(request.ctx) && !pop.start()) {
+      if (!request.exchange().hasClientEnded() && !pop.start()) {
         await(request, pop, term);
       }
     }
@@ -141,8 +140,8 @@ public final class EphemeralRoutes implements AutoCloseable {
 
   private void await(ApiRequest request, EphemeralPop pop, Term term) {
     waiting.increment();
-    try (var _ = ClientWatch.open(request.ctx, pop::abandon)) {
-      pop.await(() -> term.isOver() || paused());
+    try {
+      pop.await(request.exchange(), () -> term.isOver() || paused());
     } finally {
       waiting.decrement();
     }

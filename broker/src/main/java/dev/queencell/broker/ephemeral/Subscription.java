@@ -10,7 +10,6 @@ import java.util.NavigableSet;
 import java.util.SequencedSet;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.Semaphore;
 
 /**
  * One group's view of an ephemeral queue: the messages that it has yet to complete, each due or
@@ -49,8 +48,8 @@ final class Subscription {
       new TreeSet<>(
           Comparator.<Delivery>comparingLong(d -> d.leaseEndNanos).thenComparing(BY_NUMBER));
 
-  /** A line for each partition that is waited for. Only the first pop of a line is woken. */
-  private final Map<String, SequencedSet<Semaphore>> lines = new HashMap<>();
+  /** The waiting pops of each partition, oldest first. A message wakes only the oldest. */
+  private final Map<String, SequencedSet<Runnable>> waitingPops = new HashMap<>();
 
   Set<Long> pending() {
     return pending.keySet();
@@ -112,29 +111,29 @@ final class Subscription {
     return delivery != null;
   }
 
-  void join(String partition, Semaphore pop) {
-    lines.computeIfAbsent(partition, key -> new LinkedHashSet<>()).add(pop);
+  void join(String partition, Runnable wake) {
+    waitingPops.computeIfAbsent(partition, key -> new LinkedHashSet<>()).add(wake);
   }
 
-  /** The next pop of the line takes over: messages may be left, and leases may end. */
-  void leave(String partition, Semaphore pop) {
-    lines.computeIfPresent(
-        partition, (key, line) -> line.remove(pop) && line.isEmpty() ? null : line);
+  /** Removes a waiting pop, and wakes the next one: messages may be left, and leases may end. */
+  void leave(String partition, Runnable wake) {
+    waitingPops.computeIfPresent(
+        partition, (key, pops) -> pops.remove(wake) && pops.isEmpty() ? null : pops);
     wake(partition);
   }
 
   void wakeAll() {
-    lines.values().forEach(line -> line.forEach(Semaphore::release));
+    waitingPops.values().forEach(pops -> pops.forEach(Runnable::run));
   }
 
   boolean isBusy() {
-    return !lines.isEmpty() || !leased.isEmpty();
+    return !waitingPops.isEmpty() || !leased.isEmpty();
   }
 
   private void wake(String partition) {
-    var line = lines.get(partition);
-    if (line != null) {
-      line.getFirst().release();
+    var pops = waitingPops.get(partition);
+    if (pops != null) {
+      pops.getFirst().run();
     }
   }
 }

@@ -5,6 +5,7 @@ import dev.queencell.broker.engine.LogView;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Fields;
+import dev.queencell.broker.http.LongPoll;
 import dev.queencell.broker.http.Meters;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.maintenance.Maintenance;
@@ -12,7 +13,6 @@ import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.writer.LogCalls;
 import dev.queencell.broker.writer.WriterCalls;
-import dev.queencell.http.selector.ClientWatch;
 import dev.queencell.platform.HttpProblem;
 import java.util.List;
 import java.util.UUID;
@@ -22,8 +22,8 @@ import java.util.concurrent.atomic.LongAdder;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The routes that read by offset. A fetch that finds nothing sleeps on its own virtual thread until
- * the writer wakes it, its time is over, or its client leaves.
+ * The routes that read by offset. A fetch that finds nothing sleeps in a {@link LongPoll} until the
+ * writer wakes it, its time is over, or its client leaves.
  */
 public final class FetchRoutes {
 
@@ -119,12 +119,10 @@ public final class FetchRoutes {
 
   /** True when the writer woke the fetch. */
   private boolean sleep(ApiRequest request, CompletableFuture<Void> woken, long deadlineNanos) {
-    var byWriter = woken.thenApply(nothing -> true);
     waiting.increment();
-    try (var _ = ClientWatch.open(request.ctx, () -> byWriter.complete(false))) {
-      return byWriter
-          .completeOnTimeout(false, deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)
-          .join();
+    try {
+      return LongPoll.sleep(request.exchange(), woken, deadlineNanos - System.nanoTime())
+          && woken.isDone();
     } finally {
       waiting.decrement();
     }
