@@ -62,8 +62,17 @@ public final class Pops implements AutoCloseable {
       this.autoAck = request.autoAck();
       this.endWait = ticket::endWait;
       this.share = engine.shares().answers.open(request.tenant());
-      // On the engine's thread, which gives up its own share right afterwards.
-      var _ = ticket.result().thenAccept(result -> share.resize(result.sharedBytes()));
+      var _ = ticket.result().thenAccept(this::takeOverShare);
+    }
+
+    /**
+     * Runs on the engine's thread, which gives up its own share right afterwards. The answer may
+     * have sized the share by then, so a result without one leaves it alone.
+     */
+    private void takeOverShare(PopResult result) {
+      if (result.sharedBytes() > 0) {
+        share.resize(result.sharedBytes());
+      }
     }
 
     /** Ends the wait after a time, and again at each check: a commit may be in doubt later. */
