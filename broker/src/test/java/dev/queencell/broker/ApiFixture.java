@@ -135,6 +135,9 @@ public final class ApiFixture implements AutoCloseable {
 
   /** The way to the writer; to none for an engine that has no database. */
   private static WriterCalls calls(Engine engine) {
+    if (engine instanceof FixtureEngine standIn && standIn.calls != null) {
+      return standIn.calls;
+    }
     return engine instanceof OwnerEngine cell
         ? cell.calls()
         : new WriterCalls(

@@ -383,19 +383,6 @@ class BrokerConformanceIT {
     assertEquals(List.of("late"), texts(waiting));
   }
 
-  @Test
-  void aClientThatVanishesWhileItWaitsTakesNothingWithIt() throws Exception {
-    var socket = new Socket(InetAddress.getLoopbackAddress(), api.port());
-    client.sendPop(socket, queue, "wait=true&timeout=60000", "Accept: */*");
-    Await.until("the pop is parked", () -> engine.stats().parkedConsumers() > 0);
-    socket.close();
-    Await.until("its place is free", () -> engine.stats().parkedConsumers() == 0);
-    client.push(queue, "p", "1");
-    var got = client.pop(queue, "batch=1");
-    assertEquals(List.of("1"), texts(got));
-    assertEquals(1, got.getFirst().attempt());
-  }
-
   /** Pops again and again until something comes: a lease has to run out first. */
   private List<Message> popWhenItComes(String query) {
     return Await.value("a redelivery", () -> popASecondLater(query), got -> !got.isEmpty());

@@ -9,8 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.IOException;
-import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.stream.Stream;
@@ -161,20 +159,6 @@ class EphemeralIT {
     configure("{'windowBuffer':{'ms':10}}");
     push("p", "c");
     assertEquals("c", each(pop(WAIT + "&batch=9"), "payload"));
-  }
-
-  @Test
-  void aClientThatLeftTakesNothing() throws IOException {
-    try (var socket = new Socket(client.broker().getHost(), client.broker().getPort())) {
-      var request =
-          "GET /api/v1/ephemeral/pop?queue=q%s HTTP/1.1\r\nHost: x\r\nx-queen-tenant: %s\r\n\r\n"
-              .formatted(WAIT, client.tenant());
-      socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
-      client.awaitMetric(WAITING, 1);
-    }
-    client.awaitMetric(WAITING, 0);
-    push("p", "a");
-    assertEquals("a", each(pop(""), "payload"));
   }
 
   @Test

@@ -18,6 +18,7 @@ import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.platform.sql.PrimaryStatus;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -30,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -52,11 +54,11 @@ public final class FixtureEngine implements Engine {
       CompletableFuture<PopResult> result,
       CompletableFuture<Void> gone,
       boolean taken,
-      CompletableFuture<Void> late)
+      Semaphore endedWaits)
       implements PopTicket {
     @Override
     public void endWait() {
-      late.complete(null);
+      endedWaits.release();
       if (!taken) {
         gone.complete(null);
         result.complete(PopResult.EMPTY);
@@ -78,6 +80,9 @@ public final class FixtureEngine implements Engine {
   public volatile String ownerUrl;
   public volatile boolean popsAreTaken;
   volatile boolean databaseAnswers = true;
+
+  /** A real writer for all that is not asked of the engine; null for none. */
+  WriterCalls calls;
 
   /** Answers a parked pop with one message. */
   public static void serve(Parked pop, PushItem item) {
@@ -133,7 +138,7 @@ public final class FixtureEngine implements Engine {
             new CompletableFuture<>(),
             new CompletableFuture<>(),
             popsAreTaken,
-            new CompletableFuture<>());
+            new Semaphore(0));
     var items = pushed.remove(request.tenant() + request.queue());
     if (items != null) {
       parked.result().complete(result(request, items));

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Timeout;
 /**
  * A client whose network is gone says nothing; its parked pop is given up by the kernel's probes,
  * as soon as the settings say. What a client says that ends in order, or resets, is in {@link
- * LongPollTest}.
+ * LongPollIT}.
  */
 @Timeout(180)
 class SilentClientIT {

@@ -1,7 +1,6 @@
 package dev.queencell.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
 import dev.queencell.broker.auth.AuthConfig;
@@ -10,14 +9,10 @@ import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.platform.Json;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.net.http.HttpRequest.BodyPublishers;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -59,10 +54,28 @@ class ThreadlessGatesTest {
   void onlyALinkThatHasAskedForCountsInItsUpgradeGetsThem() throws IOException {
     var asks = "Queencell-Link-Counts: 1\r\n";
     try (var api = withTokens(GatesFixture.OPEN);
-        var counting = new Link(api.port(), asks);
-        var released = new Link(api.port())) {
-      assertEquals("1 stored, 0 spooled", counting.push(""));
-      assertEquals("201 ", released.push(asks));
+        var counting = RawConnection.link(api.port(), asks);
+        var released = RawConnection.link(api.port(), "")) {
+      assertEquals("1 stored, 0 spooled", push(counting, ""));
+      assertEquals("201 ", push(released, asks));
+    }
+  }
+
+  @Test
+  void aLeaseRenewalTakesNoThreadAndStaysOnTheLink() throws IOException {
+    var path = "/api/v1/lease/" + FixtureEngine.LEASE + "/extend";
+    try (var api = withTokens(GatesFixture.OPEN);
+        var link = RawConnection.link(api.port(), "")) {
+      var linked = link.send("POST " + path, "", "{\"seconds\":90}").answer();
+      assertEquals(200, linked.status());
+      assertEquals(90, engine.asked.remove().details());
+      assertEquals(linked.body(), api.post(path, "").body());
+      assertEquals(400, api.post(path + "?where=x", "").status());
+      assertEquals(0, api.requestsOnThreads());
+
+      assertEquals(linked.body(), api.post(path.replace("-", "%2D"), "").body());
+      assertEquals(1, api.requestsOnThreads());
+      assertEquals(413, api.post(path, " ".repeat(65 * 1024)).status());
     }
   }
 
@@ -82,13 +95,13 @@ class ThreadlessGatesTest {
   @Test
   void aLinkCarriesCachedTokensAndHandsAllOthersBack() throws IOException {
     try (var api = withTokens(SECRET);
-        var link = new Link(api.port())) {
+        var link = RawConnection.link(api.port(), "")) {
       var token = Tokens.of("write-only");
       var header = "Authorization: Bearer " + token + "\r\n";
-      assertEquals(HANDED_BACK, link.push(header));
+      assertEquals(HANDED_BACK, push(link, header));
       assertEquals(201, push(api, "Authorization", token).status());
-      assertEquals("201 ", link.push(header));
-      assertEquals(HANDED_BACK, link.push(""));
+      assertEquals("201 ", push(link, header));
+      assertEquals(HANDED_BACK, push(link, ""));
       assertEquals(2, engine.asked.size());
     }
   }
@@ -121,8 +134,8 @@ class ThreadlessGatesTest {
       asked.get();
       // A new connection for each selector.
       for (int i = 0; i < 8; i++) {
-        try (var link = new Link(api.port())) {
-          assertEquals(HANDED_BACK, link.push("Authorization: " + token + "\r\n"));
+        try (var link = RawConnection.link(api.port(), "")) {
+          assertEquals(HANDED_BACK, push(link, "Authorization: " + token + "\r\n"));
         }
       }
       assertEquals(201, push(api, "Authorization", Tokens.of("admin")).status());
@@ -139,13 +152,13 @@ class ThreadlessGatesTest {
   @Test
   void corsCostsProgramsAndItsOriginNoThreadAndKeepsTheLink() throws IOException {
     try (var api = new ApiFixture(engine, false, 1 << 20, 1 << 20, ORIGIN);
-        var link = new Link(api.port())) {
+        var link = RawConnection.link(api.port(), "")) {
       for (var answers :
           List.of(roundTrip(api, "Accept", "*/*"), roundTrip(api, "Origin", ORIGIN))) {
         assertEquals(List.of(201, 200, 200), statuses(answers));
         answers.forEach(answer -> assertEquals(ORIGIN, answer.header(ALLOW_ORIGIN)));
       }
-      assertEquals("201 " + ALLOW_ORIGIN + ": " + ORIGIN + "\r\n", link.push(""));
+      assertEquals("201 " + ALLOW_ORIGIN + ": " + ORIGIN + "\r\n", push(link, ""));
       assertEquals(0, api.requestsOnThreads());
 
       assertEquals(403, push(api, "Origin", "https://other.example").status());
@@ -177,59 +190,12 @@ class ThreadlessGatesTest {
     return answers.stream().map(ApiFixture.Answer::status).toList();
   }
 
-  /** The proxy's end of a link, by hand, so that a request can't fall back to HTTP unseen. */
-  private static final class Link implements AutoCloseable {
-    private static final byte REQUEST = 1;
-    private static final byte ELSEWHERE = 6;
-    private static final byte ALIVE = 8;
-    private static final byte COUNTED_ANSWER = 10;
-
-    private final Socket socket;
-    private final DataInputStream in;
-
-    Link(int port) throws IOException {
-      this(port, "");
+  /** The count of a push over a link, or else the status and the header fields of its answer. */
+  private static String push(RawConnection link, String headers) throws IOException {
+    var answer = link.send("POST /api/v1/push", headers, PUSH).answer();
+    if (answer.status() == RawConnection.HANDED_BACK) {
+      return HANDED_BACK;
     }
-
-    Link(int port, String announced) throws IOException {
-      socket = new Socket(InetAddress.getLoopbackAddress(), port);
-      in = new DataInputStream(socket.getInputStream());
-      var upgrade = "Connection: Upgrade\r\nUpgrade: queencell-link-1\r\n" + announced;
-      socket.getOutputStream().write(ascii("GET /link HTTP/1.1\r\nHost: x\r\n" + upgrade + "\r\n"));
-      var head = new StringBuilder();
-      while (head.indexOf("\r\n\r\n") < 0) {
-        head.append((char) in.readByte());
-      }
-      assertTrue(head.toString().startsWith("HTTP/1.1 101"), head::toString);
-    }
-
-    /** The status and the extra header fields of a push's answer. */
-    String push(String headers) throws IOException {
-      var request = ascii("POST /api/v1/push HTTP/1.1\r\nHost: x\r\n" + headers + "\r\n" + PUSH);
-      var sent = ByteBuffer.allocate(9 + request.length).putInt(5 + request.length);
-      socket.getOutputStream().write(sent.put(REQUEST).putInt(1).put(request).array());
-      ByteBuffer frame;
-      do {
-        frame = ByteBuffer.wrap(in.readNBytes(in.readInt()));
-      } while (frame.get(0) == ALIVE);
-      if (frame.get(0) == ELSEWHERE) {
-        return HANDED_BACK;
-      }
-      if (frame.get(0) == COUNTED_ANSWER) {
-        return "%d stored, %d spooled".formatted(frame.getInt(5), frame.getInt(9));
-      }
-      var fields = new byte[frame.getShort(7)];
-      frame.get(14, fields);
-      return frame.getShort(5) + " " + new String(fields, StandardCharsets.US_ASCII);
-    }
-
-    private static byte[] ascii(String text) {
-      return text.getBytes(StandardCharsets.US_ASCII);
-    }
-
-    @Override
-    public void close() throws IOException {
-      socket.close();
-    }
+    return answer.count() == null ? answer.status() + " " + answer.fields() : answer.count();
   }
 }

@@ -10,17 +10,12 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.api.sqs.SqsHeaders;
-import dev.queencell.api.sqs.SqsProtocol;
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.FixtureEngine;
 import dev.queencell.broker.GatesFixture;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.http.SelectorExchange;
 import dev.queencell.testsupport.Await;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -301,24 +296,6 @@ class SqsReceiveIT extends SqsCase {
     cell.reload();
     sqs.send(Q, "after", "");
     assertEquals(List.of("after"), waiting.join());
-  }
-
-  @Test
-  void aClientThatLeavesTakesNothing() throws IOException {
-    // A request takes no thread if a header field names its action, as in the JSON protocol.
-    boolean named = protocol == SqsProtocol.JSON;
-    try (var socket = new Socket(InetAddress.getLoopbackAddress(), cell.api.port())) {
-      var request =
-          "GET /000000000000/q?Action=ReceiveMessage&WaitTimeSeconds=20 HTTP/1.1\r\nHost: x\r\n"
-              + (named ? SqsHeaders.ACTION + ": ReceiveMessage\r\n" : "")
-              + "x-queen-tenant: "
-              + sqs.tenant()
-              + "\r\n\r\n";
-      socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
-      awaitParked(1);
-    }
-    awaitParked(0);
-    assertEquals("1", fields(sendAndReceive("m", "").get("Attributes"), "ApproximateReceiveCount"));
   }
 
   @Test

@@ -1,0 +1,285 @@
+package dev.queencell.broker;
+
+import static dev.queencell.broker.PollingClient.payload;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.broker.FixtureEngine.Parked;
+import dev.queencell.broker.PollingClient.Kind;
+import dev.queencell.broker.PollingClient.Way;
+import dev.queencell.broker.RawConnection.Answer;
+import dev.queencell.broker.engine.PopResult;
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.broker.store.Slice;
+import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.TestDatabase;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Every kind of long poll, sent every way: on the selector, over a link and on a thread. The real
+ * engine serves them, and a stand-in where the engine has to stay silent or the test has to choose
+ * the moment of a result. Tests that wait for a deadline run all their cases at once.
+ */
+@Timeout(120)
+class LongPollIT {
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
+
+  private static final int LONG_SECONDS = 20;
+  private static final String TEXT = "m";
+
+  /** Larger than the buffers of a socket. */
+  private static final int LARGE_BYTES = 6 << 20;
+
+  private static OwnerEngine engine;
+  private static ApiFixture api;
+  private static FixtureEngine standIn;
+  private static ApiFixture standInApi;
+  private static DocumentedClient operator;
+
+  private final List<PollingClient> clients = new ArrayList<>();
+
+  record Case(Kind kind, Way way) {}
+
+  /** A poll that the stand-in has parked. */
+  private record Held(Case of, RawConnection connection, Parked pop) {}
+
+  static List<Case> all() {
+    return Stream.of(Kind.values())
+        .flatMap(kind -> Stream.of(Way.values()).map(way -> new Case(kind, way)))
+        .filter(each -> each.kind.isPop() || each.way == Way.THREAD)
+        .toList();
+  }
+
+  static List<Case> pops() {
+    return all().stream().filter(each -> each.kind.isPop()).toList();
+  }
+
+  @BeforeAll
+  static void open() {
+    engine = ApiFixture.engineOn(DATABASE);
+    api = new ApiFixture(engine, true);
+    operator = new DocumentedClient(api);
+    standIn = new FixtureEngine();
+    standIn.calls = engine.calls();
+    standInApi = new ApiFixture(standIn, true);
+  }
+
+  @AfterAll
+  static void close() {
+    standInApi.close();
+    engine.close();
+    api.close();
+  }
+
+  @AfterEach
+  void noAnswerKeepsItsShare() throws IOException {
+    standIn.popsAreTaken = false;
+    for (var client : clients) {
+      client.close();
+    }
+    for (var answers : List.of(engine.shares().answers, standIn.shares().answers)) {
+      Await.until("all shares are back", () -> answers.use().used() == 0);
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("all")
+  void aWaitEndsWithItsOwnTenantsMessage(Case of) throws IOException {
+    var client = client(api, of);
+    var poll = client.poll(TEXT, LONG_SECONDS);
+    awaitWaiting(of.kind, 1);
+    client(api, of).push("theirs");
+    client.push(TEXT);
+    assertDelivered(of, TEXT, poll.answer());
+    awaitWaiting(of.kind, 0);
+  }
+
+  @Test
+  void aWaitEndsEmptyAtItsTime() throws IOException {
+    var polls = new ArrayList<RawConnection>();
+    for (var of : all()) {
+      polls.add(client(api, of).poll(TEXT, 1));
+    }
+    for (var of : all()) {
+      assertEmpty(of, polls.removeFirst().answer());
+    }
+  }
+
+  @Test
+  void anOperatorsPauseEndsTheWaitOfEveryPop() throws Exception {
+    var held = holdAll(LONG_SECONDS);
+    standInApi.post("/api/v1/system/maintenance/pop", "{\"enabled\":true}");
+    try {
+      for (var each : held) {
+        each.pop.gone().get(10, SECONDS);
+        assertEmpty(each.of, each.connection.answer());
+      }
+    } finally {
+      standInApi.post("/api/v1/system/maintenance/pop", "{\"enabled\":false}");
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("all")
+  void aClientThatLeavesResetsOrHalfClosesWhileItWaitsTakesNothing(Case of) throws IOException {
+    var client = client(api, of);
+    var leaving = client.poll(TEXT, LONG_SECONDS);
+    var resetting = client.poll(TEXT, LONG_SECONDS);
+    var halfClosing = client.poll(TEXT, LONG_SECONDS);
+    awaitWaiting(of.kind, 3);
+    leaving.leave();
+    awaitWaiting(of.kind, 2);
+    resetting.reset();
+    awaitWaiting(of.kind, 1);
+    halfClosing.halfClose();
+    awaitWaiting(of.kind, 0);
+    client.push(TEXT);
+    assertEmpty(of, halfClosing.answer());
+    assertDelivered(of, TEXT, client.poll(TEXT, 0).answer());
+  }
+
+  @ParameterizedTest
+  @MethodSource("all")
+  void aPollThatHalfClosesAtOnceGetsItsMessageOrTakesNothing(Case of) throws IOException {
+    var client = client(api, of);
+    for (int i = 0; i < 10; i++) {
+      client.push(TEXT + i);
+      assertDeliveredOrLeft(client, of, TEXT + i, client.poll(TEXT + i, LONG_SECONDS));
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void soDoesAPopThatAcknowledgesByItselfOrDoesNotWait(Way way) throws IOException {
+    var of = new Case(Kind.POP, way);
+    for (var query : List.of("wait=true&autoAck=true", "autoAck=true", "wait=false")) {
+      var client = client(api, of);
+      for (int i = 0; i < 10; i++) {
+        client.push(TEXT + i);
+        assertDeliveredOrLeft(client, of, TEXT + i, client.pop("timeout=60000&" + query));
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("pops")
+  void aResultIsAnsweredOnItsWayAndCancelsNothing(Case of) throws IOException {
+    long threads = standInApi.requestsOnThreads();
+    var served = hold(of, LONG_SECONDS);
+    FixtureEngine.serve(served.pop, item(TEXT));
+    assertDelivered(of, TEXT, served.connection.answer());
+    var empty = hold(of, LONG_SECONDS);
+    empty.pop.result().complete(PopResult.EMPTY);
+    assertEmpty(of, empty.connection.answer());
+    assertFalse(served.pop.gone().isDone() || empty.pop.gone().isDone());
+    assertEquals(of.way == Way.THREAD ? 2 : 0, standInApi.requestsOnThreads() - threads);
+  }
+
+  @ParameterizedTest
+  @MethodSource("pops")
+  void messagesThatCouldNotBeWrittenAreGivenBack(Case of) throws Exception {
+    var large = item("x".repeat(LARGE_BYTES));
+    var before = hold(of, LONG_SECONDS);
+    before.connection.reset();
+    FixtureEngine.serve(before.pop, large);
+    before.pop.gone().get(10, SECONDS);
+
+    var amid = hold(of, LONG_SECONDS);
+    FixtureEngine.serve(amid.pop, large);
+    amid.connection.awaitAnswerBegun();
+    assertTrue(standIn.shares().answers.use().used() > LARGE_BYTES, "the answer holds a share");
+    amid.connection.reset();
+    amid.pop.gone().get(10, SECONDS);
+  }
+
+  @Test
+  void aPopWhoseEngineStaysSilentIsGivenUpAtItsTimeout() throws IOException {
+    for (var each : holdAll(1)) {
+      if (each.of.kind != Kind.RECEIVE) {
+        assertEquals(975, each.pop.request().waitMs());
+      }
+      assertEmpty(each.of, each.connection.answer());
+      assertTrue(each.pop.gone().isDone(), each.of.toString());
+    }
+  }
+
+  @Test
+  void whatWasTakenForAPopIsDeliveredThoughItsTimeIsOver() throws Exception {
+    standIn.popsAreTaken = true;
+    for (var each : holdAll(1)) {
+      assertTrue(each.pop.endedWaits().tryAcquire(2, 30, SECONDS), "the wait is ended again");
+      FixtureEngine.serve(each.pop, item(TEXT));
+      assertDelivered(each.of, TEXT, each.connection.answer());
+      assertFalse(each.pop.gone().isDone(), each.of.toString());
+    }
+  }
+
+  private PollingClient client(ApiFixture serving, Case of) {
+    clients.add(new PollingClient(serving, api, of.kind, of.way));
+    return clients.getLast();
+  }
+
+  private Held hold(Case of, int seconds) throws IOException {
+    var connection = client(standInApi, of).poll(TEXT, seconds);
+    var pop = Await.value("the pop reaches the engine", standIn.pops::poll, any -> any != null);
+    return new Held(of, connection, pop);
+  }
+
+  private List<Held> holdAll(int seconds) throws IOException {
+    var held = new ArrayList<Held>();
+    for (var of : pops()) {
+      held.add(hold(of, seconds));
+    }
+    return held;
+  }
+
+  private static PushItem item(String text) {
+    return new PushItem("q", "p", Slice.utf8("t"), null, Slice.utf8("\"" + payload(text) + "\""));
+  }
+
+  private static void awaitWaiting(Kind kind, int polls) {
+    switch (kind) {
+      case FETCH -> operator.awaitMetric("queencell_fetch_waiting", polls);
+      case EPHEMERAL_POP -> operator.awaitMetric("queencell_ephemeral_waiting", polls);
+      default -> Await.until(polls + " wait", () -> engine.stats().parkedConsumers() == polls);
+    }
+  }
+
+  private static void assertDeliveredOrLeft(
+      PollingClient client, Case of, String text, RawConnection poll) throws IOException {
+    poll.halfClose();
+    var answer = poll.answer();
+    if (!answer.body().contains(payload(text))) {
+      assertEmpty(of, answer);
+      answer = client.poll(text, LONG_SECONDS).answer();
+    }
+    assertEquals(200, answer.status(), answer::toString);
+    assertTrue(answer.body().contains(payload(text)), answer::toString);
+  }
+
+  private static void assertDelivered(Case of, String text, Answer answer) {
+    assertEquals(200, answer.status(), of + " " + answer);
+    assertTrue(answer.body().contains(payload(text)), of + " " + answer);
+    assertTrue(answer.body().contains(of.kind.firstDelivery), of + " " + answer);
+  }
+
+  private static void assertEmpty(Case of, Answer answer) {
+    assertEquals(of.kind.emptyStatus, answer.status(), of + " " + answer);
+    assertFalse(answer.body().contains(payload("")), of + " " + answer);
+  }
+}

@@ -1,0 +1,141 @@
+package dev.queencell.broker;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.util.regex.Pattern;
+
+/**
+ * A client's HTTP connection or a proxy's link, by hand: a test decides how it ends, and a request
+ * can't fall back from the link to HTTP unseen. Carries one request at a time.
+ */
+final class RawConnection implements AutoCloseable {
+  /** The status of a request that a link has handed back, to be sent over HTTP. */
+  static final int HANDED_BACK = 0;
+
+  private static final byte REQUEST = 1;
+  private static final byte CANCEL = 2;
+  private static final byte ELSEWHERE = 6;
+  private static final byte ALIVE = 8;
+  private static final byte COUNTED_ANSWER = 10;
+  private static final Pattern LENGTH = Pattern.compile("Content-Length: (\\d+)");
+
+  private final Socket socket = new Socket();
+  private final DataInputStream in;
+  private boolean isLink;
+
+  /**
+   * An answer; over a link, its first piece.
+   *
+   * @param count what a link states beside the answer; null for nothing
+   */
+  record Answer(int status, String fields, String body, String count) {}
+
+  RawConnection(int port) throws IOException {
+    // A large answer that the test does not read stays with the broker.
+    socket.setReceiveBufferSize(16 * 1024);
+    socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+    socket.setSoTimeout(30_000);
+    in = new DataInputStream(socket.getInputStream());
+  }
+
+  /** Opens a link, with more header lines in its upgrade. */
+  static RawConnection link(int port, String announced) throws IOException {
+    var link = new RawConnection(port);
+    link.send("GET /link", "Connection: Upgrade\r\nUpgrade: queencell-link-1\r\n" + announced, "");
+    var head = link.readHead();
+    assertTrue(head.startsWith("HTTP/1.1 101"), head);
+    link.isLink = true;
+    return link;
+  }
+
+  /** Sends a request: its method and target, its header lines, and its body. */
+  RawConnection send(String line, String headers, String body) throws IOException {
+    var length = body.isEmpty() ? "" : "Content-Length: " + body.length() + "\r\n";
+    var request = line + " HTTP/1.1\r\nHost: localhost\r\n" + headers + length + "\r\n" + body;
+    write(REQUEST, request.getBytes(US_ASCII));
+    return this;
+  }
+
+  private void write(byte kind, byte[] content) throws IOException {
+    var frame = ByteBuffer.allocate(9 + content.length).putInt(5 + content.length).put(kind);
+    socket.getOutputStream().write(isLink ? frame.putInt(1).put(content).array() : content);
+  }
+
+  Answer answer() throws IOException {
+    if (isLink) {
+      return readFrame();
+    }
+    var head = readHead();
+    var length = LENGTH.matcher(head);
+    var body = in.readNBytes(length.find() ? Integer.parseInt(length.group(1)) : 0);
+    int status = Integer.parseInt(head.split(" ", 3)[1]);
+    return new Answer(status, head, new String(body, US_ASCII), null);
+  }
+
+  private String readHead() throws IOException {
+    var head = new StringBuilder();
+    while (head.indexOf("\r\n\r\n") < 0) {
+      head.append((char) in.readByte());
+    }
+    return head.toString();
+  }
+
+  private Answer readFrame() throws IOException {
+    ByteBuffer frame;
+    do {
+      frame = ByteBuffer.wrap(in.readNBytes(in.readInt()));
+    } while (frame.get(0) == ALIVE);
+    if (frame.get(0) == ELSEWHERE) {
+      return new Answer(HANDED_BACK, "", "", null);
+    }
+    frame.position(5);
+    var count =
+        frame.get(0) == COUNTED_ANSWER
+            ? "%d stored, %d spooled".formatted(frame.getInt(), frame.getInt())
+            : null;
+    int status = frame.getShort();
+    int fieldBytes = frame.getShort();
+    var text = US_ASCII.decode(frame.position(frame.position() + 5)).toString();
+    return new Answer(status, text.substring(0, fieldBytes), text.substring(fieldBytes), count);
+  }
+
+  /** Waits for the beginning of an answer, and leaves its rest unread. */
+  void awaitAnswerBegun() throws IOException {
+    var _ = isLink ? readFrame() : readHead();
+  }
+
+  /** Ends the sending side of the request; its answer is still read. */
+  void halfClose() throws IOException {
+    if (isLink) {
+      write(CANCEL, new byte[1]);
+    } else {
+      socket.shutdownOutput();
+    }
+  }
+
+  /** Leaves in order, as a client that has lost patience. A link stays open. */
+  void leave() throws IOException {
+    if (isLink) {
+      write(CANCEL, new byte[0]);
+    } else {
+      close();
+    }
+  }
+
+  void reset() throws IOException {
+    socket.setSoLinger(true, 0);
+    close();
+  }
+
+  @Override
+  public void close() throws IOException {
+    socket.close();
+  }
+}
