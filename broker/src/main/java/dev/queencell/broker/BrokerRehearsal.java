@@ -13,9 +13,9 @@ import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.journal.CommitWatch;
 import dev.queencell.broker.message.MessageRoutes;
-import dev.queencell.broker.message.Messages;
 import dev.queencell.broker.message.PopRoute;
 import dev.queencell.broker.message.Pops;
+import dev.queencell.broker.message.PushRoute;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.queues.ConfigureRoute;
 import dev.queencell.broker.queues.QueueRoutes;
@@ -74,7 +74,7 @@ record BrokerRehearsal(BrokerConfig config, Gates gates) implements WarmUp.Rehea
     var refusals =
         new Refusals(
             engine, new OwnerForward(engine, gates.owner()::ask, bodies, counters), counters);
-    var pushRoute = new Messages(engine, new Pushes(engine, null, () -> false, gates.owner(), 0));
+    var pushRoute = new PushRoute(engine, new Pushes(engine, null, () -> false, gates.owner(), 0));
     var pops = new Pops(engine, gates.maintenance(), counters);
     var popRoute = new PopRoute(pops, PayloadCipher.NONE, config.api(), counters);
     var async = new MessageRoutes(engine, pushRoute, popRoute, tenancy, bodies, refusals);

@@ -135,29 +135,29 @@ public record OwnerForward(
   void answer(Context ctx) throws IOException {
     counters.redirects.increment();
     try (var body = bodies.readAgain(ctx)) {
-      var call = new Call(ctx, body);
+      var request = new ForwardedRequest(ctx, body);
       while (true) {
-        if (call.route.pops() && ClientWatch.hasEnded(ctx)) {
-          call.answerNoMessages();
+        if (request.route.pops() && ClientWatch.hasEnded(ctx)) {
+          request.answerNoMessages();
           return;
         }
-        if (call.isLate()) {
-          call.giveUp();
+        if (request.isLate()) {
+          request.giveUp();
           return;
         }
-        var answer = call.ask(engine.ownerUrl());
+        var answer = request.ask(engine.ownerUrl());
         if (answer != null) {
           relay(ctx, answer);
           return;
         }
-        if (call.isGone) {
-          if (call.route.pops()) {
-            call.answerNoMessages();
+        if (request.isGone) {
+          if (request.route.pops()) {
+            request.answerNoMessages();
           }
           return;
         }
         if (!Interrupts.sleep(PAUSE_MS)) {
-          var done = call.inDoubt ? Done.UNKNOWN : Done.NO;
+          var done = request.inDoubt ? Done.UNKNOWN : Done.NO;
           throw HttpProblem.unavailable("this broker is stopping", "stopping", done);
         }
       }
@@ -183,7 +183,7 @@ public record OwnerForward(
   }
 
   /** A forwarded request, with its deadline and the state of its retries. */
-  private final class Call {
+  private final class ForwardedRequest {
     private final Context ctx;
     private final Route route;
     private final Body body;
@@ -202,7 +202,7 @@ public record OwnerForward(
     private final long waitMsMax;
     private volatile boolean isGone;
 
-    Call(Context ctx, Body body) {
+    ForwardedRequest(Context ctx, Body body) {
       this.ctx = ctx;
       this.route = Routing.of(ctx);
       this.body = body;

@@ -41,7 +41,7 @@ import java.util.function.Consumer;
  */
 public record MessageRoutes(
     Engine engine,
-    Messages pushes,
+    PushRoute pushes,
     PopRoute pops,
     Tenancy tenancy,
     BodyBudget bodies,

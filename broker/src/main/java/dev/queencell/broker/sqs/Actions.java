@@ -45,7 +45,7 @@ public final class Actions implements AutoCloseable {
   }
 
   /** Starts a call. Throws if the call is refused at once; otherwise the action answers it. */
-  void start(Call call, Parameters parameters) {
+  void start(ActionCall call, Parameters parameters) {
     boolean namesNoQueue =
         call.action == SqsAction.CREATE_QUEUE || call.action == SqsAction.LIST_QUEUES;
     if (namesNoQueue && call.isAtQueue() && call.protocol == SqsProtocol.QUERY) {
@@ -79,11 +79,11 @@ public final class Actions implements AutoCloseable {
     }
   }
 
-  private void onQueue(Call call, Parameters parameters, Consumer<SqsQueue> action) {
+  private void onQueue(ActionCall call, Parameters parameters, Consumer<SqsQueue> action) {
     var name = call.queueName(parameters);
     call.then(
         calls.find(call.tenant, name),
-        found -> action.accept(found.orElseThrow(() -> Call.noSuchQueue(name))));
+        found -> action.accept(found.orElseThrow(() -> ActionCall.noSuchQueue(name))));
   }
 
   @Override

@@ -55,13 +55,13 @@ final class Delivery {
     var system = new LinkedHashMap<>(message.system());
     var sender = received.frame().producer();
     boolean hasSender = sender != null && Texts.isAllowed(sender);
-    system.put("SenderId", hasSender ? sender.text() : Call.ACCOUNT);
+    system.put("SenderId", hasSender ? sender.text() : ActionCall.ACCOUNT);
     system.put("SentTimestamp", Long.toString(past.sentMs()));
     system.put("ApproximateReceiveCount", Long.toString(past.receives()));
     system.put("ApproximateFirstReceiveTimestamp", Long.toString(past.firstReceiveMs()));
     var source = sourceQueue();
     if (source != null) {
-      system.put("DeadLetterQueueSourceArn", Call.arn(region, source));
+      system.put("DeadLetterQueueSourceArn", ActionCall.arn(region, source));
     }
     if (queueName.endsWith(SqsCommands.FIFO_SUFFIX)) {
       var partition = received.partition();

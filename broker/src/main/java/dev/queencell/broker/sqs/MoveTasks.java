@@ -30,7 +30,7 @@ record MoveTasks(SqsCalls calls, Queues queues, MoveRunner runner) {
   private static final String MOVED = "ApproximateNumberOfMessagesMoved";
   private static final int TASKS_KEPT = 10;
 
-  Result start(Call call, Parameters parameters) {
+  Result start(ActionCall call, Parameters parameters) {
     var source = queueOfArn(call, parameters, SOURCE);
     int perSecond = parameters.number(PER_SECOND, 1, PER_SECOND_MAX, 0);
     if (calls.list(call.tenant).stream().noneMatch(queue -> Queues.isSourceOf(queue, source))) {
@@ -65,7 +65,7 @@ record MoveTasks(SqsCalls calls, Queues queues, MoveRunner runner) {
   }
 
   /** The name of the one destination; null when each message goes back to where it came from. */
-  private String destination(Call call, Parameters parameters, SqsQueue source) {
+  private String destination(ActionCall call, Parameters parameters, SqsQueue source) {
     var arn = parameters.text(DESTINATION);
     if (arn == null || arn.isEmpty()) {
       return null;
@@ -78,7 +78,7 @@ record MoveTasks(SqsCalls calls, Queues queues, MoveRunner runner) {
     return destination.name();
   }
 
-  Result list(Call call, Parameters parameters) {
+  Result list(ActionCall call, Parameters parameters) {
     var source = queueOfArn(call, parameters, SOURCE);
     int max = parameters.number("MaxResults", 1, TASKS_KEPT, 1);
     var result = call.result();
@@ -104,7 +104,7 @@ record MoveTasks(SqsCalls calls, Queues queues, MoveRunner runner) {
   }
 
   /** Cancels a task. Steps and cancellations are atomic, so no task is ever CANCELLING. */
-  Result cancel(Call call, Parameters parameters) {
+  Result cancel(ActionCall call, Parameters parameters) {
     var handle = parameters.required(HANDLE);
     var source = queues.find(call, queueNameIn(handle)).orElseThrow(MoveTasks::notRunning);
     var change =
@@ -142,9 +142,9 @@ record MoveTasks(SqsCalls calls, Queues queues, MoveRunner runner) {
     return RESOURCE_NOT_FOUND.because("No running move task has this TaskHandle.");
   }
 
-  private SqsQueue queueOfArn(Call call, Parameters parameters, String parameter) {
+  private SqsQueue queueOfArn(ActionCall call, Parameters parameters, String parameter) {
     var arn = parameters.required(parameter);
-    var name = Call.queueNameOfArn(arn);
+    var name = ActionCall.queueNameOfArn(arn);
     if (name == null) {
       throw INVALID_PARAMETER_VALUE.because(
           parameter + " is no ARN of a queue: " + Texts.quoted(arn));

@@ -48,7 +48,7 @@ record QueueAttributes(SqsCalls calls, PayloadCipher cipher) {
   private static final long MICROS_PER_SECOND = 1_000_000;
 
   /** The attributes that a call sets, each as it will read back; an empty text removes one. */
-  Map<Attribute, String> checked(Call call, Map<String, String> sent, boolean fifo) {
+  Map<Attribute, String> checked(ActionCall call, Map<String, String> sent, boolean fifo) {
     var checked = new EnumMap<Attribute, String>(Attribute.class);
     sent.forEach(
         (name, value) -> {
@@ -64,7 +64,7 @@ record QueueAttributes(SqsCalls calls, PayloadCipher cipher) {
     return checked;
   }
 
-  private static String checked(Call call, Attribute attribute, String value) {
+  private static String checked(ActionCall call, Attribute attribute, String value) {
     return switch (attribute.kind) {
       case NUMBER -> {
         long number = Parameters.wholeNumber(value);
@@ -97,7 +97,7 @@ record QueueAttributes(SqsCalls calls, PayloadCipher cipher) {
   }
 
   /** The plan lowers the bound of two attributes, and with it their default. */
-  private static int max(Call call, Attribute attribute) {
+  private static int max(ActionCall call, Attribute attribute) {
     int planMax =
         switch (attribute) {
           case MAXIMUM_MESSAGE_SIZE -> call.limit(SqsHeaders.PAYLOAD_BYTES_MAX);
@@ -144,7 +144,7 @@ record QueueAttributes(SqsCalls calls, PayloadCipher cipher) {
   }
 
   private static String queueOf(JsonNode arn) {
-    return Call.queueNameOfArn(arn.stringValue(""));
+    return ActionCall.queueNameOfArn(arn.stringValue(""));
   }
 
   /** Parses a text as JSON; a missing node when it is malformed. */
@@ -173,7 +173,7 @@ record QueueAttributes(SqsCalls calls, PayloadCipher cipher) {
     return new Redrive(target, (int) count);
   }
 
-  private void checkTarget(Call call, String source, Redrive redrive) {
+  private void checkTarget(ActionCall call, String source, Redrive redrive) {
     var target = Answers.await(calls.find(call.tenant, redrive.target())).orElse(null);
     String problem = null;
     if (target == null) {
@@ -203,7 +203,8 @@ record QueueAttributes(SqsCalls calls, PayloadCipher cipher) {
   }
 
   /** The options of a new queue. */
-  Change ofNewQueue(Call call, String name, Map<Attribute, String> set, Map<String, String> tags) {
+  Change ofNewQueue(
+      ActionCall call, String name, Map<Attribute, String> set, Map<String, String> tags) {
     var all = new EnumMap<>(set);
     all.putIfAbsent(Attribute.VISIBILITY_TIMEOUT, Attribute.VISIBILITY_TIMEOUT.byDefault);
     all.putIfAbsent(Attribute.MANAGED_ENCRYPTION, Boolean.toString(cipher.hasGeneralKey()));
@@ -224,7 +225,7 @@ record QueueAttributes(SqsCalls calls, PayloadCipher cipher) {
   }
 
   /** What setting some attributes changes in the options of a queue. */
-  Change change(Call call, String name, SqsOptions before, Map<Attribute, String> set) {
+  Change change(ActionCall call, String name, SqsOptions before, Map<Attribute, String> set) {
     var options = Json.object();
     var kept = new HashMap<>(before.attributes());
     var redrive = before.redrive();
@@ -281,7 +282,7 @@ record QueueAttributes(SqsCalls calls, PayloadCipher cipher) {
   }
 
   /** The attributes of some names, or all of them. Counts are taken only when asked for. */
-  Map<String, String> read(Call call, SqsQueue queue, List<String> names) {
+  Map<String, String> read(ActionCall call, SqsQueue queue, List<String> names) {
     var all = new LinkedHashMap<String, String>();
     long modifiedMicros = Math.max(queue.createdAtMicros(), queue.sqs().modifiedAtMicros());
     all.put("QueueArn", call.arn(queue.name()));

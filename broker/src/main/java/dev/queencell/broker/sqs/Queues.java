@@ -40,7 +40,7 @@ record Queues(SqsCalls calls, QueueAttributes attributes, Schedules schedules) {
   /** Bounds the compare-and-set tries of a change; each failed try has lost to a concurrent one. */
   private static final int CHANGE_TRIES_MAX = 100;
 
-  Result create(Call call, Parameters parameters) {
+  Result create(ActionCall call, Parameters parameters) {
     var name = parameters.text("QueueName");
     if (name == null) {
       throw Parameters.missing("QueueName");
@@ -76,7 +76,7 @@ record Queues(SqsCalls calls, QueueAttributes attributes, Schedules schedules) {
         && Texts.isWord(name.substring(0, name.length() - suffix), NAME_CHARS_MAX - suffix);
   }
 
-  private void requireEqual(Call call, String name, Map<Attribute, String> set) {
+  private void requireEqual(ActionCall call, String name, Map<Attribute, String> set) {
     var queue =
         find(call, name)
             .orElseThrow(
@@ -88,17 +88,17 @@ record Queues(SqsCalls calls, QueueAttributes attributes, Schedules schedules) {
     }
   }
 
-  Result url(Call call, Parameters parameters) {
+  Result url(ActionCall call, Parameters parameters) {
     var queue = existing(call, parameters.required("QueueName"));
     return call.result().text("QueueUrl", call.url(queue.name()));
   }
 
-  Result list(Call call, Parameters parameters) {
+  Result list(ActionCall call, Parameters parameters) {
     var prefix = Objects.requireNonNullElse(parameters.text("QueueNamePrefix"), "");
     return page(call, parameters, URLS, queue -> queue.name().startsWith(prefix));
   }
 
-  Result listSources(Call call, Parameters parameters) {
+  Result listSources(ActionCall call, Parameters parameters) {
     var target = existing(call, call.queueName(parameters));
     return page(call, parameters, SOURCE_URLS, queue -> isSourceOf(queue, target));
   }
@@ -109,7 +109,8 @@ record Queues(SqsCalls calls, QueueAttributes attributes, Schedules schedules) {
   }
 
   /** One page of queues, by name. The page token is the last name of the previous page. */
-  private Result page(Call call, Parameters parameters, Plural name, Predicate<SqsQueue> wanted) {
+  private Result page(
+      ActionCall call, Parameters parameters, Plural name, Predicate<SqsQueue> wanted) {
     int asked = parameters.number("MaxResults", 1, PAGE_MAX, 0);
     int size = asked == 0 ? PAGE_MAX : asked;
     var after = nameIn(Objects.requireNonNullElse(parameters.text("NextToken"), ""));
@@ -144,13 +145,13 @@ record Queues(SqsCalls calls, QueueAttributes attributes, Schedules schedules) {
     return name;
   }
 
-  Result attributes(Call call, Parameters parameters) {
+  Result attributes(ActionCall call, Parameters parameters) {
     var queue = existing(call, call.queueName(parameters));
     var values = attributes.read(call, queue, parameters.texts(Plural.ATTRIBUTE_NAMES));
     return call.result().textMap(Plural.ATTRIBUTES, values);
   }
 
-  Result setAttributes(Call call, Parameters parameters) {
+  Result setAttributes(ActionCall call, Parameters parameters) {
     var sent = parameters.textMap(Plural.ATTRIBUTES);
     change(
         call,
@@ -165,12 +166,12 @@ record Queues(SqsCalls calls, QueueAttributes attributes, Schedules schedules) {
     return call.result();
   }
 
-  Result tags(Call call, Parameters parameters) {
+  Result tags(ActionCall call, Parameters parameters) {
     var queue = existing(call, call.queueName(parameters));
     return call.result().textMap(Plural.TAGS, new TreeMap<>(queue.sqs().tags()));
   }
 
-  Result tag(Call call, Parameters parameters) {
+  Result tag(ActionCall call, Parameters parameters) {
     var sent = parameters.textMap(Plural.TAGS);
     change(
         call,
@@ -186,7 +187,7 @@ record Queues(SqsCalls calls, QueueAttributes attributes, Schedules schedules) {
     return call.result();
   }
 
-  Result untag(Call call, Parameters parameters) {
+  Result untag(ActionCall call, Parameters parameters) {
     List<String> keys = parameters.texts(TAG_KEYS);
     change(
         call,
@@ -222,7 +223,7 @@ record Queues(SqsCalls calls, QueueAttributes attributes, Schedules schedules) {
     return tags;
   }
 
-  Result purge(Call call, Parameters parameters) {
+  Result purge(ActionCall call, Parameters parameters) {
     var queue = existing(call, call.queueName(parameters));
     long nowMicros = calls.nowMicros();
     if (nowMicros < queue.sqs().purgedAtMicros() + SqsCommands.COOL_DOWN_MICROS) {
@@ -235,7 +236,7 @@ record Queues(SqsCalls calls, QueueAttributes attributes, Schedules schedules) {
     return call.result();
   }
 
-  Result delete(Call call, Parameters parameters) {
+  Result delete(ActionCall call, Parameters parameters) {
     var queue = existing(call, call.queueName(parameters));
     schedules.cancelAll(queue.tenant(), queue.name());
     calls.delete(queue);
@@ -247,7 +248,7 @@ record Queues(SqsCalls calls, QueueAttributes attributes, Schedules schedules) {
    * Changes a queue's options, and returns the change. The rule runs on this thread, and runs again
    * if the queue has changed meanwhile.
    */
-  Change change(Call call, String name, Function<SqsQueue, Change> rule) {
+  Change change(ActionCall call, String name, Function<SqsQueue, Change> rule) {
     for (int tries = 0; tries < CHANGE_TRIES_MAX; tries++) {
       var queue = existing(call, name);
       var change = rule.apply(queue);
@@ -258,11 +259,11 @@ record Queues(SqsCalls calls, QueueAttributes attributes, Schedules schedules) {
     throw REQUEST_THROTTLED.because("Too many calls change the queue '" + name + "' at once.");
   }
 
-  Optional<SqsQueue> find(Call call, String name) {
+  Optional<SqsQueue> find(ActionCall call, String name) {
     return Answers.await(calls.find(call.tenant, name));
   }
 
-  private SqsQueue existing(Call call, String name) {
-    return find(call, name).orElseThrow(() -> Call.noSuchQueue(name));
+  private SqsQueue existing(ActionCall call, String name) {
+    return find(call, name).orElseThrow(() -> ActionCall.noSuchQueue(name));
   }
 }

@@ -64,7 +64,7 @@ record Receipts(SqsCalls calls) {
     return (int) crc.getValue();
   }
 
-  void delete(Call call, SqsQueue queue, Parameters parameters) {
+  void delete(ActionCall call, SqsQueue queue, Parameters parameters) {
     var entries = Batch.entries(call.action, parameters);
     var batch = Batch.read(call.action, entries, entry -> handle(queue, entry));
     call.then(
@@ -72,7 +72,7 @@ record Receipts(SqsCalls calls) {
         outcomes -> answer(call, queue, batch, outcomes));
   }
 
-  void changeVisibility(Call call, SqsQueue queue, Parameters parameters) {
+  void changeVisibility(ActionCall call, SqsQueue queue, Parameters parameters) {
     var entries = Batch.entries(call.action, parameters);
     var batch = Batch.read(call.action, entries, entry -> hiding(queue, entry));
     call.then(
@@ -94,20 +94,20 @@ record Receipts(SqsCalls calls) {
   }
 
   private static void answer(
-      Call call, SqsQueue queue, Batch<?> batch, List<HandleOutcome> outcomes) {
+      ActionCall call, SqsQueue queue, Batch<?> batch, List<HandleOutcome> outcomes) {
     if (outcomes.contains(HandleOutcome.NO_QUEUE)) {
-      throw Call.noSuchQueue(queue.name());
+      throw ActionCall.noSuchQueue(queue.name());
     }
     call.answer(
         batch.write(call.result(), outcomes, one -> refusal(call, queue, one), (_, _) -> {}));
   }
 
   /** Programs recognise a stale handle by its code in a batch, and by AWS's phrase otherwise. */
-  private static SqsException refusal(Call call, SqsQueue queue, HandleOutcome outcome) {
+  private static SqsException refusal(ActionCall call, SqsQueue queue, HandleOutcome outcome) {
     var stale = Batch.isBatch(call.action) ? RECEIPT_HANDLE_IS_INVALID : INVALID_PARAMETER_VALUE;
     return switch (outcome) {
       case DONE -> null;
-      case NO_QUEUE -> Call.noSuchQueue(queue.name());
+      case NO_QUEUE -> ActionCall.noSuchQueue(queue.name());
       case NOT_HELD ->
           stale.because(
               "Message does not exist or is not available for visibility timeout change.");

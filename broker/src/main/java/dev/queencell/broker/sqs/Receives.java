@@ -51,7 +51,7 @@ record Receives(SqsCalls calls, Pops pops, PayloadCipher cipher) {
 
   private static final int ABSENT = -1;
 
-  void receive(Call call, Parameters parameters) {
+  void receive(ActionCall call, Parameters parameters) {
     new Receive(call, parameters).start();
   }
 
@@ -68,7 +68,7 @@ record Receives(SqsCalls calls, Pops pops, PayloadCipher cipher) {
 
   /** One receive. Its steps run on the thread of its exchange. */
   private final class Receive {
-    private final Call call;
+    private final ActionCall call;
     private final String queueName;
     private final int messagesMax;
     private final int waitSeconds;
@@ -78,7 +78,7 @@ record Receives(SqsCalls calls, Pops pops, PayloadCipher cipher) {
     private final List<String> systemNames;
     private final long startNanos = System.nanoTime();
 
-    Receive(Call call, Parameters parameters) {
+    Receive(ActionCall call, Parameters parameters) {
       this.call = call;
       queueName = call.queueName(parameters);
       messagesMax = parameters.number("MaxNumberOfMessages", 1, Batch.ENTRIES_MAX, 1);
@@ -135,7 +135,7 @@ record Receives(SqsCalls calls, Pops pops, PayloadCipher cipher) {
     }
 
     private void begin(Optional<SqsQueue> found) {
-      var queue = found.orElseThrow(() -> Call.noSuchQueue(queueName));
+      var queue = found.orElseThrow(() -> ActionCall.noSuchQueue(queueName));
       long waitMs =
           waitMs(
               waitSeconds == ABSENT ? Attribute.RECEIVE_WAIT_SECONDS.numberOf(queue) : waitSeconds);
@@ -247,7 +247,7 @@ record Receives(SqsCalls calls, Pops pops, PayloadCipher cipher) {
     }
 
     private void fail(RuntimeException failure) {
-      if (Call.isTemporary(failure) && !call.isRetriedForClient()) {
+      if (ActionCall.isTemporary(failure) && !call.isRetriedForClient()) {
         holdFor(0);
       } else {
         call.refuse(failure);

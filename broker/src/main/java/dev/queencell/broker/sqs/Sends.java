@@ -41,7 +41,7 @@ record Sends(SqsCalls calls, Maintenance maintenance) {
   /** A checked message with the digests that its sender is told. */
   private record Checked(Send send, String bodyMd5, String attributesMd5, String systemMd5) {}
 
-  void send(Call call, SqsQueue queue, Parameters parameters) {
+  void send(ActionCall call, SqsQueue queue, Parameters parameters) {
     if (maintenance.pushSwitch()) {
       throw SERVICE_UNAVAILABLE.because("An operator has paused all sends.");
     }
@@ -94,7 +94,7 @@ record Sends(SqsCalls calls, Maintenance maintenance) {
     /** The tag of the next message; null unless a proxy has named the call. */
     private PushTag tag;
 
-    Reader(Call call, SqsQueue queue) {
+    Reader(ActionCall call, SqsQueue queue) {
       this.queue = queue;
       this.bytesMax =
           Math.min(
@@ -218,11 +218,12 @@ record Sends(SqsCalls calls, Maintenance maintenance) {
     return id;
   }
 
-  private static void answer(Call call, SqsQueue queue, Batch<Checked> batch, List<Sent> outcomes) {
+  private static void answer(
+      ActionCall call, SqsQueue queue, Batch<Checked> batch, List<Sent> outcomes) {
     int stored = 0;
     for (var sent : outcomes) {
       if (sent.obstacle() == Obstacle.NO_QUEUE) {
-        throw Call.noSuchQueue(queue.name());
+        throw ActionCall.noSuchQueue(queue.name());
       }
       stored += sent.obstacle() == null && !sent.duplicate() ? 1 : 0;
     }
@@ -244,9 +245,9 @@ record Sends(SqsCalls calls, Maintenance maintenance) {
     call.answer(result);
   }
 
-  private static SqsException refusal(Call call, SqsQueue queue, Obstacle obstacle) {
+  private static SqsException refusal(ActionCall call, SqsQueue queue, Obstacle obstacle) {
     return switch (obstacle) {
-      case NO_QUEUE -> Call.noSuchQueue(queue.name());
+      case NO_QUEUE -> ActionCall.noSuchQueue(queue.name());
       case PAUSED -> SERVICE_UNAVAILABLE.because("Sends to this queue are paused.");
       case FULL -> OVER_LIMIT.because("The queue holds as many messages as its maxSize allows.");
       case NO_ENCRYPTION_KEY ->

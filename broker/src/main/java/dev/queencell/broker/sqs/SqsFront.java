@@ -104,7 +104,7 @@ public record SqsFront(
         || !exchange.tryReserveBody()) {
       return false;
     }
-    var call = new Call(exchange, path, engine);
+    var call = new ActionCall(exchange, path, engine);
     call.action = action.get();
     exchange.readBody(
         body -> {
@@ -142,7 +142,7 @@ public record SqsFront(
   }
 
   private void beginOnThread(Context ctx, Exchange exchange) {
-    var call = new Call(exchange, ctx.req().getRequestURI(), engine);
+    var call = new ActionCall(exchange, ctx.req().getRequestURI(), engine);
     try {
       call.action = actionInHeaders(call);
       refuseForeignPage(ctx);
@@ -155,7 +155,7 @@ public record SqsFront(
     }
   }
 
-  private void start(Context ctx, Call call, Holder bearer, Parameters parameters) {
+  private void start(Context ctx, ActionCall call, Holder bearer, Parameters parameters) {
     if (call.action == null) {
       call.action = action(parameters.text("Action"));
       Routing.assign(ctx, route(ctx, call.action));
@@ -175,7 +175,7 @@ public record SqsFront(
   }
 
   /** The action that a proxy or the JSON protocol names; null when the parameters name it. */
-  private static SqsAction actionInHeaders(Call call) {
+  private static SqsAction actionInHeaders(ActionCall call) {
     var checked = call.exchange.header(SqsHeaders.ACTION);
     if (checked != null) {
       return action(checked);
@@ -197,7 +197,7 @@ public record SqsFront(
         : INVALID_ACTION.because(Texts.quoted(name) + " is no action of SQS.");
   }
 
-  private static Parameters parameters(Call call, byte[] body) {
+  private static Parameters parameters(ActionCall call, byte[] body) {
     return call.protocol == SqsProtocol.JSON
         ? JsonReader.read(body)
         : FormReader.read(call.exchange.query(), body);
@@ -229,7 +229,7 @@ public record SqsFront(
   }
 
   /** What a standby tells the owner, so that the owner answers as this broker would. */
-  private static Map<String, String> forwardedHeaders(Call call) {
+  private static Map<String, String> forwardedHeaders(ActionCall call) {
     var headers = new HashMap<String, String>();
     for (var name : FORWARDED) {
       headers.compute(name, (_, _) -> call.exchange.header(name));

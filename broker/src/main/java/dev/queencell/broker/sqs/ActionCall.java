@@ -25,11 +25,11 @@ import org.slf4j.LoggerFactory;
  * client, and its answer or refusal in its protocol. Holds neither body nor parameters, so a
  * receive that waits keeps none of them. Used by the thread of its {@link Exchange}.
  */
-final class Call {
+final class ActionCall {
   /** The account in every URL and ARN. A tenant is told by its key, never by the account. */
   static final String ACCOUNT = "000000000000";
 
-  private static final Logger LOG = LoggerFactory.getLogger(Call.class);
+  private static final Logger LOG = LoggerFactory.getLogger(ActionCall.class);
   private static final String DEFAULT_REGION = "us-east-1";
   private static final Pattern SIGNED_REGION =
       Pattern.compile("Credential=[^/]*/\\d{8}/([\\w-]{1,64})/");
@@ -48,7 +48,7 @@ final class Call {
   private final String path;
   private final String requestId = SqsProtocol.requestId();
 
-  Call(Exchange exchange, String path, Engine engine) {
+  ActionCall(Exchange exchange, String path, Engine engine) {
     this.exchange = exchange;
     this.protocol = SqsProtocol.of(exchange::header);
     this.path = path;

@@ -24,7 +24,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /** A push from its body to its answer, and the repeat of one that may be stored. Thread-safe. */
-public record Messages(Engine engine, Pushes pushes) {
+public record PushRoute(Engine engine, Pushes pushes) {
   private static final int RETRY_AFTER_SECONDS = 1;
 
   /** A proxy retries a push within this time, which the deduplication window has to cover. */
