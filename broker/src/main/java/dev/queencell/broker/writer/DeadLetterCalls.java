@@ -8,6 +8,8 @@ import dev.queencell.broker.engine.Transactions;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.ReplayJob;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.intake.ReplayWork;
+import dev.queencell.broker.writer.state.QueueDirectory;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Supplier;

@@ -11,6 +11,11 @@ import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopTicket;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
+import dev.queencell.broker.writer.ack.AckWork;
+import dev.queencell.broker.writer.ack.FailedBatches;
+import dev.queencell.broker.writer.intake.PushWork;
+import dev.queencell.broker.writer.pop.PopWork;
+import dev.queencell.broker.writer.state.EngineCounters;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -22,7 +27,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The commands on messages: push, pop, acknowledge, and extend a lease. Each becomes a {@link Work}
+ * The commands on messages: push, pop, acknowledge, and extend a lease. Each becomes a {@code Work}
  * in the inbox of the writer that serves. Only {@link #findStored} blocks. Thread-safe; {@link
  * Engine} states the outcomes.
  */

@@ -3,6 +3,8 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.store.Database;
+import dev.queencell.broker.writer.inbox.Work;
+import dev.queencell.broker.writer.pop.PopWork;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collections;

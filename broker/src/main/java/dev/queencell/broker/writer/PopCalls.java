@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.host.Clock;
+import dev.queencell.broker.writer.pop.PopWork;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;

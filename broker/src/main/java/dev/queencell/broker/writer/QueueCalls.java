@@ -4,6 +4,9 @@ import static java.util.stream.Collectors.toMap;
 
 import dev.queencell.broker.engine.Inventory;
 import dev.queencell.broker.engine.QueueView;
+import dev.queencell.broker.writer.admin.QueueViews;
+import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.Seek;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;

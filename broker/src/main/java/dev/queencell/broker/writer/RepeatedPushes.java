@@ -7,6 +7,8 @@ import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.share.Payer;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.SegmentReader;
+import dev.queencell.broker.writer.intake.PushWork;
+import dev.queencell.broker.writer.state.QueueDirectory;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.writer.inbox.Work;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

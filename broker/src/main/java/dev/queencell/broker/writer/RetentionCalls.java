@@ -4,6 +4,8 @@ import dev.queencell.broker.engine.RetentionCommands.Head;
 import dev.queencell.broker.engine.RetentionCommands.Start;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.Ring;
+import dev.queencell.broker.writer.retention.RetentionSchedule;
+import dev.queencell.broker.writer.state.Partition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -5,6 +5,8 @@ import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PlanTerms;
 import dev.queencell.broker.host.Clock;
+import dev.queencell.broker.writer.state.EngineCounters;
+import dev.queencell.broker.writer.state.MovingTenants;
 import dev.queencell.platform.process.BudgetUse;
 import dev.queencell.platform.share.Budget;
 import java.util.LinkedHashSet;

@@ -21,8 +21,15 @@ import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.QueueCount;
-import dev.queencell.broker.writer.AckBatch.Step;
-import dev.queencell.broker.writer.PushWork.Tries;
+import dev.queencell.broker.writer.ack.AckBatch;
+import dev.queencell.broker.writer.ack.AckBatch.Step;
+import dev.queencell.broker.writer.ack.Acknowledgements;
+import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.intake.Appends;
+import dev.queencell.broker.writer.intake.PushWork.Tries;
+import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.QueueDirectory;
+import dev.queencell.broker.writer.state.QueueMinutes;
 import dev.queencell.platform.HttpProblem;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -108,22 +115,22 @@ final class TransactionWork extends WriterWork<Outcome> {
   }
 
   @Override
-  WorkKind kind() {
+  public WorkKind kind() {
     return operations.isEmpty() ? WorkKind.MAINT : WorkKind.PUSH;
   }
 
   @Override
-  long bytes() {
+  public long bytes() {
     return riders.stream().mapToLong(Rider::bytes).sum();
   }
 
   @Override
-  int messages() {
+  public int messages() {
     return operations.size();
   }
 
   @Override
-  boolean lacksRoom(Disk disk) {
+  public boolean lacksRoom(Disk disk) {
     return disk.refuses(tenant)
         && (operations.stream().anyMatch(Push.class::isInstance)
             || riders.stream().anyMatch(Rider::grows));

@@ -16,6 +16,8 @@ import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.ReadSessions;
 import dev.queencell.broker.store.SegmentReader;
 import dev.queencell.broker.store.SqlFunction;
+import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.platform.process.BudgetUse;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;

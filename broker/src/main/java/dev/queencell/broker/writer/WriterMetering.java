@@ -5,6 +5,7 @@ import dev.queencell.broker.engine.Metering;
 import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.store.PostgresReader;
 import dev.queencell.broker.store.ReadSessions;
+import dev.queencell.broker.writer.state.EngineCounters;
 import java.util.List;
 import java.util.Map;
 

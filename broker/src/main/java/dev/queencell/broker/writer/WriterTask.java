@@ -2,6 +2,7 @@ package dev.queencell.broker.writer;
 
 import static dev.queencell.broker.share.Payer.HOUSE;
 
+import dev.queencell.broker.writer.inbox.WriterWork;
 import java.sql.SQLException;
 import java.util.UUID;
 

@@ -18,6 +18,8 @@ import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.engine.Transactions;
 import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.state.Seek;
+import dev.queencell.broker.writer.state.WriterClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -12,6 +12,7 @@ import dev.queencell.broker.engine.MessageTerms;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.share.Shares;
+import dev.queencell.broker.writer.admin.QueueViews;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -17,6 +17,8 @@ import dev.queencell.broker.engine.PopRequests;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.Transactions;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.ack.AckWork;
+import dev.queencell.broker.writer.ack.FailedBatches;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -13,6 +13,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.MessageTerms;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.delivery.OpenBudget;
+import dev.queencell.broker.writer.state.Seek;
 import dev.queencell.platform.share.Budget;
 import java.time.Duration;
 import java.util.List;

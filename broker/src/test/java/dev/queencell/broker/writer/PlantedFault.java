@@ -1,6 +1,11 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.store.Rows.RateRow;
+import dev.queencell.broker.writer.ack.AckWork;
+import dev.queencell.broker.writer.delivery.MessageCursor;
+import dev.queencell.broker.writer.inbox.Work;
+import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.state.Seek;
 import java.util.Arrays;
 import java.util.List;
 

@@ -17,6 +17,16 @@ import dev.queencell.broker.engine.VirtualClock;
 import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.ack.AckWork;
+import dev.queencell.broker.writer.ack.FailedBatches;
+import dev.queencell.broker.writer.delivery.Lease;
+import dev.queencell.broker.writer.inbox.Inbox;
+import dev.queencell.broker.writer.inbox.Work;
+import dev.queencell.broker.writer.inbox.WorkMeters;
+import dev.queencell.broker.writer.intake.PushWork;
+import dev.queencell.broker.writer.state.Alarms;
+import dev.queencell.broker.writer.state.CacheBudget;
+import dev.queencell.broker.writer.state.WriterClock;
 import dev.queencell.testsupport.Await;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -187,7 +197,7 @@ class WriterPartsTest {
     }
 
     @Override
-    long bytes() {
+    public long bytes() {
       return bytes;
     }
 

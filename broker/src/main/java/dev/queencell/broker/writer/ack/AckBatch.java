@@ -1,0 +1,127 @@
+package dev.queencell.broker.writer.ack;
+
+import dev.queencell.broker.engine.AckItem;
+import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.rule.AckRules.Verdict;
+import dev.queencell.broker.writer.delivery.Lease;
+import dev.queencell.broker.writer.state.GroupCursor;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * Acknowledgements that name the same partition and group. {@link Acknowledgements} has them
+ * decided together, first without changing anything, and then applied. Used by the writer's thread.
+ */
+public final class AckBatch {
+  static final String RETRIES_EXHAUSTED = "Retries exhausted";
+
+  /** How far the preparation has come. */
+  public enum Step {
+    READY,
+    REFUSED,
+    /** An id is in no lease, and must be looked for in the segments. */
+    SEARCH,
+    /** Something is being read; the work that asked is processed anew when it is there. */
+    READING
+  }
+
+  /**
+   * Which lease must be held.
+   *
+   * @param id that of the acknowledgements; null when they name none
+   * @param accepted without an id of their own: one of these must be the holder's; empty for any
+   * @param holderCounts without an id of their own: whoever holds the span limits what they reach
+   */
+  public record LeaseRule(UUID id, Set<UUID> accepted, boolean holderCounts) {
+    static final LeaseRule NONE = new LeaseRule(null, Set.of(), false);
+
+    /** The rule of an acknowledgement by itself; an empty text is no lease. */
+    static LeaseRule of(String text) {
+      return text == null || text.isEmpty() ? NONE : new LeaseRule(leaseId(text), Set.of(), false);
+    }
+
+    boolean refuses(Lease live) {
+      if (id != null) {
+        return live == null || !live.id.equals(id);
+      }
+      return !accepted.isEmpty() && (live == null || !accepted.contains(live.id));
+    }
+
+    boolean limits(Lease live) {
+      return id != null || !accepted.isEmpty() || (holderCounts && live != null);
+    }
+  }
+
+  public final List<AckItem> items;
+  final TransactionKey[] keys;
+
+  /** The rule of the items that name no lease. */
+  final LeaseRule unnamed;
+
+  final FailedBatches failedBatches;
+
+  /** The acknowledgements are part of a transaction; set before the first preparation. */
+  public boolean inTransaction;
+
+  /** Why all of it was refused; after such a preparation. */
+  public String refusal;
+
+  /** The decision; after a preparation that was ready. */
+  public Acks acks;
+
+  final PartitionId partitionId;
+  final String groupName;
+  public GroupCursor cursor;
+
+  /** What a search in the segments has found; null before. */
+  AckLookup lookedUp;
+
+  public AckBatch(
+      PartitionId partitionId,
+      String groupName,
+      LeaseRule unnamed,
+      List<AckItem> items,
+      FailedBatches failedBatches) {
+
+    this.failedBatches = failedBatches;
+    this.partitionId = partitionId;
+    this.groupName = groupName;
+    this.unnamed = unnamed;
+    this.items = items;
+    this.keys = new TransactionKey[items.size()];
+    Arrays.setAll(keys, i -> TransactionKey.of(items.get(i).transactionId()));
+  }
+
+  Step refused(String error) {
+    refusal = error;
+    return Step.REFUSED;
+  }
+
+  static AckOutcome outcome(Verdict verdict, boolean leaseReleased, boolean deadLettered) {
+    return switch (verdict) {
+      case DONE -> new AckOutcome(true, null, leaseReleased, deadLettered, false);
+      case DONE_BEFORE, REPEATED -> new AckOutcome(true, null, leaseReleased, false, true);
+      case TOO_LATE -> AckOutcome.refused(AckOutcome.ALREADY_COMMITTED);
+      case BEHIND_FAILURE ->
+          new AckOutcome(false, AckOutcome.BEHIND_FAILURE, leaseReleased, false, false);
+      case CONTRADICTED ->
+          new AckOutcome(false, AckOutcome.CONTRADICTED, leaseReleased, false, false);
+      case NOT_HELD -> AckOutcome.refused(AckOutcome.LEASE_INVALID);
+      case NOT_FILED -> AckOutcome.refused(AckOutcome.DLQ_REJECTED);
+      case UNKNOWN, BEYOND_LEASE -> AckOutcome.refused(AckOutcome.UNRESOLVABLE);
+    };
+  }
+
+  /** A lease id as a client sent it; what is no UUID is held by nobody. */
+  public static UUID leaseId(String text) {
+    try {
+      return UUID.fromString(text);
+    } catch (IllegalArgumentException e) {
+      return new UUID(0, 0);
+    }
+  }
+}

@@ -1,0 +1,83 @@
+package dev.queencell.broker.writer.ack;
+
+import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.engine.StreamAck;
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.writer.delivery.Leases;
+import dev.queencell.broker.writer.delivery.SpanCursor;
+import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.state.QueueDirectory;
+import dev.queencell.broker.writer.state.QueueMinutes;
+import java.util.UUID;
+
+/** Decides and applies a {@link StreamAck}. Used by the writer's thread. */
+public record AckByCount(QueueDirectory directory, Leases leases, QueueMinutes history) {
+
+  /** False when the lease's offsets must be read first, for which the work waits. */
+  public boolean isReady(StreamAck ack, WriterWork<?> waiter) {
+    var cursor = held(waiter.tenant, ack);
+    if (cursor == null || cursor.lease.hasKeys()) {
+      return true;
+    }
+    leases.readKeys(cursor, waiter::resume);
+    return false;
+  }
+
+  /** Why the acknowledgement can't be done; null when it can. */
+  public String refusal(UUID tenant, StreamAck ack) {
+    var cursor = held(tenant, ack);
+    if (cursor == null || !cursor.lease.isLive(leases.nanoTime())) {
+      return AckOutcome.LEASE_INVALID;
+    }
+    return isRepeated(cursor, ack) ? AckOutcome.ALREADY_COMMITTED : null;
+  }
+
+  /**
+   * A cycle that kept its lease and is sent again after a lost answer names a completed message.
+   */
+  private static boolean isRepeated(SpanCursor cursor, StreamAck ack) {
+    if (!ack.completed()
+        || ack.transactionId() == null
+        || ack.count() == 0
+        || ack.count() == Integer.MAX_VALUE) {
+      return false;
+    }
+    var key = TransactionKey.of(ack.transactionId());
+    var lease = cursor.lease;
+    // A lease that was loaded does not know its completed messages.
+    return lease.find(key, cursor.committed) < 0
+        && (lease.popNumber == 0 || lease.find(key, -1) >= 0);
+  }
+
+  private SpanCursor held(UUID tenant, StreamAck ack) {
+    var cursor = directory.find(tenant, ack.partition()).cursor(ack.group());
+    return cursor instanceof SpanCursor span
+            && span.lease != null
+            && span.lease.id.equals(AckBatch.leaseId(ack.leaseId()))
+        ? span
+        : null;
+  }
+
+  /** Does an acknowledgement that has no {@link #refusal}. */
+  public StreamAck.Done apply(UUID tenant, StreamAck ack) {
+    var cursor = held(tenant, ack);
+    var leased = cursor.lease.offsetsAbove(cursor.committed);
+    int done = ack.completed() ? Math.min(ack.count(), leased.length) : 0;
+    boolean whole = ack.completed() && done == leased.length;
+    if (whole) {
+      cursor.pass(cursor.lease.end);
+    } else if (done > 0) {
+      cursor.committed = leased[done - 1];
+      cursor.retries = 0;
+    }
+    cursor.unanswered = 0;
+    boolean released = whole || !ack.completed();
+    if (released) {
+      leases.release(cursor);
+    }
+    cursor.markReady();
+    cursor.markDirty();
+    history.acked(cursor.partition.queue, done, 0);
+    return new StreamAck.Done(done, released);
+  }
+}

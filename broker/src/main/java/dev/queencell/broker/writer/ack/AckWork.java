@@ -1,0 +1,61 @@
+package dev.queencell.broker.writer.ack;
+
+import dev.queencell.broker.engine.AckItem;
+import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.engine.WorkKind;
+import dev.queencell.broker.writer.ack.AckBatch.LeaseRule;
+import dev.queencell.broker.writer.ack.AckBatch.Step;
+import dev.queencell.broker.writer.inbox.WriterWork;
+import java.util.Arrays;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * The acknowledgements of one call that name the same partition and the same lease; they succeed or
+ * fail on their own. See {@link AckBatch} for how they are decided.
+ */
+public final class AckWork extends WriterWork<AckOutcome[]> {
+  private final AckBatch batch;
+
+  public AckWork(
+      UUID tenant,
+      String groupName,
+      PartitionId partitionId,
+      List<AckItem> items,
+      FailedBatches failed) {
+    super(tenant);
+
+    batch = new AckBatch(partitionId, groupName, LeaseRule.NONE, items, failed);
+  }
+
+  @Override
+  public WorkKind kind() {
+    return WorkKind.ACK;
+  }
+
+  @Override
+  public int messages() {
+    return batch.items.size();
+  }
+
+  @Override
+  public void fail() {
+    future.complete(refused(messages(), AckOutcome.FLUSH_FAILED));
+  }
+
+  public void process(Acknowledgements acks) {
+    var step = acks.prepare(batch, this);
+    if (step != Step.READING) {
+      var outcomes = step == Step.READY ? batch.acks.apply() : refused(messages(), batch.refusal);
+      acks.count(tenant, batch, outcomes);
+      finish(outcomes);
+    }
+  }
+
+  public static AckOutcome[] refused(int items, String error) {
+    var all = new AckOutcome[items];
+    Arrays.fill(all, AckOutcome.refused(error));
+    return all;
+  }
+}

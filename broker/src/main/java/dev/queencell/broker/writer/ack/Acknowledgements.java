@@ -1,0 +1,93 @@
+package dev.queencell.broker.writer.ack;
+
+import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.share.TenantShares;
+import dev.queencell.broker.writer.ack.AckBatch.Step;
+import dev.queencell.broker.writer.delivery.DeadLetterFiling;
+import dev.queencell.broker.writer.delivery.EndedLeases;
+import dev.queencell.broker.writer.delivery.Leases;
+import dev.queencell.broker.writer.delivery.MessageCursor;
+import dev.queencell.broker.writer.delivery.SpanCursor;
+import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.QueueDirectory;
+import dev.queencell.broker.writer.state.QueueMinutes;
+import java.util.Arrays;
+import java.util.UUID;
+
+/**
+ * Prepares each {@link AckBatch} with the {@link Acks} of its cursor. An id that the cursor does
+ * not know is looked for in recent segments, beside the writer; the batch is then prepared anew,
+ * against whatever is true by then. Used by the writer's thread.
+ */
+public record Acknowledgements(
+    OpenCommit commit,
+    QueueDirectory directory,
+    ColdReader reader,
+    Leases leases,
+    EndedLeases ended,
+    QueueMinutes history,
+    RecentErrors errors,
+    DeadLetterFiling deadLetters,
+    TenantShares answers) {
+  /** Decides and changes nothing. */
+  public Step prepare(AckBatch batch, WriterWork<?> waiter) {
+    var partition = directory.find(waiter.tenant, batch.partitionId);
+    if (partition == null) {
+      return batch.refused(AckOutcome.NOT_OWNED);
+    }
+    var cursor = partition.cursor(batch.groupName);
+    if (cursor == null) {
+      return batch.refused(AckOutcome.CONSUMER_NOT_FOUND);
+    }
+    if (!cursor.equals(batch.cursor)) {
+      batch.cursor = cursor;
+      batch.acks =
+          cursor instanceof MessageCursor messages
+              ? new MessageAcks(messages, batch, commit, reader, answers, errors, deadLetters)
+              : new SpanAcks(
+                  (SpanCursor) cursor, batch, leases, ended, history, errors, deadLetters);
+      batch.lookedUp = null;
+    } else if (batch.lookedUp != null && cursor.passed() < batch.lookedUp.committed) {
+      // The cursor was moved back: what was below it may be above now.
+      batch.lookedUp = null;
+    }
+    var step = batch.acks.prepare(waiter);
+    if (step != Step.SEARCH) {
+      return step;
+    }
+    long sinceMicros = commit.nowMicros() - partition.queue.retention.hashSeconds() * 1_000_000L;
+    search(batch, new AckLookup(cursor, Arrays.asList(batch.keys)), sinceMicros, waiter);
+    return Step.READING;
+  }
+
+  /** Other reads take their turns between the steps. A search ends with its request's time. */
+  private void search(AckBatch batch, AckLookup lookup, long sinceMicros, WriterWork<?> waiter) {
+    reader.read(
+        waiter.tenant,
+        stored -> lookup.step(stored, sinceMicros),
+        over -> {
+          if (over) {
+            batch.lookedUp = lookup;
+            waiter.resume();
+          } else if (waiter.future.isDone()) {
+            waiter.abandon();
+          } else {
+            search(batch, lookup, sinceMicros, waiter);
+          }
+        });
+  }
+
+  /** Counts a batch's outcomes in the history of its queue, if that is the tenant's. */
+  public void count(UUID tenant, AckBatch batch, AckOutcome[] outcomes) {
+    var queue = directory.find(tenant, batch.partitionId.queue());
+    if (queue != null) {
+      int succeeded = 0;
+      for (var outcome : outcomes) {
+        succeeded += outcome.success() ? 1 : 0;
+      }
+      history.acked(queue, succeeded, outcomes.length - succeeded);
+    }
+  }
+}

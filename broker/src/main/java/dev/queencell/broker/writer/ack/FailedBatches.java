@@ -1,0 +1,36 @@
+package dev.queencell.broker.writer.ack;
+
+import dev.queencell.broker.engine.AckItem;
+import dev.queencell.broker.engine.AckStatus;
+import dev.queencell.broker.writer.delivery.OpenMessage;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * How many messages of each lease one call reports as failed, in all partitions. A consumer that
+ * fails every message of a pop does not know which of them is at fault. Immutable.
+ *
+ * @param byLease by the lease id as it was sent, which may be null
+ */
+public record FailedBatches(Map<String, Integer> byLease) {
+  public static final FailedBatches NONE = new FailedBatches(new HashMap<>(0));
+
+  public static FailedBatches of(List<AckItem> call) {
+    var found = NONE;
+    for (var item : call) {
+      boolean fails = item.status() == AckStatus.FAILED || item.status() == AckStatus.RETRY;
+      if (fails && !item.retriesPerMessage()) {
+        found = found.byLease.isEmpty() ? new FailedBatches(new HashMap<>()) : found;
+        found.byLease.merge(item.leaseId(), 1, Integer::sum);
+      }
+    }
+    return found;
+  }
+
+  /** Whether the call fails the whole batch, of several messages, in which a message came. */
+  boolean contains(AckItem item, OpenMessage message) {
+    return message.leaseSize != 1
+        && byLease.getOrDefault(item.leaseId(), 0) >= Math.max(2, message.leaseSize);
+  }
+}

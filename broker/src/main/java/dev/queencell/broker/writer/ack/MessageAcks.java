@@ -1,0 +1,443 @@
+package dev.queencell.broker.writer.ack;
+
+import dev.queencell.broker.engine.AckItem;
+import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.engine.AckStatus;
+import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.rule.AckRules;
+import dev.queencell.broker.rule.AckRules.Verdict;
+import dev.queencell.broker.share.TenantShares;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.writer.ack.AckBatch.Step;
+import dev.queencell.broker.writer.delivery.DeadLetterFiling;
+import dev.queencell.broker.writer.delivery.MessageCursor;
+import dev.queencell.broker.writer.delivery.OpenMessage;
+import dev.queencell.broker.writer.delivery.OpenMessage.State;
+import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.OpenCommit;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeSet;
+import java.util.UUID;
+
+/**
+ * Acknowledgements on a {@link MessageCursor}. Each concerns one message, which {@link AckRules}
+ * judges like a span of its own; nothing is completed or released with it.
+ */
+final class MessageAcks implements Acks {
+  /** Bounds the dead letters of one call and lease; acks that would add more are refused. */
+  private static final long DEAD_LETTER_BYTES_MAX = 32L * 1024 * 1024;
+
+  /** Once a commit has this many dead letters, further ones wait for the next commit. */
+  private static final int COMMIT_LETTERS_MAX = 1_000;
+
+  private final MessageCursor cursor;
+  private final AckBatch batch;
+  private final OpenCommit commit;
+  private final ColdReader reader;
+  private final TenantShares answers;
+  private final RecentErrors errors;
+  private final DeadLetterFiling deadLetters;
+  private final List<AckItem> items;
+  private final UUID[] leaseIds;
+
+  /** For each acknowledgement its open message, or null. */
+  private final OpenMessage[] messages;
+
+  private final Verdict[] verdicts;
+
+  /** For each message, the index of the first acknowledgement with the strongest status. */
+  private final Map<OpenMessage, Integer> deciding = new LinkedHashMap<>();
+
+  /** The messages that become dead letters, by offset; an empty segment for a deleted message. */
+  private final Map<Long, Segment> letters = new HashMap<>(0);
+
+  /** The acknowledgements whose message was looked for among the deferred ones, in vain. */
+  private final BitSet notDeferred = new BitSet(0);
+
+  private long letterBytes;
+
+  /** In an ordered partition, the offset of the first message that fails in this call. */
+  private long firstFailure;
+
+  /**
+   * The call completes a message of this partition, so its consumer tells good messages from bad
+   * ones.
+   */
+  private boolean completesAny;
+
+  /** The call names a message of this partition against which no failure has been counted yet. */
+  private boolean hasUnblamed;
+
+  /** Counts the dead letters in the tenant's memory for answers; null before the first letter. */
+  private TenantShares.Share share;
+
+  /** A lease id (or null) and a transaction id; their n-th ack is for their n-th message. */
+  private record Name(UUID leaseId, TransactionKey key) {}
+
+  MessageAcks(
+      MessageCursor cursor,
+      AckBatch batch,
+      OpenCommit commit,
+      ColdReader reader,
+      TenantShares answers,
+      RecentErrors errors,
+      DeadLetterFiling deadLetters) {
+    this.cursor = cursor;
+    this.commit = commit;
+    this.reader = reader;
+    this.answers = answers;
+    this.errors = errors;
+    this.deadLetters = deadLetters;
+    this.batch = batch;
+    this.items = batch.items;
+    this.leaseIds = new UUID[items.size()];
+    this.messages = new OpenMessage[items.size()];
+    this.verdicts = new Verdict[items.size()];
+    for (int i = 0; i < leaseIds.length; i++) {
+      var text = items.get(i).leaseId();
+      boolean same = i > 0 && Objects.equals(text, items.get(i - 1).leaseId());
+      leaseIds[i] = same ? leaseIds[i - 1] : AckBatch.LeaseRule.of(text).id();
+    }
+  }
+
+  @Override
+  public Step prepare(WriterWork<?> waiter) {
+    long now = commit.nowMicros();
+    var lookup = batch.lookedUp;
+    var named = new HashMap<Name, OpenMessage>();
+    deciding.clear();
+    if (cursor.deferredCount() > 0 && loadsDeferred(waiter, now)) {
+      return Step.READING;
+    }
+    for (int i = 0; i < messages.length; i++) {
+      messages[i] = find(i, named, now);
+      verdicts[i] = messages[i] == null ? whyNot(i, lookup, now) : Verdict.DONE;
+      if (verdicts[i] == null) {
+        return Step.SEARCH;
+      }
+      if (messages[i] != null) {
+        deciding.merge(messages[i], i, (a, b) -> status(b).compareTo(status(a)) > 0 ? b : a);
+      }
+    }
+    firstFailure = Long.MAX_VALUE;
+    completesAny = false;
+    hasUnblamed = false;
+    deciding.forEach(
+        (message, index) -> {
+          completesAny |= status(index) == AckStatus.COMPLETED;
+          hasUnblamed |= message.failures == 0;
+          if (cursor.keepsOrder() && status(index).isFailure()) {
+            firstFailure = Math.min(firstFailure, message.offset);
+          }
+        });
+    if (readsLetters(waiter) || waitsForNextCommit(waiter)) {
+      return Step.READING;
+    }
+    for (int i = 0; i < messages.length; i++) {
+      if (messages[i] != null && lacksLetter(messages[i])) {
+        verdicts[i] = Verdict.NOT_FILED;
+      } else if (messages[i] != null && status(i) == AckStatus.COMPLETED) {
+        boolean wins = status(deciding.get(messages[i])) == AckStatus.COMPLETED;
+        verdicts[i] = wins ? Verdict.DONE : Verdict.CONTRADICTED;
+      }
+    }
+    return Step.READY;
+  }
+
+  /** Loads the deferred messages that the call may name; true when the work waits for that. */
+  private boolean loadsDeferred(WriterWork<?> waiter, long now) {
+    var offsets = new TreeSet<Long>();
+    var byKey = new ArrayList<Integer>(0);
+    for (int i = 0; i < messages.length; i++) {
+      long offset = items.get(i).offset();
+      boolean mayBeDeferred =
+          offset >= 0 ? cursor.isDeferred(offset) : !notDeferred.get(i) && isNotInMemory(i);
+      if (mayBeDeferred && !isOver(leaseIds[i], now)) {
+        var _ = offset >= 0 ? offsets.add(offset) : byKey.add(i);
+      }
+    }
+    if (!offsets.isEmpty()) {
+      cursor.deferred().loadAt(List.copyOf(offsets), waiter::resume);
+    } else if (!byKey.isEmpty()) {
+      var keys = byKey.stream().map(index -> batch.keys[index]).distinct().toList();
+      cursor
+          .deferred()
+          .loadByKeys(
+              keys,
+              () -> {
+                byKey.stream().filter(this::isNotInMemory).forEach(notDeferred::set);
+                waiter.resume();
+              });
+    } else {
+      return false;
+    }
+    return true;
+  }
+
+  private boolean isNotInMemory(int index) {
+    return cursor.open.withKey(batch.keys[index], -1) == null;
+  }
+
+  /** Whether a lease holds no message here any more; false for none. */
+  private boolean isOver(UUID leaseId, long now) {
+    var ofLease = leaseId == null ? null : cursor.open.anyOf(leaseId);
+    return leaseId != null && (ofLease == null || !ofLease.isHeld(now));
+  }
+
+  private boolean waitsForNextCommit(WriterWork<?> waiter) {
+    if (letters.isEmpty() || commit.rows().deadLetters.size() < COMMIT_LETTERS_MAX) {
+      return false;
+    }
+    commit.later(waiter::resume);
+    return true;
+  }
+
+  private AckStatus status(int index) {
+    return items.get(index).status();
+  }
+
+  /** The open message that an acknowledgement may act on, or null. */
+  private OpenMessage find(int index, Map<Name, OpenMessage> named, long now) {
+    var key = batch.keys[index];
+    var leaseId = leaseIds[index];
+    if (items.get(index).offset() >= 0) {
+      var message = cursor.open.at(items.get(index).offset());
+      return message != null && message.hasKey(key) && mayActOn(message, leaseId, now)
+          ? message
+          : null;
+    }
+    var name = new Name(leaseId, key);
+    var last = named.get(name);
+    if (last == null && named.containsKey(name)) {
+      return null;
+    }
+    var message = following(name, last == null ? -1 : last.offset);
+    while (message != null && !mayActOn(message, leaseId, now)) {
+      message = following(name, message.offset);
+    }
+    named.put(name, message == null ? last : message);
+    return message == null ? last : message;
+  }
+
+  private OpenMessage following(Name name, long offset) {
+    return name.leaseId() == null
+        ? cursor.open.withKey(name.key(), offset)
+        : cursor.open.withKey(name.leaseId(), name.key(), offset);
+  }
+
+  private boolean mayActOn(OpenMessage message, UUID leaseId, long now) {
+    var accepted = batch.unnamed.accepted();
+    if (leaseId == null && accepted.isEmpty()) {
+      return message.deliveries > 0;
+    }
+    return message.isHeld(now)
+        && (leaseId == null ? accepted.contains(message.leaseId) : leaseId.equals(message.leaseId));
+  }
+
+  /** Why an ack matches no open message; null when only a search in the segments can tell. */
+  private Verdict whyNot(int index, AckLookup lookup, long now) {
+    var key = batch.keys[index];
+    long offset = items.get(index).offset();
+    var atOffset = offset < 0 ? cursor.open.withKey(key, -1) : cursor.open.at(offset);
+    if (atOffset != null) {
+      boolean unseen = leaseIds[index] == null && atOffset.deliveries == 0;
+      return atOffset.hasKey(key) && !unseen ? Verdict.NOT_HELD : Verdict.UNKNOWN;
+    }
+    if (isOver(leaseIds[index], now)) {
+      return Verdict.NOT_HELD;
+    }
+    if (offset < 0 && lookup == null) {
+      return null;
+    }
+    long found = offset < 0 ? lookup.resolve(key, cursor.passed(), true) : offset;
+    if (found >= 0 && cursor.isDeferred(found)) {
+      return Verdict.NOT_HELD;
+    }
+    if (found == AckRules.BELOW_CURSOR || (found >= 0 && found <= cursor.passed())) {
+      return status(index) == AckStatus.COMPLETED ? Verdict.DONE_BEFORE : Verdict.TOO_LATE;
+    }
+    return found == AckRules.UNKNOWN ? Verdict.UNKNOWN : Verdict.BEYOND_LEASE;
+  }
+
+  private AckRules.Decision decide(OpenMessage message) {
+    var options = cursor.options();
+    var before =
+        new AckRules.Before(
+            message.offset - 1,
+            true,
+            message.offset,
+            message.failures,
+            options.retryLimit(),
+            options.deadLetters(),
+            options.countsDeliveries() && !failsWithItsBatch(message));
+    var statuses = new AckStatus[] {failsWithItsBatch(message) ? AckStatus.RETRY : fate(message)};
+    return AckRules.decide(before, new long[] {message.offset}, statuses);
+  }
+
+  /** A message's status. Behind a failure in an ordered partition, a {@code retry} never ran. */
+  private AckStatus fate(OpenMessage message) {
+    var status = status(deciding.get(message));
+    return status == AckStatus.RETRY && message.offset > firstFailure
+        ? AckStatus.GIVE_BACK
+        : status;
+  }
+
+  /** Whether a message's failure counts against no message, since the whole batch has failed. */
+  private boolean failsWithItsBatch(OpenMessage message) {
+    return hasUnblamed
+        && countsAsFailure(message)
+        && cursor.singlesOut()
+        && batch.failedBatches.contains(items.get(deciding.get(message)), message);
+  }
+
+  private boolean countsAsFailure(OpenMessage message) {
+    var status = fate(message);
+    return status == AckStatus.FAILED
+        || (status == AckStatus.RETRY && cursor.options().countsDeliveries());
+  }
+
+  private boolean becomesLetter(OpenMessage message) {
+    return status(deciding.get(message)) != AckStatus.COMPLETED
+        && decide(message).deadLetter() >= 0;
+  }
+
+  private boolean lacksLetter(OpenMessage message) {
+    var letter = letters.get(message.offset);
+    return becomesLetter(message) && (letter == null || letter.count() == 0);
+  }
+
+  /** Collects the messages that become dead letters; true when the work waits for a read. */
+  private boolean readsLetters(WriterWork<?> waiter) {
+    var wanted = new ArrayList<Long>(0);
+    for (var message : deciding.keySet()) {
+      if (becomesLetter(message) && !letters.containsKey(message.offset)) {
+        wanted.add(message.offset);
+      }
+    }
+    if (wanted.isEmpty()) {
+      return false;
+    }
+    if (share == null) {
+      share = answers.open(waiter.tenant);
+      var _ = waiter.future.whenComplete((_, _) -> share.close());
+    }
+    wanted.sort(null);
+    var missing = new ArrayList<Long>(0);
+    var walk = new Segment.Walk();
+    for (long offset : wanted) {
+      var cached = cursor.partition.cachedAt(offset);
+      if (cached == null) {
+        missing.add(offset);
+      } else if (hasLetterRoom()) {
+        keep(walk.only(cached, offset));
+      }
+    }
+    if (missing.isEmpty() || !hasLetterRoom()) {
+      return false;
+    }
+    read(waiter, missing);
+    return true;
+  }
+
+  private void read(WriterWork<?> waiter, List<Long> offsets) {
+    reader.messages(
+        cursor,
+        offsets,
+        found -> {
+          found.forEach(this::keep);
+          if (found.size() < offsets.size() && hasLetterRoom()) {
+            read(waiter, offsets.subList(found.size(), offsets.size()));
+          } else {
+            waiter.resume();
+          }
+        });
+  }
+
+  private void keep(Segment letter) {
+    letters.put(letter.base(), letter);
+    letterBytes += letter.frames().length;
+    share.resize(letterBytes);
+  }
+
+  /** Whether another dead letter fits. A tenant's concurrent acks share one memory budget. */
+  private boolean hasLetterRoom() {
+    return letterBytes < DEAD_LETTER_BYTES_MAX
+        && letters.size() < Limits.BATCH_MAX
+        && (letterBytes < TenantShares.SMALL_BYTES || answers.allowance(cursor.tenant()) > 0);
+  }
+
+  @Override
+  public long deadLetterBytes() {
+    return letterBytes;
+  }
+
+  @Override
+  public Verdict verdict(int index) {
+    return verdicts[index];
+  }
+
+  @Override
+  public AckOutcome[] apply() {
+
+    var filed = new boolean[messages.length];
+    var heldBy = new UUID[messages.length];
+    for (int i = 0; i < messages.length; i++) {
+      filed[i] = verdicts[i] == Verdict.DONE && becomesLetter(messages[i]);
+      heldBy[i] =
+          messages[i] != null && messages[i].state == State.LEASED ? messages[i].leaseId : null;
+    }
+    deciding.forEach(
+        (message, index) -> {
+          if (status(index) == AckStatus.COMPLETED) {
+            cursor.close(message);
+          } else if (fate(message) == AckStatus.GIVE_BACK) {
+            cursor.giveBack(message);
+          } else if (verdicts[index] == Verdict.DONE) {
+            fail(message, items.get(index));
+          }
+        });
+    cursor.group.acknowledged();
+    cursor.settle();
+    var outcomes = new AckOutcome[messages.length];
+    for (int i = 0; i < outcomes.length; i++) {
+      boolean released = heldBy[i] != null && cursor.open.anyOf(heldBy[i]) == null;
+      outcomes[i] = AckBatch.outcome(verdicts[i], released, filed[i]);
+    }
+    return outcomes;
+  }
+
+  private void fail(OpenMessage message, AckItem item) {
+    var error = item.error();
+    var decision = decide(message);
+
+    long offset = message.offset;
+    long now = commit.nowMicros();
+    errors.failed(cursor, offset, decision.committed() == offset ? null : error);
+    if (decision.deadLetter() >= 0) {
+      var cause = Objects.requireNonNullElse(error, AckBatch.RETRIES_EXHAUSTED);
+      deadLetters.file(cursor, letters.get(offset), offset, cause, message.failures);
+    }
+    if (decision.committed() == offset) {
+      cursor.close(message);
+      return;
+    }
+    long delayMicros = cursor.options().retryDelayMs(message.deliveries) * 1_000;
+    message.failures = decision.retries();
+    message.unanswered = 0;
+    message.alone |=
+        !completesAny
+            && countsAsFailure(message)
+            && !item.retriesPerMessage()
+            && cursor.singlesOut();
+    var state = delayMicros == 0 ? State.VISIBLE : State.WAITING;
+    cursor.place(message, state, null, delayMicros == 0 ? 0 : now + delayMicros);
+  }
+}

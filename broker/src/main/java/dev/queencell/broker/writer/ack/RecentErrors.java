@@ -1,0 +1,83 @@
+package dev.queencell.broker.writer.ack;
+
+import dev.queencell.broker.store.QueueCount;
+import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.QueueMinutes;
+import java.util.LinkedHashMap;
+import java.util.SequencedMap;
+import java.util.UUID;
+
+/**
+ * The errors of the newest failed acknowledgements, one for each group and partition, so that
+ * people can see why a message comes again. Only a failure writes here; nothing is stored in
+ * PostgreSQL. Each tenant has its own few places, so a tenant's failures displace no other tenant's
+ * errors. Used by the writer's thread.
+ */
+public final class RecentErrors {
+  static final int ERRORS_PER_TENANT_MAX = 64;
+  static final int TEXT_CHARS_MAX = 300;
+
+  /** The tenants that failed last. */
+  private static final int TENANTS_MAX = 256;
+
+  /**
+   * The failure of one message.
+   *
+   * @param moves of the cursor at the failure; a later seek makes the error obsolete
+   */
+  public record Failure(long offset, String text, long atMicros, int moves) {}
+
+  private record CursorId(long groupId, long partitionId) {
+    static CursorId of(GroupCursor cursor) {
+      return new CursorId(cursor.group.id, cursor.partition.id);
+    }
+  }
+
+  private final SequencedMap<UUID, SequencedMap<CursorId, Failure>> byTenant =
+      new LinkedHashMap<>();
+
+  private final OpenCommit commit;
+  private final QueueMinutes history;
+
+  public RecentErrors(OpenCommit commit, QueueMinutes history) {
+    this.commit = commit;
+    this.history = history;
+  }
+
+  /** Counts a failed delivery, and keeps its error unless that is null. */
+  void failed(GroupCursor cursor, long offset, String text) {
+    history.add(cursor.partition.queue, QueueCount.FAILURES, 1);
+    if (text == null) {
+      return;
+    }
+    var tenant = cursor.tenant();
+    var own = byTenant.computeIfAbsent(tenant, _ -> new LinkedHashMap<>());
+    own.putLast(
+        CursorId.of(cursor), new Failure(offset, cut(text), commit.nowMicros(), cursor.moves));
+    byTenant.putLast(tenant, own);
+    if (own.size() > ERRORS_PER_TENANT_MAX) {
+      own.pollFirstEntry();
+    }
+    if (byTenant.size() > TENANTS_MAX) {
+      byTenant.pollFirstEntry();
+    }
+  }
+
+  /** The last failure of a message that the cursor has yet to complete; null when none is known. */
+  public Failure of(GroupCursor cursor) {
+    var own = byTenant.get(cursor.tenant());
+    var failure = own == null ? null : own.get(CursorId.of(cursor));
+    boolean current =
+        failure != null && failure.moves == cursor.moves && cursor.isPending(failure.offset);
+    return current ? failure : null;
+  }
+
+  private static String cut(String text) {
+    if (text.length() <= TEXT_CHARS_MAX) {
+      return text;
+    }
+    boolean splitsPair = Character.isHighSurrogate(text.charAt(TEXT_CHARS_MAX - 1));
+    return text.substring(0, splitsPair ? TEXT_CHARS_MAX - 1 : TEXT_CHARS_MAX);
+  }
+}

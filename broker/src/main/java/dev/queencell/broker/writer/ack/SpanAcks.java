@@ -1,0 +1,366 @@
+package dev.queencell.broker.writer.ack;
+
+import dev.queencell.broker.engine.AckItem;
+import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.engine.AckStatus;
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.rule.AckRules;
+import dev.queencell.broker.rule.AckRules.Verdict;
+import dev.queencell.broker.store.QueueCount;
+import dev.queencell.broker.writer.ack.AckBatch.LeaseRule;
+import dev.queencell.broker.writer.ack.AckBatch.Step;
+import dev.queencell.broker.writer.delivery.DeadLetterFiling;
+import dev.queencell.broker.writer.delivery.EndedLeases;
+import dev.queencell.broker.writer.delivery.Leases;
+import dev.queencell.broker.writer.delivery.SpanCursor;
+import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.state.QueueMinutes;
+import dev.queencell.broker.writer.state.Suspension;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/**
+ * Acknowledgements on a {@link SpanCursor}, which {@link AckRules} judges together. The lease in
+ * memory knows the offsets of its messages; that is the normal path. After a restart the lease has
+ * only its span, and its keys are read back first.
+ */
+final class SpanAcks implements Acks {
+  private final SpanCursor cursor;
+  private final AckBatch batch;
+  private final Leases leases;
+  private final EndedLeases ended;
+  private final QueueMinutes history;
+  private final RecentErrors errors;
+  private final DeadLetterFiling deadLetters;
+  private final List<AckItem> items;
+  private final TransactionKey[] keys;
+  private final AckStatus[] statuses;
+
+  /** Null when the items name several leases: a span has one holder. */
+  private final LeaseRule rule;
+
+  private final DeadLetterFiling.Lookup poison = new DeadLetterFiling.Lookup();
+
+  // The inputs and the result of the latest decision.
+  private boolean leased;
+  private final long[] offsets;
+  private AckRules.Decision decision;
+
+  /** Null unless a transaction names a message that is not among the open ones of the lease. */
+  private LateAcks late;
+
+  /** In a transaction: the verdict of each item that {@link #late} has judged. */
+  private Verdict[] lateVerdicts;
+
+  SpanAcks(
+      SpanCursor cursor,
+      AckBatch batch,
+      Leases leases,
+      EndedLeases ended,
+      QueueMinutes history,
+      RecentErrors errors,
+      DeadLetterFiling deadLetters) {
+    this.cursor = cursor;
+    this.leases = leases;
+    this.ended = ended;
+    this.history = history;
+    this.errors = errors;
+    this.deadLetters = deadLetters;
+    this.batch = batch;
+    this.items = batch.items;
+    this.keys = batch.keys;
+    this.offsets = new long[keys.length];
+    this.statuses = new AckStatus[keys.length];
+    Arrays.setAll(statuses, i -> items.get(i).status());
+    this.rule = ruleOf(batch);
+  }
+
+  private static LeaseRule ruleOf(AckBatch batch) {
+    String named = null;
+    for (var item : batch.items) {
+      if (item.leaseId() != null && !item.leaseId().isEmpty()) {
+        if (named != null && !named.equals(item.leaseId())) {
+          return null;
+        }
+        named = item.leaseId();
+      }
+    }
+    return named == null ? batch.unnamed : LeaseRule.of(named);
+  }
+
+  @Override
+  public Step prepare(WriterWork<?> waiter) {
+    var lease = cursor.lease;
+    var live = lease != null && lease.isLive(leases.nanoTime()) ? lease : null;
+    late = null;
+    if (rule == null || rule.refuses(live)) {
+      if (rule == null || !Arrays.stream(keys).allMatch(this::wasCompleted)) {
+        return batch.refused(AckOutcome.LEASE_INVALID);
+      }
+      Arrays.fill(offsets, AckRules.BELOW_CURSOR);
+      return decide(waiter);
+    }
+    leased = rule.limits(live);
+    if (lease != null && !lease.hasKeys()) {
+      leases.readKeys(cursor, waiter::resume);
+      return Step.READING;
+    }
+    if (!resolve() && batch.lookedUp == null) {
+      return Step.SEARCH;
+    }
+    return decide(waiter);
+  }
+
+  /** Whether this is a transaction, and its lease has completed a message with the key. */
+  private boolean wasCompleted(TransactionKey key) {
+    if (batch.inTransaction && late == null) {
+      late = new LateAcks(cursor, ended, rule, keys);
+    }
+    return late != null && late.knows(key);
+  }
+
+  /** Whether the retry count restarts, because this call completes the message that failed. */
+  private boolean countsAnew() {
+    boolean completes = false;
+    for (int i = 0; cursor.retries > 0 && i < offsets.length; i++) {
+      if (statuses[i] != AckStatus.COMPLETED) {
+        return completes && items.get(i).retriesPerMessage() && offsets[i] > offsets[0];
+      }
+      completes |= i == 0 && offsets[i] > cursor.committed;
+    }
+    return false;
+  }
+
+  /** Finds the offsets of the items; false when one is unknown. */
+  private boolean resolve() {
+    var lease = cursor.lease;
+    if (lease != null && lease.findInOrder(keys, cursor.committed, offsets)) {
+      return true;
+    }
+    boolean all = true;
+    boolean ascending = true;
+    for (int i = 0; i < keys.length; i++) {
+      offsets[i] = lease == null ? AckRules.UNKNOWN : lease.find(keys[i], cursor.committed);
+      if (offsets[i] < 0 && wasCompleted(keys[i])) {
+        offsets[i] = AckRules.BELOW_CURSOR;
+      } else if (offsets[i] < 0 && batch.lookedUp != null) {
+        offsets[i] = batch.lookedUp.resolve(keys[i], cursor.committed, leased);
+      }
+      all &= offsets[i] != AckRules.UNKNOWN;
+      ascending &= i == 0 || offsets[i] > offsets[i - 1];
+    }
+    if (!ascending) {
+      resolveRepeatedIds();
+    }
+    return all;
+  }
+
+  /** Gives the n-th acknowledgement of an id the n-th message with that id. */
+  private void resolveRepeatedIds() {
+    var places = new HashMap<TransactionKey, List<Integer>>();
+    for (int i = 0; i < keys.length; i++) {
+      if (offsets[i] >= 0) {
+        places.computeIfAbsent(keys[i], key -> new ArrayList<>(1)).add(i);
+      }
+    }
+    places.values().removeIf(ofKey -> ofKey.size() == 1);
+    if (places.isEmpty()) {
+      return;
+    }
+    Map<TransactionKey, List<Long>> inLease =
+        cursor.lease == null ? Map.of() : cursor.lease.offsetsOf(places.keySet());
+    places.forEach(
+        (key, ofKey) -> {
+          var messages = inLease.getOrDefault(key, List.of());
+          if (!messages.contains(offsets[ofKey.getFirst()])) {
+            messages = batch.lookedUp.offsetsAbove(key);
+          }
+          var paired = AckRules.pair(ofKey.size(), messages, cursor.committed);
+          for (int i = 0; i < paired.length; i++) {
+            offsets[ofKey.get(i)] = paired[i];
+          }
+        });
+  }
+
+  private Step decide(WriterWork<?> waiter) {
+    var options = cursor.options();
+    var lease = cursor.lease;
+    decision =
+        AckRules.decide(
+            new AckRules.Before(
+                cursor.committed,
+                lease != null,
+                lease == null ? -1 : lease.end,
+                countsAnew() ? 0 : cursor.retries,
+                options.retryLimit(),
+                options.deadLetters(),
+                options.countsDeliveries()),
+            offsets,
+            statuses);
+    lateVerdicts = batch.inTransaction ? new Verdict[keys.length] : null;
+    for (int i = 0; batch.inTransaction && i < keys.length; i++) {
+      if (verdict(i) == Verdict.DONE_BEFORE && wasCompleted(keys[i])) {
+        lateVerdicts[i] = late.claim(keys[i]);
+      }
+    }
+    return decision.deadLetter() < 0 ? Step.READY : findPoison(waiter);
+  }
+
+  private Step findPoison(WriterWork<?> waiter) {
+    if (deadLetters.reads(poison, cursor, decision.deadLetter(), waiter::resume)) {
+      return Step.READING;
+    }
+    return poison.holds(decision.deadLetter())
+        ? Step.READY
+        : batch.refused(AckOutcome.DLQ_REJECTED);
+  }
+
+  @Override
+  public long deadLetterBytes() {
+    return decision.deadLetter() < 0 ? 0 : poison.bytes(decision.deadLetter());
+  }
+
+  @Override
+  public AckOutcome[] apply() {
+    long dead = decision.deadLetter();
+    if (dead >= 0) {
+      deadLetters.file(cursor, poison.segment, dead, cause(dead), cursor.retries);
+    }
+    boolean givenBack = isGivenBack();
+    if (decision.signalAt() != Long.MAX_VALUE && !givenBack) {
+      long failed = decision.signalAt();
+      // An error is kept only while its message comes again.
+      errors.failed(cursor, failed, failed > decision.committed() ? error(failed) : null);
+    }
+    boolean released = decision.release() && cursor.lease != null;
+    long conflated = conflated();
+    if (conflated > 0) {
+      history.add(cursor.partition.queue, QueueCount.CONFLATED, conflated);
+    }
+    countUnnamed();
+    noteCompleted();
+    boolean changed =
+        decision.committed() != cursor.committed || decision.retries() != cursor.retries;
+    if (givenBack && released && decision.committed() < cursor.attemptBase) {
+      cursor.attempts = Math.max(0, cursor.attempts - 1);
+    } else {
+      cursor.unanswered = 0;
+    }
+    cursor.committed = decision.committed();
+    cursor.retries = decision.retries();
+    cursor.group.acknowledged();
+    if (decision.batchCompleted()) {
+      cursor.attempts = 0;
+    }
+    if (released) {
+      leases.release(cursor);
+    }
+    if (decision.release() && !decision.batchCompleted() && !givenBack) {
+      backOff();
+    }
+    cursor.markReady();
+    if (changed || released) {
+      cursor.markDirty();
+    }
+    var outcomes = new AckOutcome[items.size()];
+    for (int i = 0; i < outcomes.length; i++) {
+      var verdict = verdict(i);
+      boolean isDead = dead >= 0 && offsets[i] == dead && verdict.isDone();
+      outcomes[i] = AckBatch.outcome(verdict, released, isDead);
+      if (conflated >= 0 && offsets[i] >= 0) {
+        outcomes[i] = outcomes[i].withConflated(conflated);
+      }
+    }
+    return outcomes;
+  }
+
+  /** Suspends the partition after a failed delivery, if its queue has a {@code retryDelay}. */
+  private void backOff() {
+    long millis = cursor.options().retryDelayMs(cursor.attempts);
+    if (millis > 0) {
+      leases.suspend(cursor, Suspension.Why.RETRY, leases.nanoTime() + millis * 1_000_000);
+    }
+  }
+
+  /** Whether the span ends at a message that is given back, and not at a failure. */
+  private boolean isGivenBack() {
+    boolean givenBack = false;
+    for (int i = 0; decision.release() && i < offsets.length; i++) {
+      if (offsets[i] == decision.signalAt() && statuses[i].isFailure()) {
+        return false;
+      }
+      givenBack |= offsets[i] == decision.signalAt();
+    }
+    return givenBack;
+  }
+
+  /** Counts the leased messages that are completed only by the acknowledgement of a later one. */
+  private void countUnnamed() {
+    long unnamed =
+        cursor.lease == null
+            ? 0
+            : cursor.lease.countBetween(cursor.committed, decision.committed());
+    for (long offset : offsets) {
+      unnamed -= offset > cursor.committed && offset <= decision.committed() ? 1 : 0;
+    }
+    if (unnamed > 0) {
+      cursor.lease.skips = true;
+      history.completedUnnamed(cursor.partition.queue, unnamed);
+    }
+  }
+
+  /** Tells the lease what is completed, and by which kind of call; see {@link LateAcks}. */
+  private void noteCompleted() {
+    if (late != null) {
+      late.apply();
+    }
+    var lease = cursor.lease;
+    if (lease != null) {
+      lease.completed =
+          Math.min(lease.end, Math.min(decision.committed(), decision.signalAt() - 1));
+      for (int i = 0; batch.inTransaction && i < offsets.length; i++) {
+        lease.transacted(offsets[i]);
+      }
+    }
+  }
+
+  /** Positions below the message of a conflating lease that are completed with it; or -1. */
+  private long conflated() {
+    boolean clean =
+        cursor.group.conflation
+            && decision.batchCompleted()
+            && decision.committed() == cursor.leaseEnd()
+            && items.stream().allMatch(item -> item.status() == AckStatus.COMPLETED);
+    return clean ? decision.committed() - cursor.nextWanted() : -1;
+  }
+
+  @Override
+  public Verdict verdict(int index) {
+    return lateVerdicts != null && lateVerdicts[index] != null
+        ? lateVerdicts[index]
+        : decision.verdict(offsets[index], items.get(index).status());
+  }
+
+  private String cause(long offset) {
+    return Objects.requireNonNullElse(error(offset), AckBatch.RETRIES_EXHAUSTED);
+  }
+
+  /** The error that was sent for a message, else the first error of the call; or null. */
+  private String error(long offset) {
+    String first = null;
+    for (int i = 0; i < offsets.length; i++) {
+      var error = items.get(i).error();
+      if (error != null && offsets[i] == offset && items.get(i).status() != AckStatus.COMPLETED) {
+        return error;
+      }
+      if (first == null) {
+        first = error;
+      }
+    }
+    return first;
+  }
+}

@@ -1,0 +1,134 @@
+package dev.queencell.broker.writer.admin;
+
+import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.writer.delivery.Cursors;
+import dev.queencell.broker.writer.delivery.MessageCursor;
+import dev.queencell.broker.writer.delivery.MessageTimeouts;
+import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.QueueDirectory;
+import dev.queencell.broker.writer.state.Seek;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Function;
+
+/**
+ * One commit's part of a seek or a purge among the {@code DeferredMessages} of a cursor, which may
+ * be millions. The steps go from the highest offset down, and come before the cursor's own move. A
+ * crash between two steps leaves a part of the seek, and loses no message that the seek keeps.
+ */
+public final class DeferredSweep extends WriterWork<DeferredSweep.Swept> {
+  /** For so long after a step its group defers nothing, which would undo a seek back. */
+  private static final long REST_MICROS = 5 * MessageCursor.MICROS;
+
+  private final Target target;
+  private final Seek seek;
+  private final long below;
+  private Swept swept;
+
+  /** A cursor, and the offset behind which it will start. */
+  public record Target(String queue, String group, long partitionId, long committed) {}
+
+  /**
+   * What a step has done.
+   *
+   * @param below the offset below which the next step looks; 0 for no further step
+   * @param copies the completed messages that no segment held
+   */
+  public record Swept(long below, long copies) {}
+
+  public DeferredSweep(UUID tenant, Target target, Seek seek, long below) {
+    super(tenant);
+    this.target = target;
+    this.seek = seek;
+    this.below = below;
+  }
+
+  /**
+   * The cursors of a queue that have deferred messages.
+   *
+   * @param group null for all
+   * @param committed gives the offset behind which a partition's cursors will start; null to leave
+   *     the partition out
+   */
+  public static List<Target> targets(
+      Queue queue, String group, Function<Partition, Long> committed) {
+    var targets = new ArrayList<Target>();
+    if (queue.copyBytes == 0) {
+      return targets;
+    }
+    for (var partition : queue.partitions.values()) {
+      var place = committed.apply(partition);
+      for (var cursor : partition.cursors()) {
+        if (place != null
+            && (group == null || group.equals(cursor.group.name))
+            && cursor instanceof MessageCursor messages
+            && messages.deferredCount() > 0) {
+          targets.add(new Target(queue.key.name(), cursor.group.name, partition.id, place));
+        }
+      }
+    }
+    return targets;
+  }
+
+  public void process(QueueDirectory directory, Cursors cursors) {
+    if (swept != null) {
+      finish(swept);
+      return;
+    }
+    var queue = directory.find(tenant, target.queue);
+    var partition = queue == null ? null : queue.partitionsById.get(target.partitionId);
+    if (partition == null
+        || !(partition.cursor(target.group) instanceof MessageCursor cursor)
+        || cursor.deferredCount() == 0) {
+      finish(new Swept(0, 0));
+      return;
+    }
+    var deferred = cursor.deferred();
+    long place = Math.max(target.committed, partition.firstOffset - 1);
+    long end = deferred.countBelow(below);
+    long first = seek.back() ? Math.min(end, deferred.countBelow(place + 1)) : 0;
+    long from = Math.max(first, end - MessageTimeouts.COMMIT_MESSAGES_MAX);
+    var offsets = deferred.offsetsAt(from, end);
+    if (seek.back()) {
+      cursor.group.defersFromMicros = cursor.nowMicros() + REST_MICROS;
+    }
+    deferred.readAt(
+        offsets,
+        rows -> {
+          long copies = rows.isEmpty() ? 0 : sweep(cursors, cursor, rows);
+          swept = new Swept(from == first ? 0 : offsets.getFirst(), copies);
+          resume();
+        });
+  }
+
+  private long sweep(Cursors cursors, MessageCursor cursor, List<OpenRow> rows) {
+    long firstOffset = cursor.partition.firstOffset;
+    long place = Math.max(target.committed, firstOffset - 1);
+    boolean skips = place >= cursor.nextWanted();
+    long copies = 0;
+    long repeatsFrom = Long.MAX_VALUE;
+    for (var row : rows) {
+      boolean scheduled = row.deliveries() == 0 && row.dueAtMicros() >= seek.sinceMicros();
+      if (row.offset() > place || !seek.keeps(scheduled, skips)) {
+        cursor.deferred().close(row);
+        copies += row.offset() < firstOffset ? 1 : 0;
+        repeatsFrom = row.offset() > place ? Math.min(repeatsFrom, row.offset()) : repeatsFrom;
+      }
+    }
+    if (repeatsFrom != Long.MAX_VALUE) {
+      // Without this, a message whose row is gone would count as completed.
+      cursors.move(cursor, repeatsFrom - 1, new Seek(Long.MAX_VALUE, true));
+    }
+    cursor.settle();
+    return copies;
+  }
+
+  @Override
+  public void fail() {
+    future.completeExceptionally(
+        new IllegalStateException("the database has refused the commit of a seek or a purge"));
+  }
+}

@@ -1,0 +1,155 @@
+package dev.queencell.broker.writer.admin;
+
+import dev.queencell.broker.engine.GroupCommands.CursorKey;
+import dev.queencell.broker.engine.GroupCommands.Outcome;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.writer.ack.RecentErrors;
+import dev.queencell.broker.writer.delivery.Cursors;
+import dev.queencell.broker.writer.delivery.DeadLetterFiling;
+import dev.queencell.broker.writer.delivery.MessageCursor;
+import dev.queencell.broker.writer.delivery.MessageTimeouts;
+import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.pop.ParkedPops;
+import dev.queencell.broker.writer.retention.RetentionSchedule;
+import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.state.QueueDirectory;
+import dev.queencell.broker.writer.state.Seek;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+
+/**
+ * What management does to groups: moves and deletes them, and gets them past a message. Used by the
+ * writer's thread.
+ *
+ * <p>An action on a message or a lease names the offset or lease that the person saw, so a repeated
+ * or late request never hits the next message or consumer.
+ */
+public record GroupAdmin(
+    QueueDirectory directory,
+    Cursors cursors,
+    ParkedPops parked,
+    RecentErrors errors,
+    DeadLetterFiling deadLetters,
+    RetentionSchedule retention) {
+  /** Makes a group's first message in a partition a dead letter. The work may wait for reads. */
+  public void deadLetter(
+      CursorKey key,
+      long offset,
+      String cause,
+      DeadLetterFiling.Lookup lookup,
+      WriterWork<Outcome> work) {
+    var cursor = find(key);
+    if (cursor == null) {
+      work.finish(Outcome.NO_CURSOR);
+    } else if (!cursor.mayGiveUp(offset) || offset >= cursor.partition.nextOffset) {
+      work.finish(Outcome.NOT_FIRST);
+    } else if (cursor instanceof MessageCursor messages && messages.isDeferred(offset)) {
+      messages.deferred().loadAt(List.of(offset), work::resume);
+    } else if (!deadLetters.reads(lookup, cursor, offset, work::resume)) {
+      if (lookup.holds(offset)) {
+        giveUp(cursor, lookup.segment, offset, cause);
+      }
+      work.finish(lookup.holds(offset) ? Outcome.DONE : Outcome.NOT_FIRST);
+    }
+  }
+
+  private void giveUp(GroupCursor cursor, Segment segment, long offset, String cause) {
+    var failure = errors.of(cursor);
+    var error =
+        failure != null && failure.offset() == offset ? cause + ": " + failure.text() : cause;
+    deadLetters.file(cursor, segment, offset, error, cursor.failuresOf(offset));
+    if (cursor instanceof MessageCursor messages) {
+      messages.giveUp(offset);
+    } else {
+      cursors.move(cursor, offset, Seek.TO_THE_END);
+    }
+  }
+
+  public Outcome endLease(CursorKey key, UUID leaseId) {
+    var cursor = find(key);
+    if (cursor == null) {
+      return Outcome.NO_CURSOR;
+    }
+    return cursor.endLease(leaseId) ? Outcome.DONE : Outcome.NOT_LEASED;
+  }
+
+  private GroupCursor find(CursorKey key) {
+    var partition = directory.find(key.tenant(), key.queue(), key.partition());
+    return partition == null ? null : partition.cursor(key.group());
+  }
+
+  /** Changes since when a group wants messages; returns on how many queues. */
+  public int resubscribe(UUID tenant, String name, Instant from) {
+    var subscribed = directory.groupsOf(tenant, name).filter(group -> group.registered).toList();
+    subscribed.forEach(group -> cursors.resubscribe(group, from));
+    return subscribed.size();
+  }
+
+  /** Deletes a group on a queue, or for null on all; returns the number of its cursors. */
+  public int delete(UUID tenant, String name, String queue, boolean deleteMetadata) {
+    int deleted = 0;
+    for (var group : directory.groupsOf(tenant, name).toList()) {
+      if (queue == null || group.queue.key.name().equals(queue)) {
+        deleted += delete(group, deleteMetadata);
+      }
+    }
+    return deleted;
+  }
+
+  /** How many partitions a step of a seek has taken, and how many of them were there. */
+  public record Moved(int taken, int found) {}
+
+  /**
+   * Sets the next offset to deliver for the first of some partitions, at least one. Null when the
+   * plan allows no further group.
+   */
+  public Moved move(CursorKey key, List<Map.Entry<Long, Long>> starts, Seek seek, int groupsMax) {
+    var queue = directory.find(key.tenant(), key.queue());
+    if (!directory.admitsGroup(key.tenant(), queue, key.group(), groupsMax)) {
+      return null;
+    }
+    int moved = 0;
+    int taken = 0;
+    for (int ended = 0;
+        taken < starts.size() && ended < MessageTimeouts.COMMIT_MESSAGES_MAX;
+        taken++) {
+      var start = starts.get(taken);
+      var partition = queue == null ? null : queue.partitionsById.get(start.getKey());
+      if (partition != null) {
+        var group = directory.group(queue, key.group());
+        var cursor = partition.cursor(group);
+        long committed = start.getValue() - 1;
+        ended += cursor == null ? 0 : cursor.openCount();
+        cursors.move(
+            cursor == null ? cursors.add(group, partition, committed) : cursor, committed, seek);
+        moved++;
+      }
+    }
+    return new Moved(taken, moved);
+  }
+
+  private int delete(Group group, boolean deleteMetadata) {
+    parked.endEmpty(group);
+    var deleted = group.cursors();
+    for (var cursor : deleted) {
+      cursor.discard();
+      cursor.partition.removeCursor(cursor);
+      // What only this group had not completed is wanted by nobody.
+      retention.completed(cursor.partition);
+    }
+    group.ready.clear();
+    group.seeding = false;
+    directory.remove(group);
+
+    if (!deleteMetadata && group.registered) {
+      directory.resubscribe(group);
+    }
+    if (group.queue.awaited && group.queue.groups.isEmpty()) {
+      directory.forget(group.queue);
+    }
+    return deleted.size();
+  }
+}

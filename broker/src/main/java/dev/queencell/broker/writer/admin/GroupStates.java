@@ -1,0 +1,175 @@
+package dev.queencell.broker.writer.admin;
+
+import static dev.queencell.broker.writer.state.WriterClock.instantOf;
+
+import dev.queencell.broker.engine.GroupCommands.QueueBacklog;
+import dev.queencell.broker.engine.GroupState;
+import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.writer.ack.RecentErrors;
+import dev.queencell.broker.writer.delivery.CursorLag;
+import dev.queencell.broker.writer.delivery.MessageCursor;
+import dev.queencell.broker.writer.pop.PopDiscovery;
+import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.QueueDirectory;
+import dev.queencell.broker.writer.state.WriterClock;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * Copies groups and their backlogs out of the writer's memory, as values for other threads. Used by
+ * the writer's thread.
+ */
+public record GroupStates(
+    WriterClock clock,
+    OpenCommit commit,
+    QueueDirectory directory,
+    PopDiscovery discovery,
+    RecentErrors errors) {
+
+  /** A step ends with the queue that brings it to so many cursors. */
+  private static final int CURSORS_PER_STEP = 2_000;
+
+  /** The cursors by which a group is judged: those with the most deliveries of their message. */
+  private static final int CURSORS_JUDGED_MAX = 8;
+
+  /** A group with all its cursors. */
+  public GroupState of(Group group) {
+    return of(group, group.cursors());
+  }
+
+  /** A group with some of its cursors. */
+  GroupState of(Group group, Collection<GroupCursor> cursors) {
+    var subscription =
+        group.registered
+            ? new GroupState.Subscription(
+                group.mode, instantOf(group.subscribedFromMicros), instantOf(group.createdAtMicros))
+            : null;
+    return new GroupState(
+        group.name,
+        group.queue.key.name(),
+        group.conflation,
+        group.queue.options,
+        instantOf(commit.nowMicros()),
+        subscription,
+        group.consumers.count() + discovery.waitingFor(group),
+        group.lastPopMicros == 0 ? null : instantOf(group.lastPopMicros),
+        group.lastAckMicros == 0 ? null : instantOf(group.lastAckMicros),
+        cursors.stream().map(this::of).toList());
+  }
+
+  private GroupState.Cursor of(GroupCursor cursor) {
+    var partition = cursor.partition;
+    var head = cursor.head();
+    long completed = cursor.passed() + 1 - cursor.openCount();
+    return new GroupState.Cursor(
+        partition.name,
+        new PartitionId(partition.queue.id, partition.id),
+        cursor.pending(),
+        head.offset(),
+        dueAt(cursor, head),
+        completed,
+        cursor.wasDelivered() && completed > 0,
+        new GroupState.Open(
+            cursor.openCount(), cursor.processing(), cursor.waitingCount(), nextDueAt(cursor)),
+        head.leaseId() != null || cursor.hasPending()
+            ? delivery(cursor, head)
+            : GroupState.Delivery.NONE,
+        cursor instanceof MessageCursor messages ? oldest(messages, head) : null);
+  }
+
+  private GroupState.Oldest oldest(MessageCursor cursor, GroupCursor.Head head) {
+    var lag = new CursorLag(cursor);
+    var message = lag.oldestBeside(head);
+    return message == null
+        ? null
+        : new GroupState.Oldest(
+            message.offset,
+            instantOf(message.sinceMicros(false)),
+            delivery(cursor, lag.head(message)));
+  }
+
+  private static Instant dueAt(GroupCursor cursor, GroupCursor.Head head) {
+    if (head.dueMicros() != 0) {
+      return instantOf(head.dueMicros());
+    }
+    var cached = cachedDueAt(cursor, head.offset());
+    // Only a straggler has outlived its segment.
+    return cached == null && head.offset() < cursor.partition.firstOffset
+        ? instantOf(head.sinceMicros())
+        : cached;
+  }
+
+  /** When the next message that no consumer has is due, as far as memory knows. */
+  private static Instant nextDueAt(GroupCursor cursor) {
+    var ofNew = cachedDueAt(cursor, cursor.nextWanted());
+    if (cursor instanceof MessageCursor messages && messages.dueDeferredCount() > 0) {
+      var ofDeferred = instantOf(messages.deferred().first().dueAtMicros());
+      return ofNew == null || ofDeferred.isBefore(ofNew) ? ofDeferred : ofNew;
+    }
+    return ofNew;
+  }
+
+  private static Instant cachedDueAt(GroupCursor cursor, long offset) {
+    var partition = cursor.partition;
+    var cached =
+        cursor.hasPending() && offset < partition.nextOffset ? partition.cachedAt(offset) : null;
+    return cached == null
+        ? null
+        : instantOf(Visibility.dueMicros(cached, offset, partition.queue.options));
+  }
+
+  private GroupState.Delivery delivery(GroupCursor cursor, GroupCursor.Head head) {
+    var now = clock.instant();
+    boolean tried = head.attempts() > 0 || head.failures() > 0;
+    var failure = tried ? errors.of(cursor) : null;
+    return new GroupState.Delivery(
+        head.leaseId(),
+        head.leaseId() == null ? null : now.plusNanos(head.leaseLeftNanos()),
+        head.holder(),
+        head.attempts(),
+        head.failures(),
+        head.retryInNanos() == 0 ? null : now.plusNanos(head.retryInNanos()),
+        cursor.isGathering(),
+        head.limited(),
+        failure == null
+            ? null
+            : new GroupState.Failure(failure.offset(), failure.text(), failure.atMicros()));
+  }
+
+  /** The backlogs of the first queues of a list, one for each; a deleted queue has none. */
+  public List<QueueBacklog> step(List<Queue> queues) {
+    var backlogs = new ArrayList<QueueBacklog>();
+    for (long cursors = 0; cursors < CURSORS_PER_STEP && backlogs.size() < queues.size(); ) {
+      var queue = queues.get(backlogs.size());
+      boolean deleted = directory.find(queue.key.tenant(), queue.id) == null;
+      backlogs.add(
+          deleted ? new QueueBacklog(queue.key.tenant(), 0, 0, List.of()) : backlog(queue));
+      cursors += 1 + (long) queue.partitions.size() * Math.max(1, queue.groups.size());
+    }
+    return backlogs;
+  }
+
+  private QueueBacklog backlog(Queue queue) {
+    var view = QueueViews.of(queue);
+    List<GroupState> groups =
+        view.pending() == 0
+            ? List.of()
+            : queue.groups.values().stream().map(group -> of(group, judged(group))).toList();
+    return new QueueBacklog(queue.key.tenant(), view.pending(), view.deadLetters(), groups);
+  }
+
+  private List<GroupCursor> judged(Group group) {
+    return group.cursors().stream()
+        .filter(GroupCursor::hasPending)
+        .sorted(Comparator.comparingInt(cursor -> -cursor.head().attempts()))
+        .limit(CURSORS_JUDGED_MAX)
+        .toList();
+  }
+}

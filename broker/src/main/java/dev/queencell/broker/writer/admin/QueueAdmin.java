@@ -1,0 +1,127 @@
+package dev.queencell.broker.writer.admin;
+
+import dev.queencell.broker.engine.OptionRefusedException;
+import dev.queencell.broker.engine.QueueView;
+import dev.queencell.broker.rule.DeliveryOptions;
+import dev.queencell.broker.rule.OptionsJson;
+import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.writer.delivery.Cursors;
+import dev.queencell.broker.writer.delivery.MessageTimeouts;
+import dev.queencell.broker.writer.pop.PopDiscovery;
+import dev.queencell.broker.writer.retention.RetentionSchedule;
+import dev.queencell.broker.writer.state.Encryption;
+import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.QueueDirectory;
+import dev.queencell.broker.writer.state.Seek;
+import java.util.List;
+import java.util.UUID;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * What management does to queues: creates, configures and empties them. Used by the writer's
+ * thread.
+ */
+public record QueueAdmin(
+    QueueDirectory directory,
+    Encryption encryption,
+    Cursors cursors,
+    PopDiscovery discovery,
+    RetentionSchedule retention) {
+  private static final QueueOptions DEFAULTS = OptionsJson.read("{}");
+
+  public QueueView configure(
+      UUID tenant,
+      String name,
+      String namespace,
+      String task,
+      ObjectNode changes,
+      boolean replace) {
+    var queue = directory.find(tenant, name);
+    var before = queue == null ? directory.underPlan(tenant, DEFAULTS) : queue.options;
+    var options = OptionsJson.apply(before, changes, replace);
+    encryption.check(options);
+    checkDelivery(directory.findPopped(tenant, name), options);
+    boolean keeps = queue != null && !replace;
+    var newNamespace = sentOr(namespace, keeps ? queue.namespace : "");
+    var newTask = sentOr(task, keeps ? queue.task : "");
+    if (queue == null) {
+      queue = create(tenant, name, newNamespace, newTask, options);
+    } else {
+      change(queue, newNamespace, newTask, options);
+    }
+    return QueueViews.of(queue);
+  }
+
+  public Queue create(
+      UUID tenant, String name, String namespace, String task, QueueOptions options) {
+    var queue = directory.create(tenant, name, namespace, task, options);
+    discovery.mark(queue);
+    return queue;
+  }
+
+  /** Gives a queue that exists other options. */
+  public void change(Queue queue, String namespace, String task, QueueOptions options) {
+    queue.change(namespace, task, options);
+    directory.write(queue);
+    // What the options of before hid may show now.
+    for (var partition : queue.partitions.values()) {
+      retention.watchAnew(partition);
+      for (var cursor : partition.cursors()) {
+        cursor.endSuspension();
+        cursor.reconsider();
+      }
+    }
+    // It may be another namespace's now.
+    discovery.touch(queue.key.tenant());
+  }
+
+  /** A queue's cursors are all of one kind. A queue that is only awaited has none yet. */
+  private static void checkDelivery(Queue queue, QueueOptions options) {
+    if (queue == null || queue.options.delivery().equals(options.delivery())) {
+      return;
+    }
+    if (!queue.awaited && !queue.groups.isEmpty()) {
+      throw new OptionRefusedException(
+          "options.delivery can't change from \"%s\" once the queue has been popped; delete its consumer groups first"
+              .formatted(queue.options.delivery()));
+    }
+    if (queue.groups.values().stream().anyMatch(group -> group.conflation)) {
+      throw new OptionRefusedException(DeliveryOptions.conflationRefusal(options));
+    }
+  }
+
+  private static String sentOr(String sent, String fallback) {
+    return sent == null || sent.isEmpty() ? fallback : sent;
+  }
+
+  /** How many partitions a step of a purge has taken, and how many messages they held. */
+  public record Emptied(int partitions, long messages) {}
+
+  /** Empties the first of some partitions, at least one. None may have an open segment. */
+  public Emptied empty(UUID tenant, String queueName, List<String> names) {
+    var queue = directory.find(tenant, queueName);
+    long deleted = 0;
+    int taken = 0;
+    for (int ended = 0;
+        taken < names.size() && ended < MessageTimeouts.COMMIT_MESSAGES_MAX;
+        taken++) {
+      var partition = queue == null ? null : queue.partitions.get(names.get(taken));
+      if (partition == null) {
+        continue;
+      }
+      deleted += partition.retained();
+      long kept = partition.nextOffset - partition.firstOffset;
+      if (kept > 0) {
+        retention.purge(partition);
+      }
+      for (var cursor : partition.cursors()) {
+        ended += cursor.openCount();
+        // A straggler outlives the segments of its partition.
+        if (kept > 0 || cursor.openCount() > 0) {
+          cursors.move(cursor, partition.nextOffset - 1, Seek.TO_THE_END);
+        }
+      }
+    }
+    return new Emptied(taken, deleted);
+  }
+}

@@ -1,0 +1,96 @@
+package dev.queencell.broker.writer.admin;
+
+import static dev.queencell.broker.writer.state.WriterClock.instantOf;
+
+import dev.queencell.broker.engine.QueueView;
+import dev.queencell.broker.engine.QueueView.PartitionView;
+import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.state.Queue;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.UUID;
+
+/**
+ * Copies a queue's counts out of the writer's memory. They come from watermarks, so their cost
+ * follows the number of partitions, never the number of messages.
+ */
+public final class QueueViews {
+  private QueueViews() {}
+
+  /** A queue for all its groups, without its partitions. */
+  public static QueueView of(Queue queue) {
+    return of(queue, null, false);
+  }
+
+  public static QueueView of(Queue queue, String groupName, boolean withPartitions) {
+    long retained = 0;
+    long pending = 0;
+    long processing = 0;
+    long segments = 0;
+    long retainedBytes = queue.copyBytes;
+    long deadLetters = 0;
+    var partitions = new ArrayList<PartitionView>();
+    for (var partition : queue.partitions.values()) {
+      var view = of(partition, groupName);
+      retained += view.retained();
+      pending += view.pending();
+      processing += view.processing();
+      segments += view.segments();
+      retainedBytes += view.retainedBytes();
+      deadLetters += view.deadLetters();
+      if (withPartitions) {
+        partitions.add(view);
+      }
+    }
+    var group = groupName == null ? null : queue.groups.get(groupName);
+    partitions.sort(Comparator.comparing(PartitionView::name));
+    return new QueueView(
+        new UUID(0x8000L, 0x8000_0000_0000_0000L | queue.id),
+        queue.key.name(),
+        queue.namespace,
+        queue.task,
+        instantOf(queue.createdAtMicros),
+        queue.options,
+        queue.partitions.size(),
+        retained,
+        pending,
+        processing,
+        segments,
+        retainedBytes,
+        deadLetters,
+        group != null && group.conflation,
+        partitions);
+  }
+
+  private static PartitionView of(Partition partition, String groupName) {
+    long retained = partition.retained();
+    long pending = 0;
+    long processing = 0;
+    long notWaiting = 0;
+    boolean read = false;
+    for (var cursor : partition.cursors()) {
+      if (groupName == null || cursor.group.name.equals(groupName)) {
+        read = true;
+        pending = Math.max(pending, cursor.pending());
+        processing = Math.max(processing, cursor.processing());
+        notWaiting = Math.max(notWaiting, cursor.pending() - cursor.waitingCount());
+      }
+    }
+    if (!read) {
+      pending = retained;
+    }
+    return new PartitionView(
+        partition.uuid(),
+        partition.name,
+        instantOf(partition.createdAtMicros),
+        retained,
+        pending,
+        Math.min(processing, pending),
+        read ? pending - notWaiting : 0,
+        partition.segmentCount,
+        partition.storedBytes(),
+        partition.segmentCount == 0 ? null : instantOf(partition.oldestAtMicros),
+        partition.newestAtMicros == 0 ? null : instantOf(partition.newestAtMicros),
+        partition.deadLetters);
+  }
+}

@@ -1,0 +1,148 @@
+package dev.queencell.broker.writer.dedup;
+
+import dev.queencell.broker.rule.DedupWindow;
+import dev.queencell.broker.writer.state.CacheBudget;
+import dev.queencell.broker.writer.state.Partition;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
+import java.util.function.ToLongFunction;
+
+/**
+ * Keeps the deduplication windows in memory under one byte budget. A large window grows while the
+ * budget has room; then its new keys take the places of its oldest. Large windows have equal claims
+ * to half of the budget. Over budget, one that holds more than its claim is halved; if none does,
+ * the window that was used longest ago leaves. So a flood into one partition does not drive out the
+ * windows of others. It is no {@code Budget}, since windows give memory up instead of being
+ * refused. Used by the writer's thread.
+ */
+public final class DedupBudget {
+  private static final long LARGE_BYTES = 1_000L * DedupWindow.ENTRY_BYTES;
+
+  /** A window stops growing here: doubling it holds the writer up and needs both sizes at once. */
+  private static final long WINDOW_BYTES_MAX = 8_000_000L * DedupWindow.ENTRY_BYTES;
+
+  private final CacheBudget share;
+  private final ToLongFunction<Partition> sinceMicros;
+  private final ObjLongConsumer<Partition> forgot;
+  private final LinkedHashSet<Partition> byUse = new LinkedHashSet<>();
+  private final LinkedHashSet<Partition> large = new LinkedHashSet<>();
+  private final Set<Partition> crowded = new LinkedHashSet<>();
+  private long bytes;
+
+  /**
+   * Makes an empty budget.
+   *
+   * @param sinceMicros tells where a partition's window begins
+   * @param forgot hears that a window has forgotten its keys from an offset on
+   */
+  DedupBudget(
+      CacheBudget share, ToLongFunction<Partition> sinceMicros, ObjLongConsumer<Partition> forgot) {
+    this.share = share;
+    this.sinceMicros = sinceMicros;
+    this.forgot = forgot;
+  }
+
+  /** Keys of a window that may be read whole. */
+  long readKeysMax() {
+    return Math.min(share.bytes() / 2, WINDOW_BYTES_MAX) / DedupWindow.ENTRY_BYTES;
+  }
+
+  /** Gives a partition without a window one. */
+  void admit(Partition partition, DedupWindow window) {
+    partition.window = window;
+    used(partition, 0);
+  }
+
+  /** A partition's window, which had so many bytes before, has got keys. */
+  void used(Partition partition, long bytesBefore) {
+    byUse.addLast(partition);
+    resized(partition, bytesBefore);
+    if (partition.window.isCrowded() && partition.window.bytes() >= LARGE_BYTES) {
+      crowded.add(partition);
+    }
+  }
+
+  private void resized(Partition partition, long bytesBefore) {
+    long now = partition.window.bytes();
+    bytes += now - bytesBefore;
+    if (now >= LARGE_BYTES && bytesBefore < LARGE_BYTES) {
+      large.add(partition);
+    } else if (now < LARGE_BYTES && bytesBefore >= LARGE_BYTES) {
+      large.remove(partition);
+    }
+  }
+
+  /** Takes a partition's window out of memory, if it has one. */
+  public void remove(Partition partition) {
+    if (byUse.remove(partition)) {
+      uncount(partition);
+    }
+  }
+
+  private void uncount(Partition partition) {
+    bytes -= partition.window.bytes();
+    partition.window = null;
+    large.remove(partition);
+    crowded.remove(partition);
+  }
+
+  /** Comes back under the budget; between commits, so that every key forgotten is in a row. */
+  public void trim() {
+    long budget = share.bytes();
+    expireOne();
+    holdCrowded(budget);
+    while (bytes > budget && !large.isEmpty()) {
+      var largest = Collections.max(large, Comparator.comparingLong(each -> each.window.bytes()));
+      if (largest.window.bytes() <= claimBytes(budget)) {
+        break;
+      }
+      shrink(largest, DedupWindow::halve);
+    }
+    for (var oldest = byUse.iterator(); bytes > budget && oldest.hasNext(); ) {
+      var partition = oldest.next();
+      if (partition.windowPins == 0) {
+        oldest.remove();
+        uncount(partition);
+      }
+    }
+  }
+
+  /** Large windows take turns, so that an idle one gives its room back too. */
+  private void expireOne() {
+    if (!large.isEmpty()) {
+      var partition = large.getFirst();
+      large.addLast(partition);
+      shrink(partition, window -> window.expire(sinceMicros.applyAsLong(partition)));
+    }
+  }
+
+  /** Keeps the crowded windows from doubling for which the budget has no room. */
+  private void holdCrowded(long budget) {
+    long free = budget - bytes;
+    for (var partition : crowded) {
+      long size = partition.window.bytes();
+      if (size < WINDOW_BYTES_MAX && (size <= free || 2 * size <= claimBytes(budget))) {
+        free -= size;
+      } else {
+        shrink(partition, DedupWindow::makeRoom);
+      }
+    }
+    crowded.clear();
+  }
+
+  private long claimBytes(long budget) {
+    return budget / 2 / Math.max(1, large.size());
+  }
+
+  private void shrink(Partition partition, Consumer<DedupWindow> how) {
+    long bytesBefore = partition.window.bytes();
+    long from = partition.window.forgottenBelow();
+    how.accept(partition.window);
+    resized(partition, bytesBefore);
+    forgot.accept(partition, from);
+  }
+}

@@ -1,0 +1,266 @@
+package dev.queencell.broker.writer.dedup;
+
+import dev.queencell.broker.engine.IdMint;
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.journal.Storage;
+import dev.queencell.broker.rule.DedupWindow;
+import dev.queencell.broker.rule.DedupWindow.Seen;
+import dev.queencell.broker.rule.KeyRanges;
+import dev.queencell.broker.rule.KeySummary;
+import dev.queencell.broker.store.Frames;
+import dev.queencell.broker.store.SegmentReader.Source;
+import dev.queencell.broker.store.StoredKeys;
+import dev.queencell.broker.store.StoredSegments;
+import dev.queencell.broker.writer.state.Partition;
+import java.nio.ByteBuffer;
+import java.sql.SQLException;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * A read of one partition's stored transaction keys: its window, a search for single keys, or a
+ * survey, which brings its {@link KeyRanges} up to date. A read is a list of bounded steps, and a
+ * step may add further ones. The writer's thread plans the read and takes its result; the reader's
+ * thread takes the steps in between.
+ */
+final class DedupRead {
+  /** So many keys are cheaper to read than to ask about. */
+  static final int FEW_KEYS = 1_000;
+
+  /** Offsets whose keys one step reads. */
+  private static final int PAGE_OFFSETS = 16_384;
+
+  /** A search that builds the index takes a step of it for so many pages that it had to read. */
+  private static final int PAGES_PER_INDEX_STEP = 4;
+
+  /** A long survey stores its ranges after so many offsets; a later term goes on from there. */
+  private static final int SURVEY_STORE_OFFSETS = 16 * PAGE_OFFSETS;
+
+  private static final int STEPS_PER_TURN = 4;
+  private static final long MICROS_PER_MS = 1_000;
+
+  /** Segments of one millisecond that are read at once, in number and in bytes. */
+  private static final int SEGMENTS_AT_ONCE = 8;
+
+  private static final long BYTES_AT_ONCE = 1024 * 1024;
+
+  private interface Step {
+    void take() throws SQLException;
+  }
+
+  private interface Page {
+    void read(long from, long to) throws SQLException;
+  }
+
+  final UUID tenant;
+  private final Source keySource;
+  private final Source source;
+  private final long nextOffset;
+  private final long sinceMicros;
+  private final ArrayDeque<Step> steps = new ArrayDeque<>();
+  private final Map<TransactionKey, Seen> found = new HashMap<>();
+  private DedupWindow window;
+  private long deferredKeys;
+  private StoredKeys keys;
+  private StoredSegments segments;
+
+  DedupRead(Partition partition, long sinceMicros) {
+    this.tenant = partition.queue.key.tenant();
+    this.keySource = partition.keySource();
+    this.source = partition.source();
+    this.nextOffset = partition.nextOffset;
+    this.sinceMicros = sinceMicros;
+  }
+
+  /**
+   * Plans to read the {@link #window}: whole up to so many keys, else as a summary. A whole window
+   * of more than a few keys is only measured, see {@link #deferredKeys}.
+   */
+  void planWindow(long keysMax) {
+    steps.add(() -> readWindow(keysMax));
+  }
+
+  /** The most keys of a window that waits for {@link #planDeferred}; 0 for any other. */
+  long deferredKeys() {
+    return deferredKeys;
+  }
+
+  void planDeferred() {
+    readWhole(nextOffset - deferredKeys);
+  }
+
+  /**
+   * Plans a search for keys below an offset: in the index, and behind the index in the ranges that
+   * may hold them.
+   *
+   * @param indexes the index grows too, so that later searches read less
+   */
+  void planSearch(Set<TransactionKey> asked, long below, boolean indexes) {
+    // First, before a later survey stores ranges that begin behind this read's instant.
+    steps.addFirst(() -> search(asked, below, indexes));
+  }
+
+  /** Plans a search for one of the broker's own ids. */
+  void planMinted(TransactionKey key) {
+    steps.add(() -> findMinted(key));
+  }
+
+  void planSurvey() {
+    steps.add(() -> survey(storedRanges()));
+  }
+
+  /** Takes a few steps; true when none is left. */
+  boolean takeTurn(Storage.Reader stored) throws SQLException {
+    keys = stored.keys(keySource);
+    segments = stored.segments();
+    for (int i = 0; i < STEPS_PER_TURN && !steps.isEmpty(); i++) {
+      steps.remove().take();
+    }
+    return steps.isEmpty();
+  }
+
+  DedupWindow window() {
+    return window;
+  }
+
+  /** The newest occurrence of each key that the searches found. */
+  Map<TransactionKey, Seen> found() {
+    return found;
+  }
+
+  private void readWindow(long keysMax) throws SQLException {
+    if (nextOffset <= Math.min(keysMax, FEW_KEYS)) {
+      readWhole(0);
+      return;
+    }
+    var ranges = storedRanges();
+    long from = keys.firstSince(0, nextOffset, sinceMicros);
+    // A window with ranges has outgrown memory before.
+    if (!ranges.isEmpty() || nextOffset - from > keysMax) {
+      survey(ranges);
+      steps.add(() -> window = new DedupWindow(sinceMicros, ranges.summary(), nextOffset));
+    } else if (nextOffset - from > FEW_KEYS) {
+      deferredKeys = nextOffset - from;
+    } else {
+      readWhole(from);
+    }
+  }
+
+  private void readWhole(long first) {
+    window = new DedupWindow(sinceMicros);
+    StoredKeys.Visitor add =
+        (high, low, offset, at) -> window.add(new TransactionKey(high, low), offset, at);
+    planPages(first, nextOffset, (from, to) -> keys.each(from, to, add));
+  }
+
+  private KeyRanges storedRanges() throws SQLException {
+    return new KeyRanges(keys.ranges(), sinceMicros);
+  }
+
+  private void survey(KeyRanges ranges) throws SQLException {
+    long first = ranges.isEmpty() ? keys.firstSince(0, nextOffset, sinceMicros) : ranges.end();
+    planPages(
+        first,
+        nextOffset,
+        (from, to) -> {
+          var summary = new KeySummary();
+          keys.each(from, to, (high, low, offset, at) -> summary.add(high, at));
+          ranges.add(from, to, summary);
+          if (to == nextOffset || (to - first) % SURVEY_STORE_OFFSETS == 0) {
+            keys.writeRanges(ranges.toBytes());
+          }
+        });
+  }
+
+  private void search(Set<TransactionKey> asked, long below, boolean indexes) throws SQLException {
+    var mark = indexes ? indexStep(below) : keys.mark(sinceMicros);
+    StoredKeys.Visitor match =
+        (high, low, offset, at) -> {
+          var key = new TransactionKey(high, low);
+          if (asked.contains(key)) {
+            saw(key, offset, at);
+          }
+        };
+    if (mark.newestAtMicros() >= sinceMicros) {
+      keys.probe(sinceMicros, asked.stream().map(DedupRead::bytes).toList(), match);
+    }
+    if (mark.nextOffset() >= below) {
+      return;
+    }
+    var ranges = storedRanges();
+    if (ranges.isEmpty() || ranges.end() < below) {
+      survey(ranges);
+    }
+    steps.add(
+        () -> {
+          for (var range : ranges.candidates(asked)) {
+            planPages(
+                Math.max(range.from(), mark.nextOffset()),
+                Math.min(range.to(), below),
+                (from, to) -> keys.each(from, to, match));
+          }
+          for (int i = indexes ? steps.size() / PAGES_PER_INDEX_STEP : 0; i > 0; i--) {
+            steps.add(() -> indexStep(below));
+          }
+        });
+  }
+
+  /** Puts some more keys into the index, unless it has all below an offset; returns its mark. */
+  private StoredKeys.Mark indexStep(long below) throws SQLException {
+    var mark = keys.mark(sinceMicros);
+    long from = keys.firstSince(mark.nextOffset(), below, sinceMicros);
+    if (from >= below) {
+      return mark;
+    }
+    keys.index(from, sinceMicros);
+    return keys.mark(sinceMicros);
+  }
+
+  private void planPages(long first, long end, Page page) {
+    for (long next = first; next < end; next += PAGE_OFFSETS) {
+      long from = next;
+      steps.add(() -> page.read(from, Math.min(end, from + PAGE_OFFSETS)));
+    }
+  }
+
+  private void saw(TransactionKey key, long offset, long createdAtMicros) {
+    found.merge(
+        key, new Seen(offset, createdAtMicros), (old, now) -> old.offset() > offset ? old : now);
+  }
+
+  private static byte[] bytes(TransactionKey key) {
+    return ByteBuffer.allocate(TransactionKey.BYTES).putLong(key.high()).putLong(key.low()).array();
+  }
+
+  /** An id tells the instant of its segment: the few of that millisecond are looked through. */
+  private void findMinted(TransactionKey key) throws SQLException {
+    long fromMicros = IdMint.epochMs(key) * MICROS_PER_MS;
+    long toMicros = fromMicros + MICROS_PER_MS;
+    if (toMicros <= sinceMicros) {
+      return;
+    }
+    long next = segments.firstSince(source, 0, nextOffset, fromMicros);
+    while (next < nextOffset) {
+      var some = segments.forward(source, next, nextOffset, SEGMENTS_AT_ONCE, BYTES_AT_ONCE);
+      for (var segment : some) {
+        if (segment.createdAtMicros() >= toMicros) {
+          return;
+        }
+        var frame = new Frames.Reader(segment.frames());
+        for (long offset = segment.base(); frame.next(); offset++) {
+          if (frame.transactionIsId() && TransactionKey.of(frame).equals(key)) {
+            saw(key, offset, segment.createdAtMicros());
+            return;
+          }
+        }
+        next = segment.end();
+      }
+      if (some.isEmpty()) {
+        break;
+      }
+    }
+  }
+}

@@ -1,0 +1,253 @@
+package dev.queencell.broker.writer.dedup;
+
+import dev.queencell.broker.engine.IdMint;
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.rule.DedupWindow;
+import dev.queencell.broker.rule.DedupWindow.Seen;
+import dev.queencell.broker.rule.KeySummary;
+import dev.queencell.broker.writer.inbox.Work;
+import dev.queencell.broker.writer.state.CacheBudget;
+import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.Partition;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The verdicts of deduplication for the writer's partitions. What memory does not know is read
+ * before whoever asks can append: first the partition's window, then single keys that the window
+ * may have forgotten. A partition has one such read at a time, for all works that wait. The result
+ * stays until those works are done, whatever {@link DedupBudget} takes from the window meanwhile.
+ * Lack of memory may cost time, never a wrong verdict.
+ *
+ * <p>The broker's own ids stand in no window. They carry their time and a mark (see {@link
+ * IdMint}), so that a client's key which bears the mark is looked for in the segments of that time.
+ * Used by the writer's thread.
+ */
+public final class DedupWindows {
+  /** A window's ranges are brought up to date whenever it has forgotten so many offsets. */
+  private static final int SURVEY_OFFSETS = 65_536;
+
+  /** Searches for UUIDv7 between two surveys that pass as retries and build no index. */
+  private static final int RETRIES_MAX = 16;
+
+  private final OpenCommit commit;
+  private final ColdReader reader;
+  public final DedupBudget budget;
+  private final DedupReadQueue wholeReads;
+  private final Map<Partition, List<PendingLookup>> waiting = new HashMap<>();
+  private final Map<Work, Needs> needs = new HashMap<>();
+  private final Map<Asked, Verdict> verdicts = new HashMap<>();
+
+  private record PendingLookup(Runnable then, List<TransactionKey> keys) {}
+
+  /** The windows and verdicts that stay for a work. */
+  private record Needs(Set<Partition> windows, Set<Asked> verdicts) {}
+
+  private record Asked(Partition partition, TransactionKey key) {}
+
+  /** What is known of a key that works wait for; appends keep it true. */
+  private static final class Verdict {
+    int works;
+    long knownSinceMicros = Long.MAX_VALUE;
+    Seen newest;
+
+    void saw(Seen seen) {
+      if (seen != null && (newest == null || seen.offset() > newest.offset())) {
+        newest = seen;
+      }
+    }
+
+    long offset(long sinceMicros) {
+      if (newest != null && newest.createdAtMicros() >= sinceMicros) {
+        return newest.offset();
+      }
+      return knownSinceMicros <= sinceMicros ? DedupWindow.ABSENT : DedupWindow.UNREAD;
+    }
+  }
+
+  public DedupWindows(OpenCommit commit, ColdReader reader, CacheBudget share) {
+    this.commit = commit;
+    this.reader = reader;
+    this.budget = new DedupBudget(share, this::since, this::forgot);
+    this.wholeReads = new DedupReadQueue(budget::readKeysMax);
+  }
+
+  /**
+   * The offset of the message that has this key in a partition's window; or {@link
+   * DedupWindow#ABSENT}, or {@link DedupWindow#UNREAD}: then {@link #load} finds out.
+   */
+  public long find(Partition partition, TransactionKey key) {
+    var window = window(partition);
+    if (window == null) {
+      return DedupWindow.UNREAD;
+    }
+    long offset = window.find(key, since(partition));
+    var verdict = offset == DedupWindow.UNREAD ? verdict(partition, key) : null;
+    return verdict == null ? offset : verdict.offset(since(partition));
+  }
+
+  /** A partition gets a key that {@link #find} has just called absent, or the partition is new. */
+  public void add(Partition partition, TransactionKey key, long offset, long createdAtMicros) {
+    var window = window(partition);
+    long bytesBefore = window.bytes();
+    window.expire(since(partition));
+    window.add(key, offset, createdAtMicros);
+    budget.used(partition, bytesBefore);
+    var verdict = verdict(partition, key);
+    if (verdict != null) {
+      verdict.saw(new Seen(offset, createdAtMicros));
+    }
+  }
+
+  private DedupWindow window(Partition partition) {
+    if (partition.keyless) {
+      partition.keyless = false;
+      budget.admit(partition, new DedupWindow(Long.MIN_VALUE));
+    }
+    return partition.window;
+  }
+
+  private Verdict verdict(Partition partition, TransactionKey key) {
+    return partition.windowPins == 0 ? null : verdicts.get(new Asked(partition, key));
+  }
+
+  /** Reads towards the verdicts for some keys, which stay until the work's {@link #release}. */
+  public void load(Partition partition, List<TransactionKey> keys, Work work, Runnable then) {
+    var own = needs.computeIfAbsent(work, none -> new Needs(new HashSet<>(2), new HashSet<>()));
+    if (own.windows().add(partition)) {
+      partition.windowPins++;
+    }
+    for (var key : keys) {
+      var asked = new Asked(partition, key);
+      if (own.verdicts().add(asked)) {
+        verdicts.computeIfAbsent(asked, none -> new Verdict()).works++;
+      }
+    }
+    waiting
+        .computeIfAbsent(partition, none -> new ArrayList<>())
+        .add(new PendingLookup(then, keys));
+    if (!partition.windowLoading) {
+      readNext(partition);
+    }
+  }
+
+  private void readNext(Partition partition) {
+    partition.windowLoading = waiting.containsKey(partition);
+    if (!partition.windowLoading) {
+      return;
+    }
+    if (partition.window != null && partition.window.covers(since(partition))) {
+      search(partition);
+    } else {
+      readWindow(partition);
+    }
+  }
+
+  /** A partition without a window gets no keys, so the read misses none. */
+  private void readWindow(Partition partition) {
+    budget.remove(partition);
+    var read = new DedupRead(partition, since(partition));
+    long keysMax = budget.readKeysMax();
+    // Windows that drive each other out are not read whole again and again.
+    read.planWindow(partition.windowRead ? Math.min(keysMax, DedupRead.FEW_KEYS) : keysMax);
+    partition.windowRead = true;
+    Runnable admit =
+        () -> {
+          wholeReads.leave(read.deferredKeys());
+          budget.admit(partition, read.window());
+          resume(partition);
+        };
+    run(
+        read,
+        () -> {
+          if (read.deferredKeys() == 0) {
+            admit.run();
+          } else {
+            read.planDeferred();
+            wholeReads.enter(read.deferredKeys(), () -> run(read, admit));
+          }
+        });
+  }
+
+  private void search(Partition partition) {
+    var window = partition.window;
+    long since = since(partition);
+    var read = new DedupRead(partition, since);
+    var asked = new HashMap<TransactionKey, Verdict>();
+    for (var lookup : waiting.get(partition)) {
+      lookup.keys().forEach(key -> asked.put(key, verdict(partition, key)));
+    }
+    var forgotten = new HashSet<TransactionKey>();
+    asked.forEach(
+        (key, verdict) -> {
+          verdict.saw(window.recent(key));
+          boolean open = verdict.offset(since) == DedupWindow.UNREAD;
+          if (open && window.mayHaveForgotten(key, since)) {
+            forgotten.add(key);
+          }
+          if (open && IdMint.isMinted(key)) {
+            read.planMinted(key);
+          }
+        });
+    if (!forgotten.isEmpty()) {
+      boolean retry =
+          forgotten.stream().allMatch(KeySummary::hasTime) && window.searches++ < RETRIES_MAX;
+      read.planSearch(forgotten, window.forgottenBelow(), !retry);
+    }
+    run(
+        read,
+        () -> {
+          read.found().forEach((key, seen) -> asked.get(key).saw(seen));
+          asked.values().forEach(verdict -> verdict.knownSinceMicros = since);
+          resume(partition);
+        });
+  }
+
+  private void resume(Partition partition) {
+    waiting.remove(partition).forEach(lookup -> lookup.then().run());
+    readNext(partition);
+  }
+
+  private void forgot(Partition partition, long from) {
+    if (from / SURVEY_OFFSETS != partition.window.forgottenBelow() / SURVEY_OFFSETS) {
+      partition.window.searches = 0;
+      var read = new DedupRead(partition, since(partition));
+      read.planSurvey();
+      run(read, () -> {});
+    }
+  }
+
+  /** Other reads take their turns between the turns of this one. */
+  private void run(DedupRead read, Runnable then) {
+    reader.ask(
+        read.tenant,
+        read::takeTurn,
+        done -> {
+          if (done) {
+            then.run();
+          } else {
+            run(read, then);
+          }
+        });
+  }
+
+  /** Unpins the windows and verdicts that stayed for a work. */
+  public void release(Work work) {
+    var own = needs.isEmpty() ? null : needs.remove(work);
+    if (own != null) {
+      own.windows().forEach(partition -> partition.windowPins--);
+      for (var asked : own.verdicts()) {
+        verdicts.compute(asked, (same, verdict) -> --verdict.works == 0 ? null : verdict);
+      }
+    }
+  }
+
+  private long since(Partition partition) {
+    return commit.nowMicros() - partition.queue.options.dedupWindowSeconds() * 1_000_000L;
+  }
+}

@@ -1,0 +1,87 @@
+package dev.queencell.broker.writer.delivery;
+
+import dev.queencell.broker.writer.delivery.OpenMessage.State;
+import dev.queencell.broker.writer.state.GroupCursor.Head;
+
+/**
+ * Chooses the message by which the lag of a {@link MessageCursor} is judged, and describes its
+ * delivery. Changes nothing.
+ */
+public record CursorLag(MessageCursor cursor) {
+  Head head() {
+    return head(first());
+  }
+
+  /**
+   * The open message by which lag is judged; null for the first new message. Without order that is
+   * the oldest one that is due, and while none is due the one that comes next.
+   */
+  private OpenMessage first() {
+    if (cursor.keepsOrder()) {
+      return cursor.open.after(-1);
+    }
+    var deferred = cursor.firstDeferred();
+    var first = cursor.open.firstNotWaiting();
+    if (deferred != null && deferred.dueMicros <= cursor.nowMicros()) {
+      deferred.state = State.VISIBLE;
+      first = first == null || since(deferred) < since(first) ? deferred : first;
+    }
+    long newDueMicros = cursor.firstNewDueMicros();
+    if (first != null) {
+      return newDueMicros != 0 && newDueMicros < since(first) ? null : first;
+    }
+    first = cursor.open.waiting().isEmpty() ? null : cursor.open.waiting().first();
+    if (first == null || (deferred != null && deferred.dueMicros < first.dueMicros)) {
+      first = deferred;
+    }
+    return first == null || (cursor.undelivered() > 0 && newDueMicros < first.dueMicros)
+        ? null
+        : first;
+  }
+
+  private long since(OpenMessage message) {
+    return cursor.keepsOrder()
+        ? message.createdAtMicros
+        : message.sinceMicros(cursor.options().delaysMessages());
+  }
+
+  /**
+   * The oldest open message, unless lag follows the age of that one too; else null. The deferred
+   * message that falls due first stands for all deferred ones.
+   */
+  public OpenMessage oldestBeside(Head head) {
+    var deferred = cursor.firstDeferred();
+    var oldest = cursor.open.after(-1);
+    if (deferred != null && (oldest == null || deferred.offset < oldest.offset)) {
+      oldest = deferred;
+    }
+    boolean retries = oldest != null && !cursor.keepsOrder() && awaitsRetry(oldest);
+    return oldest == null || (oldest.offset == head.offset() && !retries) ? null : oldest;
+  }
+
+  private static boolean awaitsRetry(OpenMessage message) {
+    return message.state == State.WAITING && message.deliveries > 0;
+  }
+
+  /** The delivery of an open message, or for null of the first new one. */
+  public Head head(OpenMessage message) {
+    if (message == null) {
+      return new Head(cursor.nextWanted(), 0, 0, null, null, 0, 0, 0, 0, cursor.isLimited());
+    }
+    long leftNanos = Math.max(0, message.dueMicros - cursor.nowMicros()) * 1_000;
+    boolean leased = message.state == State.LEASED;
+    boolean wasDelayed =
+        message.state == State.WAITING || (message.deferred && message.deliveries == 0);
+    return new Head(
+        message.offset,
+        wasDelayed && !cursor.keepsOrder() ? message.dueMicros : 0,
+        since(message),
+        leased ? message.leaseId : null,
+        leased ? message.holder : null,
+        leased ? leftNanos : 0,
+        message.deliveries,
+        message.failures,
+        awaitsRetry(message) ? leftNanos : 0,
+        cursor.isLimited());
+  }
+}

@@ -1,0 +1,265 @@
+package dev.queencell.broker.writer.delivery;
+
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.state.Seek;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Places the cursors of groups: where a group starts, and where a seek or a purge moves it. Used by
+ * the writer's thread.
+ *
+ * <p>The first queue-wide pop of a group registers it and places its cursor on every partition that
+ * exists then; partitions that come later are read from their beginning. The stored record wins
+ * over whatever later pops ask for. A start at an instant is read from PostgreSQL beside the
+ * writer; until then the cursors stand, unwritten, at the end.
+ */
+public record Cursors(
+    OpenCommit commit,
+    ColdReader reader,
+    OpenBudget budget,
+    Leases leases,
+    MessageTimeouts timeouts) {
+  private static final String NEW = "new";
+  private static final String ALL = "all";
+  private static final String TIMESTAMP = "timestamp";
+
+  private static final int CURSORS_PER_COMMIT = 1_000;
+
+  /** The end of the year 9999. */
+  private static final long SECONDS_MAX = 253_402_300_799L;
+
+  /** Gives a group a cursor on a partition, of the queue's mode of delivery. */
+  public GroupCursor add(Group group, Partition partition, long committed) {
+    return partition.addCursor(
+        partition.queue.options.leasesSpans()
+            ? new SpanCursor(leases, group, partition, committed)
+            : new MessageCursor(
+                group, partition, committed, commit, reader, budget, leases, timeouts));
+  }
+
+  /**
+   * Places a cursor anew, as if nothing had been delivered from there on; its leases and its
+   * suspension end.
+   */
+  public void move(GroupCursor cursor, long committed, Seek seek) {
+    cursor.endSuspension();
+    reader.drop(cursor);
+    cursor.skipTo = 0;
+    cursor.moves++;
+    cursor.reset(committed, seek);
+    cursor.markDirty();
+  }
+
+  /** Makes a partition with new messages ready for every group that reads it. */
+  public void appended(Partition partition) {
+    for (var group : partition.queue.groups.values()) {
+      var cursor = partition.cursor(group);
+      if (cursor == null && (group.subscribes() || group.consumers.awaits(partition.name))) {
+        cursor = placeNew(group, partition);
+      }
+      if (cursor != null) {
+        if (cursor.isGathering() && cursor.pending() >= SpanCursor.WINDOW_MESSAGES) {
+          cursor.endSuspension();
+        }
+        follow(cursor);
+      }
+    }
+  }
+
+  /**
+   * Follows a cursor's new head: it may be ready, or a matter for the cursor's {@link LookAhead}.
+   */
+  private static void follow(GroupCursor cursor) {
+    if (cursor instanceof MessageCursor messages && cursor.options().delaysMessages()) {
+      messages.settle();
+    } else {
+      cursor.markReady();
+    }
+  }
+
+  public void register(Group group, PopRequest request) {
+    if (group.seeding || group.subscribes()) {
+      return;
+    }
+    boolean fresh = !group.registered;
+    if (fresh) {
+      subscribe(group, request);
+    }
+    group.seeded = true;
+    if (group.mode.equals(ALL) || (fresh && group.mode.equals(NEW))) {
+      placeAll(group);
+    } else {
+      placeSince(group);
+    }
+  }
+
+  private void subscribe(Group group, PopRequest request) {
+    group.registered = true;
+    group.conflation =
+        request.conflation() && !group.isQueueMode() && group.queue.options.leasesSpans();
+    if (group.isQueueMode() || (request.from() == null && !request.fromNew())) {
+      group.mode = ALL;
+      group.subscribedFromMicros = 0;
+    } else if (request.from() == null) {
+      group.mode = NEW;
+      group.subscribedFromMicros = commit.nowMicros();
+    } else {
+      group.mode = TIMESTAMP;
+      group.subscribedFromMicros = micros(request.from());
+    }
+  }
+
+  /** Gives a group a cursor on each partition where it has none; returns the new ones. */
+  private List<GroupCursor> addCursors(Group group, boolean atBeginning) {
+    var placed = new ArrayList<GroupCursor>();
+    for (var partition : group.queue.partitions.values()) {
+      if (partition.cursor(group) == null) {
+        long nextWanted = atBeginning ? partition.firstOffset : partition.nextOffset;
+        placed.add(add(group, partition, nextWanted - 1));
+      }
+    }
+    return placed;
+  }
+
+  private void placeAll(Group group) {
+    var placed = addCursors(group, group.mode.equals(ALL));
+    if (placed.size() <= CURSORS_PER_COMMIT) {
+      placed.forEach(Cursors::write);
+      group.sortReady(Map.of());
+      commit.rows().groups.add(group.toRow());
+    } else {
+      writeSome(group, begin(group), placed.iterator());
+    }
+  }
+
+  /** Blocks delivery to a group until its cursors are placed; returns the seeding's number. */
+  private static int begin(Group group) {
+    group.seeding = true;
+    group.fetching++;
+    return ++group.seedings;
+  }
+
+  /**
+   * Writes placed cursors, some with each commit, so that others are served between; and at the end
+   * the group. Before that a restart knows nothing of its subscription.
+   */
+  private void writeSome(Group group, int seeding, Iterator<GroupCursor> placed) {
+    boolean goesOn = group.seeding && group.seedings == seeding;
+    for (int i = 0; i < CURSORS_PER_COMMIT && goesOn && placed.hasNext(); i++) {
+      write(placed.next());
+    }
+    if (goesOn && placed.hasNext()) {
+      commit.later(() -> writeSome(group, seeding, placed));
+      return;
+    }
+    group.fetching--;
+    if (goesOn) {
+      group.seeding = false;
+      commit.rows().groups.add(group.toRow());
+      group.cursors().forEach(Cursors::follow);
+      group.sortReady(Map.of());
+      group.consumers.touchAll();
+    } else {
+      // The group's cursors were deleted meanwhile; a pop may still wait for the seeding to end.
+      group.consumers.touch(null);
+    }
+  }
+
+  private static void write(GroupCursor placed) {
+    if (placed.committed >= placed.partition.firstOffset && !placed.gone) {
+      // Without a row the cursor would be at the beginning after a restart.
+      placed.markDirty();
+    }
+    placed.markReady();
+  }
+
+  /** Places the cursors by the subscription's instant, once that has been read. */
+  private void placeSince(Group group) {
+    int seeding = begin(group);
+    addCursors(group, false);
+    long sinceMicros = group.subscribedFromMicros;
+    reader.read(
+        group.queue.key.tenant(),
+        reader -> reader.firstOffsetsSince(group.queue.id, sinceMicros),
+        starts -> {
+          var placed = new ArrayList<GroupCursor>();
+          for (var partition : group.queue.partitions.values()) {
+            var cursor = partition.cursor(group);
+            if (cursor != null && cursor.revision == 0 && !cursor.dirty) {
+              cursor.committed =
+                  Math.min(cursor.committed, starts.getOrDefault(partition.id, Long.MAX_VALUE) - 1);
+              placed.add(cursor);
+            }
+          }
+          writeSome(group, seeding, placed.iterator());
+        });
+  }
+
+  /** Places a cursor for a pop on one partition, if the group has none there yet. */
+  public void seedPinned(Group group, PopRequest request) {
+    var partition = group.queue.partitions.get(request.partition());
+    if (partition == null || partition.cursor(group) != null) {
+      return;
+    }
+    Instant from = request.from();
+    long sinceMicros = 0;
+    if (group.registered) {
+      sinceMicros = group.subscribedFromMicros;
+    } else if (!group.isQueueMode() && from != null) {
+      sinceMicros = micros(from);
+    } else if (!group.isQueueMode() && request.fromNew()) {
+      write(add(group, partition, partition.nextOffset - 1));
+      return;
+    }
+    if (sinceMicros <= 0) {
+      write(add(group, partition, partition.firstOffset - 1));
+      return;
+    }
+    var cursor = add(group, partition, partition.nextOffset - 1);
+    cursor.beginFetch();
+    reader.startSince(
+        partition,
+        partition.firstOffset,
+        sinceMicros,
+        start -> {
+          if (cursor.revision == 0 && !cursor.dirty && !cursor.gone) {
+            cursor.committed = start - 1;
+            cursor.markDirty();
+          }
+          cursor.endFetch();
+        });
+  }
+
+  /** Places a cursor on a partition that came after the group did. */
+  private GroupCursor placeNew(Group group, Partition partition) {
+    if (group.registered && commit.nowMicros() < group.subscribedFromMicros) {
+      // The subscription begins in the future, so the group skips this partition's messages.
+      var cursor = add(group, partition, partition.nextOffset - 1);
+      cursor.markDirty();
+      return cursor;
+    }
+    return add(group, partition, partition.firstOffset - 1);
+  }
+
+  /** Changes the instant from which a group subscribes; moves no cursor. */
+  public void resubscribe(Group group, Instant from) {
+    group.mode = TIMESTAMP;
+    group.subscribedFromMicros = micros(from);
+    commit.rows().groups.add(group.toRow());
+  }
+
+  /** The first microsecond at or after an instant, within what PostgreSQL and the wire can hold. */
+  public static long micros(Instant instant) {
+    long seconds = Math.clamp(instant.getEpochSecond(), 0, SECONDS_MAX);
+    return seconds * 1_000_000L + (instant.getNano() + 999) / 1_000;
+  }
+}

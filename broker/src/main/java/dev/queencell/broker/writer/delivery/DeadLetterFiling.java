@@ -1,0 +1,166 @@
+package dev.queencell.broker.writer.delivery;
+
+import dev.queencell.broker.engine.MessageTerms.Redrive;
+import dev.queencell.broker.engine.Received;
+import dev.queencell.broker.store.Frames;
+import dev.queencell.broker.store.Rows.DeadLetterRow;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.writer.intake.Appends;
+import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.Encryption;
+import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.QueueDirectory;
+import dev.queencell.broker.writer.state.QueueMinutes;
+import java.util.List;
+
+/**
+ * Files the messages that a group gives up on as dead letters, with the open commit. Used by the
+ * writer's thread.
+ *
+ * <p>A message that the SQS consumers' group gives up on goes to the dead-letter queue of its
+ * queue's redrive policy instead, if that queue takes it. A named group keeps dead letters of its
+ * own, since the SQS consumers still get the message.
+ */
+public record DeadLetterFiling(
+    OpenCommit commit,
+    Encryption encryption,
+    QueueDirectory directory,
+    ColdReader reader,
+    QueueMinutes history,
+    Appends appends) {
+  private static final int CAUSE_CHARS_MAX = 4_096;
+
+  /** The search for one message, in memory or in PostgreSQL, before it is filed. */
+  public static final class Lookup {
+    public Segment segment;
+    private long readOffset = -1;
+    private long measuredOffset = -1;
+    private int measuredBytes;
+
+    /** Whether the message was found; retention may have been faster. */
+    public boolean holds(long offset) {
+      return segment != null && segment.holds(offset);
+    }
+
+    /** The size of the message that was found. */
+    public int bytes(long offset) {
+      if (measuredOffset != offset) {
+        var frames = new Frames.Reader(segment.frames());
+        frames.skip((int) (offset - segment.base()));
+        measuredBytes = frames.skipOne();
+        measuredOffset = offset;
+      }
+      return measuredBytes;
+    }
+  }
+
+  /** Looks for a message; true when it must be read, after which {@code then} runs. */
+  public boolean reads(Lookup lookup, GroupCursor cursor, long offset, Runnable then) {
+    var cached = cursor.partition.cachedAt(offset);
+    if (cached != null) {
+      lookup.segment = cached;
+    } else if (lookup.readOffset != offset) {
+      reader.messages(
+          cursor,
+          List.of(offset),
+          found -> {
+            lookup.readOffset = offset;
+            lookup.segment = found.getFirst();
+            then.run();
+          });
+      return true;
+    }
+    return false;
+  }
+
+  /** Files a message, with a cause for people and the failures that were counted for it. */
+  public void file(GroupCursor cursor, Segment segment, long offset, String cause, int failures) {
+
+    var partition = cursor.partition;
+    var redrive = Redrive.ofPolicy(partition.queue.key.name(), cursor.options().sqs());
+    if (redrive != null
+        && cursor.group.isQueueMode()
+        && redrive(cursor, redrive, segment, offset)) {
+      return;
+    }
+    var frame = segment.frameAt(offset);
+    var producer = frame.producer();
+    directory.file(
+        partition,
+        new DeadLetterRow(
+            commit.mint(),
+            partition.queue.id,
+            partition.id,
+            cursor.group.name,
+            offset,
+            frame.id(),
+            frame.transactionId().toBytes(),
+            encryption.moved(frame.payload(), cursor.options()).toBytes(),
+            storable(cause),
+            failures,
+            segment.createdAtMicros(),
+            frame.traceId(),
+            producer == null ? null : producer.toBytes(),
+            encryption.movedHeaders(frame.headers(), cursor.options())));
+  }
+
+  /** PostgreSQL's text can't hold NUL; a cause longer than this helps nobody. */
+  private static String storable(String cause) {
+    var text = cause.replace('\0', ' ');
+    return text.length() <= CAUSE_CHARS_MAX ? text : text.substring(0, CAUSE_CHARS_MAX);
+  }
+
+  /**
+   * The queue of a redrive; null when it is missing or takes no messages. A native queue that has
+   * taken the name of a deleted SQS queue counts as missing, since SQS could not read it.
+   */
+  Queue target(GroupCursor cursor, Redrive redrive) {
+    var source = cursor.partition.queue;
+
+    var queue = directory.find(source.key.tenant(), redrive.toQueue());
+    boolean takes =
+        queue != null
+            && queue != source
+            && (queue.options.sqs() == null) == (source.options.sqs() == null)
+            && !queue.options.paused().pushes()
+            && encryption.refusal(queue.options) == null
+            && encryption.refusal(source.options) == null;
+    return takes ? queue : null;
+  }
+
+  /**
+   * Appends a message to the queue of a redrive; the caller completes it in its source.
+   *
+   * @return false when that queue takes no message
+   */
+  boolean redrive(GroupCursor cursor, Redrive redrive, Segment segment, long offset) {
+    var target = target(cursor, redrive);
+    if (target == null) {
+      return false;
+    }
+    var source = cursor.partition.queue;
+    var item = redrive.moved().apply(received(cursor, segment, offset));
+    appends.move(source, target, item.id(), item);
+    history.deadLettered(source);
+    return true;
+  }
+
+  /** A message with its deliveries so far. One that is not open has had none. */
+  private Received received(GroupCursor cursor, Segment segment, long offset) {
+    var open = cursor instanceof MessageCursor messages ? messages.open.at(offset) : null;
+
+    var frame = segment.frameAt(offset);
+    return new Received(
+        new Received.Handle(cursor.partition.uuid(), offset, open == null ? null : open.leaseId),
+        cursor.partition.name,
+        open == null ? 0 : open.deliveries,
+        open == null ? 0 : open.firstDeliveredMicros,
+        open == null ? segment.createdAtMicros() : open.createdAtMicros,
+        0,
+        frame,
+        encryption.opened(frame.payload()),
+        encryption.opened(frame.headers()));
+  }
+}

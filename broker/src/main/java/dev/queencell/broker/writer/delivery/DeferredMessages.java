@@ -1,0 +1,416 @@
+package dev.queencell.broker.writer.delivery;
+
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.store.DeferredRows;
+import dev.queencell.broker.store.DeferredRows.DueKey;
+import dev.queencell.broker.store.Rows.OpenKey;
+import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.OpenCommit;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.LongStream;
+import org.roaringbitmap.longlong.Roaring64NavigableMap;
+
+/**
+ * The <em>deferred</em> messages of one cursor: open messages that wait for their delay or their
+ * retry in their rows alone. Each row has a copy of its message, so it keeps no segment. Memory
+ * holds a compressed bitmap of their offsets, the number of those that are due, and the first row
+ * of the due ones and of the others. A pop loads due rows; nothing is loaded for a group without
+ * consumers.
+ *
+ * <p>Rows are read beside the writer, in the order in which they fall due, behind two places: up to
+ * {@link #counted} the due rows are counted, and up to {@link #loaded} none is deferred any more. A
+ * message is deferred only until a later time, so none appears in front of these places. Used by
+ * the writer's thread.
+ */
+public final class DeferredMessages {
+
+  /** A shorter wait is spent in memory, which spares it a copy and two reads. */
+  static final long WAIT_MICROS_MIN = 5 * MessageCursor.MICROS;
+
+  /** What PostgreSQL takes for a row and its three index entries, beside the copy. */
+  static final int ROW_OVERHEAD_BYTES = 320;
+
+  private static final int COUNT_ROWS_MAX = 1_000;
+  private static final int EXPIRY_ROWS_MAX = 500;
+
+  /** Due rows are counted, and old ones expired, at most so often unless more wait. */
+  private static final long REVIEW_MICROS = MessageCursor.MICROS;
+
+  private final MessageCursor cursor;
+  private final OpenCommit commit;
+  private final ColdReader reader;
+  private final Roaring64NavigableMap offsets = new Roaring64NavigableMap(false, false);
+
+  /** The messages that are {@link OpenMessage#alone}, which no row says. */
+  private final Roaring64NavigableMap alone = new Roaring64NavigableMap(false, false);
+
+  private final List<Read> reads = new ArrayList<>(0);
+  private int count;
+  private long bytes;
+  private int additions;
+
+  private DueKey loaded = DueKey.START;
+  private DueKey counted = DueKey.START;
+  private int dueCount;
+
+  /** The first row up to {@link #counted}; valid while {@link #dueCount} is above 0. */
+  private OpenRow firstDue;
+
+  /** The first row behind {@link #counted}; null for none. */
+  private OpenRow upcoming;
+
+  private boolean upcomingIsDue;
+
+  /** One of the two first rows is deferred no more, and its successor is not known yet. */
+  private boolean outdated;
+
+  /** No deferred message was written before this time. */
+  private long oldestMicros = Long.MAX_VALUE;
+
+  private boolean inReview;
+  private long nextReviewMicros;
+
+  /** A read under way, and the messages that were deferred since it was asked for. */
+  private final class Read {
+    final Set<Long> added = new HashSet<>(0);
+    OpenRow firstAdded;
+
+    /** The count of due messages has begun anew since. */
+    boolean isVoid;
+
+    /** Whether a row that was read is the present state of a deferred message. */
+    boolean isCurrent(OpenRow row) {
+      return contains(row.offset()) && !added.contains(row.offset());
+    }
+  }
+
+  private interface Query {
+    List<OpenRow> read(DeferredRows rows) throws SQLException;
+  }
+
+  private interface Found {
+    void accept(Read read, List<OpenRow> rows);
+  }
+
+  DeferredMessages(MessageCursor cursor, OpenCommit commit, ColdReader reader) {
+    this.cursor = cursor;
+
+    this.commit = commit;
+    this.reader = reader;
+  }
+
+  int count() {
+    return count;
+  }
+
+  /** The messages that are known to be due. */
+  int dueCount() {
+    return dueCount + (upcomingIsDue ? 1 : 0);
+  }
+
+  boolean contains(long offset) {
+    return offsets.contains(offset);
+  }
+
+  /** Whether nothing is deferred and no read is under way. */
+  boolean isIdle() {
+    return count == 0 && reads.isEmpty();
+  }
+
+  /** The row that falls due first; null without messages. */
+  public OpenRow first() {
+    return dueCount > 0 ? firstDue : upcoming;
+  }
+
+  void addOffsetsTo(Roaring64NavigableMap others) {
+    others.or(offsets);
+  }
+
+  /** The number of messages below an offset. */
+  public long countBelow(long offset) {
+    return offset <= 0 ? 0 : offsets.rankLong(offset - 1);
+  }
+
+  /** The offsets of the messages from one rank to before another, ascending. */
+  public List<Long> offsetsAt(long fromRank, long toRank) {
+    return LongStream.range(fromRank, toRank).map(offsets::select).boxed().toList();
+  }
+
+  /** Takes on a row that is stored, or that the open commit stores. */
+  void add(OpenRow row, boolean comesAlone) {
+    if (comesAlone) {
+      alone.addLong(row.offset());
+    }
+    offsets.addLong(row.offset());
+    if (++additions % 4_096 == 0) {
+      offsets.runOptimize();
+    }
+    count++;
+    charge(row.copyBytes() + ROW_OVERHEAD_BYTES);
+    oldestMicros = Math.min(oldestMicros, row.createdAtMicros());
+    upcoming = count - 1 == dueCount ? row : earlier(upcoming, row);
+    for (var read : reads) {
+      read.added.add(row.offset());
+      read.firstAdded = earlier(read.firstAdded, row);
+    }
+  }
+
+  private static OpenRow earlier(OpenRow one, OpenRow other) {
+    return one == null || (other != null && DueKey.of(other).compareTo(DueKey.of(one)) < 0)
+        ? other
+        : one;
+  }
+
+  private void charge(long moreBytes) {
+    bytes += moreBytes;
+
+    cursor.chargeDeferred(moreBytes);
+  }
+
+  private void remove(OpenRow row) {
+    offsets.removeLong(row.offset());
+    alone.removeLong(row.offset());
+    charge(-row.copyBytes() - ROW_OVERHEAD_BYTES);
+    dueCount -= DueKey.of(row).compareTo(counted) <= 0 ? 1 : 0;
+    outdated |= row.offset() == first(row).offset();
+    if (--count == 0) {
+      clear();
+    }
+  }
+
+  /** The first row on a row's side of {@link #counted}. */
+  private OpenRow first(OpenRow row) {
+    var first = DueKey.of(row).compareTo(counted) <= 0 ? firstDue : upcoming;
+    return first == null ? row : first;
+  }
+
+  /** Forgets all messages, and writes nothing. */
+  void clear() {
+    offsets.clear();
+    alone.clear();
+    charge(-bytes);
+    count = 0;
+    dueCount = 0;
+    firstDue = null;
+    upcoming = null;
+    upcomingIsDue = false;
+    outdated = false;
+    oldestMicros = Long.MAX_VALUE;
+  }
+
+  /** Completes the message of a current row. */
+  public void close(OpenRow row) {
+    remove(row);
+    deleteRow(row.offset());
+  }
+
+  private void deleteRow(long offset) {
+    var key = new OpenKey(cursor.partition.id, cursor.group.id, offset);
+    commit.rows().open.closed.add(key);
+    cursor.markDirty();
+  }
+
+  /**
+   * Completes the messages above an offset without reading their rows, for the few that a {@code
+   * DeferredSweep} has missed. Their bytes stay counted until the cursor defers nothing.
+   *
+   * @param hasRow false for a message that the open commit has deferred, and now ends
+   */
+  void closeAbove(long offset, Predicate<Long> hasRow) {
+    var closed = offsetsAt(countBelow(offset + 1), count);
+    for (long each : closed) {
+      offsets.removeLong(each);
+      alone.removeLong(each);
+      if (hasRow.test(each)) {
+        deleteRow(each);
+      }
+    }
+    count -= closed.size();
+    if (count == 0) {
+      clear();
+    } else if (!closed.isEmpty()) {
+      // Some of them may have been counted as due, so the count begins anew.
+      counted = loaded;
+      upcoming = first();
+      dueCount = 0;
+      outdated = true;
+      reads.forEach(read -> read.isVoid = true);
+    }
+  }
+
+  /** Loads the first due messages into the cursor's memory. */
+  public void loadDue(int messagesMax, Runnable then) {
+    readByTime(loaded, messagesMax + 1, messagesMax, then);
+  }
+
+  /** Loads the messages at some offsets into the cursor's memory. */
+  public void loadAt(List<Long> wanted, Runnable then) {
+    readAt(wanted, rows -> load(rows, then));
+  }
+
+  /** Loads the first message of each transaction key into the cursor's memory. */
+  public void loadByKeys(List<TransactionKey> keys, Runnable then) {
+    var highs = keys.stream().map(TransactionKey::high).toList();
+    var lows = keys.stream().map(TransactionKey::low).toList();
+    readCurrent(rows -> rows.byKeys(highs, lows), rows -> load(rows, then));
+  }
+
+  private void load(List<OpenRow> rows, Runnable then) {
+    rows.forEach(this::load);
+    cursor.settle();
+    then.run();
+  }
+
+  private void load(OpenRow row) {
+    boolean comesAlone = alone.contains(row.offset());
+    remove(row);
+    cursor.keep(row, commit.nowMicros()).alone = comesAlone;
+  }
+
+  /** Reads the rows of those offsets that are still deferred when the read ends. */
+  public void readAt(List<Long> wanted, Consumer<List<OpenRow>> then) {
+    readCurrent(rows -> rows.byOffsets(wanted), then);
+  }
+
+  private void readCurrent(Query query, Consumer<List<OpenRow>> then) {
+    read(query, (read, rows) -> then.accept(rows.stream().filter(read::isCurrent).toList()));
+  }
+
+  private void read(Query query, Found found) {
+    var read = new Read();
+    reads.add(read);
+    long partitionId = cursor.partition.id;
+    long groupId = cursor.group.id;
+    reader.ask(
+        cursor.tenant(),
+        stored -> query.read(stored.deferred(partitionId, groupId)),
+        rows -> {
+          reads.remove(read);
+          found.accept(read, rows);
+        });
+  }
+
+  /** Counts the due rows behind a place, loads the first of them, and notes the first rows left. */
+  private void readByTime(DueKey after, int rowsMax, int loadsMax, Runnable then) {
+    long now = commit.nowMicros();
+    boolean fromFirst = after.equals(loaded);
+    read(
+        rows -> rows.byTime(after, now, rowsMax),
+        (read, rows) -> {
+          var due = rows.stream().filter(row -> row.dueAtMicros() <= now).toList();
+          if (!read.isVoid && count > 0) {
+            countDue(read, due);
+            boolean isWhole = due.size() < rowsMax;
+            var next = due.size() < rows.size() ? rows.getLast() : null;
+            if (fromFirst) {
+              loadFirst(read, due, loadsMax, isWhole);
+            }
+            if (count > 0) {
+              noteUpcoming(read, isWhole ? next : due.getLast(), isWhole);
+            }
+          }
+          cursor.settle();
+          then.run();
+        });
+  }
+
+  private void countDue(Read read, List<OpenRow> due) {
+    for (var row : due) {
+      if (DueKey.of(row).compareTo(counted) > 0) {
+        counted = DueKey.of(row);
+        if (read.isCurrent(row) && dueCount++ == 0) {
+          firstDue = row;
+        }
+      }
+    }
+  }
+
+  private void loadFirst(Read read, List<OpenRow> due, int loadsMax, boolean isWhole) {
+    int loads = 0;
+    for (var row : due) {
+      if (read.isCurrent(row) && loads++ == loadsMax) {
+        firstDue = row;
+        outdated = false;
+        return;
+      }
+      if (read.isCurrent(row)) {
+        load(row);
+      }
+      loaded = DueKey.of(row).compareTo(loaded) > 0 ? DueKey.of(row) : loaded;
+    }
+    outdated = !isWhole && count > 0;
+  }
+
+  /**
+   * @param next the first row that is not due; else a due row that stands in for the unread ones
+   */
+  private void noteUpcoming(Read read, OpenRow next, boolean isWhole) {
+    if (!isWhole) {
+      upcoming = upcoming == null || upcomingIsDue ? earlier(upcoming, next) : upcoming;
+      nextReviewMicros = 0;
+    } else if (count == dueCount) {
+      upcoming = null;
+    } else {
+      upcoming = earlier(next, read.firstAdded);
+      outdated |= next != null && !read.isCurrent(next);
+    }
+  }
+
+  /** Notes the time, and returns when the messages need a {@link #review}. */
+  long dueMicros(long nowMicros) {
+    upcoming = count == dueCount ? null : upcoming;
+    upcomingIsDue = upcoming != null && upcoming.dueAtMicros() <= nowMicros;
+    long next = upcoming == null || upcomingIsDue ? Long.MAX_VALUE : upcoming.dueAtMicros();
+    long review = outdated || upcomingIsDue ? 0 : expiryMicros();
+    return inReview || count == 0 ? next : Math.min(next, Math.max(review, nextReviewMicros));
+  }
+
+  /** When the oldest message may expire by age. Retention can't tell: the segment may be gone. */
+  private long expiryMicros() {
+    int seconds = cursor.partition.queue.retention.allSeconds();
+    return seconds == 0 || count == 0
+        ? Long.MAX_VALUE
+        : oldestMicros + seconds * MessageCursor.MICROS;
+  }
+
+  /** Starts a read that expires old messages or counts the due ones, if it is time for one. */
+  void review(long nowMicros) {
+    if (inReview || dueMicros(nowMicros) > nowMicros) {
+      return;
+    }
+    inReview = true;
+    nextReviewMicros = nowMicros + REVIEW_MICROS;
+    Runnable end =
+        () -> {
+          inReview = false;
+          cursor.settle();
+        };
+    if (expiryMicros() <= nowMicros) {
+      readAt(offsetsAt(0, Math.min(count, EXPIRY_ROWS_MAX)), rows -> expire(rows, end));
+    } else {
+      readByTime(outdated ? loaded : counted, COUNT_ROWS_MAX, 0, end);
+    }
+  }
+
+  private void expire(List<OpenRow> oldest, Runnable then) {
+    long keptMicros = cursor.partition.queue.retention.allSeconds() * MessageCursor.MICROS;
+    for (var row : oldest) {
+      if (keptMicros == 0 || row.createdAtMicros() + keptMicros > commit.nowMicros()) {
+        // An older message may have been deferred during the read.
+        oldestMicros = countBelow(row.offset()) == 0 ? row.createdAtMicros() : oldestMicros;
+        then.run();
+        return;
+      }
+      close(row);
+    }
+    nextReviewMicros = oldest.isEmpty() ? nextReviewMicros : 0;
+    then.run();
+  }
+}

@@ -1,0 +1,93 @@
+package dev.queencell.broker.writer.delivery;
+
+import dev.queencell.broker.share.TenantShares;
+import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.state.WriterClock;
+import dev.queencell.platform.process.BudgetUse;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The span leases that have ended with messages which only a later message's acknowledgement
+ * completed. A consumer that works on a batch side by side may still send a transaction for each of
+ * those messages, and the lease tells that transaction from a repetition.
+ *
+ * <p>A lease is kept in memory until a minute after its deadline, within its tenant's share of a
+ * small budget. Used by the writer's thread.
+ */
+public final class EndedLeases {
+  private static final long AFTER_DEADLINE_NANOS = 60_000_000_000L;
+  private static final int OF_CURSOR_MAX = 64;
+
+  private final TenantShares budget =
+      new TenantShares(Runtime.getRuntime().maxMemory() / 64, "too many leases have ended");
+
+  /** Oldest first. */
+  private final Map<GroupCursor, List<Kept>> byCursor = new HashMap<>();
+
+  private final WriterClock clock;
+
+  private record Kept(Lease lease, TenantShares.Share share) {}
+
+  public EndedLeases(WriterClock clock) {
+    this.clock = clock;
+  }
+
+  /** Keeps a lease that has just ended, if a transaction may still come for it. */
+  void add(GroupCursor cursor, Lease lease) {
+    if (!lease.awaitsTransactions()) {
+      return;
+    }
+    var earlier = byCursor.getOrDefault(cursor, List.of());
+    if (!lease.hasTransactions()) {
+      // Most consumers without transactions name only a batch's last message, and send nothing
+      // later.
+      // Their leases get one place for each cursor, and a quarter of the budget.
+      if (!earlier.isEmpty() || budget.freeBytes() < budget.budgetBytes() * 3 / 4) {
+        return;
+      }
+    } else if (earlier.size() == OF_CURSOR_MAX) {
+      remove(cursor, earlier.getFirst().lease());
+    }
+    var tenant = cursor.tenant();
+    if (budget.allowance(tenant) > 0) {
+      var share = budget.open(tenant);
+      share.resize(lease.shrink());
+      byCursor.computeIfAbsent(cursor, _ -> new ArrayList<>(1)).add(new Kept(lease, share));
+      long until = lease.deadlineNanos + AFTER_DEADLINE_NANOS;
+      lease.alarm = clock.at(until, () -> remove(cursor, lease));
+    }
+  }
+
+  /** For any thread. */
+  public BudgetUse use() {
+    return budget.use();
+  }
+
+  /** A cursor's kept leases, oldest first; a copy. */
+  public List<Lease> of(GroupCursor cursor) {
+    return byCursor.getOrDefault(cursor, List.of()).stream().map(Kept::lease).toList();
+  }
+
+  /** Forgets a lease, if it is kept. */
+  public void remove(GroupCursor cursor, Lease lease) {
+    var kept = byCursor.getOrDefault(cursor, List.of());
+    for (int i = 0; i < kept.size(); i++) {
+      if (kept.get(i).lease() == lease) {
+        lease.alarm.cancel();
+        kept.remove(i).share().close();
+        if (kept.isEmpty()) {
+          byCursor.remove(cursor);
+        }
+        return;
+      }
+    }
+  }
+
+  /** Forgets a cursor's leases. */
+  void clear(GroupCursor cursor) {
+    of(cursor).forEach(lease -> remove(cursor, lease));
+  }
+}

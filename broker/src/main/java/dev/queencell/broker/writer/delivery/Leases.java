@@ -1,0 +1,238 @@
+package dev.queencell.broker.writer.delivery;
+
+import dev.queencell.broker.engine.ExtendOutcome;
+import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.PopResult.Run;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.state.QueueMinutes;
+import dev.queencell.broker.writer.state.Suspension;
+import dev.queencell.broker.writer.state.WriterClock;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+
+/**
+ * The live leases by id: their ends, renewals and returns. One id may cover cursors of many
+ * partitions. A queue whose leases are relaxed has them written only when they have reached an age
+ * that most never do: an acknowledgement that comes before saves a row and often a commit, and a
+ * crash before frees what was leased. Used by the writer's thread.
+ */
+public final class Leases {
+  /** The age at which a relaxed lease is written. */
+  private static final long YOUNG_NANOS = 500_000_000L;
+
+  private final WriterClock clock;
+  private final ColdReader reader;
+  private final QueueMinutes history;
+  private final DeadLetterFiling deadLetters;
+  private final EndedLeases ended;
+  private final Map<UUID, List<GroupCursor>> byId = new HashMap<>();
+
+  public Leases(
+      WriterClock clock,
+      ColdReader reader,
+      QueueMinutes history,
+      DeadLetterFiling deadLetters,
+      EndedLeases ended) {
+    this.clock = clock;
+    this.reader = reader;
+    this.history = history;
+    this.deadLetters = deadLetters;
+    this.ended = ended;
+  }
+
+  /** The monotonic time by which span leases end. */
+  public long nanoTime() {
+    return clock.nanoTime();
+  }
+
+  /** The wall time after so many nanoseconds. */
+  Instant instantIn(long nanos) {
+    return clock.instant().plusNanos(nanos);
+  }
+
+  /** Indexes a span's new or loaded lease, and schedules its expiry. */
+  public void watch(SpanCursor cursor) {
+    var lease = cursor.lease;
+    add(lease.id, cursor);
+    long first =
+        lease.unwritten
+            ? Math.min(lease.deadlineNanos, clock.nanoTime() + YOUNG_NANOS)
+            : lease.deadlineNanos;
+    lease.alarm = clock.at(first, () -> due(cursor, lease));
+  }
+
+  private void due(SpanCursor cursor, Lease lease) {
+    if (cursor.lease != lease) {
+      return;
+    }
+    if (lease.isLive(clock.nanoTime())) {
+      if (lease.unwritten) {
+        cursor.markDirty();
+      }
+      // The lease was extended meanwhile, or is relaxed and has just been written.
+      lease.alarm = clock.at(lease.deadlineNanos, () -> due(cursor, lease));
+      return;
+    }
+    expire(cursor);
+  }
+
+  /** Ends a cursor's lease whose deadline has passed. */
+  private void expire(SpanCursor cursor) {
+    var lease = cursor.lease;
+    boolean single = cursor.group.conflation || lease.end <= cursor.nextWanted();
+    var options = cursor.options();
+    var decision = LeaseExpiry.decide(options, single, cursor.retries, cursor.unanswered);
+    history.leaseExpired(cursor.partition.queue);
+    if (decision.givesUp()) {
+      giveUp(cursor, lease, new DeadLetterFiling.Lookup());
+      return;
+    }
+    release(cursor);
+    cursor.unanswered = decision.unanswered();
+    if (decision.oneByOne()) {
+      cursor.singlyUpTo = lease.end;
+    }
+    if (decision.retries() != cursor.retries) {
+      cursor.retries = decision.retries();
+      cursor.markDirty();
+    }
+    cursor.markReady();
+  }
+
+  /**
+   * Takes a message away: as a dead letter, or without a trace where the queue keeps none. Its last
+   * lease holds the partition while the message is read; whoever moves the cursor meanwhile is
+   * right.
+   */
+  private void giveUp(SpanCursor cursor, Lease lease, DeadLetterFiling.Lookup poison) {
+    boolean files = cursor.options().deadLetters();
+    Runnable again = () -> giveUp(cursor, lease, poison);
+    if (cursor.lease != lease || (files && deadLetters.reads(poison, cursor, lease.end, again))) {
+      return;
+    }
+    if (!files) {
+      cursor.pass(lease.end);
+    } else if (poison.holds(lease.end)) {
+      int leases = Math.max(cursor.retries, cursor.unanswered) + 1;
+      var cause = LeaseExpiry.cause(cursor.options(), cursor.unanswered);
+      deadLetters.file(cursor, poison.segment, lease.end, cause, leases);
+      cursor.pass(lease.end);
+    }
+    release(cursor);
+    cursor.markDirty();
+    cursor.markReady();
+  }
+
+  /** Writes all relaxed leases that are in memory only, before a clean stop or a move. */
+  public void writeAll() {
+    for (var holders : byId.values()) {
+      for (var cursor : holders) {
+        if (cursor instanceof SpanCursor span && span.lease.unwritten) {
+          cursor.markDirty();
+        }
+      }
+    }
+  }
+
+  /** Ends a span's lease, if any, in memory; the caller decides what is written and delivered. */
+  public void release(SpanCursor cursor) {
+    var lease = cursor.lease;
+    if (lease != null) {
+      cursor.lease = null;
+      lease.alarm.cancel();
+      remove(lease.id, cursor);
+      ended.add(cursor, lease);
+    }
+  }
+
+  /** Forgets a cursor's ended leases: their messages come again, or the cursor is deleted. */
+  void forgetEnded(SpanCursor cursor) {
+    ended.clear(cursor);
+  }
+
+  /** Gives no lease on a partition before an instant. */
+  public void suspend(SpanCursor cursor, Suspension.Why why, long untilNanos) {
+    reader.drop(cursor);
+    cursor.suspend(why, clock.at(untilNanos, cursor::resume));
+  }
+
+  /** Reads the keys of a lease that was loaded without them; one answer has held these messages. */
+  public void readKeys(SpanCursor cursor, Runnable then) {
+    var lease = cursor.lease;
+    var source = cursor.partition.source();
+    // A conflating lease was given for its last message alone.
+    long from = cursor.group.conflation ? lease.end : cursor.committed + 1;
+    reader.read(
+        cursor.tenant(),
+        stored -> stored.forward(source, from, lease.end + 1, Limits.BATCH_MAX, Long.MAX_VALUE),
+        segments -> {
+          if (!lease.hasKeys()) {
+            lease.index(segments.stream().map(segment -> run(segment, from, lease.end)).toList());
+          }
+          then.run();
+        });
+  }
+
+  private static Run run(Segment segment, long from, long last) {
+    int skip = (int) Math.max(0, from - segment.base());
+    int count = (int) Math.min(segment.count(), last + 1 - segment.base()) - skip;
+    return Run.of(segment, skip, Math.max(0, count));
+  }
+
+  /** A lease holds messages of a cursor from now on. */
+  void add(UUID leaseId, GroupCursor cursor) {
+    byId.computeIfAbsent(leaseId, _ -> new ArrayList<>(1)).add(cursor);
+  }
+
+  /** A lease holds no message of a cursor any more. */
+  void remove(UUID leaseId, GroupCursor cursor) {
+    var holders = byId.get(leaseId);
+    if (holders.remove(cursor) && holders.isEmpty()) {
+      byId.remove(leaseId);
+    }
+  }
+
+  /** The cursors that a lease id covers for a tenant; a copy. */
+  public List<GroupCursor> held(UUID tenant, UUID leaseId) {
+    var held = new ArrayList<GroupCursor>();
+    for (var cursor : byId.getOrDefault(leaseId, List.of())) {
+      if (cursor.tenant().equals(tenant)) {
+        held.add(cursor);
+      }
+    }
+    return held;
+  }
+
+  /** Extends the deadlines of a lease; never shortens them. */
+  public ExtendOutcome renew(UUID tenant, UUID leaseId, int seconds) {
+    int renewed = 0;
+    long earliest = Long.MAX_VALUE;
+    for (var cursor : held(tenant, leaseId)) {
+      var renewal = cursor.renew(leaseId, seconds);
+      renewed += renewal.count();
+      earliest = Math.min(earliest, renewal.earliestNanos());
+    }
+    return new ExtendOutcome(renewed, renewed == 0 ? null : instantIn(earliest));
+  }
+
+  /** Releases what was leased to a pop whose answer never reached its consumer. */
+  public void giveBack(UUID tenant, UUID leaseId, long popNumber) {
+    held(tenant, leaseId).forEach(cursor -> cursor.giveBack(leaseId, popNumber));
+  }
+
+  /** Releases the leases of an id that a pop repeats: the first answer was lost. */
+  public void releaseRepeated(PopRequest pop) {
+    for (var cursor : held(pop.tenant(), pop.leaseId())) {
+      if (cursor.group.name.equals(pop.group())) {
+        cursor.giveBack(pop.leaseId(), 0);
+      }
+    }
+  }
+}

@@ -1,0 +1,111 @@
+package dev.queencell.broker.writer.delivery;
+
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.writer.state.ColdReader;
+
+/**
+ * Defers the delayed messages at the head of a {@code shared} partition without waiting for a pop.
+ * The cursor then stands at its oldest due message, whose age is the group's lag, also when all
+ * consumers are dead. Used by the writer's thread.
+ */
+final class LookAhead {
+
+  /** A busy cursor moves all the time, and is looked at so often. */
+  private static final long LOOK_MICROS = MessageCursor.MICROS;
+
+  private final MessageCursor cursor;
+
+  /** The head at which the last look has stopped, and when that message is due. */
+  private long stoppedAt = -1;
+
+  private long stoppedAtDueMicros;
+  private long nextMicros;
+  private boolean reading;
+
+  LookAhead(MessageCursor cursor) {
+    this.cursor = cursor;
+  }
+
+  /** When the next look is due; {@link Long#MAX_VALUE} while the head is known. */
+  long dueMicros() {
+    return reading || cursor.undelivered() == 0 || cursor.nextWanted() == stoppedAt
+        ? Long.MAX_VALUE
+        : nextMicros;
+  }
+
+  /** When the first new message is due; 0 when that is not known. */
+  long headDueMicros() {
+    return cursor.nextWanted() == stoppedAt ? stoppedAtDueMicros : 0;
+  }
+
+  /** Looks again at a head that is known, after a seek or new options. */
+  void forget() {
+    stoppedAt = -1;
+  }
+
+  void look(ColdReader reader) {
+    long nowMicros = cursor.nowMicros();
+    boolean isDue = dueMicros() <= nowMicros;
+    nextMicros = nextMicros <= nowMicros ? nowMicros + LOOK_MICROS : nextMicros;
+    if (!isDue) {
+      return;
+    }
+    long head = cursor.nextWanted();
+    var cached = cursor.segmentAt(head);
+    if (cached != null) {
+      passDelayed(cached);
+      return;
+    }
+    var source = cursor.partition.source();
+    int moves = cursor.moves;
+    reading = true;
+    reader.read(
+        cursor.tenant(),
+        stored -> stored.forward(source, head, head + 1, 1, Long.MAX_VALUE),
+        found -> {
+          reading = false;
+          if (cursor.moves == moves && cursor.nextWanted() == head) {
+            if (found.isEmpty() || !found.getFirst().holds(head)) {
+              stopAt(head, 0);
+            } else {
+              passDelayed(found.getFirst());
+            }
+          }
+          cursor.settle();
+        });
+  }
+
+  private void stopAt(long offset, long dueMicros) {
+    stoppedAt = offset;
+    stoppedAtDueMicros = dueMicros;
+  }
+
+  private void passDelayed(Segment segment) {
+    if (cursor.gone || cursor.fetching || cursor.group.seeding) {
+      return;
+    }
+    long now = cursor.nowMicros();
+    long queueDelayMicros = Visibility.delayMicros(cursor.options());
+    var walk = new Segment.Walk();
+    for (long next = cursor.nextWanted(); next < segment.end(); next++) {
+      var frame = walk.frameAt(segment, next);
+      long delayMicros = frame.delaySeconds() * MessageCursor.MICROS;
+      long due = segment.createdAtMicros() + Math.max(delayMicros, queueDelayMicros);
+      if (delayMicros <= queueDelayMicros || due <= now + DeferredMessages.WAIT_MICROS_MIN) {
+        stopAt(next, due);
+        return;
+      }
+      long pauseMicros = cursor.deferralPauseMicros(frame.sizeBytes());
+      if (pauseMicros > 0) {
+        nextMicros = now + pauseMicros;
+        return;
+      }
+      var message = new OpenMessage(next, TransactionKey.of(frame), segment.createdAtMicros());
+      message.dueMicros = due;
+      cursor.passDeferred(message, walk.only(segment, next));
+    }
+    nextMicros = now;
+  }
+}

@@ -1,0 +1,714 @@
+package dev.queencell.broker.writer.delivery;
+
+import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.engine.ReadPosition;
+import dev.queencell.broker.journal.Commit;
+import dev.queencell.broker.rule.DeliveryLog;
+import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.store.Rows.CopyRow;
+import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.broker.store.Rows.OpenKey;
+import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.store.Rows.RateRow;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.writer.delivery.OpenMessage.State;
+import dev.queencell.broker.writer.state.Alarms;
+import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.state.Seek;
+import dev.queencell.broker.writer.state.Suspension;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.LongPredicate;
+import org.roaringbitmap.longlong.Roaring64NavigableMap;
+
+/**
+ * A cursor with a lease for each message. It knows the highest offset that was handed out, and the
+ * {@link OpenMessages}, of which those of a {@code shared} queue that wait long are {@link
+ * DeferredMessages}; what was handed out and is not open is completed. {@link #committed} stays the
+ * offset up to which no segment is needed.
+ *
+ * <p>In a {@code shared} queue any number of consumers work on a partition at once, and messages
+ * that came back are delivered before new ones. In an {@code ordered} queue no message is delivered
+ * while an earlier one is leased or waits.
+ *
+ * <p>Whoever changes open messages calls {@link #settle} after the last change. The cursor has one
+ * alarm, at the earliest instant at which something changes by itself.
+ */
+public final class MessageCursor extends GroupCursor {
+  public static final long MICROS = 1_000_000;
+
+  public OpenMessages open = OpenMessages.NONE;
+
+  /** No new message is due before this time; 0 when nothing is known. */
+  public long headDueMicros;
+
+  /** New messages wait for room in the {@link OpenBudget}. */
+  public boolean starved;
+
+  /** {@link MessageTimeouts} is reading messages of this cursor, and starts no second read. */
+  boolean awaitsRead;
+
+  /**
+   * Deadlines have passed that {@link MessageTimeouts} handles with a later commit, without an
+   * alarm.
+   */
+  boolean overdue;
+
+  /** No waiting message is deferred before this time, after a refusal or a load. */
+  long defersFromMicros;
+
+  /** Null while no message is deferred. */
+  private DeferredMessages deferred;
+
+  /** Null until the queue has had a message with a delay. */
+  private LookAhead lookAhead;
+
+  /** Where the cursor stood before its {@link LookAhead} moved it; else the largest number. */
+  private long beforeLookAhead = Long.MAX_VALUE;
+
+  private long handedOut = -1;
+  private List<OpenMessage> unwritten = List.of();
+  private DeliveryLog log = DeliveryLog.EMPTY;
+  private boolean logChanged;
+  private Alarms.Alarm<Runnable> alarm;
+  private long alarmMicros;
+
+  private final boolean ordered;
+  private final OpenCommit commit;
+  private final ColdReader reader;
+  private final OpenBudget budget;
+  private final Leases leases;
+  private final MessageTimeouts timeouts;
+
+  MessageCursor(
+      Group group,
+      Partition partition,
+      long committed,
+      OpenCommit commit,
+      ColdReader reader,
+      OpenBudget budget,
+      Leases leases,
+      MessageTimeouts timeouts) {
+    super(group, partition, committed);
+    this.ordered = QueueOptions.DELIVERY_ORDERED.equals(options().delivery());
+    this.commit = commit;
+    this.reader = reader;
+    this.budget = budget;
+    this.leases = leases;
+    this.timeouts = timeouts;
+  }
+
+  /** The time of the open commit, by which open messages fall due. */
+  public long nowMicros() {
+    return commit.nowMicros();
+  }
+
+  /** The open messages that a pop may take now, in the order of their delivery. */
+  public Iterator<OpenMessage> returned() {
+    return ordered ? open.visibleHead() : open.visible().iterator();
+  }
+
+  /** Whether new messages may follow, once all {@link #returned} ones are taken. */
+  public boolean admitsNew() {
+    return !ordered || open.visible().size() == open.size();
+  }
+
+  /** Whether no message may overtake another, and no lease act after its deadline. */
+  public boolean keepsOrder() {
+    return ordered;
+  }
+
+  @Override
+  public long passed() {
+    return Math.max(handedOut, committed);
+  }
+
+  @Override
+  public void pass(long last) {
+    handedOut = last;
+    beforeLookAhead = Long.MAX_VALUE;
+    advance();
+  }
+
+  private void advance() {
+    var first = open.after(committed);
+    while (first != null && first.copyBytes > 0) {
+      first = open.after(first.offset);
+    }
+    committed = first == null ? passed() : first.offset - 1;
+  }
+
+  @Override
+  public int openCount() {
+    return open.size() + deferredCount();
+  }
+
+  /** Whether messages that wait long leave memory. In order, a partition has few open messages. */
+  public boolean defers() {
+    return !keepsOrder() && options().sqs() == null;
+  }
+
+  public int deferredCount() {
+    return deferred == null ? 0 : deferred.count();
+  }
+
+  /** The deferred messages that are known to be due. */
+  public int dueDeferredCount() {
+    return deferred == null ? 0 : deferred.dueCount();
+  }
+
+  public boolean isDeferred(long offset) {
+    return deferred != null && deferred.contains(offset);
+  }
+
+  /** The deferred message that falls due first, as a copy; null without one. */
+  OpenMessage firstDeferred() {
+    var row = deferred == null ? null : deferred.first();
+    return row == null ? null : new OpenMessage(row);
+  }
+
+  /** When the first new message is due; 0 when no look-ahead has seen it. */
+  long firstNewDueMicros() {
+    return lookAhead == null ? 0 : lookAhead.headDueMicros();
+  }
+
+  public DeferredMessages deferred() {
+    if (deferred == null) {
+      deferred = new DeferredMessages(this, commit, reader);
+    }
+    return deferred;
+  }
+
+  @Override
+  public void addCopiedOffsets(Roaring64NavigableMap offsets) {
+    open.below(partition.firstOffset).forEach(offsets::addLong);
+    if (deferred != null) {
+      deferred.addOffsetsTo(offsets);
+    }
+  }
+
+  @Override
+  public int waitingCount() {
+    return open.waitingCount() + deferredCount() - dueDeferredCount();
+  }
+
+  @Override
+  public long processing() {
+    return open.leasedCount();
+  }
+
+  @Override
+  public boolean isPending(long offset) {
+    return super.isPending(offset) || isOpen(offset);
+  }
+
+  private boolean isOpen(long offset) {
+    return open.at(offset) != null || isDeferred(offset);
+  }
+
+  @Override
+  public boolean needs(Segment segment) {
+    var first = open.after(segment.base() - 1);
+    return super.needs(segment) || (first != null && first.offset < segment.end());
+  }
+
+  @Override
+  public boolean wasDelivered() {
+    return revision > 0 || dirty;
+  }
+
+  @Override
+  public boolean isIdle(long nowMicros) {
+    return openCount() == 0 && log.isOver(nowMicros, rateWindowMicros());
+  }
+
+  @Override
+  public long deliverable() {
+    long messages = returned().hasNext() ? open.visible().size() : 0;
+    messages += starved ? 0 : dueDeferredCount();
+    if (!starved && headDueMicros == 0 && admitsNew()) {
+      messages += undelivered();
+    }
+    return Math.min(messages, concurrencyRoom());
+  }
+
+  /** How many more messages {@code partitionConcurrency} lets be leased. */
+  public int concurrencyRoom() {
+    int limit = options().partitionConcurrency();
+    return limit == 0 ? Integer.MAX_VALUE : Math.max(0, limit - open.leasedCount());
+  }
+
+  /** How many deliveries {@code partitionRate} allows now; at 0 the partition is suspended. */
+  public int rateRoom() {
+    int limit = options().partitionRate();
+    if (limit == 0) {
+      return Integer.MAX_VALUE;
+    }
+    long now = nowMicros();
+    int room = log.room(now, limit, rateWindowMicros());
+    if (room == 0) {
+      long free = log.nextRoomMicros(limit, rateWindowMicros());
+      reader.drop(this);
+      suspend(Suspension.Why.RATE, timeouts.alarmAt(free, this::resume));
+    }
+    return room;
+  }
+
+  /** Counts deliveries towards {@code partitionRate}. */
+  public void delivered(int messages, long nowMicros) {
+    if (options().partitionRate() > 0) {
+      log = log.plus(nowMicros, messages, rateWindowMicros());
+      logChanged = true;
+    }
+  }
+
+  private long rateWindowMicros() {
+    return options().partitionRateSeconds() * MICROS;
+  }
+
+  /** Opens a new message, whose state, lease and due time are set. */
+  public void add(OpenMessage message) {
+    message.openedAtMicros = nowMicros();
+    keep(message);
+    changed(message);
+  }
+
+  /** Opens a new message whose due time is set, and defers it. */
+  public void addDeferred(OpenMessage message, Segment alone) {
+    message.state = State.WAITING;
+    message.openedAtMicros = nowMicros();
+    writeCopy(message, alone);
+    storeDeferred(message);
+  }
+
+  /** Defers the first new message without a pop, and moves the cursor behind it. */
+  void passDeferred(OpenMessage message, Segment alone) {
+    addDeferred(message, alone);
+    headDueMicros = 0;
+    long before = passedByPops();
+    pass(message.offset);
+    beforeLookAhead = before;
+  }
+
+  @Override
+  public long passedByPops() {
+    return Math.min(beforeLookAhead, passed());
+  }
+
+  /** How long to wait before a message of some bytes may be deferred; 0 for at once. */
+  long deferralPauseMicros(int bytes) {
+    return budget.defers(group, bytes).pauseMicros;
+  }
+
+  /** Counts stored bytes of deferred messages; fewer for a negative number. */
+  void chargeDeferred(long moreBytes) {
+    partition.queue.copyBytes += moreBytes;
+    budget.deferred(this, moreBytes);
+  }
+
+  /** Defers a waiting message that has a copy. */
+  void defer(OpenMessage waiting) {
+    release(waiting);
+    storeDeferred(waiting);
+  }
+
+  private void storeDeferred(OpenMessage message) {
+    message.deferred = true;
+    changed(message);
+    deferred().add(message.toRow(this), message.alone);
+  }
+
+  /** Gives the row of a message in memory a copy, so that the message's segment may go. */
+  void copy(OpenMessage message, Segment alone) {
+    partition.queue.copyBytes += alone.frames().length - message.copyBytes;
+    writeCopy(message, alone);
+  }
+
+  private void writeCopy(OpenMessage message, Segment alone) {
+    message.copyBytes = alone.frames().length;
+    commit
+        .rows()
+        .open
+        .copies
+        .add(new CopyRow(partition.id, group.id, message.offset, alone.frames()));
+    markDirty();
+  }
+
+  private void keep(OpenMessage message) {
+    if (open.size() == 0) {
+      open = new OpenMessages();
+    }
+    open.add(message);
+    list(message);
+    budget.opened(this);
+    partition.queue.copyBytes += message.copyBytes;
+  }
+
+  /** Gives an open message another state, lease or due time. */
+  public void place(OpenMessage message, State state, UUID leaseId, long dueMicros) {
+    unlist(message);
+    message.state = state;
+    message.leaseId = leaseId;
+    message.dueMicros = dueMicros;
+    message.deferred = false;
+    list(message);
+    changed(message);
+  }
+
+  /** Makes a waiting message visible. Its row needs no update, since it has the due time. */
+  void show(OpenMessage waiting) {
+    unlist(waiting);
+    waiting.state = State.VISIBLE;
+    list(waiting);
+  }
+
+  /** Completes an open message. */
+  public void close(OpenMessage message) {
+    forget(message);
+    changed(message);
+  }
+
+  /** Completes the message at an offset and settles; false when that message is not open. */
+  public boolean complete(long offset) {
+    var message = open.at(offset);
+    if (message != null) {
+      close(message);
+      settle();
+    }
+    return message != null;
+  }
+
+  private void forget(OpenMessage message) {
+    release(message);
+    message.state = State.CLOSED;
+  }
+
+  /** Takes a message out of memory. */
+  private void release(OpenMessage message) {
+    unlist(message);
+    open.remove(message);
+    budget.closed(this);
+    partition.queue.copyBytes -= message.copyBytes;
+  }
+
+  private void list(OpenMessage message) {
+    if (message.state == State.LEASED && open.anyOf(message.leaseId) == null) {
+      leases.add(message.leaseId, this);
+    }
+    if (message.state == State.WAITING) {
+      budget.waiting(this, 1);
+    }
+    open.list(message);
+  }
+
+  private void unlist(OpenMessage message) {
+    open.unlist(message);
+    if (message.state == State.WAITING) {
+      budget.waiting(this, -1);
+    }
+    if (message.state == State.LEASED && open.anyOf(message.leaseId) == null) {
+      leases.remove(message.leaseId, this);
+    }
+  }
+
+  private void changed(OpenMessage message) {
+    if (unwritten.isEmpty()) {
+      unwritten = new ArrayList<>();
+      markDirty();
+    }
+    if (!message.dirty) {
+      message.dirty = true;
+      unwritten.add(message);
+    }
+  }
+
+  /** After open messages have changed: advances the committed offset, sets alarm and readiness. */
+  public void settle() {
+    if (gone) {
+      return;
+    }
+    advance();
+    var nextDue = overdue ? null : open.nextDue();
+    long at =
+        Math.min(nextDue == null ? Long.MAX_VALUE : nextDue.dueMicros, MessageTimeouts.due(this));
+    at = headDueMicros == 0 ? at : Math.min(at, headDueMicros);
+    at = defers() ? Math.min(at, deferralDueMicros()) : at;
+    if (at != Long.MAX_VALUE && (alarm == null || at < alarmMicros)) {
+      cancelAlarm();
+      alarmMicros = at;
+      alarm = timeouts.alarmAt(at, this::ring);
+    }
+    if (open.size() == 0) {
+      open = OpenMessages.NONE;
+    }
+    markReady();
+  }
+
+  /** When messages are next to be deferred, or the deferred ones reviewed. */
+  private long deferralDueMicros() {
+    long now = nowMicros();
+    deferred = deferred == null || deferred.isIdle() ? null : deferred;
+    long at = deferred == null ? Long.MAX_VALUE : deferred.dueMicros(now);
+    if (!awaitsRead && !open.waiting().isEmpty() && waitsLong(open.waiting().last(), now)) {
+      at = Math.min(at, defersFromMicros);
+    }
+    if (lookAhead == null && options().delaysMessages()) {
+      lookAhead = new LookAhead(this);
+    }
+    return lookAhead == null ? at : Math.min(at, lookAhead.dueMicros());
+  }
+
+  public static boolean waitsLong(OpenMessage message, long nowMicros) {
+    return message.dueMicros > nowMicros + DeferredMessages.WAIT_MICROS_MIN;
+  }
+
+  private void cancelAlarm() {
+    if (alarm != null) {
+      alarm.cancel();
+      alarm = null;
+    }
+  }
+
+  private void ring() {
+    alarm = null;
+    headDueMicros = headDueMicros <= nowMicros() ? 0 : headDueMicros;
+    timeouts.begin(this);
+    if (deferred != null) {
+      deferred.review(nowMicros());
+    }
+    if (lookAhead != null) {
+      lookAhead.look(reader);
+    }
+    settle();
+  }
+
+  @Override
+  public Renewal renew(UUID leaseId, int seconds) {
+    long now = nowMicros();
+    long wished = now + seconds * MICROS;
+    int renewed = 0;
+    long earliest = Long.MAX_VALUE;
+    for (var message : open.of(leaseId)) {
+      if (message.isHeld(now)) {
+        if (wished > message.dueMicros) {
+          place(message, State.LEASED, leaseId, wished);
+        }
+        renewed++;
+        earliest = Math.min(earliest, (message.dueMicros - now) * 1_000);
+      }
+    }
+    return new Renewal(renewed, earliest);
+  }
+
+  @Override
+  public void giveBack(UUID leaseId, long popNumber) {
+    for (var message : open.of(leaseId)) {
+      if (popNumber == 0 || message.popNumber == 0 || message.popNumber == popNumber) {
+        giveBack(message);
+      }
+    }
+    settle();
+  }
+
+  /** Takes back the delivery of a leased message, also from {@code partitionRate}. */
+  public void giveBack(OpenMessage message) {
+    if (message.state != State.LEASED) {
+      return;
+    }
+    message.deliveries = Math.max(0, message.deliveries - 1);
+    place(message, State.VISIBLE, null, 0);
+    if (options().partitionRate() > 0) {
+      log = log.minus(message.leasedAtMicros, rateWindowMicros());
+      logChanged = true;
+      endSuspension();
+    }
+  }
+
+  @Override
+  public boolean endLease(UUID leaseId) {
+    var leased = open.of(leaseId);
+    leased.forEach(message -> place(message, State.VISIBLE, null, 0));
+    settle();
+    return !leased.isEmpty();
+  }
+
+  @Override
+  public boolean mayGiveUp(long offset) {
+    return offset == nextWanted() || isOpen(offset);
+  }
+
+  @Override
+  public int failuresOf(long offset) {
+    return open.at(offset) == null ? 0 : open.at(offset).failures;
+  }
+
+  /** Completes a message that a person has made a dead letter. */
+  public void giveUp(long offset) {
+    if (!complete(offset)) {
+      headDueMicros = 0;
+      pass(offset);
+      markDirty();
+      settle();
+    }
+  }
+
+  @Override
+  public void reset(long newCommitted, Seek seek) {
+    long passed = nextWanted() - 1;
+    long place = Math.max(newCommitted, partition.firstOffset - 1);
+    handedOut = seek.back() ? Math.min(place, passed) : place;
+    for (var message : List.copyOf(open.all())) {
+      boolean scheduled = message.isScheduledAfter(seek.sinceMicros());
+      boolean isCopy = message.offset < partition.firstOffset;
+      if (isCopy && !scheduled && message.createdAtMicros >= seek.sinceMicros()) {
+        message.forgetDeliveries();
+        place(message, State.VISIBLE, null, 0);
+      } else if (message.offset > handedOut || !seek.keeps(scheduled, place > passed)) {
+        close(message);
+      }
+    }
+    if (deferred != null) {
+      boolean keepsNone = !seek.keeps(seek.sinceMicros() != Long.MAX_VALUE, place > passed);
+      deferred.closeAbove(keepsNone ? -1 : handedOut, offset -> !closeUnwritten(offset));
+    }
+    committed = Math.min(committed, handedOut);
+    beforeLookAhead = Long.MAX_VALUE;
+    lookAnew();
+  }
+
+  /** Completes a deferred message whose row the open commit has yet to write; false for others. */
+  private boolean closeUnwritten(long offset) {
+    for (var message : unwritten) {
+      if (message.offset == offset && message.state != State.CLOSED) {
+        message.state = State.CLOSED;
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private void lookAnew() {
+    headDueMicros = 0;
+    if (lookAhead != null) {
+      lookAhead.forget();
+    }
+    settle();
+  }
+
+  @Override
+  public void discard() {
+    gone = true;
+    budget.unstarve(this);
+    List.copyOf(open.all()).forEach(message -> forget(message));
+    if (deferred != null) {
+      deferred.clear();
+    }
+    cancelAlarm();
+  }
+
+  @Override
+  public void reconsider() {
+    var message = open.after(committed);
+    while (message != null && message.offset < partition.firstOffset) {
+      close(message);
+      message = open.after(message.offset);
+    }
+    lookAnew();
+  }
+
+  @Override
+  public Head head() {
+    return new CursorLag(this).head();
+  }
+
+  /** Whether a limit of the partition, or the bound of open messages, holds messages back. */
+  boolean isLimited() {
+    int rate = options().partitionRate();
+    boolean usedUp = rate > 0 && log.room(nowMicros(), rate, rateWindowMicros()) == 0;
+    return pending() > processing() && (lacksRoom() || usedUp || concurrencyRoom() == 0);
+  }
+
+  /** Whether the bound of open messages holds messages back, also between two tries. */
+  private boolean lacksRoom() {
+    return starved
+        || (headDueMicros != 0 && defers() && budget.isFull(group))
+        || (group.terms != null
+            && undelivered() + dueDeferredCount() > 0
+            && budget.room(group, group.terms) == 0);
+  }
+
+  @Override
+  public ReadPosition position() {
+    LongPredicate isDeferred = _ -> false;
+    if (deferred != null) {
+      var offsets = new Roaring64NavigableMap(false, false);
+      deferred.addOffsetsTo(offsets);
+      isDeferred = offsets::contains;
+    }
+    return open.position(group.name, passed(), isDeferred, nowMicros());
+  }
+
+  @Override
+  public CursorRow toRow(long nanoTime) {
+    return new CursorRow(partition.id, group.id, revision, committed, 0, 0, passed(), 0, 0, -1, 0);
+  }
+
+  @Override
+  public void write(Commit rows, long nanoTime) {
+    rows.cursor(toRow(nanoTime));
+    for (var message : unwritten) {
+      message.dirty = false;
+      if (message.state != State.CLOSED) {
+        (message.stored ? rows.open.changed : rows.open.opened).add(message.toRow(this));
+        message.stored = true;
+      } else if (message.stored) {
+        rows.open.closed.add(new OpenKey(partition.id, group.id, message.offset));
+      }
+    }
+    unwritten = List.of();
+    if (logChanged) {
+      logChanged = false;
+      rows.open.rates.add(new RateRow(partition.id, group.id, log.toBytes()));
+    }
+  }
+
+  @Override
+  public void load(CursorRow row) {
+    handedOut = row.leaseEnd();
+  }
+
+  public void load(OpenRow row, long nowMicros) {
+    if (row.deferred()) {
+      deferred().add(row, false);
+    } else {
+      keep(row, nowMicros);
+    }
+  }
+
+  /** Takes a row into memory; its deadline is capped, in case the wall clock has gone back. */
+  OpenMessage keep(OpenRow row, long nowMicros) {
+    var message = new OpenMessage(row);
+    if (message.state == State.LEASED) {
+      long latest = nowMicros + Limits.LEASE_SECONDS_MAX * MICROS;
+      message.dueMicros = Math.min(message.dueMicros, latest);
+    } else if (message.dueMicros <= nowMicros || message.leaseId != null) {
+      // An unleased row that still has a lease id was written when that lease expired.
+      message.state = State.VISIBLE;
+    } else if (row.deferred()) {
+      // A transaction needs all of its messages in memory at once.
+      defersFromMicros = nowMicros + DeferredMessages.WAIT_MICROS_MIN;
+    }
+    keep(message);
+    return message;
+  }
+
+  public void load(RateRow row, long nowMicros) {
+    log = DeliveryLog.of(row.log(), nowMicros);
+  }
+}

@@ -1,0 +1,315 @@
+package dev.queencell.broker.writer.delivery;
+
+import dev.queencell.broker.engine.MessageTerms.Redrive;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.writer.delivery.OpenMessage.State;
+import dev.queencell.broker.writer.state.Alarms;
+import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.QueueMinutes;
+import dev.queencell.broker.writer.state.ScatteredRead;
+import dev.queencell.broker.writer.state.WriterClock;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.BiConsumer;
+
+/**
+ * What happens to open messages without an acknowledgement: leases and waits end, a spent message
+ * becomes a dead letter, a straggler's row takes a copy, a message that waits long is deferred, a
+ * redrive moves a message to another queue. For the last four the messages are read beside the
+ * writer, some at a time, and may be closed by the time they arrive. Used by the writer's thread.
+ *
+ * <p>Retention frees only the head of a partition, so one open message would keep all segments
+ * behind it. A message that has been open for five minutes is a <em>straggler</em>: its row takes a
+ * copy of its frame, and the committed offset passes it. A queue that deletes no completed messages
+ * needs no copies.
+ */
+public final class MessageTimeouts {
+  static final long STRAGGLER_MICROS = 300 * MessageCursor.MICROS;
+
+  /**
+   * Open messages that one commit expires, or ends for a seek or a purge. Each is a row, and all
+   * tenants wait for that commit.
+   */
+  public static final int COMMIT_MESSAGES_MAX = 2_000;
+
+  private final WriterClock clock;
+  private final OpenCommit commit;
+  private final ColdReader reader;
+  private final Leases leases;
+  private final QueueMinutes history;
+  private final DeadLetterFiling deadLetters;
+
+  /** The cursors whose deadlines wait for a later commit, see {@link MessageCursor#overdue}. */
+  private final ArrayDeque<MessageCursor> overdue = new ArrayDeque<>();
+
+  /** The deadlines that the commit with the time {@link #deadlinesMicros} has handled. */
+  private int deadlines;
+
+  private long deadlinesMicros;
+
+  public MessageTimeouts(
+      WriterClock clock,
+      OpenCommit commit,
+      ColdReader reader,
+      Leases leases,
+      QueueMinutes history,
+      DeadLetterFiling deadLetters) {
+    this.clock = clock;
+    this.commit = commit;
+    this.reader = reader;
+    this.leases = leases;
+    this.history = history;
+    this.deadLetters = deadLetters;
+  }
+
+  /** Sets a cursor's alarm for a message time. */
+  Alarms.Alarm<Runnable> alarmAt(long micros, Runnable ring) {
+    return clock.atMicros(micros, ring);
+  }
+
+  /** When a cursor's next chore is due; {@link Long#MAX_VALUE} for never. */
+  static long due(MessageCursor cursor) {
+    if (cursor.awaitsRead || cursor.open.size() == 0) {
+      return Long.MAX_VALUE;
+    }
+    return cursor.open.spent().isEmpty()
+        ? Math.min(copyDue(cursor, cursor.open.after(cursor.committed)), copyEnd(cursor))
+        : 0;
+  }
+
+  private static long copyDue(MessageCursor cursor, OpenMessage message) {
+    return message == null || cursor.partition.queue.retention.completedSeconds() == 0
+        ? Long.MAX_VALUE
+        : message.openedAtMicros + STRAGGLER_MICROS;
+  }
+
+  /** When the oldest straggler expires by age. Retention can't tell: the segment may be gone. */
+  private static long copyEnd(MessageCursor cursor) {
+    int seconds = cursor.partition.queue.retention.allSeconds();
+    var oldest = seconds == 0 ? null : cursor.open.after(-1);
+    return oldest == null || oldest.copyBytes == 0
+        ? Long.MAX_VALUE
+        : oldest.createdAtMicros + seconds * MessageCursor.MICROS;
+  }
+
+  private void passDeadlines(MessageCursor cursor, long now) {
+    var message = cursor.open.nextDue();
+    while (!cursor.overdue && message != null && message.dueMicros <= now) {
+      if (!takesDeadline(now)) {
+        postpone(cursor);
+        return;
+      }
+      deadlines++;
+      if (message.state == State.LEASED) {
+        expire(cursor, message);
+      } else {
+        cursor.show(message);
+      }
+      message = cursor.open.nextDue();
+    }
+  }
+
+  private boolean takesDeadline(long now) {
+    if (now != deadlinesMicros) {
+      deadlinesMicros = now;
+      deadlines = 0;
+    }
+    return deadlines < COMMIT_MESSAGES_MAX;
+  }
+
+  private void postpone(MessageCursor cursor) {
+    if (overdue.isEmpty()) {
+      commit.later(this::catchUp);
+    }
+    cursor.overdue = true;
+    overdue.add(cursor);
+  }
+
+  /** Handles postponed deadlines. A cursor that fills the commit goes to the back of the line. */
+  private void catchUp() {
+    long now = commit.nowMicros();
+    while (!overdue.isEmpty() && takesDeadline(now)) {
+      var cursor = overdue.remove();
+      boolean last = overdue.isEmpty();
+      cursor.overdue = false;
+      passDeadlines(cursor, now);
+      cursor.settle();
+      if (last) {
+        // If the cursor was postponed again, postpone() has scheduled the next round.
+        return;
+      }
+    }
+    commit.later(this::catchUp);
+  }
+
+  private void expire(MessageCursor cursor, OpenMessage message) {
+    var options = cursor.options();
+    boolean single = !cursor.singlesOut() || singleOutLease(cursor, message);
+    var decision = LeaseExpiry.decide(options, single, message.failures, message.unanswered);
+    history.leaseExpired(cursor.partition.queue);
+    var state = State.SPENT;
+    if (!decision.givesUp()) {
+      state = State.VISIBLE;
+      message.failures = decision.retries();
+      message.unanswered = decision.unanswered();
+      message.alone |=
+          cursor.singlesOut() && (options.countsDeliveries() || message.unanswered > 0);
+    }
+    cursor.place(message, state, message.leaseId, message.dueMicros);
+  }
+
+  /**
+   * Whether an expiry is this message's fault. If the lease holds several, in any partitions, the
+   * first call marks them all, so that the last of them is not taken for the only one. The last
+   * message of a larger pop may never have run either, so it must not lose a retry.
+   */
+  private boolean singleOutLease(MessageCursor cursor, OpenMessage message) {
+    message.alone |= message.leaseSize > 1 && cursor.options().countsDeliveries();
+    if (message.leaseSize == 1 || message.alone) {
+      return message.leaseSize == 1;
+    }
+    var held = new ArrayList<OpenMessage>();
+    for (var other : leases.held(cursor.tenant(), message.leaseId)) {
+      if (other instanceof MessageCursor perMessage && perMessage.singlesOut()) {
+        held.addAll(perMessage.open.of(message.leaseId));
+      }
+    }
+    held.forEach(each -> each.alone |= held.size() > 1);
+    return held.size() == 1;
+  }
+
+  /** Ends the leases and waits that are due, and starts the read for dead letters or copies. */
+  void begin(MessageCursor cursor) {
+    long now = commit.nowMicros();
+    passDeadlines(cursor, now);
+    while (copyEnd(cursor) <= now) {
+      cursor.close(cursor.open.after(-1));
+    }
+    if (cursor.awaitsRead) {
+      return;
+    }
+    var due = new ArrayList<OpenMessage>();
+    cursor.open.spent().stream().limit(ScatteredRead.MESSAGES_MAX).forEach(due::add);
+    BiConsumer<OpenMessage, Segment> chore = (message, alone) -> giveUp(cursor, message, alone);
+    if (due.isEmpty() && cursor.defers() && cursor.defersFromMicros <= now) {
+      chore = (message, alone) -> defer(cursor, message, alone);
+      collectLongWaits(cursor, now, due);
+    }
+    if (due.isEmpty()) {
+      chore = cursor::copy;
+      var next = cursor.open.after(cursor.committed);
+      while (copyDue(cursor, next) <= now && due.size() < ScatteredRead.MESSAGES_MAX) {
+        due.add(next);
+        next = cursor.open.after(next.offset);
+      }
+    }
+    if (!due.isEmpty()) {
+      cursor.awaitsRead = true;
+      read(cursor, due, chore, () -> cursor.awaitsRead = false);
+    }
+  }
+
+  /** Reads messages, runs the chore on those still open, and closes those that were deleted. */
+  private void read(
+      MessageCursor cursor,
+      List<OpenMessage> messages,
+      BiConsumer<OpenMessage, Segment> chore,
+      Runnable then) {
+    reader.messages(
+        cursor,
+        messages.stream().map(message -> message.offset).toList(),
+        found -> {
+          for (int i = 0; i < found.size(); i++) {
+            var message = messages.get(i);
+            // The message may have been closed, or deferred, during the read.
+            boolean isOpen = message.equals(cursor.open.at(message.offset));
+            if (isOpen && found.get(i).count() == 0) {
+              cursor.close(message);
+            } else if (isOpen) {
+              chore.accept(message, found.get(i));
+            }
+          }
+          then.run();
+          cursor.settle();
+        });
+  }
+
+  private void giveUp(MessageCursor cursor, OpenMessage message, Segment alone) {
+    var options = cursor.options();
+    if (message.state != State.SPENT) {
+      return;
+    }
+    if (options.deadLetters()) {
+      var cause = LeaseExpiry.cause(options, message.unanswered);
+      int leases = Math.max(message.failures, message.unanswered) + 1;
+      deadLetters.file(cursor, alone, message.offset, cause, leases);
+    }
+    cursor.close(message);
+  }
+
+  /** Collects some of the messages that wait longest, by offset. */
+  private static void collectLongWaits(MessageCursor cursor, long now, List<OpenMessage> into) {
+    cursor.open.waiting().descendingSet().stream()
+        .takeWhile(message -> MessageCursor.waitsLong(message, now))
+        .limit(ScatteredRead.MESSAGES_MAX)
+        .forEach(into::add);
+    into.sort(Comparator.comparingLong(message -> message.offset));
+  }
+
+  private void defer(MessageCursor cursor, OpenMessage message, Segment alone) {
+    long now = commit.nowMicros();
+    if (message.state != State.WAITING
+        || cursor.defersFromMicros > now
+        || !MessageCursor.waitsLong(message, now)) {
+      return;
+    }
+    long pauseMicros = cursor.deferralPauseMicros(alone.frames().length);
+    if (pauseMicros > 0) {
+      cursor.defersFromMicros = now + pauseMicros;
+      return;
+    }
+    if (message.copyBytes == 0) {
+      cursor.copy(message, alone);
+    }
+    cursor.defer(message);
+  }
+
+  /**
+   * Begins to move those of a pop's next messages that have had all their deliveries; false when
+   * there are none. The cursor is held meanwhile, so the pop is answered no sooner than the move.
+   *
+   * @param redrive null for none
+   */
+  public boolean redrives(MessageCursor cursor, Redrive redrive, int messagesMax) {
+    if (redrive == null || deadLetters.target(cursor, redrive) == null) {
+      return false;
+    }
+    var due = new ArrayList<OpenMessage>();
+    var returned = cursor.returned();
+    for (int kept = 0;
+        kept < messagesMax && due.size() < ScatteredRead.MESSAGES_MAX && returned.hasNext(); ) {
+      var message = returned.next();
+      if (message.deliveries >= redrive.deliveriesMax()) {
+        due.add(message);
+      } else {
+        kept++;
+      }
+    }
+    if (!due.isEmpty()) {
+      cursor.beginFetch();
+      read(
+          cursor, due, (message, alone) -> move(cursor, redrive, message, alone), cursor::endFetch);
+    }
+    return !due.isEmpty();
+  }
+
+  private void move(MessageCursor cursor, Redrive redrive, OpenMessage message, Segment alone) {
+    if (message.state == State.VISIBLE
+        && deadLetters.redrive(cursor, redrive, alone, message.offset)) {
+      cursor.close(message);
+    }
+  }
+}

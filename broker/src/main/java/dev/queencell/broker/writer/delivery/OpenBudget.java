@@ -1,0 +1,262 @@
+package dev.queencell.broker.writer.delivery;
+
+import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.engine.MessageTerms;
+import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.WriterClock;
+import dev.queencell.platform.process.BudgetUse;
+import dev.queencell.platform.share.Budget;
+import dev.queencell.platform.share.Pace;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.SequencedSet;
+import java.util.UUID;
+import java.util.function.Predicate;
+
+/**
+ * Bounds the number of open messages: of a group, of a tenant by its plan, and of all tenants by an
+ * eighth of the heap, which tenants share as a {@link Budget}. A bound only keeps new messages from
+ * being opened; open ones are always delivered again and completed. A message that waits for its
+ * time does not count towards the plan.
+ *
+ * <p>{@link DeferredMessages} hold no memory. Their rows are bounded by the tenant's storage quota,
+ * since each group makes rows of its own, and are written at a pace for each tenant.
+ *
+ * <p>A cursor without room <em>starves</em>: it leaves its group's turns until its tenant closes a
+ * message. Used by the writer's thread.
+ */
+public final class OpenBudget {
+  private static final int HEAP_PARTS = 8;
+
+  /** A tenant may open this many messages even when other tenants have taken the memory. */
+  private static final int TENANT_MESSAGES_MIN = 10;
+
+  /** How often starved cursors try again, since other tenants and a new plan make room too. */
+  private static final long RETRY_NANOS = 100_000_000;
+
+  private static final int RETRY_CURSORS = 64;
+
+  /** About 2,000 small messages at once, and 20,000 a second. */
+  private static final int DEFERRAL_BURST_BYTES = 768 * 1024;
+
+  private static final int DEFERRAL_BYTES_PER_SECOND = 10 * DEFERRAL_BURST_BYTES;
+
+  /** The bound until a pop of the group has named the tenant's quota. */
+  private static final long DEFERRED_BYTES_WITHOUT_TERMS = 256L * 1024 * 1024;
+
+  /** Whether a message may be deferred. */
+  public enum Deferral {
+    NOW(0),
+    /** The tenant is ahead of its pace, or a seek is under way. */
+    LATER(100_000),
+    /** The tenant's quota or the disk is full. */
+    NO(10_000_000);
+
+    /** The wait before the next try. */
+    public final long pauseMicros;
+
+    Deferral(long pauseMicros) {
+      this.pauseMicros = pauseMicros;
+    }
+  }
+
+  private final WriterClock clock;
+  private final OpenCommit commit;
+
+  /** Whether a full disk refuses new data of a tenant. */
+  private final Predicate<UUID> lacksDisk;
+
+  private final Budget<UUID> open;
+  private final Map<UUID, Account> accounts = new HashMap<>();
+
+  /** What is kept for a tenant beside the number of its open messages. */
+  private static final class Account {
+    final Map<Group, SequencedSet<MessageCursor>> starved = new LinkedHashMap<>();
+
+    /** Open messages that wait for their time. */
+    int waiting;
+
+    /** Deferred messages that are being read into memory. */
+    int loading;
+
+    long deferredBytes;
+
+    /** Null before the first deferral. */
+    Pace deferrals;
+
+    /** Messages that were closed since starved cursors were last woken. */
+    int freed;
+
+    boolean isRetryScheduled;
+  }
+
+  public OpenBudget(
+      WriterClock clock, OpenCommit commit, Predicate<UUID> lacksDisk, long heapBytes) {
+    this.clock = clock;
+    this.commit = commit;
+    this.lacksDisk = lacksDisk;
+    this.open = new Budget<>(heapBytes / HEAP_PARTS / Limits.OPEN_MESSAGE_BYTES);
+  }
+
+  /** The open messages of all tenants; for any thread. */
+  public int total() {
+    return (int) use().used();
+  }
+
+  public BudgetUse use() {
+    return open.use();
+  }
+
+  /** The open messages of a group's tenant. */
+  public int held(Group group) {
+    return (int) open.held(group.queue.key.tenant());
+  }
+
+  /** How many more messages a group may open. */
+  public int room(Group group, MessageTerms terms) {
+    var tenant = group.queue.key.tenant();
+    var account = accounts.get(tenant);
+    long ofPlan = terms.openMax() - open.held(tenant) + (account == null ? 0 : account.waiting);
+    long ofTenant =
+        Math.min(ofPlan, heapRoom(open, tenant)) - (account == null ? 0 : account.loading);
+    int ofGroup = Limits.OPEN_MESSAGES_MAX - group.openMessages;
+    return (int) Math.max(0, Math.min(ofGroup, ofTenant));
+  }
+
+  /** How many more messages of a tenant the heap takes. */
+  public static long heapRoom(Budget<UUID> open, UUID tenant) {
+    return Math.max(open.room(tenant), TENANT_MESSAGES_MIN - open.held(tenant));
+  }
+
+  /** Whether a group may defer a message of some bytes; {@code NOW} charges the pace. */
+  public Deferral defers(Group group, int bytes) {
+    if (isFull(group)) {
+      return Deferral.NO;
+    }
+    if (commit.nowMicros() < group.defersFromMicros) {
+      return Deferral.LATER;
+    }
+    var account = accounts.computeIfAbsent(group.queue.key.tenant(), _ -> new Account());
+    long now = clock.nanoTime();
+    if (account.deferrals == null) {
+      account.deferrals = new Pace(DEFERRAL_BYTES_PER_SECOND, DEFERRAL_BURST_BYTES, now);
+    }
+    if (account.deferrals.waitNanos(now) > 0) {
+      return Deferral.LATER;
+    }
+    account.deferrals.take((long) bytes + DeferredMessages.ROW_OVERHEAD_BYTES, now);
+    return Deferral.NOW;
+  }
+
+  /** Whether the quota of a group's tenant, or the disk, takes no more deferred messages. */
+  boolean isFull(Group group) {
+    var tenant = group.queue.key.tenant();
+    var account = accounts.get(tenant);
+    long bytesMax =
+        group.terms == null ? DEFERRED_BYTES_WITHOUT_TERMS : group.terms.deferredBytesMax();
+    return (account == null ? 0 : account.deferredBytes) >= bytesMax || lacksDisk.test(tenant);
+  }
+
+  /** Keeps room for deferred messages that are being read; a negative number gives it back. */
+  public void loading(MessageCursor cursor, int more) {
+    var account = account(cursor);
+    account.loading += more;
+    forgetIfEmpty(cursor, account);
+  }
+
+  /** Counts stored bytes of deferred messages; fewer for a negative number. */
+  void deferred(MessageCursor cursor, long moreBytes) {
+    var account = account(cursor);
+    account.deferredBytes += moreBytes;
+    forgetIfEmpty(cursor, account);
+  }
+
+  /** Counts open messages that begin to wait for their time; fewer for a negative number. */
+  void waiting(MessageCursor cursor, int more) {
+    account(cursor).waiting += more;
+  }
+
+  void opened(MessageCursor cursor) {
+    open.take(cursor.tenant(), 1);
+    cursor.group.openMessages++;
+  }
+
+  void closed(MessageCursor cursor) {
+    var tenant = cursor.tenant();
+    open.giveBack(tenant, 1);
+    cursor.group.openMessages--;
+    var account = accounts.get(tenant);
+    if (account == null) {
+      return;
+    }
+    if (!account.starved.isEmpty() && account.freed++ == 0) {
+      clock.at(
+          clock.nanoTime(),
+          () -> {
+            wake(account, account.freed);
+            account.freed = 0;
+          });
+    }
+    forgetIfEmpty(cursor, account);
+  }
+
+  private Account account(MessageCursor cursor) {
+    return accounts.computeIfAbsent(cursor.tenant(), _ -> new Account());
+  }
+
+  private void forgetIfEmpty(MessageCursor cursor, Account account) {
+    if (account.loading == 0
+        && account.deferredBytes == 0
+        && account.starved.isEmpty()
+        && held(cursor.group) == 0) {
+      accounts.remove(cursor.tenant());
+    }
+  }
+
+  public void starve(MessageCursor cursor) {
+    var account = account(cursor);
+    cursor.group.starvedCursors += cursor.starved ? 0 : 1;
+    cursor.starved = true;
+    account.starved.computeIfAbsent(cursor.group, _ -> new LinkedHashSet<>()).add(cursor);
+    retrySoon(account);
+  }
+
+  void unstarve(MessageCursor cursor) {
+    if (cursor.starved) {
+      cursor.starved = false;
+      cursor.group.starvedCursors--;
+      var account = account(cursor);
+      var ofGroup = account.starved.get(cursor.group);
+      if (ofGroup.remove(cursor) && ofGroup.isEmpty()) {
+        account.starved.remove(cursor.group);
+      }
+      forgetIfEmpty(cursor, account);
+    }
+  }
+
+  private void retrySoon(Account account) {
+    if (!account.isRetryScheduled && !account.starved.isEmpty()) {
+      account.isRetryScheduled = true;
+      clock.at(
+          clock.nanoTime() + RETRY_NANOS,
+          () -> {
+            account.isRetryScheduled = false;
+            wake(account, RETRY_CURSORS);
+            retrySoon(account);
+          });
+    }
+  }
+
+  /** Marks as ready the cursors of each group that have been starved longest. */
+  private void wake(Account account, int cursorsMax) {
+    var woken =
+        account.starved.values().stream().flatMap(all -> all.stream().limit(cursorsMax)).toList();
+    for (var cursor : woken) {
+      unstarve(cursor);
+      cursor.markReady();
+    }
+  }
+}

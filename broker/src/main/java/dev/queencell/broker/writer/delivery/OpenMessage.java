@@ -1,0 +1,152 @@
+package dev.queencell.broker.writer.delivery;
+
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.store.Caller;
+import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.writer.state.GroupCursor;
+import java.util.UUID;
+
+/**
+ * A message that a group has been handed, or has set aside until its delay is over, and has not
+ * completed. Times are microseconds of the {@code WriterClock}. State, lease and due time place the
+ * message in its {@link OpenMessages}, and change only through {@link MessageCursor}.
+ */
+public final class OpenMessage {
+  public enum State {
+    /** A consumer holds the message until it is due. */
+    LEASED,
+    /** The message waits until it is due, after a failure or for its own delay. */
+    WAITING,
+    /** The next pop may take the message. */
+    VISIBLE,
+    /** Its last allowed lease has expired; the message is being read to become a dead letter. */
+    SPENT,
+    CLOSED
+  }
+
+  public final long offset;
+  final long keyHigh;
+  final long keyLow;
+
+  /** The creation time of the message's segment. */
+  final long createdAtMicros;
+
+  long openedAtMicros;
+  public State state = State.VISIBLE;
+  public long dueMicros;
+
+  /** The last lease, also after its expiry; null when its consumer has given the message up. */
+  public UUID leaseId;
+
+  public long leasedAtMicros;
+  public long firstDeliveredMicros;
+  public int deliveries;
+
+  /** The failures that count towards {@code retryLimit}. */
+  public int failures;
+
+  /** The size of the copy in a straggler's row; 0 without a copy. */
+  public int copyBytes;
+
+  /** The row says that the message is deferred; it says so until the message changes. */
+  boolean deferred;
+
+  /** Leases in a row that have expired. In memory only, like the following fields. */
+  public int unanswered;
+
+  /** The message may have made a batch fail, so each pop that takes it takes no other message. */
+  public boolean alone;
+
+  /** Who popped, and the number of that pop; null and 0 for a lease that was loaded. */
+  public Caller holder;
+
+  public long popNumber;
+
+  /** The number of messages in the lease; 0 for unknown, -1 after a change of the deadline. */
+  public int leaseSize;
+
+  /** The message has a row. */
+  boolean stored;
+
+  /** The open commit writes or deletes the row. */
+  boolean dirty;
+
+  public OpenMessage(long offset, TransactionKey key, long createdAtMicros) {
+    this.offset = offset;
+    this.keyHigh = key.high();
+    this.keyLow = key.low();
+    this.createdAtMicros = createdAtMicros;
+  }
+
+  /** Loads a message from its row. A waiting message becomes visible by its cursor's alarm. */
+  OpenMessage(OpenRow row) {
+    this(row.offset(), new TransactionKey(row.keyHigh(), row.keyLow()), row.createdAtMicros());
+    boolean hasLease = row.leaseHigh() != 0 || row.leaseLow() != 0;
+    openedAtMicros = row.openedAtMicros();
+    state = row.leased() ? State.LEASED : State.WAITING;
+    dueMicros = row.dueAtMicros();
+    leaseId = hasLease || row.leased() ? new UUID(row.leaseHigh(), row.leaseLow()) : null;
+    leasedAtMicros = row.leasedAtMicros();
+    firstDeliveredMicros = row.firstDeliveredMicros();
+    deliveries = row.deliveries();
+    failures = row.failures();
+    copyBytes = row.copyBytes();
+    deferred = row.deferred();
+    stored = true;
+  }
+
+  public boolean hasKey(TransactionKey key) {
+    return keyHigh == key.high() && keyLow == key.low();
+  }
+
+  /** Whether the message was never delivered, and waits for a time that is not before this one. */
+  boolean isScheduledAfter(long micros) {
+    return state == State.WAITING && deliveries == 0 && dueMicros >= micros;
+  }
+
+  /**
+   * Since when the message counts as waiting for a consumer.
+   *
+   * @param mayBeDelayed its queue has had messages with a delay of their own
+   */
+  public long sinceMicros(boolean mayBeDelayed) {
+    if (deliveries == 0) {
+      return Math.max(createdAtMicros, dueMicros);
+    }
+    return mayBeDelayed ? Math.max(createdAtMicros, firstDeliveredMicros) : createdAtMicros;
+  }
+
+  void forgetDeliveries() {
+    deliveries = 0;
+    failures = 0;
+    unanswered = 0;
+    alone = false;
+  }
+
+  /** Whether the message's lease is live. It ends at its deadline, even before the alarm rings. */
+  public boolean isHeld(long nowMicros) {
+    return state == State.LEASED && dueMicros > nowMicros;
+  }
+
+  /** A spent message is stored as leased, so the next term sees the same expiry. */
+  public OpenRow toRow(GroupCursor cursor) {
+    return new OpenRow(
+        cursor.partition.id,
+        cursor.group.id,
+        offset,
+        keyHigh,
+        keyLow,
+        createdAtMicros,
+        openedAtMicros,
+        leaseId == null ? 0 : leaseId.getMostSignificantBits(),
+        leaseId == null ? 0 : leaseId.getLeastSignificantBits(),
+        state == State.LEASED || state == State.SPENT,
+        leasedAtMicros,
+        dueMicros,
+        deliveries,
+        failures,
+        firstDeliveredMicros,
+        copyBytes,
+        deferred);
+  }
+}

@@ -1,0 +1,229 @@
+package dev.queencell.broker.writer.delivery;
+
+import dev.queencell.broker.engine.ReadPosition;
+import dev.queencell.broker.engine.TransactionKey;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.function.LongPredicate;
+
+/**
+ * The open messages of one cursor, in every order in which they are looked for. A step costs the
+ * logarithm of their number, whatever their distance from the cursor, and also when all have the
+ * same transaction id. Used by the writer's thread.
+ */
+public final class OpenMessages {
+  /** Shared by all cursors without open messages; nothing is ever added to it. */
+  static final OpenMessages NONE = new OpenMessages();
+
+  private static final TransactionKey LOWEST_KEY =
+      new TransactionKey(Long.MIN_VALUE, Long.MIN_VALUE);
+
+  private final TreeMap<Long, OpenMessage> byOffset = new TreeMap<>();
+  private final TreeSet<OpenMessage> byKey = new TreeSet<>(OpenMessages::byKey);
+  private final TreeSet<OpenMessage> leased = new TreeSet<>(OpenMessages::byLease);
+
+  private final TreeSet<OpenMessage> deadlines = new TreeSet<>(OpenMessages::byDueTime);
+  private final TreeSet<OpenMessage> waiting = new TreeSet<>(OpenMessages::byDueTime);
+  private final TreeSet<OpenMessage> visible = new TreeSet<>(OpenMessages::byOffset);
+  private final TreeSet<OpenMessage> spent = new TreeSet<>(OpenMessages::byOffset);
+
+  private static int byOffset(OpenMessage a, OpenMessage b) {
+    return Long.compare(a.offset, b.offset);
+  }
+
+  private static int byDueTime(OpenMessage a, OpenMessage b) {
+    return a.dueMicros == b.dueMicros ? byOffset(a, b) : Long.compare(a.dueMicros, b.dueMicros);
+  }
+
+  private static int byKey(OpenMessage a, OpenMessage b) {
+    if (a.keyHigh != b.keyHigh) {
+      return Long.compare(a.keyHigh, b.keyHigh);
+    }
+    return a.keyLow == b.keyLow ? byOffset(a, b) : Long.compare(a.keyLow, b.keyLow);
+  }
+
+  private static int byLease(OpenMessage a, OpenMessage b) {
+    int order = a.leaseId.compareTo(b.leaseId);
+    return order == 0 ? byKey(a, b) : order;
+  }
+
+  /** The offsets of the open messages below an offset. */
+  Set<Long> below(long offset) {
+    return byOffset.headMap(offset).keySet();
+  }
+
+  /** Adds a message; call {@link #list} for it next. */
+  void add(OpenMessage message) {
+    byOffset.put(message.offset, message);
+    byKey.add(message);
+  }
+
+  /** Removes a message; call {@link #unlist} for it first. */
+  void remove(OpenMessage message) {
+    byOffset.remove(message.offset);
+    byKey.remove(message);
+  }
+
+  /** Enters a message into the sets of its state. */
+  void list(OpenMessage message) {
+    setOf(message).add(message);
+    if (message.state == OpenMessage.State.LEASED) {
+      leased.add(message);
+    }
+  }
+
+  /** Takes a message out of the sets of its state, before state, lease or due time change. */
+  void unlist(OpenMessage message) {
+    setOf(message).remove(message);
+    if (message.state == OpenMessage.State.LEASED) {
+      leased.remove(message);
+    }
+  }
+
+  private Collection<OpenMessage> setOf(OpenMessage message) {
+    return switch (message.state) {
+      case LEASED -> deadlines;
+      case WAITING -> waiting;
+      case VISIBLE -> visible;
+      case SPENT -> spent;
+      case CLOSED -> throw new IllegalStateException("offset " + message.offset + " is closed");
+    };
+  }
+
+  public int size() {
+    return byOffset.size();
+  }
+
+  int leasedCount() {
+    return leased.size();
+  }
+
+  int waitingCount() {
+    return waiting.size();
+  }
+
+  /** All messages by offset; a view. */
+  public Collection<OpenMessage> all() {
+    return byOffset.values();
+  }
+
+  /** The visible messages by offset; a view. */
+  Collection<OpenMessage> visible() {
+    return visible;
+  }
+
+  /** The messages in front of the first one that is not visible. */
+  Iterator<OpenMessage> visibleHead() {
+    return new Iterator<>() {
+      private OpenMessage next = after(-1);
+
+      @Override
+      public boolean hasNext() {
+        return next != null && next.state == OpenMessage.State.VISIBLE;
+      }
+
+      @Override
+      public OpenMessage next() {
+        var message = next;
+        next = after(message.offset);
+        return message;
+      }
+    };
+  }
+
+  /** The spent messages by offset; a view. */
+  Collection<OpenMessage> spent() {
+    return spent;
+  }
+
+  /** The message at an offset, or null. */
+  public OpenMessage at(long offset) {
+    return byOffset.get(offset);
+  }
+
+  /** The first message above an offset, or null. */
+  public OpenMessage after(long offset) {
+    var entry = byOffset.higherEntry(offset);
+    return entry == null ? null : entry.getValue();
+  }
+
+  /** The leased or waiting message that is due first, or null. */
+  OpenMessage nextDue() {
+    var lease = deadlines.isEmpty() ? null : deadlines.first();
+    return waiting.isEmpty() || (lease != null && byDueTime(lease, waiting.first()) < 0)
+        ? lease
+        : waiting.first();
+  }
+
+  /** The waiting messages by due time; a view. */
+  NavigableSet<OpenMessage> waiting() {
+    return waiting;
+  }
+
+  /** The first message that is leased or may be delivered, or null. */
+  OpenMessage firstNotWaiting() {
+    return size() == waiting.size()
+        ? null
+        : all().stream()
+            .filter(one -> one.state != OpenMessage.State.WAITING)
+            .findFirst()
+            .orElse(null);
+  }
+
+  /** The first message above an offset that has a transaction key, or null. */
+  public OpenMessage withKey(TransactionKey key, long above) {
+    var found = byKey.higher(new OpenMessage(above, key, 0));
+    return found != null && found.hasKey(key) ? found : null;
+  }
+
+  /** The first message of a lease above an offset that has a transaction key, or null. */
+  public OpenMessage withKey(UUID leaseId, TransactionKey key, long above) {
+    var found = leasedAfter(leaseId, key, above);
+    return found != null && found.hasKey(key) ? found : null;
+  }
+
+  /** Some message of a lease, or null. */
+  public OpenMessage anyOf(UUID leaseId) {
+    return leasedAfter(leaseId, LOWEST_KEY, -1);
+  }
+
+  /** The messages of a lease, or of all leases for null; a copy. */
+  public List<OpenMessage> of(UUID leaseId) {
+    if (leaseId == null) {
+      return List.copyOf(leased);
+    }
+    var messages = new ArrayList<OpenMessage>();
+    for (var each = anyOf(leaseId);
+        each != null && each.leaseId.equals(leaseId);
+        each = leased.higher(each)) {
+      messages.add(each);
+    }
+    return messages;
+  }
+
+  /** An immutable snapshot from which browsing derives the status of each message. */
+  ReadPosition position(String group, long handedOut, LongPredicate deferred, long nowMicros) {
+    var offsets = new long[size()];
+    var heldUntilMicros = new long[offsets.length];
+    int at = 0;
+    for (var message : all()) {
+      offsets[at] = message.offset;
+      heldUntilMicros[at++] = message.isHeld(nowMicros) ? message.dueMicros : 0;
+    }
+    return new ReadPosition.Open(group, handedOut, offsets, heldUntilMicros, deferred);
+  }
+
+  private OpenMessage leasedAfter(UUID leaseId, TransactionKey key, long above) {
+    var probe = new OpenMessage(above, key, 0);
+    probe.leaseId = leaseId;
+    var found = leased.higher(probe);
+    return found != null && found.leaseId.equals(leaseId) ? found : null;
+  }
+}

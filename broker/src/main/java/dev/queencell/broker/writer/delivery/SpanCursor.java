@@ -1,0 +1,213 @@
+package dev.queencell.broker.writer.delivery;
+
+import dev.queencell.broker.engine.ReadPosition;
+import dev.queencell.broker.journal.Commit;
+import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.state.Seek;
+import dev.queencell.broker.writer.state.Suspension;
+import java.util.UUID;
+
+/**
+ * Delivery {@code span}: one consumer at a time holds the messages that follow the cursor, and an
+ * acknowledgement completes all messages before its own.
+ */
+public final class SpanCursor extends GroupCursor {
+  /**
+   * With so many messages pending, a partition is delivered before its {@code windowBuffer} ends.
+   */
+  public static final int WINDOW_MESSAGES = 100;
+
+  /** The live lease, or null. */
+  public Lease lease;
+
+  /** Delivery attempts of the batch that began at {@link #attemptBase}. */
+  public int attempts;
+
+  public long attemptBase = -1;
+
+  /** The failures of the batch at the cursor that count towards {@code retryLimit}. */
+  public int retries;
+
+  /** Leases in a row that expired without an acknowledgement, see {@link LeaseExpiry}. */
+  public int unanswered;
+
+  /** Up to this offset each lease covers one message; -1 for no such offset. */
+  public long singlyUpTo = -1;
+
+  private final Leases leases;
+
+  public SpanCursor(Leases leases, Group group, Partition partition, long committed) {
+    super(group, partition, committed);
+    this.leases = leases;
+  }
+
+  @Override
+  public boolean isHeld() {
+    return lease != null || super.isHeld();
+  }
+
+  @Override
+  public void pass(long last) {
+    committed = last;
+    attempts = 0;
+    retries = 0;
+    unanswered = 0;
+  }
+
+  @Override
+  public long deliverable() {
+    // Of a conflated partition only the newest message is delivered.
+    return group.conflation ? Math.min(1, undelivered()) : undelivered();
+  }
+
+  @Override
+  public boolean wasDelivered() {
+    return attemptBase >= 0;
+  }
+
+  @Override
+  public boolean isIdle(long nowMicros) {
+    return lease == null;
+  }
+
+  @Override
+  public Head head() {
+    long nanoTime = leases.nanoTime();
+    boolean retrying = suspension != null && suspension.why() == Suspension.Why.RETRY;
+    return new Head(
+        nextWanted(),
+        0,
+        0,
+        lease == null ? null : lease.id,
+        lease == null ? null : lease.holder,
+        lease == null ? 0 : lease.deadlineNanos - nanoTime,
+        lease != null || attemptBase == nextWanted() ? attempts : 0,
+        retries,
+        retrying ? Math.max(0, suspension.alarm().at - nanoTime) : 0,
+        false);
+  }
+
+  @Override
+  public ReadPosition position() {
+    long leftNanos = lease == null ? 0 : lease.deadlineNanos - leases.nanoTime();
+    var expiresAt = leases.instantIn(leftNanos);
+    return new ReadPosition.Span(group.name, committed, leftNanos > 0 ? lease.end : -1, expiresAt);
+  }
+
+  @Override
+  public Renewal renew(UUID leaseId, int seconds) {
+    long now = leases.nanoTime();
+    if (!lease.isLive(now)) {
+      return new Renewal(0, Long.MAX_VALUE);
+    }
+    long wished = now + seconds * 1_000_000_000L;
+    if (wished - lease.deadlineNanos > 0) {
+      lease.deadlineNanos = wished;
+      markDirty();
+    }
+    return new Renewal(1, lease.deadlineNanos - now);
+  }
+
+  @Override
+  public void giveBack(UUID leaseId, long popNumber) {
+    if (popNumber == 0 || lease.popNumber == 0 || lease.popNumber == popNumber) {
+      attempts = Math.max(0, attempts - 1);
+      endLease(leaseId);
+    }
+  }
+
+  @Override
+  public boolean endLease(UUID leaseId) {
+    if (lease == null || (leaseId != null && !leaseId.equals(lease.id))) {
+      return false;
+    }
+    leases.release(this);
+    markDirty();
+    markReady();
+    return true;
+  }
+
+  @Override
+  public boolean mayGiveUp(long offset) {
+    return group.conflation ? offset >= nextWanted() : offset == nextWanted();
+  }
+
+  @Override
+  public int failuresOf(long offset) {
+    return retries;
+  }
+
+  @Override
+  public void reset(long newCommitted, Seek seek) {
+    leases.release(this);
+    if (newCommitted < committed) {
+      leases.forgetEnded(this);
+    }
+    pass(newCommitted);
+    singlyUpTo = -1;
+    markReady();
+  }
+
+  @Override
+  public void reconsider() {
+    markReady();
+  }
+
+  @Override
+  public void discard() {
+    leases.release(this);
+    leases.forgetEnded(this);
+  }
+
+  /** The last leased offset; -1 without a lease. */
+  public long leaseEnd() {
+    return lease == null ? -1 : lease.end;
+  }
+
+  @Override
+  public long processing() {
+    return lease == null
+        ? 0
+        : Math.max(0, lease.end - Math.max(committed, partition.firstOffset - 1));
+  }
+
+  @Override
+  public void write(Commit rows, long nanoTime) {
+    if (lease != null) {
+      lease.unwritten = false;
+    }
+    rows.cursor(toRow(nanoTime));
+  }
+
+  @Override
+  public CursorRow toRow(long nanoTime) {
+    boolean leased = lease != null;
+    return new CursorRow(
+        partition.id,
+        group.id,
+        revision,
+        committed,
+        leased ? lease.id.getMostSignificantBits() : 0,
+        leased ? lease.id.getLeastSignificantBits() : 0,
+        leaseEnd(),
+        leased ? Math.max(1, (lease.deadlineNanos - nanoTime) / 1_000_000) : 0,
+        attempts,
+        attemptBase,
+        retries);
+  }
+
+  @Override
+  public void load(CursorRow row) {
+    attempts = row.attempts();
+    attemptBase = row.attemptBase();
+    retries = row.retries();
+    if (row.leaseMs() > 0) {
+      var id = new UUID(row.leaseHigh(), row.leaseLow());
+      lease = new Lease(id, row.leaseEnd(), leases.nanoTime() + row.leaseMs() * 1_000_000);
+      leases.watch(this);
+    }
+  }
+}

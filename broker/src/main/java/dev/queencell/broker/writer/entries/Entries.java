@@ -1,0 +1,209 @@
+package dev.queencell.broker.writer.entries;
+
+import dev.queencell.broker.engine.EntrySum;
+import dev.queencell.broker.journal.Snapshot;
+import dev.queencell.broker.store.Entry;
+import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.WriterClock;
+import java.sql.SQLException;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+
+/**
+ * Values by key, changed in memory and in the open commit at once: key-value state, timers, and the
+ * queries and state of streams. A {@code Rider} names its keys beforehand, and finds them here.
+ * Used by the writer's thread, but for what says otherwise.
+ */
+public final class Entries {
+  /** The number and the stored bytes of each holder's entries; read from anywhere. */
+  private final Map<Holder, EntrySum> sums = new ConcurrentHashMap<>();
+
+  private final EntryCache cache;
+  private final long epoch;
+  private final OpenCommit commit;
+  private final WriterClock clock;
+  private final Map<EntryKey.Kind, EntrySchedule> schedule = new EnumMap<>(EntryKey.Kind.class);
+  private final Map<Holder, Long> dueInCommit = new HashMap<>();
+
+  /** The versions of the entries of the kind {@code SCHEDULES} that this term has written. */
+  private final Map<UUID, Long> schedulesVersions = new HashMap<>();
+
+  private long version;
+
+  /** A tenant's entries of a kind; without a tenant, everybody's. */
+  private record Holder(UUID tenant, EntryKey.Kind kind) {}
+
+  public Entries(long epoch, OpenCommit commit, WriterClock clock, EntryCache cache) {
+    this.epoch = epoch;
+    this.commit = commit;
+    this.clock = clock;
+    this.cache = cache;
+    for (var kind : EntryKey.Kind.values()) {
+      schedule.put(kind, new EntrySchedule(clock));
+    }
+  }
+
+  /** Reads the sums and the last version, before the writer starts. Reads no entry. */
+  public void load(Snapshot snapshot) throws SQLException {
+    version = snapshot.lastEntryVersion();
+    for (var row : snapshot.entrySums()) {
+      var kind = EntryKey.Kind.of(row.kind());
+      count(row.tenant(), kind, new EntrySum(row.entries(), row.bytes()));
+      if (isWorkedOff(kind)) {
+        // A new term knows no instant, so that it looks at once.
+        schedule(kind).notAfter(row.tenant(), clock.now());
+      }
+    }
+  }
+
+  private static boolean isWorkedOff(EntryKey.Kind kind) {
+    return kind == EntryKey.Kind.KV || kind == EntryKey.Kind.TIMER || kind == EntryKey.Kind.SQS;
+  }
+
+  /** Whether all keys are cached; if not, they are when {@code then} runs. */
+  public boolean knows(List<EntryKey> keys, Runnable then) {
+    return cache.knows(keys, then);
+  }
+
+  /**
+   * The same for keys of the kind {@code SQS}, which need no read while all such entries are
+   * cached.
+   */
+  public boolean knowsSqs(UUID tenant, List<EntryKey> keys, Runnable then) {
+    cache.inferAbsent(tenant, keys, sum(tenant, EntryKey.Kind.SQS).entries());
+    return knows(keys, then);
+  }
+
+  /** The entry of a key, or null. Only an entry of the key-value state comes with its value. */
+  public Entry get(EntryKey key) {
+    return cache.get(key);
+  }
+
+  /** Whether an entry that was read beside the writer is unchanged since. */
+  public boolean isCurrent(Entry read) {
+    var now = get(read.key());
+    return now != null
+        && now.version() == read.version()
+        && now.dueAtMicros() == read.dueAtMicros();
+  }
+
+  /** Makes or replaces an entry. */
+  public Entry put(EntryKey key, long dueAtMicros, String attributes, byte[] value) {
+    var before = get(key);
+    long now = commit.nowMicros();
+    int bytes = Slice.utf8(key.key() + attributes).length() + value.length;
+    var entry =
+        new Entry(
+            key,
+            nextVersion(),
+            before == null ? now : before.createdAtMicros(),
+            now,
+            dueAtMicros,
+            bytes,
+            attributes,
+            value);
+    write(entry, before == null ? 1 : 0, before == null ? bytes : bytes - before.bytes());
+    cache.put(key, entry);
+    if (isWorkedOff(key.kind())) {
+      dueInCommit.merge(new Holder(key.tenant(), key.kind()), dueAtMicros, Math::min);
+    }
+    return entry;
+  }
+
+  /** Gives an entry of the key-value state another expiry, and keeps its version. */
+  public Entry prolong(Entry before, long dueAtMicros) {
+    nextVersion();
+    var entry =
+        new Entry(
+            before.key(),
+            before.version(),
+            before.createdAtMicros(),
+            commit.nowMicros(),
+            dueAtMicros,
+            before.bytes(),
+            before.attributes(),
+            before.value());
+    write(entry, 0, 0);
+    cache.put(entry.key(), entry);
+    dueInCommit.merge(new Holder(entry.key().tenant(), entry.key().kind()), dueAtMicros, Math::min);
+    return entry;
+  }
+
+  /** Removes the entry of a key, if it has one. */
+  public void remove(EntryKey key) {
+    var before = get(key);
+    if (before != null) {
+      nextVersion();
+      write(before.withoutValue(), -1, -before.bytes());
+      cache.put(key, null);
+    }
+  }
+
+  /** Versions follow the time, so that they also rise after a restore and in another cell. */
+  private long nextVersion() {
+    version = Math.max(version + 1, commit.nowMicros());
+    commit.rows().entries.mark(epoch, version);
+    return version;
+  }
+
+  private void write(Entry entry, int moreEntries, int moreBytes) {
+    commit.rows().entries.add(entry, moreEntries, moreBytes);
+    count(entry.key().tenant(), entry.key().kind(), new EntrySum(moreEntries, moreBytes));
+    if (entry.key().kind() == EntryKey.Kind.SCHEDULES) {
+      schedulesVersions.compute(entry.key().tenant(), (_, _) -> moreEntries < 0 ? null : version);
+    }
+  }
+
+  /** A number that changes with each run of a tenant's schedules. */
+  public long schedulesVersion(UUID tenant) {
+    return schedulesVersions.getOrDefault(tenant, 0L);
+  }
+
+  /** All changes are durable. */
+  public void committed() {
+    if (!dueInCommit.isEmpty()) {
+      dueInCommit.forEach(
+          (holder, micros) -> schedule(holder.kind).notAfter(holder.tenant, micros));
+      dueInCommit.clear();
+    }
+    cache.committed();
+  }
+
+  /** Read from anywhere. */
+  public EntrySchedule schedule(EntryKey.Kind kind) {
+    return schedule.get(kind);
+  }
+
+  /** Read from anywhere. */
+  public long cacheBytes() {
+    return cache.bytes();
+  }
+
+  private void count(UUID tenant, EntryKey.Kind kind, EntrySum more) {
+    sums.merge(new Holder(tenant, kind), more, Entries::plus);
+    sums.merge(new Holder(null, kind), more, Entries::plus);
+  }
+
+  private static EntrySum plus(EntrySum sum, EntrySum more) {
+    long entries = sum.entries() + more.entries();
+    return entries == 0 ? null : new EntrySum(entries, sum.bytes() + more.bytes());
+  }
+
+  /** The tenants that have entries, some of them more than once. For any thread. */
+  public Stream<UUID> tenants() {
+    return sums.keySet().stream().map(Holder::tenant).filter(Objects::nonNull);
+  }
+
+  /** The sum of one tenant; of all tenants for null. For any thread. */
+  public EntrySum sum(UUID tenant, EntryKey.Kind kind) {
+    return sums.getOrDefault(new Holder(tenant, kind), EntrySum.NONE);
+  }
+}

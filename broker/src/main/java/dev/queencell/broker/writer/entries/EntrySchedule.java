@@ -1,0 +1,97 @@
+package dev.queencell.broker.writer.entries;
+
+import dev.queencell.broker.store.Entry;
+import dev.queencell.broker.writer.state.WriterClock;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/**
+ * For each tenant the earliest instant at which an entry of one kind may be due. Pending timers and
+ * expiries cost no other memory. The writer brings an instant forward; one other thread waits for
+ * the first one and reads the due rows. Thread-safe.
+ */
+public final class EntrySchedule {
+  /**
+   * @param leftBehind the tenant has had a turn, and still had due entries after it
+   */
+  private record Look(long atMicros, UUID tenant, boolean leftBehind) {}
+
+  private static final UUID LAST_TENANT = new UUID(Long.MAX_VALUE, Long.MAX_VALUE);
+
+  private final WriterClock clock;
+  private final Map<UUID, Look> byTenant = new HashMap<>();
+  private final NavigableSet<Look> byTime =
+      new TreeSet<>(Comparator.comparingLong(Look::atMicros).thenComparing(Look::tenant));
+
+  EntrySchedule(WriterClock clock) {
+    this.clock = clock;
+  }
+
+  /** A durable entry of a tenant may be due at this instant. */
+  synchronized void notAfter(UUID tenant, long micros) {
+    bringForward(tenant, micros, false);
+  }
+
+  /** The same for a tenant that was taken, and has had its turn. */
+  public synchronized void again(UUID tenant, long micros) {
+    bringForward(tenant, micros, micros <= clock.now());
+  }
+
+  private void bringForward(UUID tenant, long micros, boolean leftBehind) {
+    var before = byTenant.get(tenant);
+    if (micros >= (before == null ? Entry.NEVER : before.atMicros)) {
+      return;
+    }
+    if (before != null) {
+      byTime.remove(before);
+    }
+    var look = new Look(micros, tenant, leftBehind);
+    byTenant.put(tenant, look);
+    byTime.add(look);
+    if (byTime.first().equals(look)) {
+      notifyAll();
+    }
+  }
+
+  /** The first of the instants; {@link Entry#NEVER} without one. */
+  public synchronized long firstMicros() {
+    return byTime.isEmpty() ? Entry.NEVER : byTime.first().atMicros;
+  }
+
+  /**
+   * Waits for the first instant, at most so long, and returns tenants whose instant has come. The
+   * caller reads their rows, and names their next instants.
+   *
+   * <p>Up to half of the places go to the tenants that fell due last and have had no turn yet, so a
+   * single timer does not wait behind thousands that were all set for midnight. The other places go
+   * to the earliest. The order is by time, so this is no {@code FairQueue}.
+   *
+   * @param lateMicros how long due entries may gather
+   */
+  public synchronized List<UUID> take(int tenantsMax, long lateMicros, long waitMicrosMax)
+      throws InterruptedException {
+    long end = clock.now() + waitMicrosMax;
+    for (long now = clock.now(); firstMicros() > now - lateMicros; now = clock.now()) {
+      if (now >= end) {
+        return List.of();
+      }
+      long untilDue = Math.min(end, firstMicros()) - now + lateMicros;
+      TimeUnit.MICROSECONDS.timedWait(this, Math.min(end - now, untilDue));
+    }
+    var due = byTime.headSet(new Look(clock.now(), LAST_TENANT, false), true);
+    var newest = due.reversed().stream().filter(look -> !look.leftBehind).limit(tenantsMax / 2);
+    var taken = Stream.concat(newest, due.stream()).distinct().limit(tenantsMax).toList();
+    for (var look : taken) {
+      byTime.remove(look);
+      byTenant.remove(look.tenant);
+    }
+    return taken.stream().map(Look::tenant).toList();
+  }
+}

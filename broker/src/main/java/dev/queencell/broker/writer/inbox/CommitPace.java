@@ -1,0 +1,69 @@
+package dev.queencell.broker.writer.inbox;
+
+import dev.queencell.broker.engine.PaceConfig;
+import dev.queencell.platform.share.Pace;
+
+/**
+ * Decides how long the writer waits before its next commit. A commit costs far more than a request
+ * in it, so under steady traffic the writer lets requests gather until commits take no more than a
+ * share of the cell's CPU.
+ *
+ * <p>The writer does not wait after a quiet moment, which leaves credit for a run of commits. It
+ * also stops waiting when nothing gathers, since every client then waits for an answer before it
+ * sends more. The {@link Inbox} ends a wait early for pressing work. Used by the writer's thread.
+ */
+public final class CommitPace {
+  /** The longest idle time that is saved up for later commits. */
+  private static final long CREDIT_NANOS = 50_000_000;
+
+  /** So many futile waits in a row begin a break; random arrivals rarely cause as many. */
+  private static final int FUTILE_WAITS_MAX = 8;
+
+  /** After a break, so many more futile waits begin the next one. */
+  private static final int FUTILE_WAITS_AFTER_BREAK = 3;
+
+  private static final long BREAK_NANOS = 250_000_000;
+  private static final int WELL_SHARED_REQUESTS = 8;
+
+  private final Pace pace;
+  private final long waitNanosMax;
+  private long breakEndNanos;
+  private int futileWaits;
+
+  public CommitPace(PaceConfig config, long nanoTime) {
+    this.pace = Pace.ofCpus(config.cpus(), CREDIT_NANOS, nanoTime);
+    this.waitNanosMax = config.waitMsMax() * 1_000_000L;
+    this.breakEndNanos = nanoTime;
+  }
+
+  /**
+   * Charges a commit's duration. Many small requests share a commit well already, and their
+   * consumers need two commits for each message, so the next wait is half as long at most.
+   */
+  public void committed(long startNanos, long endNanos, int requests, long messages) {
+    boolean wellShared = requests >= WELL_SHARED_REQUESTS && messages <= requests;
+    pace.take(endNanos - startNanos, startNanos);
+    pace.limitWait(wellShared ? waitNanosMax / 2 : waitNanosMax, endNanos);
+  }
+
+  /** How long the next commit waits from now on. */
+  long waitNanos(long nanoTime) {
+    return nanoTime - breakEndNanos < 0 ? 0 : pace.waitNanos(nanoTime);
+  }
+
+  /**
+   * Judges a wait that ran to its end: it was useful if more writes arrived in its second half.
+   * After several futile waits in a row, commits don't wait for a while.
+   *
+   * @param works the number of works in the inbox
+   * @param lastWriteNanos when the last push or acknowledgement came
+   */
+  void waited(long startNanos, long endNanos, int works, long lastWriteNanos) {
+    if (works > 1 && endNanos - lastWriteNanos < (endNanos - startNanos) / 2) {
+      futileWaits = 0;
+    } else if (works > 0 && ++futileWaits == FUTILE_WAITS_MAX) {
+      futileWaits -= FUTILE_WAITS_AFTER_BREAK;
+      breakEndNanos = endNanos + BREAK_NANOS;
+    }
+  }
+}

@@ -1,0 +1,289 @@
+package dev.queencell.broker.writer.inbox;
+
+import dev.queencell.broker.engine.WorkKind;
+import dev.queencell.broker.host.Clock;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+
+/**
+ * The works that wait for the writer. Tenants take turns: each gather takes a share of every
+ * tenant's queue in rotation, so that one tenant's flood can't starve another's acknowledgement;
+ * within a tenant, {@link TenantWorks} has the order. Thread-safe for many producers and the
+ * writer's thread.
+ *
+ * <p>It is no {@code FairQueue}: a turn takes many works, a tenant's works may overtake its pushes,
+ * and every request passes here.
+ *
+ * <p>Its memory is bounded by those who fill it: HTTP admits request bodies under one byte budget.
+ */
+public final class Inbox {
+  /** The bounds of one tenant's turn. */
+  private static final int TURN_WORKS = 64;
+
+  private static final long TURN_BYTES = 256 * 1024;
+
+  /**
+   * After a turn of this size each other tenant gets one more turn, and the commit closes. Another
+   * large body would save nothing by sharing the commit, and would double everybody's wait.
+   */
+  private static final long LARGE_TURN_BYTES = 1024 * 1024;
+
+  /** With so much waiting, a commit's own cost is small beside that of its rows. */
+  private static final int ENOUGH_WORKS = 128;
+
+  private static final long ENOUGH_BYTES = 512 * 1024;
+
+  /** How long a lagging tenant ends pauses; a slower consumer loses little by a paced commit. */
+  private static final long EXPEDITE_NANOS = 20_000_000;
+
+  private final Clock clock;
+  private final WorkMeters meters;
+
+  /** Called with each tenant whose turn is taken. */
+  private final Consumer<UUID> onTurn;
+
+  private final ReentrantLock lock = new ReentrantLock();
+  private final Condition filled = lock.newCondition();
+  private final Map<UUID, TenantWorks> byTenant = new HashMap<>();
+  private final ArrayDeque<UUID> turns = new ArrayDeque<>();
+
+  /** For each lagging tenant: until when its pops and acknowledgements end a pause early. */
+  private final Map<UUID, Long> expedited = new HashMap<>();
+
+  private int works;
+  private long bytes;
+  private long lastWriteNanos;
+  private boolean urgent;
+  private boolean pausing;
+  private boolean closed;
+  private boolean waiting;
+  private boolean woken;
+
+  /** The number of open bursts, see {@link #beginBurst}. */
+  private int openBursts;
+
+  public Inbox(Clock clock, WorkMeters meters, Consumer<UUID> onTurn) {
+    this.clock = clock;
+    this.onTurn = onTurn;
+    this.meters = meters;
+  }
+
+  /** Appends a work to its tenant's queue; false once the inbox is closed. */
+  public boolean put(Work work) {
+    lock.lock();
+    try {
+      if (closed) {
+        return false;
+      }
+      var queue = byTenant.get(work.tenant);
+      if (queue == null) {
+        queue = new TenantWorks();
+        byTenant.put(work.tenant, queue);
+        turns.add(work.tenant);
+      }
+      queue.add(work);
+      meters.arrived(work, clock.nanoTime());
+      bytes += work.bytes();
+      works++;
+      note(work);
+      if (openBursts == 0 && shouldWakeWriter()) {
+        filled.signal();
+      }
+      return true;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void note(Work work) {
+    var kind = work.kind();
+    if (kind == WorkKind.PUSH || kind == WorkKind.ACK) {
+      lastWriteNanos = work.arrivedNanos;
+    }
+    if (kind == WorkKind.MAINT) {
+      urgent = true;
+    } else if (kind != WorkKind.PUSH) {
+      var untilNanos = expedited.get(work.tenant);
+      urgent |= untilNanos != null && work.arrivedNanos - untilNanos < 0;
+    }
+  }
+
+  private boolean shouldWakeWriter() {
+    return waiting ? works > 0 : pausing && mustCommitNow();
+  }
+
+  private boolean mustCommitNow() {
+    return urgent || works >= ENOUGH_WORKS || bytes >= ENOUGH_BYTES || woken || closed;
+  }
+
+  /** Lets the pops and acknowledgements of lagging tenants end the next pauses early. */
+  public void expedite(Set<UUID> tenants, long nanoTime) {
+    if (tenants.isEmpty()) {
+      return;
+    }
+    lock.lock();
+    try {
+      expedited.values().removeIf(untilNanos -> nanoTime - untilNanos >= 0);
+      tenants.forEach(tenant -> expedited.put(tenant, nanoTime + EXPEDITE_NANOS));
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Waits as long as the pace asks, so that works gather; urgent or ample work ends the wait. */
+  public void pause(CommitPace pace) throws InterruptedException {
+    long start = clock.nanoTime();
+    long left = pace.waitNanos(start);
+    if (left == 0) {
+      return;
+    }
+    lock.lockInterruptibly();
+    try {
+      pausing = true;
+      while (left > 0 && !mustCommitNow()) {
+        left = filled.awaitNanos(left);
+      }
+      pausing = false;
+      if (!mustCommitNow()) {
+        pace.waited(start, clock.nanoTime(), works, lastWriteNanos);
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Begins a burst of works: the writer is not woken until {@link #endBurst}. */
+  public void beginBurst() {
+    lock.lock();
+    try {
+      openBursts++;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Ends the burst that {@link #beginBurst} began. */
+  public void endBurst() {
+    lock.lock();
+    try {
+      openBursts--;
+      // Other bursts may still be open, but a work waits only for the burst that it is part of.
+      if (shouldWakeWriter()) {
+        filled.signal();
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Moves waiting work to {@code into}, up to the bounds; waits for the first at most {@code
+   * waitNanos} and returns empty-handed after that or when woken.
+   */
+  public void gather(List<Work> into, long waitNanos, int worksMax, long bytesMax)
+      throws InterruptedException {
+    lock.lockInterruptibly();
+    try {
+      waiting = true;
+      long left = waitNanos;
+      while (turns.isEmpty() && !closed && !woken && left > 0) {
+        left = filled.awaitNanos(left);
+      }
+      waiting = false;
+      woken = false;
+      long taken = 0;
+      int turnsLeft = Integer.MAX_VALUE;
+      while (turnsLeft > 0 && !turns.isEmpty() && into.size() < worksMax && taken < bytesMax) {
+        int otherTenants = turns.size() - 1;
+        long turnBytes = takeTurn(into, worksMax);
+        taken += turnBytes;
+        turnsLeft =
+            Math.min(turnsLeft - 1, turnBytes < LARGE_TURN_BYTES ? turnsLeft : otherTenants);
+      }
+      bytes -= taken;
+      urgent = works > 0;
+      long now = into.isEmpty() ? 0 : clock.nanoTime();
+      into.forEach(work -> meters.admitted(work, now));
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private long takeTurn(List<Work> into, int worksMax) {
+    var tenant = turns.remove();
+    onTurn.accept(tenant);
+    var queue = byTenant.get(tenant);
+    long taken = 0;
+    for (int i = 0; i < TURN_WORKS && taken < TURN_BYTES && into.size() < worksMax; i++) {
+      var work = queue.poll();
+      if (work == null) {
+        break;
+      }
+      into.add(work);
+      works--;
+      taken += work.bytes();
+    }
+    if (queue.isEmpty()) {
+      byTenant.remove(tenant);
+    } else {
+      turns.add(tenant);
+    }
+    return taken;
+  }
+
+  /** Ends the writer's wait without work. */
+  public void wake() {
+    lock.lock();
+    try {
+      woken = true;
+      filled.signal();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Closes the inbox, and returns the works that were waiting. */
+  public List<Work> close() {
+    lock.lock();
+    try {
+      closed = true;
+      var left = new ArrayList<Work>();
+      byTenant.values().forEach(queue -> queue.addAllTo(left));
+      left.forEach(meters::refused);
+      byTenant.clear();
+      turns.clear();
+      works = 0;
+      bytes = 0;
+      filled.signal();
+      return left;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  public boolean isEmpty() {
+    lock.lock();
+    try {
+      return works == 0;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  public long bytes() {
+    lock.lock();
+    try {
+      return bytes;
+    } finally {
+      lock.unlock();
+    }
+  }
+}

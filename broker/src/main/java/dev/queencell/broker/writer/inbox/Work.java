@@ -1,0 +1,63 @@
+package dev.queencell.broker.writer.inbox;
+
+import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.engine.WorkKind;
+import dev.queencell.broker.store.Disk;
+import java.util.UUID;
+
+/**
+ * One request's work on the writer, which decides it and answers it after the commit that makes it
+ * durable; or refuses it when the ownership ends before.
+ */
+public abstract class Work {
+  public final UUID tenant;
+
+  /** The number of refused commits that carried the work. */
+  public int strikes;
+
+  /** When the work entered the inbox. */
+  long arrivedNanos;
+
+  public Work(UUID tenant) {
+    this.tenant = tenant;
+  }
+
+  /** The kind under which the metrics count the work. */
+  public WorkKind kind() {
+    return WorkKind.MAINT;
+  }
+
+  /** The messages that the work stores, delivers or acknowledges; valid once it is decided. */
+  public int messages() {
+    return 0;
+  }
+
+  /** The bytes that the waiting work holds; they decide how much one commit gathers. */
+  public long bytes() {
+    return 0;
+  }
+
+  /** Whether a disk in this state has no room for what the work would store. */
+  public boolean lacksRoom(Disk disk) {
+    return false;
+  }
+
+  /** Answers the request; the work's commit is durable. */
+  public abstract void answer();
+
+  /** Refuses the request: the work was not done, or its commit is in doubt. */
+  public abstract void refuse(EngineUnavailableException why);
+
+  /**
+   * Prepares to be processed anew, in another term's memory, after a commit that did not happen;
+   * false when it can't be.
+   */
+  public boolean again() {
+    return false;
+  }
+
+  /** Fails the request for good, because PostgreSQL refuses its rows. */
+  public void fail() {
+    refuse(new EngineUnavailableException("the database has refused the commit", null));
+  }
+}

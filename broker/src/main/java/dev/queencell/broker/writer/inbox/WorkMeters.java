@@ -1,0 +1,87 @@
+package dev.queencell.broker.writer.inbox;
+
+import dev.queencell.broker.engine.Metering;
+import dev.queencell.broker.engine.WorkKind;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * How works come in and how they share commits, by kind, since the start of the process: what waits
+ * for the writer and for how long, and how much one commit carries. Thread-safe.
+ */
+public final class WorkMeters {
+  private final Map<WorkKind, Counters> byKind = new EnumMap<>(WorkKind.class);
+
+  private static final class Counters {
+    final LongAdder arrived = new LongAdder();
+    final LongAdder admitted = new LongAdder();
+    final LongAdder refused = new LongAdder();
+    final LongAdder waitNanos = new LongAdder();
+    final LongAdder commits = new LongAdder();
+    final LongAdder requests = new LongAdder();
+    final LongAdder messages = new LongAdder();
+  }
+
+  /** What one commit carried of a kind. */
+  private static final class Sum {
+    private long requests;
+    private long messages;
+  }
+
+  public WorkMeters() {
+    for (var kind : WorkKind.values()) {
+      byKind.put(kind, new Counters());
+    }
+  }
+
+  /** A work waits for the writer from here on. */
+  void arrived(Work work, long nanoTime) {
+    work.arrivedNanos = nanoTime;
+    byKind.get(work.kind()).arrived.increment();
+  }
+
+  /** Counts a work that the writer has taken from the inbox. */
+  void admitted(Work work, long nanoTime) {
+    var counters = byKind.get(work.kind());
+    counters.admitted.increment();
+    counters.waitNanos.add(Math.max(0, nanoTime - work.arrivedNanos));
+  }
+
+  /** Counts a work that was left in a closed inbox. */
+  void refused(Work work) {
+    byKind.get(work.kind()).refused.increment();
+  }
+
+  /** Counts the works of a durable commit. */
+  public void committed(List<Work> works) {
+    // Summed up here first: a commit carries many works of few kinds.
+    var sums = new EnumMap<WorkKind, Sum>(WorkKind.class);
+    for (var work : works) {
+      var sum = sums.computeIfAbsent(work.kind(), any -> new Sum());
+      sum.requests++;
+      sum.messages += work.messages();
+    }
+    sums.forEach(
+        (kind, sum) -> {
+          var counters = byKind.get(kind);
+          counters.requests.add(sum.requests);
+          counters.messages.add(sum.messages);
+          counters.commits.increment();
+        });
+  }
+
+  public Metering.Works read(WorkKind kind) {
+    var counters = byKind.get(kind);
+    // Those that left first: what is read later can only be more.
+    long left = counters.admitted.sum() + counters.refused.sum();
+    return new Metering.Works(
+        Math.max(0, counters.arrived.sum() - left),
+        counters.admitted.sum(),
+        counters.waitNanos.sum(),
+        counters.commits.sum(),
+        counters.requests.sum(),
+        counters.messages.sum());
+  }
+}

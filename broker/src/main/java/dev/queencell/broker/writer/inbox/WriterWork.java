@@ -1,0 +1,76 @@
+package dev.queencell.broker.writer.inbox;
+
+import dev.queencell.broker.engine.EngineUnavailableException;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Work that is decided on the writer's thread, and answered with a value. The writer calls the
+ * subclass's {@code process} method with the parts that it uses. That method either {@link
+ * #finish}es the work, or starts a read whose end {@link #resume}s it.
+ */
+public abstract class WriterWork<T> extends Work {
+  public final CompletableFuture<T> future = new CompletableFuture<>();
+  private T value;
+
+  /**
+   * Null unless the work is undecided, so that a work which outlives its term keeps no memory of
+   * it.
+   */
+  private Processor processor;
+
+  /** The writer that has taken the work from its inbox. */
+  public interface Processor {
+    void finished(WriterWork<?> work);
+
+    void resume(WriterWork<?> work);
+
+    void abandon(WriterWork<?> work);
+  }
+
+  public WriterWork(UUID tenant) {
+    super(tenant);
+  }
+
+  public final void begin(Processor writer) {
+    processor = writer;
+  }
+
+  public final boolean isWaiting() {
+    return processor != null;
+  }
+
+  /** Processes the waiting work again from its start. */
+  public final void resume() {
+    processor.resume(this);
+  }
+
+  /** Gives up the work, whose request has timed out or was refused. */
+  public final void abandon() {
+    processor.abandon(this);
+    processor = null;
+  }
+
+  /** Ends the processing; the value is given out once the open commit is durable. */
+  public final void finish(T value) {
+    this.value = value;
+    processor.finished(this);
+    processor = null;
+  }
+
+  @Override
+  public void answer() {
+    future.complete(value);
+  }
+
+  @Override
+  public void refuse(EngineUnavailableException why) {
+    future.completeExceptionally(why);
+  }
+
+  @Override
+  public boolean again() {
+    processor = null;
+    return true;
+  }
+}

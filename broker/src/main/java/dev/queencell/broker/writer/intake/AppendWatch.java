@@ -1,0 +1,69 @@
+package dev.queencell.broker.writer.intake;
+
+import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.state.Queue;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Readers that wait for the next append to a partition. A woken reader asks the writer again, so it
+ * sees the append only after its commit. While nobody waits, a sealed segment costs one test for an
+ * empty map. Thread-safe.
+ */
+public final class AppendWatch {
+  /** A partition by its name, since a reader may come before the first message. */
+  public record Name(UUID tenant, String queue, String partition) {}
+
+  private final Map<Name, Set<Runnable>> readers = new ConcurrentHashMap<>();
+
+  /**
+   * Completes {@code woken} at the next append to one of the partitions, at the deletion of its
+   * queue, or when the writer ends. A reader leaves by completing {@code woken} itself. Called on
+   * the writer's thread.
+   */
+  public void watch(List<Name> partitions, CompletableFuture<Void> woken) {
+    Runnable wake = () -> woken.complete(null);
+    for (var partition : partitions) {
+      readers.compute(
+          partition,
+          (key, known) -> {
+            var waiting = known == null ? ConcurrentHashMap.<Runnable>newKeySet() : known;
+            waiting.add(wake);
+            return waiting;
+          });
+    }
+    var _ = woken.thenRun(() -> partitions.forEach(partition -> leave(partition, wake)));
+  }
+
+  private void leave(Name partition, Runnable wake) {
+    readers.computeIfPresent(
+        partition, (key, waiting) -> waiting.remove(wake) && waiting.isEmpty() ? null : waiting);
+  }
+
+  public void appended(Partition partition) {
+    if (!readers.isEmpty()) {
+      var queue = partition.queue.key;
+      wake(new Name(queue.tenant(), queue.name(), partition.name));
+    }
+  }
+
+  public void drop(Queue queue) {
+    readers.keySet().stream()
+        .filter(
+            name ->
+                name.tenant().equals(queue.key.tenant()) && name.queue().equals(queue.key.name()))
+        .forEach(this::wake);
+  }
+
+  public void wakeAll() {
+    readers.keySet().forEach(this::wake);
+  }
+
+  private void wake(Name partition) {
+    readers.getOrDefault(partition, Set.of()).forEach(Runnable::run);
+  }
+}

@@ -1,0 +1,156 @@
+package dev.queencell.broker.writer.intake;
+
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.rule.DedupWindow;
+import dev.queencell.broker.store.Disk;
+import dev.queencell.broker.writer.dedup.DedupWindows;
+import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.state.Encryption;
+import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.OpenSegment;
+import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.QueueDirectory;
+import dev.queencell.broker.writer.state.QueueMinutes;
+import dev.queencell.broker.writer.state.WriterClock;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * The one way of a new message into a partition, for pushes, transactions, timers, replays and SQS.
+ * Used by the writer's thread.
+ */
+public record Appends(
+    WriterClock clock,
+    OpenCommit commit,
+    Encryption encryption,
+    QueueDirectory directory,
+    DedupWindows dedup,
+    QueueMinutes history,
+    Disk disk) {
+
+  /** Why a queue can't store messages as its options ask; null when it can. */
+  public String refusal(Queue queue) {
+    return encryption.refusal(queue.options);
+  }
+
+  /** Whether a queue has reached its {@code maxSize}. */
+  public boolean isFull(Queue queue) {
+    return !queue.size.hasRoom(clock);
+  }
+
+  public boolean isDiskFull(UUID tenant) {
+    return disk.refuses(tenant);
+  }
+
+  /**
+   * Appends a message to the open commit, at the partition's next offset, and returns its id.
+   *
+   * @param id null for a new one
+   * @param traceId null for none
+   * @param key of the transaction id that the client chose, or null
+   */
+  public UUID append(
+      Partition partition, UUID id, PushItem item, UUID traceId, TransactionKey key) {
+    var queue = partition.queue;
+    var messageId = id == null ? commit.mint(item.tag()) : id;
+    if (item.delaySeconds() > 0) {
+      directory.delaysMessages(queue);
+    }
+    if (partition.open == null) {
+      partition.open = new OpenSegment(partition.nextOffset);
+      commit.opened.add(partition);
+    }
+    boolean deduplicates = key != null && queue.options.dedupWindowSeconds() > 0;
+    if (deduplicates) {
+      dedup.add(partition, key, partition.nextOffset, commit.nowMicros());
+    }
+    var stored = encryption.stored(item, queue.options);
+    partition.open.add(messageId, stored, traceId, deduplicates ? key : null);
+    partition.nextOffset++;
+    queue.size.grew();
+    commit.messagesAppended++;
+    return messageId;
+  }
+
+  /** Counts one request's messages in a queue's history. */
+  public void count(Queue queue, int messages) {
+    history.pushed(queue, messages);
+  }
+
+  /**
+   * Appends a message that leaves another queue. An encrypted message stays encrypted in any queue.
+   */
+  public void move(Queue source, Queue target, UUID id, PushItem opened) {
+    var item =
+        target.options.encryptionEnabled() ? opened : encryption.stored(opened, source.options);
+    append(directory.partition(target, item.partition()), id, item, null, null);
+    count(target, 1);
+  }
+
+  /**
+   * The item to append for a message that was stored encrypted and has been opened. The message
+   * stays encrypted, also in a queue that does not ask for it.
+   */
+  public PushItem keptEncrypted(UUID tenant, PushItem opened) {
+    var queue = directory.queueForEncrypted(tenant, opened.queue());
+    return queue.options.encryptionEnabled()
+        ? opened
+        : encryption.stored(opened, QueueDirectory.IMPLICIT_ENCRYPTED);
+  }
+
+  /** The key of an item's transaction id; null without one. */
+  public static TransactionKey key(PushItem item) {
+    return item.transactionId() == null ? null : TransactionKey.of(item.transactionId());
+  }
+
+  /** The offset of the message that has an item's transaction id; negative when none is known. */
+  public long originalOffset(UUID tenant, PushItem item) {
+    var partition = item.transactionId() == null ? null : deduplicating(tenant, item);
+    return partition == null ? DedupWindow.ABSENT : dedup.find(partition, key(item));
+  }
+
+  /**
+   * For each item the offset of the message that has its key in the deduplication window, or {@link
+   * DedupWindow#ABSENT}. Null when some keys must be read first; the work is resumed after the last
+   * read.
+   *
+   * @param keys null for an item that is not looked at
+   */
+  public long[] originals(WriterWork<?> work, List<PushItem> items, TransactionKey[] keys) {
+    var offsets = new long[keys.length];
+    Map<Partition, List<TransactionKey>> unread = new LinkedHashMap<>(0);
+    for (int i = 0; i < keys.length; i++) {
+      var partition = keys[i] == null ? null : deduplicating(work.tenant, items.get(i));
+      offsets[i] = partition == null ? DedupWindow.ABSENT : dedup.find(partition, keys[i]);
+      if (offsets[i] == DedupWindow.UNREAD || unread.containsKey(partition)) {
+        unread.computeIfAbsent(partition, none -> new ArrayList<>()).add(keys[i]);
+      }
+    }
+    if (unread.isEmpty()) {
+      return offsets;
+    }
+    var left = new AtomicInteger(unread.size());
+    Runnable then =
+        () -> {
+          if (left.decrementAndGet() == 0) {
+            work.resume();
+          }
+        };
+    unread.forEach((partition, wanted) -> dedup.load(partition, wanted, work, then));
+    return null;
+  }
+
+  /** The partition of an item, if it exists and has a deduplication window. */
+  private Partition deduplicating(UUID tenant, PushItem item) {
+    var queue = directory.find(tenant, item.queue());
+    return queue == null || queue.options.dedupWindowSeconds() <= 0
+        ? null
+        : queue.partitions.get(item.partition());
+  }
+}

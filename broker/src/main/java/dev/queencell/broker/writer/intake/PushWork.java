@@ -1,0 +1,246 @@
+package dev.queencell.broker.writer.intake;
+
+import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.PushOutcome;
+import dev.queencell.broker.engine.PushOutcome.Failure;
+import dev.queencell.broker.engine.PushOutcome.Status;
+import dev.queencell.broker.engine.PushTag;
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.engine.WorkKind;
+import dev.queencell.broker.store.Disk;
+import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.QueueDirectory;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+
+/**
+ * Appends the items of one request.
+ *
+ * <p>Deduplication, exact within (partition, window), in the order of the items: against the
+ * request's own earlier items always, against the window when the queue has one. Where memory does
+ * not know a key it is read first; the whole work waits for that and then starts anew, in order.
+ */
+public final class PushWork extends WriterWork<List<PushOutcome>> {
+  private static final int ITEM_OVERHEAD_BYTES = 128;
+
+  private final Tries repeats;
+  private final List<PushItem> items;
+  private final PushOutcome[] outcomes;
+  private final TransactionKey[] keys;
+
+  /** For each item: the offset of its original in the deduplication window, or negative. */
+  private long[] originalOffsets;
+
+  private final long bytes;
+  private int unreadOriginals;
+  private boolean committed;
+
+  /** Knows the tries of repeated pushes. */
+  public interface Tries {
+    /** Its cause keeps the item out of the spool. */
+    Failure SUPERSEDED =
+        new Failure(PushOutcome.Cause.REFUSED, "in_doubt", "another try has begun");
+
+    /** The refusal of a try that is superseded; nobody waits for its answer. */
+    static EngineUnavailableException superseded() {
+      return EngineUnavailableException.inDoubt(SUPERSEDED.text());
+    }
+
+    /** Whether a later try of an item's push has begun. */
+    boolean isSuperseded(UUID tenant, PushItem item);
+  }
+
+  /** A key already used by this request; the same key in another partition is another message. */
+  private record OwnKey(long partitionId, TransactionKey key) {}
+
+  public PushWork(UUID tenant, List<PushItem> items, Tries repeats) {
+    super(tenant);
+    this.repeats = repeats;
+    this.items = items;
+    this.outcomes = new PushOutcome[items.size()];
+    this.keys = new TransactionKey[items.size()];
+
+    long sum = 0;
+    for (int i = 0; i < keys.length; i++) {
+      var item = items.get(i);
+      sum += item.contentBytes() + ITEM_OVERHEAD_BYTES;
+      keys[i] = key(item);
+    }
+    this.bytes = sum;
+  }
+
+  /** An item's deduplication key; null when its id is yet to be minted, and so is unique. */
+  private static TransactionKey key(PushItem item) {
+    if (item.transactionId() != null) {
+      return TransactionKey.of(item.transactionId());
+    }
+    return item.id() == null ? null : TransactionKey.of(item.id());
+  }
+
+  @Override
+  public long bytes() {
+    return bytes;
+  }
+
+  @Override
+  public WorkKind kind() {
+    return WorkKind.PUSH;
+  }
+
+  @Override
+  public int messages() {
+    return items.size();
+  }
+
+  /** Spooled items were accepted earlier, and wait only at the second mark. */
+  @Override
+  public boolean lacksRoom(Disk disk) {
+    return disk.refuses(tenant)
+        && (disk.marksPassed() == 2 || items.stream().anyMatch(item -> !item.wasSpooled()));
+  }
+
+  public void process(Appends appends, QueueDirectory directory, ColdReader reader) {
+    originalOffsets = appends.originals(this, items, keys);
+    if (originalOffsets == null) {
+      return;
+    }
+    Map<OwnKey, PushOutcome> own = new HashMap<>(0);
+    Partition previous = null;
+    // A request counts once for each of its queues, which most often is one.
+    Map<Queue, Integer> earlier = new HashMap<>(0);
+    int run = 0;
+    for (int i = 0; i < outcomes.length; i++) {
+      var item = items.get(i);
+      var partition = directory.partition(tenant, item, previous);
+      outcomes[i] = append(appends, reader, partition, item, own, i);
+      if (previous != null && partition.queue != previous.queue) {
+        earlier.merge(previous.queue, run, Integer::sum);
+        run = 0;
+      }
+      run++;
+      previous = partition;
+    }
+    if (!earlier.isEmpty()) {
+      earlier.merge(previous.queue, run, Integer::sum);
+      earlier.forEach(appends::count);
+    } else if (previous != null) {
+      appends.count(previous.queue, run);
+    }
+
+    finish(Arrays.asList(outcomes));
+  }
+
+  private PushOutcome append(
+      Appends appends,
+      ColdReader reader,
+      Partition partition,
+      PushItem item,
+      Map<OwnKey, PushOutcome> own,
+      int index) {
+    var noKey = appends.refusal(partition.queue);
+    if (noKey != null) {
+      return PushOutcome.failed(item.transactionId(), Failure.refused(noKey));
+    }
+    var key = keys[index];
+    if (repeats.isSuperseded(tenant, item)) {
+      return item.wasSpooled()
+          ? new PushOutcome(Status.DUPLICATE, item.id(), item.transactionId())
+          : PushOutcome.failed(item.transactionId(), Tries.SUPERSEDED);
+    }
+    OwnKey ownKey = null;
+    if (key != null && keys.length > 1) {
+      ownKey = new OwnKey(partition.id, key);
+      var leader = own.get(ownKey);
+      if (leader != null) {
+        return new PushOutcome(Status.DUPLICATE, leader.messageId(), item.transactionId());
+      }
+    }
+    if (originalOffsets[index] >= 0) {
+      return duplicate(reader, partition, item, originalOffsets[index], index);
+    }
+    var refusal = item.wasSpooled() ? null : refusalOf(appends, partition.queue, item);
+    if (refusal != null) {
+      return PushOutcome.failed(item.transactionId(), refusal);
+    }
+    var id = appends.append(partition, item.id(), item, null, key);
+    var outcome = new PushOutcome(Status.QUEUED, id, item.transactionId());
+    if (ownKey != null) {
+      own.put(ownKey, outcome);
+    }
+    return outcome;
+  }
+
+  /** Why a queue refuses an item now; null when the queue accepts it. */
+  private static Failure refusalOf(Appends appends, Queue queue, PushItem item) {
+    var tooLate = queue.retention.delayRefusal(item.delaySeconds());
+    if (tooLate != null) {
+      return Failure.refused(tooLate);
+    }
+    if (queue.options.paused().pushes()) {
+      return PushOutcome.QUEUE_PAUSED;
+    }
+    var full = queue.options.backPressure() ? PushOutcome.BACK_PRESSURE : PushOutcome.QUEUE_FULL;
+    return appends.isFull(queue) ? full : null;
+  }
+
+  private PushOutcome duplicate(
+      ColdReader reader, Partition partition, PushItem item, long offset, int index) {
+    var id = partition.idInMemory(offset);
+    if (id == null) {
+      unreadOriginals++;
+      reader.messageId(
+          partition,
+          offset,
+          found -> {
+            outcomes[index] = duplicate(item, found);
+            unreadOriginals--;
+            completeIfReady();
+          });
+    }
+    return duplicate(item, id == null ? PushOutcome.UNKNOWN_ID : id);
+  }
+
+  /**
+   * A message that an earlier try has stored is no duplicate to its producer, and is billed now.
+   */
+  private static PushOutcome duplicate(PushItem item, UUID original) {
+    var status = PushTag.isOwn(item, original) ? Status.QUEUED : Status.DUPLICATE;
+    return new PushOutcome(status, original, item.transactionId());
+  }
+
+  @Override
+  public void answer() {
+    committed = true;
+    completeIfReady();
+  }
+
+  private void completeIfReady() {
+    if (committed && unreadOriginals == 0) {
+      super.answer();
+    }
+  }
+
+  @Override
+  public void refuse(EngineUnavailableException why) {
+    // A durable push waits only for the ids of originals, and must not be sent again.
+    if (!committed) {
+      super.refuse(why);
+    }
+  }
+
+  @Override
+  public void fail() {
+    future.complete(failed(items, PushOutcome.REFUSED));
+  }
+
+  public static List<PushOutcome> failed(List<PushItem> items, Failure why) {
+    return items.stream().map(item -> PushOutcome.failed(item.transactionId(), why)).toList();
+  }
+}

@@ -1,0 +1,152 @@
+package dev.queencell.broker.writer.intake;
+
+import dev.queencell.broker.writer.state.Group;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * What goes into a watched queue, what its groups take out, and the rate to which {@link Overload}
+ * slows its producers.
+ *
+ * <p>A group <em>falls behind</em> when its pops are late and its backlog has grown since they
+ * became late. A group that drains an old backlog is late, but does not fall behind. While a group
+ * falls behind in a full cell, the rate follows what the group takes, and keeps a short backlog:
+ * that fills the pops' batches, and leaves no CPU idle. At all other times the rate rises, so
+ * consumers that are slow by themselves set no rate: their producers keep whatever CPU is left.
+ * Used by the writer's thread.
+ */
+final class QueueFlow {
+  /** The growth of a backlog that counts, in seconds of the group's deliveries and in messages. */
+  private static final double GROWTH_SECONDS = 0.25;
+
+  private static final int GROWTH_MESSAGES_MIN = 100;
+
+  /** A group without a pop for so long is paused or gone, and no producer waits for it. */
+  private static final long ABSENT_NANOS = 2_000_000_000L;
+
+  /** The time in which the rate corrects a backlog that is too long or too short. */
+  private static final double CORRECTION_SECONDS = 1;
+
+  /** Producers get at least this part of what a group takes; the rest drains the backlog. */
+  private static final double DRAIN_FACTOR = 0.8;
+
+  /** The most that one review takes off the rate. */
+  private static final double CUT_FACTOR = 0.7;
+
+  private static final double RISE_FACTOR = 1.25;
+
+  /** No queue is slowed below this. */
+  private static final double MESSAGES_PER_SECOND_MIN = 50;
+
+  /** After so many reviews in a row with room in the cell, the rate rises faster. */
+  private static final int ROOMY_REVIEWS = 3;
+
+  private static final double FAST_RISE_FACTOR = 2;
+
+  /** A rate of so many times what is pushed slows nobody, and ends. */
+  private static final double SLACK_FACTOR = 2;
+
+  private static final double UNLIMITED = Double.POSITIVE_INFINITY;
+
+  /** The deliveries to a group whose pops have been late. */
+  private static final class Reader {
+    long taken;
+    double takenPerSecond = Double.NaN;
+
+    /** The messages by which the backlog has grown. */
+    long growth;
+
+    boolean lateSinceReview;
+    long lateAtNanos;
+
+    void review(long appended, double seconds) {
+      boolean caughtUp = taken > 0 && !lateSinceReview;
+      growth = caughtUp ? 0 : Math.max(0, growth + appended - taken);
+      takenPerSecond = smoothed(takenPerSecond, taken / seconds);
+      taken = 0;
+      lateSinceReview = false;
+    }
+
+    boolean fallsBehind() {
+      return growth > growthAllowed();
+    }
+
+    /** The rate of pushes that brings the growth to what is allowed, and keeps it there. */
+    double steadyRate() {
+      double correction = (growthAllowed() - growth) / CORRECTION_SECONDS;
+      return Math.max(DRAIN_FACTOR * takenPerSecond, takenPerSecond + correction);
+    }
+
+    private double growthAllowed() {
+      return Math.max(GROWTH_MESSAGES_MIN, GROWTH_SECONDS * takenPerSecond);
+    }
+  }
+
+  private final Map<Group, Reader> readers = new HashMap<>(2);
+  private long appended;
+  private double appendedPerSecond = Double.NaN;
+  private double limit = UNLIMITED;
+  private int roomyReviews;
+
+  void appended(int messages) {
+    appended += messages;
+  }
+
+  void taken(Group group, int messages, boolean late, long nanoTime) {
+    var reader = late ? readers.computeIfAbsent(group, _ -> new Reader()) : readers.get(group);
+    if (reader != null) {
+      reader.taken += messages;
+      if (late) {
+        reader.lateSinceReview = true;
+        reader.lateAtNanos = nanoTime;
+      }
+    }
+  }
+
+  /**
+   * Sets the rate by what has happened since the last review.
+   *
+   * @param full the cell had no CPU to spare
+   * @param fillsCell the queue's pushes are a large part of all
+   * @param holding answers to the queue's pushes are held now
+   */
+  void review(double seconds, long nanoTime, boolean full, boolean fillsCell, boolean holding) {
+    readers.values().removeIf(reader -> nanoTime - reader.lateAtNanos > ABSENT_NANOS);
+    double wanted = UNLIMITED;
+    for (var reader : readers.values()) {
+      reader.review(appended, seconds);
+      if (reader.fallsBehind() || (holding && reader.growth > 0)) {
+        wanted = Math.min(wanted, reader.steadyRate());
+      }
+    }
+    appendedPerSecond = smoothed(appendedPerSecond, appended / seconds);
+    appended = 0;
+    roomyReviews = full ? 0 : roomyReviews + 1;
+    if (full && fillsCell && wanted != UNLIMITED) {
+      double cut = CUT_FACTOR * Math.min(limit, appendedPerSecond);
+      limit = Math.max(MESSAGES_PER_SECOND_MIN, Math.max(cut, wanted));
+    } else if (!holding && limit > SLACK_FACTOR * appendedPerSecond) {
+      limit = UNLIMITED;
+    } else {
+      limit *= roomyReviews < ROOMY_REVIEWS ? RISE_FACTOR : FAST_RISE_FACTOR;
+    }
+  }
+
+  private static double smoothed(double before, double now) {
+    return Double.isNaN(before) ? now : (before + now) / 2;
+  }
+
+  boolean isSlowed() {
+    return limit != UNLIMITED;
+  }
+
+  /** The messages a second that producers may push. */
+  double limit() {
+    return limit;
+  }
+
+  /** Whether nothing is left to watch. */
+  boolean isCalm() {
+    return readers.isEmpty() && !isSlowed();
+  }
+}

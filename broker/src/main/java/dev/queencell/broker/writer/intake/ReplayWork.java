@@ -1,0 +1,124 @@
+package dev.queencell.broker.writer.intake;
+
+import dev.queencell.broker.engine.DeadLetterCommands.Letter;
+import dev.queencell.broker.engine.DeadLetterCommands.Row;
+import dev.queencell.broker.engine.DeadLetterCommands.Step;
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.store.ReplayJob;
+import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.QueueDirectory;
+import java.util.HashSet;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * One step of a replay job. One commit appends the messages of some dead letters, removes the
+ * letters and writes the job's row, so a crash loses and doubles nothing. The caller holds the
+ * term's turn for dead letters, and so the work is never repeated in another term.
+ */
+public final class ReplayWork extends WriterWork<Step> {
+
+  private final List<Letter> letters;
+  private final TransactionKey[] keys;
+  private ReplayJob job;
+  private String waitsFor;
+
+  public ReplayWork(ReplayJob job, List<Letter> letters) {
+    super(job.tenant());
+    this.job = job;
+    this.letters = letters;
+    this.keys = letters.stream().map(Letter::item).map(Appends::key).toArray(TransactionKey[]::new);
+  }
+
+  @Override
+  public long bytes() {
+    return letters.stream().mapToLong(letter -> letter.item().contentBytes()).sum();
+  }
+
+  public void process(Appends appends, QueueDirectory directory, OpenCommit commit) {
+    var destination = directory.find(tenant, job.order().destination());
+    var source = directory.find(tenant, job.queueId());
+    if (source == null) {
+      job = job.ended(ReplayJob.State.FAILED, "the queue was deleted");
+    } else if (letters.isEmpty()) {
+      if (job.isRunning() && source.options.encryptionEnabled()) {
+        directory.queueForEncrypted(tenant, job.order().destination());
+      } else if (job.isRunning()) {
+        directory.queue(tenant, job.order().destination());
+      }
+      commit.rows().replayJobs.add(job);
+    } else if (destination == null) {
+      job = job.ended(ReplayJob.State.FAILED, "the destination queue was deleted");
+      commit.rows().replayJobs.add(job);
+    } else {
+      var originals = appends.originals(this, letters.stream().map(Letter::item).toList(), keys);
+      if (originals == null) {
+        return;
+      }
+      if (append(appends, directory, destination, originals)) {
+        commit.rows().replayJobs.add(job);
+      }
+    }
+    finish(new Step(job, waitsFor));
+  }
+
+  /** Moves letters as far as the destination takes them; true when the job has advanced. */
+  private boolean append(
+      Appends appends, QueueDirectory directory, Queue destination, long[] originals) {
+    int passed = 0;
+    int moved = 0;
+    var removed = new HashSet<UUID>();
+    for (; passed < letters.size() && job.isRunning(); passed++) {
+      var letter = letters.get(passed);
+      if (removed.contains(letter.mark().id())) {
+        continue;
+      }
+      waitsFor = obstacle(appends, destination);
+      if (waitsFor != null) {
+        break;
+      }
+      if (originals[passed] < 0) {
+        var item =
+            letter.wasEncrypted() ? appends.keptEncrypted(tenant, letter.item()) : letter.item();
+        var partition = directory.partition(tenant, item, null);
+        appends.append(partition, null, item, letter.traceId(), keys[passed]);
+        directory.remove(
+            new Row(job.queueId(), letter.partitionId(), letter.mark().id(), letter.storedBytes()));
+        for (var sibling : letter.siblings()) {
+          directory.remove(sibling);
+          removed.add(sibling.id());
+        }
+        moved++;
+      }
+      job = job.past(letter.mark(), originals[passed] < 0 ? 1 + letter.siblings().size() : 0);
+    }
+    if (passed > 0) {
+      appends.count(destination, moved);
+    }
+    return passed > 0;
+  }
+
+  private static String obstacle(Appends appends, Queue destination) {
+    if (destination.options.paused().pushes()) {
+      return "pushes to the destination queue are paused";
+    }
+    if (appends.isDiskFull(destination.key.tenant())) {
+      return "the cell's disk is full";
+    }
+    return appends.isFull(destination)
+        ? "the destination queue is full (maxSize)"
+        : appends.refusal(destination);
+  }
+
+  @Override
+  public void fail() {
+    future.completeExceptionally(new IllegalStateException("the database has refused the commit"));
+  }
+
+  @Override
+  public boolean again() {
+    return false;
+  }
+}

@@ -1,0 +1,88 @@
+package dev.queencell.broker.writer.pop;
+
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.writer.state.Alarms;
+import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.WriterClock;
+
+/**
+ * Has a waiting pop wait a little longer for a fuller batch, where its queue asks for that with
+ * {@code minPopWaitTime}: from the moment there is something for it until the batch is full, the
+ * time is over, or the pop's own wait is about to end. The group waits as one, its first pop in
+ * front; pops that don't wait, or that want one message, are not held. Used by the writer's thread.
+ */
+final class BatchLinger {
+  private static final long HOLD_MS_MAX = 60_000;
+  private static final long NANOS_PER_MS = 1_000_000;
+
+  /** How long before its deadline a held pop is served with a partial batch. */
+  private static final long BEFORE_END_NANOS = 20 * NANOS_PER_MS;
+
+  private long untilNanos;
+  private Alarms.Alarm<Runnable> alarm;
+
+  /** Whether the pop is not to be served in this pass. */
+  boolean holds(WriterClock clock, Group group, PopWork pop, long nanoTime) {
+    long holdMs = Math.clamp(group.queue.options.minPopWaitTime(), 0, HOLD_MS_MAX);
+    if (holdMs == 0 || !pop.waits || pop.request.batch() == 1) {
+      return false;
+    }
+    long there = available(group, pop);
+    if (there == 0 || there >= pop.request.batch()) {
+      end();
+      return false;
+    }
+    if (alarm == null) {
+      untilNanos = nanoTime + holdMs * NANOS_PER_MS;
+    }
+    long last = pop.deadlineNanos - BEFORE_END_NANOS;
+    long until = last - untilNanos < 0 ? last : untilNanos;
+    if (until - nanoTime <= 0) {
+      end();
+      return false;
+    }
+    if (alarm == null || until - alarm.at < 0) {
+      end();
+      alarm = clock.at(until, () -> group.consumers.touch(null));
+    }
+    return true;
+  }
+
+  /**
+   * Lets go of a pop whose time is over; true when it was held. A long commit keeps the writer from
+   * serving the pop before its end.
+   */
+  boolean lastCall(GroupPops pops, PopWork pop) {
+    boolean held = alarm != null && !pops.parked.isEmpty() && pops.parked.getFirst() == pop;
+    if (held) {
+      end();
+    }
+    return held;
+  }
+
+  /** Ends the hold; the next pop starts a new one. */
+  void end() {
+    if (alarm != null) {
+      alarm.cancel();
+      alarm = null;
+    }
+  }
+
+  /** Messages that the pop would get now, counted no further than its batch. */
+  private static long available(Group group, PopWork pop) {
+    var request = pop.request;
+    boolean narrow = request.width() != PopRequest.Width.AUTOPILOT && request.partitions() > 0;
+    int partitionsLeft = narrow ? request.partitions() : request.batch();
+    long messages = 0;
+    for (var cursor : group.ready) {
+      if (partitionsLeft == 0 || messages >= request.batch()) {
+        break;
+      }
+      if (cursor.isReady()) {
+        messages += cursor.deliverable();
+        partitionsLeft--;
+      }
+    }
+    return messages;
+  }
+}

@@ -1,0 +1,32 @@
+package dev.queencell.broker.writer.pop;
+
+import dev.queencell.platform.share.Pace;
+
+/**
+ * Notices a group whose consumers poll without {@code wait} far more often than messages come.
+ * Their empty answers would cost more than the messages. While messages flow, such a pop waits
+ * briefly for the next ones. Used by the writer's thread.
+ */
+final class EmptyPolls {
+  private static final int ANSWERS_PER_SECOND = 500;
+  private static final int ANSWERS_BURST = 100;
+
+  /** The empty answers that the group gets without a hold; null until it is first served. */
+  private Pace answers;
+
+  private long servedNanos;
+
+  /** Notes that a pop of the group has got messages. */
+  void served(long nanoTime) {
+    if (answers == null) {
+      answers = new Pace(ANSWERS_PER_SECOND, ANSWERS_BURST, nanoTime);
+    }
+    servedNanos = nanoTime;
+  }
+
+  /** Whether a pop that finds nothing is held; if not, its empty answer is counted. */
+  boolean holds(long nanoTime, long holdNanos) {
+    boolean messagesFlow = answers != null && nanoTime - servedNanos < holdNanos;
+    return messagesFlow && !answers.tryTake(1, nanoTime);
+  }
+}

@@ -1,0 +1,136 @@
+package dev.queencell.broker.writer.pop;
+
+import dev.queencell.broker.writer.state.Group;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.SequencedSet;
+import java.util.Set;
+
+/** The pops that are parked in one group. Used by the writer's thread. */
+public final class GroupPops implements Group.Consumers {
+  final Group group;
+
+  /** Pops on the whole queue, in order of arrival. */
+  final LinkedHashSet<PopWork> parked = new LinkedHashSet<>();
+
+  /** Pops on one partition, by its name. */
+  final Map<String, SequencedSet<PopWork>> pinned = new HashMap<>();
+
+  /** Of the pinned pops, those that want an answer now. */
+  final Map<String, Set<PopWork>> impatientPinned = new HashMap<>();
+
+  /** The partitions whose pinned pops the next match must try. */
+  private final Set<String> pinnedDue = new LinkedHashSet<>();
+
+  /** Pops on the whole queue that want an answer now, and wait only for a read. */
+  final Set<PopWork> impatient = new LinkedHashSet<>();
+
+  /** Holds waiting pops for fuller batches. */
+  final BatchLinger linger = new BatchLinger();
+
+  final EmptyPolls polls = new EmptyPolls();
+
+  /** The groups that the next match looks at; shared by all groups. */
+  private final Set<GroupPops> touched;
+
+  private final PopDiscovery discovery;
+
+  public GroupPops(Group group, Set<GroupPops> touched, PopDiscovery discovery) {
+    this.group = group;
+    this.touched = touched;
+    this.discovery = discovery;
+  }
+
+  static GroupPops of(Group group) {
+    return (GroupPops) group.consumers;
+  }
+
+  @Override
+  public int count() {
+    return parked.size() + pinned.values().stream().mapToInt(Set::size).sum();
+  }
+
+  @Override
+  public boolean awaits(String partition) {
+    return pinned.containsKey(partition);
+  }
+
+  @Override
+  public void touch(String partition) {
+    if (awaits(partition)) {
+      pinnedDue.add(partition);
+    }
+    touched.add(this);
+    discovery.mark(group);
+  }
+
+  @Override
+  public void touchAll() {
+    pinnedDue.addAll(pinned.keySet());
+    touch(null);
+  }
+
+  /** The pops that wait in the group. */
+  List<PopWork> waiting() {
+    var all = new ArrayList<>(parked);
+    pinned.values().forEach(all::addAll);
+    return all;
+  }
+
+  boolean hasWaiting() {
+    return !parked.isEmpty() || !pinned.isEmpty();
+  }
+
+  void park(PopWork pop) {
+    touched.add(this);
+    if (pop.request.partition() == null) {
+      parked.add(pop);
+      if (!pop.waits) {
+        impatient.add(pop);
+      }
+    } else {
+      pinned.computeIfAbsent(pop.request.partition(), key -> new LinkedHashSet<>(2)).add(pop);
+      pinnedDue.add(pop.request.partition());
+      if (!pop.waits) {
+        impatientPinned
+            .computeIfAbsent(pop.request.partition(), _ -> new LinkedHashSet<>(2))
+            .add(pop);
+      }
+    }
+  }
+
+  /** Returns and clears the partitions that are marked for the match. */
+  List<String> takePinnedDue() {
+    if (pinnedDue.isEmpty()) {
+      return List.of();
+    }
+    var due = List.copyOf(pinnedDue);
+    pinnedDue.clear();
+    return due;
+  }
+
+  /** Removes a pop; true when the pop was waiting here. */
+  boolean unpark(PopWork pop) {
+    var partition = pop.request.partition();
+    if (partition == null) {
+      impatient.remove(pop);
+      boolean waited = parked.remove(pop);
+      if (parked.isEmpty()) {
+        linger.end();
+      }
+      return waited;
+    }
+    impatientPinned.computeIfPresent(
+        partition, (_, pops) -> pops.remove(pop) && pops.isEmpty() ? null : pops);
+    var waiting = pinned.get(partition);
+    boolean waited = waiting != null && waiting.remove(pop);
+    if (waited && waiting.isEmpty()) {
+      pinned.remove(partition);
+      pinnedDue.remove(partition);
+    }
+    return waited;
+  }
+}

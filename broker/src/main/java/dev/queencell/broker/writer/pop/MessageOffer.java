@@ -1,0 +1,403 @@
+package dev.queencell.broker.writer.pop;
+
+import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.engine.PopResult.Run;
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.store.Frames;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.writer.delivery.MessageCursor;
+import dev.queencell.broker.writer.delivery.MessageTimeouts;
+import dev.queencell.broker.writer.delivery.OpenBudget;
+import dev.queencell.broker.writer.delivery.OpenMessage;
+import dev.queencell.broker.writer.delivery.OpenMessage.State;
+import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.GroupCursor;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * What one {@link MessageCursor} has for one pop: first the open messages that came back, then
+ * deferred ones that are due, then new ones, within the partition's limits and the {@link
+ * OpenBudget}. Nothing is leased before {@link #take}.
+ */
+public final class MessageOffer implements PopClaims.Offer {
+  /** A cold read fetches at least this many messages, because the next pops will want them. */
+  private static final int READ_AHEAD_MESSAGES = 1_024;
+
+  /** The wait before the next try, when the budget has no room to set a delayed message aside. */
+  private static final long NO_ROOM_MICROS = MessageCursor.MICROS;
+
+  /** A redelivered message at this index of its segment or beyond gets a copy of its frame. */
+  private static final int WALK_FRAMES_MAX = 64;
+
+  /** Due deferred messages that are loaded for the next pops, while half of the room is free. */
+  private static final int LOAD_AHEAD_MESSAGES = 32;
+
+  private final MessageCursor cursor;
+  private final PopClaims claims;
+  private final ColdReader reader;
+  private final OpenBudget budget;
+  private final MessageTimeouts timeouts;
+  private final Visibility visible;
+  private final boolean autoAck;
+  private final List<Piece> pieces = new ArrayList<>(1);
+  private final List<OpenMessage> setAside = new ArrayList<>(0);
+  private final List<Piece> toDefer = new ArrayList<>(0);
+  private final List<OpenMessage> tooOld = new ArrayList<>(0);
+  private final List<Segment> seen = new ArrayList<>(1);
+
+  /** How many more messages the offer may hold. */
+  private int left;
+
+  /** How many more messages may be opened. */
+  private int places;
+
+  /** The offset of the first new message that the offer does not cover. */
+  private long next;
+
+  private long headDueMicros;
+  private boolean starved;
+
+  private record Piece(OpenMessage message, Segment segment, boolean isNew) {}
+
+  /** How a search for messages has ended. */
+  private enum End {
+    /** No returned message is left, so the search may go on with new messages. */
+    EXHAUSTED,
+    COMPLETE,
+    /** The pop waits for a read. */
+    READING
+  }
+
+  MessageOffer(
+      MessageCursor cursor,
+      PopClaims claims,
+      ColdReader reader,
+      OpenBudget budget,
+      MessageTimeouts timeouts) {
+    this.cursor = cursor;
+    this.claims = claims;
+    this.reader = reader;
+    this.budget = budget;
+    this.timeouts = timeouts;
+    this.visible = claims.visibility(cursor);
+    this.autoAck = claims.pop.request.autoAck();
+    this.next = cursor.nextWanted();
+  }
+
+  void offerNext() {
+    if (cursor.concurrencyRoom() == 0 || !cursor.hasPending()) {
+      return;
+    }
+    left = Math.min(claims.wanted(), Math.min(cursor.concurrencyRoom(), cursor.rateRoom()));
+    if (left == 0 || timeouts.redrives(cursor, claims.pop.request.terms().redrive(), left)) {
+      return;
+    }
+    var end = addReturned();
+    tooOld.forEach(cursor::close);
+    if (end == End.EXHAUSTED && !cursor.starved && cursor.dueDeferredCount() > 0) {
+      end = loadDeferred();
+    }
+    // Pinned pops get here while the partition is not ready; two would alternate reads for ever.
+    boolean newOnesWait = cursor.starved || cursor.headDueMicros != 0;
+    if (end == End.EXHAUSTED && cursor.admitsNew() && !newOnesWait) {
+      end = addNew();
+    }
+    if (end == End.READING) {
+      cursor.settle();
+    } else if (pieces.isEmpty()) {
+      reader.drop(cursor);
+      pass();
+    } else {
+      claims.offer(this);
+    }
+  }
+
+  private boolean wantsMore() {
+    return left > 0 && claims.hasRoom();
+  }
+
+  private End addReturned() {
+    var walk = new Segment.Walk();
+    for (var returned = cursor.returned(); returned.hasNext(); ) {
+      var message = returned.next();
+      boolean alone = comesAlone(message);
+      if (alone && pieces.isEmpty() && claims.messages() > 0) {
+        // The next pop begins here, so that busy partitions can't keep the message waiting.
+        cursor.lineUp(true);
+        claims.close();
+      }
+      if (!wantsMore() || (alone && (!pieces.isEmpty() || claims.messages() > 0))) {
+        return End.COMPLETE;
+      }
+      var segment = segmentAt(message.offset);
+      if (segment == null) {
+        return readsMore() ? readReturned(message) : End.COMPLETE;
+      }
+      var frame = walk.frameAt(segment, message.offset);
+      if (visible.isExpired(segment.createdAtMicros(), frame.delaySeconds())) {
+        tooOld.add(message);
+        continue;
+      }
+      claims.count(frame.sizeBytes());
+      // The answer would scan the segment from its start for each redelivered message.
+      boolean near = message.offset - segment.base() < WALK_FRAMES_MAX;
+      add(new Piece(message, near ? segment : walk.only(segment, message.offset), false));
+      if (alone) {
+        claims.close();
+        return End.COMPLETE;
+      }
+    }
+    return End.EXHAUSTED;
+  }
+
+  /**
+   * Whether a message is delivered alone, so that it can't use up other messages' retries. It may
+   * have made a batch fail or expire; or, in an ordered queue, each of its failures would count as
+   * a delivery of the messages behind it.
+   */
+  private boolean comesAlone(OpenMessage message) {
+    var options = cursor.options();
+    return !autoAck
+        && (message.alone
+            || (message.failures > 0 && cursor.keepsOrder() && options.countsDeliveries()));
+  }
+
+  private void add(Piece piece) {
+    pieces.add(piece);
+    left--;
+  }
+
+  private Segment segmentAt(long offset) {
+    if (!seen.isEmpty() && seen.getLast().holds(offset)) {
+      return seen.getLast();
+    }
+    var segment = cursor.segmentAt(offset);
+    if (segment != null) {
+      seen.add(segment);
+    }
+    return segment;
+  }
+
+  private boolean readsMore() {
+    return pieces.isEmpty() || claims.waitsForReads();
+  }
+
+  private End readReturned(OpenMessage first) {
+    var offsets = new ArrayList<Long>();
+    var message = first;
+    for (int i = 0; i < READ_AHEAD_MESSAGES && message != null; i++) {
+      if (message.state == State.VISIBLE && cursor.partition.cachedAt(message.offset) == null) {
+        offsets.add(message.offset);
+      }
+      message = cursor.open.after(message.offset);
+    }
+    reader.fetchAt(claims.pop::isOver, cursor, seen, offsets, cursor::complete);
+    return End.READING;
+  }
+
+  private int room() {
+    return budget.room(cursor.group, claims.pop.request.terms()) - claims.opening;
+  }
+
+  /** Loads due deferred messages, which the pop then finds among the returned ones. */
+  private End loadDeferred() {
+    int room = room();
+    starved = room <= 0 && !autoAck;
+    if (starved || !pieces.isEmpty() || !wantsMore()) {
+      return End.COMPLETE;
+    }
+    int ahead =
+        room - left > budget.held(cursor.group) + 2 * LOAD_AHEAD_MESSAGES ? LOAD_AHEAD_MESSAGES : 0;
+    int messages = Math.min(autoAck ? left : Math.min(left, room), READ_AHEAD_MESSAGES) + ahead;
+    budget.loading(cursor, messages);
+    cursor.beginFetch();
+    cursor
+        .deferred()
+        .loadDue(
+            messages,
+            () -> {
+              budget.loading(cursor, -messages);
+              cursor.endFetch();
+            });
+    return End.READING;
+  }
+
+  private End addNew() {
+    places = room();
+    while (wantsMore() && next < cursor.partition.nextOffset && headDueMicros == 0 && !starved) {
+      var segment = segmentAt(next);
+      if (segment != null) {
+        addNew(segment);
+      } else if (places <= 0 && !autoAck) {
+        // A starved cursor tries again and again, and must not read each time.
+        starved = true;
+      } else if (readsMore()) {
+        return readNew();
+      } else {
+        break;
+      }
+    }
+    return End.COMPLETE;
+  }
+
+  private End readNew() {
+    if (pieces.isEmpty()) {
+      // Advances the cursor, so that the delayed messages that were set aside are not read again.
+      pass();
+      seen.clear();
+    }
+    int messages = Math.max(left, READ_AHEAD_MESSAGES);
+    reader.fetch(claims.pop::isOver, cursor, seen, next, messages);
+    return End.READING;
+  }
+
+  private void addNew(Segment segment) {
+    long hiddenMicros = visible.untilVisibleMicros(segment);
+    if (hiddenMicros > 0) {
+      headDueMicros = visible.nowMicros() + hiddenMicros;
+      return;
+    }
+    var frame = new Frames.Reader(segment.frames());
+    frame.skip((int) (next - segment.base()));
+    for (; wantsMore() && frame.next(); next++) {
+      var message = new OpenMessage(next, TransactionKey.of(frame), segment.createdAtMicros());
+      message.dueMicros = segment.createdAtMicros() + frame.delaySeconds() * MessageCursor.MICROS;
+      if (message.dueMicros > visible.nowMicros()) {
+        if (!setsAside(message, segment, frame)) {
+          return;
+        }
+      } else if (!visible.isExpired(segment.createdAtMicros(), frame.delaySeconds())) {
+        starved = places <= 0 && !autoAck;
+        if (starved) {
+          return;
+        }
+        opens(autoAck ? 0 : 1);
+        claims.count(frame.sizeBytes());
+        add(new Piece(message, segment, true));
+      }
+    }
+  }
+
+  private void opens(int messages) {
+    places -= messages;
+    claims.opening += messages;
+  }
+
+  /**
+   * Passes a message whose own delay is not over, or stops before it. A short wait is spent in
+   * memory while half of the room is free, so that it never keeps due messages from a lease.
+   */
+  private boolean setsAside(OpenMessage delayed, Segment segment, Frames.Reader frame) {
+    long now = visible.nowMicros();
+    if (cursor.keepsOrder() || !claims.pop.request.terms().passesDelayed()) {
+      headDueMicros = delayed.dueMicros;
+      return false;
+    }
+    boolean fitsMemory =
+        setAside.size() < Limits.BATCH_MAX
+            && places - 1 > budget.held(cursor.group) + claims.opening + setAside.size();
+    var deferral =
+        !cursor.defers() || (fitsMemory && !MessageCursor.waitsLong(delayed, now))
+            ? OpenBudget.Deferral.NO
+            : budget.defers(cursor.group, frame.sizeBytes());
+    if (deferral == OpenBudget.Deferral.NOW) {
+      var alone = new Segment(delayed.offset, 1, segment.createdAtMicros(), frame.alone());
+      toDefer.add(new Piece(delayed, alone, true));
+    } else if (deferral == OpenBudget.Deferral.LATER) {
+      headDueMicros = Math.min(delayed.dueMicros, now + deferral.pauseMicros);
+    } else if (fitsMemory) {
+      setAside.add(delayed);
+    } else {
+      headDueMicros = Math.min(delayed.dueMicros, now + NO_ROOM_MICROS);
+    }
+    return headDueMicros == 0;
+  }
+
+  /** Moves the cursor over the new messages of the offer. */
+  private void pass() {
+    for (var message : setAside) {
+      message.state = State.WAITING;
+      cursor.add(message);
+    }
+    setAside.clear();
+    toDefer.forEach(piece -> cursor.addDeferred(piece.message(), piece.segment()));
+    toDefer.clear();
+    if (next > cursor.nextWanted()) {
+      cursor.completeBelow(next);
+    }
+    if (headDueMicros != 0) {
+      cursor.headDueMicros = headDueMicros;
+    }
+    if (starved) {
+      budget.starve(cursor);
+      claims.pop.limited = true;
+    }
+    cursor.settle();
+  }
+
+  @Override
+  public GroupCursor cursor() {
+    return cursor;
+  }
+
+  @Override
+  public int count() {
+    return pieces.size();
+  }
+
+  @Override
+  public List<Run> take() {
+    long now = visible.nowMicros();
+    var runs = new ArrayList<Run>(1);
+    for (var piece : pieces) {
+      var message = piece.message();
+      message.firstDeliveredMicros = message.deliveries == 0 ? now : message.firstDeliveredMicros;
+      message.deliveries = Math.max(message.deliveries, message.deliveries + 1);
+
+      if (!autoAck) {
+        lease(message, piece.isNew(), now);
+      } else if (!piece.isNew()) {
+        cursor.close(message);
+      }
+      extend(runs, message, piece.segment());
+    }
+    cursor.delivered(pieces.size(), now);
+    pass();
+    return runs;
+  }
+
+  private void lease(OpenMessage message, boolean isNew, long now) {
+    long due = now + claims.leaseSeconds(cursor) * MessageCursor.MICROS;
+    message.leasedAtMicros = now;
+    message.holder = claims.pop.request.caller();
+    message.popNumber = claims.pop.number;
+    message.leaseSize = claims.messages();
+    if (isNew) {
+      message.state = State.LEASED;
+      message.leaseId = claims.leaseId;
+      message.dueMicros = due;
+      cursor.add(message);
+    } else {
+      cursor.place(message, State.LEASED, claims.leaseId, due);
+    }
+  }
+
+  /** Adds a message to the last run if it continues that run, else as a run of its own. */
+  public static void extend(List<Run> runs, OpenMessage message, Segment segment) {
+    var last = runs.isEmpty() ? null : runs.getLast();
+    int skip = (int) (message.offset - segment.base());
+    int before =
+        last != null
+                && last.firstOffset() + last.count() == message.offset
+                && last.skip() + last.count() == skip
+                && last.deliveries() == message.deliveries
+                && last.firstDeliveredMicros() == message.firstDeliveredMicros
+            ? runs.removeLast().count()
+            : 0;
+    runs.add(
+        Run.of(segment, skip - before, before + 1)
+            .delivered(message.deliveries, message.firstDeliveredMicros));
+  }
+}

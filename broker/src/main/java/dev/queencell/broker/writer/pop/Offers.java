@@ -1,0 +1,79 @@
+package dev.queencell.broker.writer.pop;
+
+import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.writer.delivery.Leases;
+import dev.queencell.broker.writer.delivery.MessageCursor;
+import dev.queencell.broker.writer.delivery.MessageTimeouts;
+import dev.queencell.broker.writer.delivery.OpenBudget;
+import dev.queencell.broker.writer.delivery.SpanCursor;
+import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.GroupCursor;
+
+/**
+ * Asks a cursor for its offer to a pop, by the cursor's mode of delivery. Used by the writer's
+ * thread.
+ *
+ * <p>Messages that have been due for longer than their queue's {@code ttl} are stepped over first.
+ * They count as completed for the group, durably, so that raising the option later brings none of
+ * them back.
+ */
+public record Offers(
+    ColdReader reader, Leases leases, OpenBudget budget, MessageTimeouts timeouts) {
+  void collect(GroupCursor cursor, PopClaims claims) {
+    var visible = claims.visibility(cursor);
+    if (cursor.isBehindGap()) {
+      // The messages that the cursor still wanted are gone for good; its row says so from here on.
+      cursor.completeBelow(cursor.partition.nextOffset);
+    } else if (visible.ttlMicros() > 0) {
+      stepOver(cursor, visible);
+    }
+    if (!cursor.fetching && cursor.hasPending()) {
+      if (cursor instanceof MessageCursor perMessage) {
+        new MessageOffer(perMessage, claims, reader, budget, timeouts).offerNext();
+      } else {
+        new SpanOffer((SpanCursor) cursor, claims, reader, leases).offerNext();
+      }
+    }
+  }
+
+  /** Moves a cursor that is not held behind the messages that are too old; may set off a read. */
+  private void stepOver(GroupCursor cursor, Visibility visible) {
+    long start = cursor.nextWanted();
+    long offset = start;
+    boolean cold = false;
+    while (offset < cursor.partition.nextOffset) {
+      var segment = cursor.segmentAt(offset);
+      if (segment == null) {
+        cold = true;
+        break;
+      }
+      offset += visible.expiredCount(segment, (int) (offset - segment.base()));
+      if (offset < segment.end()) {
+        break;
+      }
+    }
+    // A cold head is read like any other, and comes here again.
+    if (offset > start) {
+      cursor.completeBelow(offset);
+      // Only its segment knows a message's own delay: then each segment is looked at.
+      if (cold && !cursor.options().delaysMessages()) {
+        lookFor(cursor, offset, visible.aliveFromMicros());
+      }
+    }
+  }
+
+  private void lookFor(GroupCursor cursor, long from, long aliveFromMicros) {
+    reader.drop(cursor);
+    int moves = cursor.beginFetch();
+    reader.startSince(
+        cursor.partition,
+        from,
+        aliveFromMicros,
+        start -> {
+          if (cursor.moves == moves && start > cursor.nextWanted()) {
+            cursor.completeBelow(start);
+          }
+          cursor.endFetch();
+        });
+  }
+}

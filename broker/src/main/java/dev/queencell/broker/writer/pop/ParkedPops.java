@@ -1,0 +1,216 @@
+package dev.queencell.broker.writer.pop;
+
+import dev.queencell.broker.share.TenantShares;
+import dev.queencell.broker.store.QueueCount;
+import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.EngineCounters;
+import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.QueueMinutes;
+import dev.queencell.broker.writer.state.WriterClock;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * Begins and ends the waits of pops. Used by the writer's thread.
+ *
+ * <p>A pop whose tenant has no room for one more answer leases nothing until its clients have taken
+ * some answers. A long poll then ends empty at its time; any other pop is refused after a while,
+ * since its queue is not empty.
+ */
+public final class ParkedPops {
+  /** The grace in which a timed-out pop takes what is there, after waiting for reads or a batch. */
+  private static final long LAST_CALL_NANOS = 2_000_000;
+
+  private static final long ROOM_CHECK_NANOS = 5_000_000;
+  private static final long ROOM_WAIT_NANOS_MAX = 10_000_000_000L;
+
+  private final WriterClock clock;
+  private final OpenCommit commit;
+  private final ColdReader reader;
+  private final PopDiscovery discovery;
+  private final TenantShares answers;
+  private final QueueMinutes history;
+  private final EngineCounters counters;
+  private final Map<UUID, Set<PopWork>> withoutRoom = new HashMap<>();
+  private boolean checkScheduled;
+
+  /** The number of pops without room at the last check; read from anywhere. */
+  public volatile int countWithoutRoom;
+
+  public ParkedPops(
+      WriterClock clock,
+      OpenCommit commit,
+      ColdReader reader,
+      PopDiscovery discovery,
+      TenantShares answers,
+      QueueMinutes history,
+      EngineCounters counters) {
+    this.clock = clock;
+    this.commit = commit;
+    this.reader = reader;
+    this.discovery = discovery;
+    this.answers = answers;
+    this.history = history;
+    this.counters = counters;
+  }
+
+  /**
+   * Parks a pop. One that is no long poll stays only until the end of this pass.
+   *
+   * @param group null for a discovery pop
+   */
+  void park(PopWork pop, Group group) {
+    if (group == null) {
+      discovery.arrive(pop);
+    } else {
+      pop.asks(group);
+      pop.group = group;
+      GroupPops.of(group).park(pop);
+      group.popped();
+    }
+    if (pop.waits) {
+      // Times out after this pass, so that a pop which expired in the inbox still gets messages.
+      long now = clock.nanoTime();
+      endAt(pop, now + Math.max(1, pop.deadlineNanos - now));
+    }
+    counters.parked.increment();
+  }
+
+  void endAt(PopWork pop, long nanoTime) {
+    pop.alarm = clock.at(nanoTime, () -> timedOut(pop));
+  }
+
+  private void timedOut(PopWork pop) {
+    if (!pop.isOver() && lastCall(pop)) {
+      endAt(pop, clock.nanoTime() + LAST_CALL_NANOS);
+      markForMatch(pop);
+      return;
+    }
+    leave(pop);
+    if (pop.endEmpty()) {
+      countEmpty(pop);
+    }
+  }
+
+  /** Marks a parked pop for the next match. */
+  private void markForMatch(PopWork pop) {
+    if (pop.group == null) {
+      discovery.mark(pop);
+    } else {
+      pop.group.consumers.touch(pop.request.partition());
+    }
+  }
+
+  private static boolean lastCall(PopWork pop) {
+    var pops = pop.group == null ? null : GroupPops.of(pop.group);
+    return pop.reads.lastCall() || (pops != null && pops.linger.lastCall(pops, pop));
+  }
+
+  /** Unparks a pop, and ends its reads and its timeout. */
+  public void leave(PopWork pop) {
+    pop.reads.end(reader);
+    if (awaitsRoom(pop)) {
+      withoutRoom.get(pop.tenant).remove(pop);
+    }
+    if (pop.group == null && discovery.leave(pop)) {
+      counters.parked.decrement();
+    } else if (pop.group != null && GroupPops.of(pop.group).unpark(pop)) {
+      pop.group.popped();
+      counters.parked.decrement();
+    }
+    if (pop.alarm != null) {
+      pop.alarm.cancel();
+    }
+  }
+
+  /**
+   * A pop that does not wait is answered in the pass it came in, unless a read is under way for it
+   * or its answer has no room yet.
+   */
+  void endIfImpatient(PopWork pop, boolean readUnderWay) {
+    if (pop.waits || readUnderWay || pop.isOver() || awaitsRoom(pop)) {
+      return;
+    }
+    leave(pop);
+    if (pop.take()) {
+      pop.serve(pop.nothing(), 0);
+      countEmpty(pop);
+      commit.answer(pop);
+    }
+  }
+
+  private void countEmpty(PopWork pop) {
+    counters.popEmpty.increment();
+    if (pop.group != null && !pop.group.queue.awaited) {
+      history.add(pop.group.queue, QueueCount.POP_EMPTY, 1);
+    }
+  }
+
+  /** Answers waiting pops without messages. */
+  public void endEmpty(List<PopWork> pops) {
+    for (var pop : pops) {
+      leave(pop);
+      pop.endEmpty();
+    }
+  }
+
+  /** Answers the pops that are parked in a group without messages. */
+  public void endEmpty(Group group) {
+    endEmpty(GroupPops.of(group).waiting());
+  }
+
+  /** The discovery pops of all tenants, and the pops that are parked in some groups. */
+  public List<PopWork> all(Stream<Group> groups) {
+    var all = new ArrayList<>(discovery.all());
+    groups.forEach(group -> all.addAll(GroupPops.of(group).waiting()));
+    return all;
+  }
+
+  /** Has a pop wait until its tenant has room for another answer. */
+  void waitForRoom(PopWork pop) {
+    // Segments that were read for this pop may be what fills the tenant's budget.
+    pop.reads.end(reader);
+    withoutRoom.computeIfAbsent(pop.tenant, _ -> new LinkedHashSet<>()).add(pop);
+    if (pop.alarm == null) {
+      pop.alarm = clock.at(clock.nanoTime() + ROOM_WAIT_NANOS_MAX, () -> refuse(pop));
+    }
+    scheduleCheck();
+  }
+
+  public boolean awaitsRoom(PopWork pop) {
+    return !withoutRoom.isEmpty() && withoutRoom.getOrDefault(pop.tenant, Set.of()).contains(pop);
+  }
+
+  private void refuse(PopWork pop) {
+    leave(pop);
+    pop.reject(answers.noRoom());
+  }
+
+  private void scheduleCheck() {
+    if (!checkScheduled && !withoutRoom.isEmpty()) {
+      checkScheduled = true;
+      clock.at(clock.nanoTime() + ROOM_CHECK_NANOS, this::checkRoom);
+    }
+  }
+
+  private void checkRoom() {
+    withoutRoom.forEach(
+        (tenant, pops) -> {
+          if (answers.allowance(tenant) > 0) {
+            pops.forEach(this::markForMatch);
+            pops.clear();
+          }
+        });
+    withoutRoom.values().removeIf(Set::isEmpty);
+    countWithoutRoom = withoutRoom.values().stream().mapToInt(Set::size).sum();
+    checkScheduled = false;
+    scheduleCheck();
+  }
+}

@@ -1,0 +1,264 @@
+package dev.queencell.broker.writer.pop;
+
+import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.engine.MessageTerms;
+import dev.queencell.broker.engine.PopRequest.Width;
+import dev.queencell.broker.engine.PopResult;
+import dev.queencell.broker.engine.PopResult.Claim;
+import dev.queencell.broker.engine.PopResult.Run;
+import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.store.Frames;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.GroupCursor;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * The claims of one pop: what cursors offer it, within the pop's budget of messages and the
+ * answer's budget of bytes. First they are only offered, so that a pop that has to wait for a read
+ * leaves them to others. Taking leases them (or, with auto-ack, completes them) in memory and marks
+ * the cursors for the open commit. Used by the writer's thread, for one pop.
+ */
+public final class PopClaims {
+  /** An answer ends with the message that exceeds this, or its tenant's allowance. */
+  private static final long ANSWER_BYTES_MAX = 32L * 1024 * 1024;
+
+  /** The cold reads that one pop may start in one pass. */
+  private static final int READS_MAX = 8;
+
+  private final Offers source;
+  private final long nowMicros;
+  final PopWork pop;
+  final long nanoTime;
+  final UUID leaseId;
+
+  /** The messages that the offers so far would open. */
+  int opening;
+
+  final List<Offer> offers = new ArrayList<>(1);
+  private final Set<GroupCursor> reading = new LinkedHashSet<>(0);
+
+  private final boolean patient;
+  private int wanted;
+
+  /** The wanted messages that the reads under way will bring. */
+  private int coming;
+
+  /** The partitions that autopilot has chosen; 0 without autopilot. */
+  int width;
+
+  private int messages;
+  private long bytes;
+
+  /** The bytes that the tenant's heap budget allows this answer; 0 without room. */
+  private final long allowance;
+
+  /** The allowance, or more for segments that were read for the pop and hold their room already. */
+  private long bytesMax;
+
+  private boolean lacksRoom;
+  private boolean closed;
+
+  /** Messages of one partition that may be taken. */
+  sealed interface Offer permits SpanOffer, MessageOffer {
+    GroupCursor cursor();
+
+    int count();
+
+    /** Leases the messages, or with auto-ack completes them, in the open commit. */
+    List<Run> take();
+  }
+
+  PopClaims(
+      Offers source, PopWork pop, UUID leaseId, long allowance, long nowMicros, long nanoTime) {
+    this.source = source;
+    this.pop = pop;
+    this.leaseId = leaseId;
+    this.nowMicros = nowMicros;
+    this.nanoTime = nanoTime;
+    this.wanted = pop.request.batch();
+    this.patient = pop.reads.mayGoOn();
+    this.allowance = Math.min(ANSWER_BYTES_MAX, allowance);
+    this.bytesMax = this.allowance;
+  }
+
+  /** Collects offers from a group's ready partitions; true when they added messages. */
+  boolean claimReady(Group group) {
+    int before = messages;
+    int partitionsMax = partitionsMax(group);
+    // Each ready partition is tried once; one that becomes ready meanwhile waits its turn.
+    for (int tries = group.ready.size(); tries > 0 && wantsMore(partitionsMax); tries--) {
+      if (waitsForRoom(group.ready.element())) {
+        break;
+      }
+      var cursor = group.ready.remove();
+      cursor.inReady = false;
+      claim(cursor);
+    }
+    return messages > before;
+  }
+
+  private boolean wantsMore(int partitionsMax) {
+    return !closed
+        && wanted - coming > 0
+        && (bytes == 0 || bytes < bytesMax)
+        && offers.size() + (patient ? reading.size() : 0) < partitionsMax
+        && reading.size() < READS_MAX;
+  }
+
+  private boolean waitsForRoom(GroupCursor cursor) {
+    boolean waits = bytesMax == 0 && cursor.fetched.isEmpty() && cursor.isReady();
+    lacksRoom |= waits;
+    return waits;
+  }
+
+  boolean isShadow() {
+    return pop.request.width() == Width.SHADOW;
+  }
+
+  /** Partitions that may be claimed in all, when this group is asked. */
+  private int partitionsMax(Group group) {
+    var request = pop.request;
+    int sent = request.partitions() <= 0 ? Integer.MAX_VALUE : request.partitions();
+    if (group.conflation) {
+      // A batch of one message per partition.
+      int wide = request.width() == Width.SENT ? sent : request.batch();
+      return Math.min(wide, Limits.CONFLATED_PARTITIONS_MAX);
+    }
+    if (request.width() != Width.AUTOPILOT && request.width() != Width.SHADOW) {
+      return sent;
+    }
+    int share = Math.ceilDiv(group.ready.size(), Math.max(1, GroupPops.of(group).parked.size()));
+    width = Math.clamp(share, 1, request.batch());
+    return isShadow() ? sent : width;
+  }
+
+  /** Collects one partition's offer for the pop. */
+  void claim(GroupCursor cursor) {
+    if (closed || cursor.isHeld() || waitsForRoom(cursor)) {
+      return;
+    }
+    if (!cursor.fetched.isEmpty()) {
+      bytesMax =
+          Math.max(
+              bytesMax, Math.clamp(bytes + Segment.bytesOf(cursor.fetched), 1, ANSWER_BYTES_MAX));
+    }
+    source.collect(cursor, this);
+    if (cursor.fetching) {
+      reading.add(cursor);
+      if (patient) {
+        long there = Math.max(1, cursor.deliverable());
+        coming += (int) Math.min(wanted - coming, there);
+      }
+    }
+  }
+
+  Visibility visibility(GroupCursor cursor) {
+    return Visibility.of(cursor.options(), nowMicros);
+  }
+
+  /** The messages that the pop still wants, beside those that its reads will bring. */
+  int wanted() {
+    return wanted - coming;
+  }
+
+  /** The messages of all offers. */
+  int messages() {
+    return messages;
+  }
+
+  /** Whether the answer takes one more message. */
+  boolean hasRoom() {
+    return bytes < bytesMax;
+  }
+
+  /** Whether the pop waits for a cold read instead of taking fewer messages. */
+  boolean waitsForReads() {
+    return patient && bytes < allowance;
+  }
+
+  /** Counts a message into the answer. */
+  void count(int frameBytes) {
+    bytes += frameBytes + PopResult.MESSAGE_OVERHEAD_BYTES;
+  }
+
+  /**
+   * Counts messages of a segment into the answer until it is full; returns how many, at least one.
+   */
+  int fit(Segment segment, int skip, int count) {
+    var frames = new Frames.Reader(segment.frames());
+    frames.skip(skip);
+    int taken = 0;
+    do {
+      count(frames.skipOne());
+      taken++;
+    } while (taken < count && bytes < bytesMax);
+    return taken;
+  }
+
+  /** Asks no further partition, for the sake of a message that is delivered alone. */
+  void close() {
+    closed = true;
+  }
+
+  void offer(Offer offer) {
+    offers.add(offer);
+    messages += offer.count();
+    wanted -= offer.count();
+  }
+
+  /**
+   * Ends the collecting. False when there is no offer, or the pop waits for its reads; the cursors
+   * are then ready for others.
+   */
+  boolean settle() {
+    if (!reading.isEmpty()) {
+      pop.reads.addRound(reading);
+    }
+    if (offers.isEmpty() || (patient && !reading.isEmpty())) {
+      offers.reversed().forEach(offer -> offer.cursor().lineUp(true));
+      return false;
+    }
+    return true;
+  }
+
+  /** Whether only its tenant's budget of answers keeps messages from the pop. */
+  boolean awaitsRoom() {
+    return lacksRoom && reading.isEmpty();
+  }
+
+  boolean isFull() {
+    return wanted <= 0 || !hasRoom();
+  }
+
+  PopResult result(List<Claim> taken) {
+    return new PopResult(leaseId, taken, pop.policy, isShadow() ? 0 : width, bytes);
+  }
+
+  public static Claim claimOf(GroupCursor cursor, int count, List<Run> runs) {
+    var partition = cursor.partition;
+    var queue = partition.queue;
+    var options = queue.options;
+    return new Claim(
+        queue.key.name(),
+        partition.name,
+        partition.uuid(),
+        options.leasesSpans() ? null : options.delivery(),
+        count,
+        runs);
+  }
+
+  long leaseSeconds(GroupCursor cursor) {
+    int exact = pop.request.terms().leaseSeconds();
+    if (exact != MessageTerms.QUEUE_LEASE) {
+      return Math.min(exact, Limits.LEASE_SECONDS_MAX);
+    }
+    int wished = pop.request.leaseSeconds();
+    int own = cursor.options().leaseTime();
+    return Math.clamp(wished > 0 ? wished : own, 1, Limits.LEASE_SECONDS_MAX);
+  }
+}

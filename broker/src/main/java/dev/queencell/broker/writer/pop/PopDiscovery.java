@@ -1,0 +1,146 @@
+package dev.queencell.broker.writer.pop;
+
+import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.Queue;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/**
+ * The parked discovery pops, which name no queue but a namespace or a task, and the changes that
+ * may serve them. Used by the writer's thread.
+ */
+public final class PopDiscovery {
+
+  private final Map<UUID, Set<PopWork>> waiting = new HashMap<>();
+
+  /** The changes since the last match, for each tenant with parked discovery pops. */
+  private final Map<UUID, Due> due = new TreeMap<>();
+
+  /** What may have changed for the pops of one tenant. */
+  private static final class Due {
+    boolean everything;
+    final Set<PopWork> pops = new LinkedHashSet<>();
+
+    /** Queues that are new or got a message. */
+    final Set<Queue> queues = new LinkedHashSet<>();
+
+    /** Groups that may have ready partitions. */
+    final Set<Group> groups = new LinkedHashSet<>();
+
+    /** Whether a change may serve a pop. Plain loops, since this runs for every parked pop. */
+    boolean concerns(PopWork pop) {
+      boolean concerned = everything || pops.contains(pop);
+      for (var queue : queues) {
+        concerned |= isNewTo(queue, pop);
+      }
+      for (var group : groups) {
+        concerned |= mayServe(group, pop);
+      }
+      return concerned;
+    }
+
+    private static boolean mayServe(Group group, PopWork pop) {
+      if (!group.name.equals(pop.request.group())) {
+        return false;
+      }
+      // A read that it waited for may be of a queue that has been moved elsewhere since.
+      boolean waitsForReads = !pop.waits || pop.reads.haveBegun();
+      return waitsForReads || (!group.ready.isEmpty() && group.queue.matches(pop.request));
+    }
+
+    private static boolean isNewTo(Queue queue, PopWork pop) {
+      if (!queue.matches(pop.request)) {
+        return false;
+      }
+      var group = queue.groups.get(pop.request.group());
+      if (group != null && group.subscribes()) {
+        pop.asks(group);
+        return false;
+      }
+      return true;
+    }
+  }
+
+  /** Parks a discovery pop. */
+  void arrive(PopWork pop) {
+    waiting.computeIfAbsent(pop.tenant, key -> new LinkedHashSet<>()).add(pop);
+    mark(pop);
+  }
+
+  /** How many discovery pops wait for a group. */
+  public int waitingFor(Group group) {
+    int count = 0;
+    for (var pop : waiting.getOrDefault(group.queue.key.tenant(), Set.of())) {
+      count += group.name.equals(pop.request.group()) && group.queue.matches(pop.request) ? 1 : 0;
+    }
+    return count;
+  }
+
+  /** True when the pop was waiting here. */
+  boolean leave(PopWork pop) {
+    var pops = waiting.get(pop.tenant);
+    boolean waited = pops != null && pops.remove(pop);
+    if (waited && pops.isEmpty()) {
+      waiting.remove(pop.tenant);
+    }
+    return waited;
+  }
+
+  /** Marks all discovery pops of a tenant for the next match. */
+  public void touch(UUID tenant) {
+    if (waiting.containsKey(tenant)) {
+      dueOf(tenant).everything = true;
+    }
+  }
+
+  void mark(PopWork pop) {
+    if (waiting.containsKey(pop.tenant)) {
+      dueOf(pop.tenant).pops.add(pop);
+    }
+  }
+
+  /** Marks a queue that is new or got a message, so that matching pops subscribe to it. */
+  public void mark(Queue queue) {
+    if (waiting.containsKey(queue.key.tenant())) {
+      dueOf(queue.key.tenant()).queues.add(queue);
+    }
+  }
+
+  /** Marks a group that may have a ready partition for the next match. */
+  void mark(Group group) {
+    if (waiting.containsKey(group.queue.key.tenant())) {
+      dueOf(group.queue.key.tenant()).groups.add(group);
+    }
+  }
+
+  private Due dueOf(UUID tenant) {
+    return due.computeIfAbsent(tenant, key -> new Due());
+  }
+
+  List<PopWork> all() {
+    return waiting.values().stream().flatMap(Set::stream).toList();
+  }
+
+  /** Visits the pops that a marked change concerns, and clears the marks. */
+  void takeDue(Consumer<PopWork> serve) {
+    if (due.isEmpty()) {
+      return;
+    }
+    var now = new TreeMap<>(due);
+    due.clear();
+    now.forEach(
+        (tenant, what) -> {
+          for (var pop : List.copyOf(waiting.getOrDefault(tenant, Set.of()))) {
+            if (!pop.reads.areUnderWay() && what.concerns(pop)) {
+              serve.accept(pop);
+            }
+          }
+        });
+  }
+}

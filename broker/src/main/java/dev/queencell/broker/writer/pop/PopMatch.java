@@ -1,0 +1,240 @@
+package dev.queencell.broker.writer.pop;
+
+import dev.queencell.api.plan.PlanHeaders;
+import dev.queencell.broker.engine.GroupCommands;
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.rule.DeliveryOptions;
+import dev.queencell.broker.writer.delivery.Cursors;
+import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.QueueDirectory;
+import dev.queencell.broker.writer.state.WriterClock;
+import dev.queencell.platform.HttpProblem;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.SequencedSet;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * Brings ready partitions and waiting consumers together, once per pass: whoever waits longest gets
+ * the partitions that have been ready longest. Among the queues of a discovery pop the higher
+ * {@code priority} comes first, and of equal ones that which was served longest ago. Used by the
+ * writer's thread.
+ */
+public final class PopMatch {
+  private static final Comparator<Group> BY_RANK =
+      Comparator.<Group>comparingInt(group -> -group.queue.options.priority())
+          .thenComparingLong(group -> group.queue.served);
+
+  /** The groups that got a pop or a ready partition since the last pass. */
+  private final Set<GroupPops> touched;
+
+  private final WriterClock clock;
+  private final QueueDirectory directory;
+  private final Cursors cursors;
+  private final PopDiscovery discovery;
+  private final ParkedPops parked;
+  private final PopServer server;
+  private final long pollHoldNanos;
+  private long servings;
+
+  public PopMatch(
+      Set<GroupPops> touched,
+      int pollHoldMs,
+      WriterClock clock,
+      QueueDirectory directory,
+      Cursors cursors,
+      PopDiscovery discovery,
+      ParkedPops parked,
+      PopServer server) {
+    this.touched = touched;
+    this.pollHoldNanos = pollHoldMs * 1_000_000L;
+    this.clock = clock;
+    this.directory = directory;
+    this.cursors = cursors;
+    this.discovery = discovery;
+    this.parked = parked;
+    this.server = server;
+  }
+
+  /** Subscribes the group of a new pop, and parks the pop for the next match. */
+  public void arrive(PopWork pop) {
+    var request = pop.request;
+    if (pop.isOver()) {
+      return;
+    }
+    if (request.groupsMax() != PlanHeaders.NO_LIMIT && !findsGroup(request)) {
+      pop.reject(GroupCommands.tooManyGroups(request.groupsMax()));
+      return;
+    }
+    if (request.queue() == null) {
+      parked.park(pop, null);
+      return;
+    }
+    var queue = directory.popped(pop.tenant, request.queue());
+    var refusal = request.conflation() ? DeliveryOptions.conflationRefusal(queue.options) : null;
+    if (refusal != null) {
+      pop.reject(HttpProblem.badRequest(refusal));
+      return;
+    }
+    var group = directory.group(queue, request.group());
+    // Conflation is stored with the subscription, so a pinned pop that asks for it subscribes.
+    if (request.partition() == null || request.conflation()) {
+      cursors.register(group, request);
+    } else {
+      cursors.seedPinned(group, request);
+    }
+    parked.park(pop, group);
+  }
+
+  /** Whether the pop's group exists or may be made; for a discovery pop, on some of its queues. */
+  private boolean findsGroup(PopRequest request) {
+    Predicate<Queue> admits =
+        queue ->
+            directory.admitsGroup(request.tenant(), queue, request.group(), request.groupsMax());
+    if (request.queue() != null) {
+      return admits.test(directory.findPopped(request.tenant(), request.queue()));
+    }
+    var queues =
+        directory.queuesOf(request.tenant()).stream()
+            .filter(queue -> queue.matches(request))
+            .toList();
+    return queues.isEmpty() || queues.stream().anyMatch(admits);
+  }
+
+  /** Serves the parked pops of every group that was marked since the last pass. */
+  public void run(long nanoTime) {
+    if (!touched.isEmpty()) {
+      var groups = new ArrayList<>(touched);
+      touched.clear();
+      for (var pops : groups) {
+        if (pops.hasWaiting()) {
+          matchPinned(pops, nanoTime);
+          matchParked(pops, nanoTime);
+        }
+      }
+    }
+    discovery.takeDue(pop -> serveDiscovery(pop, nanoTime));
+  }
+
+  private void matchPinned(GroupPops pops, long nanoTime) {
+    var group = pops.group;
+    for (var name : pops.takePinnedDue()) {
+      var partition = group.queue.partitions.get(name);
+      var cursor = partition == null ? null : partition.cursor(group);
+      if (cursor != null) {
+        servePinned(pops.pinned.get(name), cursor, nanoTime);
+      }
+      for (var pop : List.copyOf(pops.impatientPinned.getOrDefault(name, Set.of()))) {
+        parked.endIfImpatient(pop, cursor != null && (cursor.fetching || group.seeding));
+      }
+    }
+  }
+
+  /**
+   * Thousands of workers may wait for one shared partition: only those are visited who get some.
+   */
+  private void servePinned(SequencedSet<PopWork> waiting, GroupCursor cursor, long nanoTime) {
+    boolean served = true;
+    while (served && !waiting.isEmpty()) {
+      served = serves(waiting.getFirst(), cursor, nanoTime);
+    }
+    if (cursor.isReady()) {
+      // The first one has left, or has no room for an answer.
+      List.copyOf(waiting).forEach(pop -> serves(pop, cursor, nanoTime));
+    }
+  }
+
+  private boolean serves(PopWork pop, GroupCursor cursor, long nanoTime) {
+    if (!pop.take()) {
+      return false;
+    }
+    var claims = server.claims(pop, nanoTime);
+    claims.claim(cursor);
+    return server.serve(claims);
+  }
+
+  private void matchParked(GroupPops pops, long nanoTime) {
+    var group = pops.group;
+    boolean held = false;
+    for (int tries = pops.parked.size(); tries > 0 && !held && !group.ready.isEmpty(); tries--) {
+      var pop = pops.parked.getFirst();
+      held = pops.linger.holds(clock, group, pop, nanoTime);
+      if (!held) {
+        serveParked(pops, pop, nanoTime);
+      }
+    }
+    for (var pop : new ArrayList<>(pops.impatient)) {
+      if (held && !group.ready.isEmpty()) {
+        serveParked(pops, pop, nanoTime);
+      }
+      boolean foundNothing = !pop.isOver() && group.fetching == 0 && !parked.awaitsRoom(pop);
+      if (foundNothing && pops.polls.holds(nanoTime, pollHoldNanos) && pop.hold()) {
+        pops.impatient.remove(pop);
+        parked.endAt(pop, nanoTime + pollHoldNanos);
+      } else {
+        parked.endIfImpatient(pop, group.fetching > 0);
+      }
+    }
+  }
+
+  private void serveParked(GroupPops pops, PopWork pop, long nanoTime) {
+    if (pop.reads.areUnderWay()) {
+      moveBack(pops, pop);
+    } else if (pop.take()) {
+      var claims = server.claims(pop, nanoTime);
+      claims.claimReady(pops.group);
+      if (!server.serve(claims)) {
+        moveBack(pops, pop);
+      }
+    } else {
+      parked.leave(pop);
+    }
+  }
+
+  /** Moves a pop that waits for reads to the end, so that later pops can take other partitions. */
+  private static void moveBack(GroupPops pops, PopWork pop) {
+    if (pops.parked.remove(pop)) {
+      pops.parked.add(pop);
+    }
+  }
+
+  private void serveDiscovery(PopWork pop, long nanoTime) {
+    if (!pop.take()) {
+      parked.leave(pop);
+      return;
+    }
+    var claims = server.claims(pop, nanoTime);
+    boolean fetching = false;
+    var candidates = new ArrayList<Group>();
+    for (var queue : List.copyOf(directory.queuesOf(pop.tenant))) {
+      if (queue.matches(pop.request)
+          && directory.admitsGroup(
+              pop.tenant, queue, pop.request.group(), pop.request.groupsMax())) {
+        var group = directory.group(queue, pop.request.group());
+        cursors.register(group, pop.request);
+        group.popped();
+        pop.asks(group);
+        fetching |= group.fetching > 0;
+        if (!group.ready.isEmpty()) {
+          candidates.add(group);
+        }
+      }
+    }
+    candidates.sort(BY_RANK);
+    var serving = new ArrayList<Queue>();
+    for (var group : candidates) {
+      if (claims.claimReady(group)) {
+        serving.add(group.queue);
+      }
+      fetching |= group.fetching > 0;
+    }
+    if (server.serve(claims)) {
+      serving.forEach(queue -> queue.served = ++servings);
+    }
+    parked.endIfImpatient(pop, fetching);
+  }
+}

@@ -1,0 +1,91 @@
+package dev.queencell.broker.writer.pop;
+
+import dev.queencell.broker.engine.PopResult.Claim;
+import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.share.TenantShares;
+import dev.queencell.broker.writer.intake.Overload;
+import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.EngineCounters;
+import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.QueueMinutes;
+import java.util.ArrayList;
+
+/**
+ * Serves a pop: takes the offers that its {@link PopClaims} have collected, and counts them. Used
+ * by the writer's thread.
+ */
+public record PopServer(
+    OpenCommit commit,
+    ColdReader reader,
+    Offers offers,
+    ParkedPops parked,
+    TenantShares answers,
+    QueueMinutes history,
+    EngineCounters counters,
+    Overload overload) {
+  /** A message that was due for longer shows that its consumers lag. */
+  private static final long BEHIND_MICROS = 50_000;
+
+  /** Begins the claims of a pop that the writer has {@linkplain PopWork#take taken}. */
+  PopClaims claims(PopWork pop, long nanoTime) {
+    var chosen = pop.request.leaseId();
+    var leaseId = pop.request.autoAck() ? null : chosen == null ? commit.mint() : chosen;
+    return new PopClaims(
+        offers, pop, leaseId, answers.allowance(pop.tenant), commit.nowMicros(), nanoTime);
+  }
+
+  /** Serves the pop with its offers. False when there are none, or the pop waits for its reads. */
+  boolean serve(PopClaims claims) {
+    var pop = claims.pop;
+    if (!claims.settle()) {
+      if (!pop.untake()) {
+        parked.leave(pop);
+      } else if (claims.awaitsRoom()) {
+        parked.waitForRoom(pop);
+      }
+      return false;
+    }
+    parked.leave(pop);
+    var taken = new ArrayList<Claim>(claims.offers.size());
+    for (var offer : claims.offers) {
+      taken.add(take(claims, offer));
+    }
+    var result = claims.result(taken);
+    if (result.sharedBytes() > 0) {
+      var share = answers.open(pop.tenant);
+      share.resize(result.sharedBytes());
+      pop.holds(share);
+    }
+    pop.serve(result, claims.messages());
+    if (claims.width > 0) {
+      (claims.isShadow() ? counters.autopilotShadow : counters.autopilotOn).chose(claims.width);
+    }
+    counters.popMessages.add(claims.messages());
+    commit.answer(pop);
+    return true;
+  }
+
+  private Claim take(PopClaims claims, PopClaims.Offer offer) {
+    var cursor = offer.cursor();
+    int count = offer.count();
+    if (!cursor.fetched.isEmpty()) {
+      reader.drop(cursor);
+    }
+    var runs = offer.take();
+    for (int i = 0; i < runs.size(); i++) {
+      if (runs.get(i).deliveries() > 1) {
+        counters.redeliveries.add(runs.get(i).count());
+      }
+    }
+    var head = runs.getFirst();
+    long delay = Visibility.delayMicros(cursor.options());
+    long due = Visibility.dueMicros(head.createdAtMicros(), head.frames(), head.skip(), delay);
+    long lagMicros = commit.nowMicros() - due;
+    history.popped(cursor.partition.queue, count, lagMicros);
+    cursor.group.behind = lagMicros > BEHIND_MICROS;
+    overload.taken(cursor.group, count, claims.isFull(), lagMicros, claims.nanoTime);
+    GroupPops.of(cursor.group).polls.served(claims.nanoTime);
+    commit.serves(cursor.group);
+    return PopClaims.claimOf(cursor, count, runs);
+  }
+}

@@ -1,0 +1,342 @@
+package dev.queencell.broker.writer.pop;
+
+import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.PopResult;
+import dev.queencell.broker.engine.PopTicket;
+import dev.queencell.broker.engine.WorkKind;
+import dev.queencell.broker.host.Clock;
+import dev.queencell.broker.share.TenantShares.Share;
+import dev.queencell.broker.writer.inbox.Work;
+import dev.queencell.broker.writer.state.Alarms;
+import dev.queencell.broker.writer.state.Group;
+import dev.queencell.platform.HttpProblem;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * A pop, waiting or served. The writer serves it while its client may end or cancel it: one atomic
+ * state decides who was first.
+ */
+public final class PopWork extends Work implements PopTicket {
+  /** How long before the client's own deadline a long poll is answered. */
+  private static final long ANSWER_EARLY_NANOS = 10_000_000;
+
+  private static final AtomicLong NUMBERS = new AtomicLong();
+
+  /** Connects a pop to whichever term serves. */
+  public interface Calls {
+    Clock clock();
+
+    /**
+     * Ends when there is a term, or there is none for it; cancelled by a pop that waits no more.
+     */
+    CompletableFuture<?> nextTerm(PopWork pop);
+
+    /** Posts the pop to the term that serves now, or has the pop wait for the next term. */
+    void enter(PopWork pop);
+
+    /** Unparks a pop whose consumer has disconnected. */
+    void forget(PopWork pop);
+
+    /** Releases the lease of an answer that did not reach its consumer; does nothing for null. */
+    void giveBack(PopWork pop, UUID leaseId);
+  }
+
+  private enum State {
+    WAITING,
+    /** The writer is searching messages for the pop; the client's side can't end it meanwhile. */
+    TAKEN,
+    SERVED,
+    DONE
+  }
+
+  public final PopRequest request;
+
+  /** Tells pops apart that name the same lease; from 1. Two pops may come at the same instant. */
+  public final long number = NUMBERS.incrementAndGet();
+
+  public final long cameNanos;
+  final long deadlineNanos;
+  final CompletableFuture<PopResult> future = new CompletableFuture<>();
+
+  /** The pop is a long poll. */
+  public final boolean waits;
+
+  /** The group in which the pop is parked; null for a discovery pop. Set by the writer. */
+  public Group group;
+
+  Alarms.Alarm<Runnable> alarm;
+  final PopReads reads = new PopReads();
+
+  private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
+  private final Calls calls;
+  private volatile boolean cancelled;
+  private volatile boolean waitEnded;
+  private volatile boolean mayHold;
+  private volatile boolean held;
+
+  /** The pop was served by a commit whose outcome is unknown. */
+  private volatile boolean inDoubt;
+
+  /** Guarded by this: the pop's wait for the next term; null while it has a term. */
+  private CompletableFuture<?> nextTerm;
+
+  volatile PopResult.Policy policy = PopResult.Policy.PLAIN;
+  private PopResult served;
+  private int messages;
+
+  /** The messages' share of the tenant's heap budget; null until the pop is served. */
+  private volatile Share share;
+
+  public PopWork(PopRequest request, boolean waits, Calls calls) {
+    super(request.tenant());
+    this.request = request;
+    this.calls = calls;
+    this.cameNanos = calls.clock().nanoTime();
+    this.waits = waits;
+    this.deadlineNanos = cameNanos + Math.max(0, request.waitMs() * 1_000_000 - ANSWER_EARLY_NANOS);
+  }
+
+  /**
+   * Waits on for the next term: there is none now, or the last one has ended. One without a wait of
+   * its own is refused should that take too long.
+   */
+  public void waitForTerm() {
+    CompletableFuture<?> next;
+    synchronized (this) {
+      if (nextTerm != null || inDoubt || !untake()) {
+        return;
+      }
+      group = null;
+      alarm = null;
+      served = null;
+      closeShare();
+      next =
+          isLate()
+              ? CompletableFuture.failedFuture(EngineUnavailableException.termOver())
+              : calls.nextTerm(this);
+      nextTerm = next;
+    }
+    var _ =
+        next.whenComplete(
+            (term, refusal) -> {
+              synchronized (this) {
+                nextTerm = null;
+              }
+              if (refusal == null) {
+                calls.enter(this);
+              } else {
+                endWithoutTerm(refusal);
+              }
+            });
+  }
+
+  /** Ends a pop that gets no term: a long poll without messages, any other with the refusal. */
+  private void endWithoutTerm(Throwable why) {
+    if (waits) {
+      endEmpty();
+    } else if (state.compareAndSet(State.WAITING, State.DONE)) {
+      future.completeExceptionally(why);
+    }
+  }
+
+  /** Whether the pop is a long poll whose deadline has passed. */
+  private boolean isLate() {
+    return waits && calls.clock().nanoTime() - deadlineNanos >= 0;
+  }
+
+  /** Cancels the pop's wait for the next term, if it has one. */
+  public void stopWaitingForTerm() {
+    CompletableFuture<?> left;
+    synchronized (this) {
+      left = nextTerm;
+    }
+    if (left != null) {
+      left.cancel(false);
+    }
+  }
+
+  /** Notes that the commit which served the pop is in doubt. */
+  public void markInDoubt() {
+    inDoubt = true;
+  }
+
+  @Override
+  public WorkKind kind() {
+    return WorkKind.POP;
+  }
+
+  @Override
+  public int messages() {
+    return messages;
+  }
+
+  /** The bound of open messages has kept messages from the pop. */
+  volatile boolean limited;
+
+  /** Notes a group's conflation policy and its lack of room, which the pop's answer shows. */
+  void asks(Group asked) {
+    policy = policy.and(asked.conflation, request);
+    limited |= asked.starvedCursors > 0;
+    asked.terms = request.terms();
+  }
+
+  /** The answer without messages. */
+  PopResult nothing() {
+    if (limited) {
+      return PopResult.LIMITED;
+    }
+    return policy.equals(PopResult.Policy.PLAIN)
+        ? PopResult.EMPTY
+        : new PopResult(null, List.of(), policy, 0, 0);
+  }
+
+  /** Whether the pop is served or ended. */
+  public boolean isOver() {
+    var now = state.get();
+    return now == State.SERVED || now == State.DONE;
+  }
+
+  /** Reserves the pop for the writer; false when the pop has ended first. */
+  boolean take() {
+    return state.compareAndSet(State.WAITING, State.TAKEN);
+  }
+
+  /**
+   * Gives the right back: there was nothing to serve after all. False when it has left meanwhile.
+   */
+  boolean untake() {
+    if (state.updateAndGet(now -> now == State.DONE ? now : State.WAITING) == State.DONE) {
+      return false;
+    }
+    if (waitEnded && endEmpty()) {
+      return false;
+    }
+    return !cancelled || !state.compareAndSet(State.WAITING, State.DONE);
+  }
+
+  /** Sets the result that the pop gets once the open commit is durable. */
+  void serve(PopResult result, int count) {
+    messages = count;
+    served = result;
+    state.set(State.SERVED);
+  }
+
+  /** Keeps the messages' share of the tenant's heap budget until the pop is answered. */
+  void holds(Share messagesShare) {
+    share = messagesShare;
+  }
+
+  private void closeShare() {
+    var held = share;
+    if (held != null) {
+      held.close();
+    }
+  }
+
+  @Override
+  public void copied() {
+    served = new PopResult(future.join().leaseId(), List.of());
+    future.obtrudeValue(served);
+  }
+
+  /** Ends a waiting pop with a refusal for its client. */
+  void reject(HttpProblem refusal) {
+    if (state.compareAndSet(State.WAITING, State.DONE)) {
+      future.completeExceptionally(refusal);
+    }
+  }
+
+  /** Ends the pop without messages; false when it is being served or has ended. */
+  boolean endEmpty() {
+    boolean ended = state.compareAndSet(State.WAITING, State.DONE);
+    if (ended) {
+      future.complete(nothing());
+    }
+    return ended;
+  }
+
+  @Override
+  public void answer() {
+    state.set(State.DONE);
+    inDoubt = false;
+    future.complete(served);
+    closeShare();
+    if (cancelled) {
+      calls.giveBack(this, served.leaseId());
+    }
+  }
+
+  @Override
+  public void refuse(EngineUnavailableException why) {
+    closeShare();
+    if (why.isForNextTerm()) {
+      inDoubt = false;
+      waitForTerm();
+    } else if (inDoubt && endsInDoubt()) {
+      endInDoubt();
+    } else {
+      if (why.inDoubt()) {
+        // The client gets no messages, so a lease that did commit must be released.
+        cancelled = true;
+      }
+      state.set(State.DONE);
+      future.completeExceptionally(why);
+    }
+  }
+
+  /** Whether a pop in doubt may end empty. With auto-ack that would hide lost messages. */
+  private boolean endsInDoubt() {
+    return waits && !request.autoAck();
+  }
+
+  /** Ends the pop empty; if its commit turns out durable, its lease is released. */
+  private void endInDoubt() {
+    cancelled = true;
+    future.complete(nothing());
+  }
+
+  @Override
+  public CompletableFuture<PopResult> result() {
+    return future;
+  }
+
+  @Override
+  public void endWait() {
+    waitEnded = true;
+    if (endEmpty()) {
+      calls.forget(this);
+    } else if (inDoubt && endsInDoubt()) {
+      endInDoubt();
+    }
+  }
+
+  @Override
+  public void allowHold(boolean allowed) {
+    mayHold = allowed;
+    if (!allowed && held) {
+      endWait();
+    }
+  }
+
+  /** Holds an empty pop for the next messages; false when its caller does not allow that. */
+  boolean hold() {
+    held = true;
+    return mayHold;
+  }
+
+  @Override
+  public void cancel() {
+    cancelled = true;
+    if (state.compareAndSet(State.WAITING, State.DONE)) {
+      future.cancel(false);
+      calls.forget(this);
+    } else if (state.get() == State.DONE && !future.isCompletedExceptionally()) {
+      calls.giveBack(this, future.getNow(PopResult.EMPTY).leaseId());
+    }
+  }
+}

@@ -1,0 +1,220 @@
+package dev.queencell.broker.writer.pop;
+
+import dev.queencell.broker.engine.PopResult.Run;
+import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.writer.delivery.Lease;
+import dev.queencell.broker.writer.delivery.Leases;
+import dev.queencell.broker.writer.delivery.SpanCursor;
+import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.state.Suspension;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * What one {@link SpanCursor} has for one pop: the messages from the cursor on, without gaps; for a
+ * conflating group only the newest. Nothing is leased before {@link #take}.
+ */
+final class SpanOffer implements PopClaims.Offer {
+  /** Delayed segments that a conflating pop skips in memory before it asks the database. */
+  private static final int NEWEST_SKIPS_MAX = 64;
+
+  /** The longest suspension of a conflated partition whose newest messages are all delayed. */
+  private static final long NEWEST_SUSPENSION_MICROS_MAX = 1_000_000;
+
+  private static final long NANOS_PER_SECOND = 1_000_000_000L;
+
+  private final SpanCursor cursor;
+  private final PopClaims claims;
+  private final ColdReader reader;
+  private final Leases leases;
+  private final PopWork pop;
+  private final Visibility visible;
+  private List<Run> runs;
+  private int count;
+  private long last;
+  private int attempt = 1;
+
+  SpanOffer(SpanCursor cursor, PopClaims claims, ColdReader reader, Leases leases) {
+    this.cursor = cursor;
+    this.claims = claims;
+    this.reader = reader;
+    this.leases = leases;
+    this.pop = claims.pop;
+    this.visible = claims.visibility(cursor);
+  }
+
+  void offerNext() {
+    if (cursor.group.conflation) {
+      claimNewest();
+    } else {
+      claimSpan();
+    }
+  }
+
+  private void claimSpan() {
+    var partition = cursor.partition;
+    var found = new ArrayList<Run>(1);
+    long start = cursor.nextWanted();
+    long offset = start;
+    boolean singly = start <= cursor.singlyUpTo && !pop.request.autoAck();
+    int left = singly ? 1 : claims.wanted();
+
+    var seen = new ArrayList<Segment>(1);
+
+    boolean missing = false;
+    boolean hidden = false;
+    while (!hidden && left > 0 && claims.hasRoom() && offset < partition.nextOffset) {
+      var segment = cursor.segmentAt(offset);
+      if (segment == null) {
+        missing = true;
+        break;
+      }
+      seen.add(segment);
+      int skip = (int) (offset - segment.base());
+      if (offset == start && suspendsUntilDue(segment, skip)) {
+        return;
+      }
+      int there = Math.min(left, segment.count() - skip);
+      int due =
+          visible.untilVisibleMicros(segment) > 0 ? 0 : visible.dueCount(segment, skip, there);
+      hidden = due < there;
+      if (due > 0) {
+        int taken = claims.fit(segment, skip, due);
+        found.add(Run.of(segment, skip, taken));
+        left -= taken;
+        offset += taken;
+      }
+    }
+    if (missing && (found.isEmpty() || claims.waitsForReads())) {
+      reader.fetch(pop::isOver, cursor, seen, offset, left);
+      return;
+    }
+
+    offer(found, (int) (offset - start), offset - 1);
+  }
+
+  /** Suspends the partition until its next message is due; false when that message is due. */
+  private boolean suspendsUntilDue(Segment head, int index) {
+    long delay = Math.max(visible.untilVisibleMicros(head), visible.untilDueMicros(head, index));
+    if (delay > 0) {
+      suspend(Suspension.Why.DELAY, delay);
+    }
+    return delay > 0 || gathers(head);
+  }
+
+  private boolean gathers(Segment head) {
+    long gathering = visible.untilGatheredMicros(head);
+    if (gathering > 0 && cursor.pending() < SpanCursor.WINDOW_MESSAGES) {
+      suspend(Suspension.Why.WINDOW, gathering);
+      return true;
+    }
+    return false;
+  }
+
+  private void suspend(Suspension.Why why, long micros) {
+    // One microsecond more, so that the alarm never rings before the message is due.
+    leases.suspend(cursor, why, claims.nanoTime + (micros + 1) * 1_000);
+  }
+
+  /** Offers the newest due message; its acknowledgement completes all older ones. */
+  private void claimNewest() {
+    long start = cursor.nextWanted();
+    var head = cursor.partition.cachedAt(start);
+    if (head != null && gathers(head)) {
+      return;
+    }
+    long soonest = Long.MAX_VALUE;
+    long end = cursor.partition.nextOffset;
+    for (int tries = 0; end > start; tries++) {
+      var segment = tries < NEWEST_SKIPS_MAX ? cursor.partition.cachedAt(end - 1) : null;
+      boolean read = segment == null && !cursor.fetched.isEmpty();
+      if (read) {
+        segment = cursor.fetched.getLast();
+      }
+      if (segment == null || segment.base() >= end) {
+        long notAfter = visible.nowMicros() - visible.delayMicros();
+        reader.newest(pop::isOver, cursor, end, notAfter);
+        return;
+      }
+      long hidden = visible.untilVisibleMicros(segment);
+      int from = (int) Math.max(0, start - segment.base());
+      int to = (int) Math.min(segment.count(), end - segment.base());
+      if (from >= to) {
+        // The newest due segment is below the cursor: every pending message is delayed.
+        break;
+      }
+      int at = hidden > 0 ? -1 : visible.lastDue(segment, from, to);
+      if (at >= 0 && visible.isExpired(segment, at)) {
+        cursor.completeBelow(segment.base() + at + 1);
+        break;
+      }
+      if (at >= 0) {
+        claims.fit(segment, at, 1);
+        offer(List.of(Run.of(segment, at, 1)), 1, segment.base() + at);
+        return;
+      }
+      soonest = Math.min(soonest, hidden > 0 ? hidden : visible.untilDueMicros(segment, from));
+      end = read ? start : segment.base();
+    }
+    reader.drop(cursor);
+    if (cursor.hasPending()) {
+      suspend(Suspension.Why.DELAY, Math.min(soonest, NEWEST_SUSPENSION_MICROS_MAX));
+    }
+  }
+
+  private void offer(List<Run> found, int messages, long lastOffset) {
+    runs = found;
+    count = messages;
+    last = lastOffset;
+    claims.offer(this);
+  }
+
+  @Override
+  public GroupCursor cursor() {
+    return cursor;
+  }
+
+  @Override
+  public int count() {
+    return count;
+  }
+
+  @Override
+  public List<Run> take() {
+    boolean durable = true;
+    long start = cursor.nextWanted();
+    if (pop.request.autoAck()) {
+      cursor.pass(last);
+      cursor.attemptBase = start;
+    } else {
+      if (cursor.attemptBase == start) {
+        attempt = Math.max(1, cursor.attempts + 1);
+      } else {
+        // Expired leases and failures of a deleted message don't count against the next message.
+        cursor.unanswered = 0;
+        cursor.retries = start > cursor.committed + 1 ? 0 : cursor.retries;
+      }
+      cursor.attempts = attempt;
+      cursor.attemptBase = start;
+      cursor.lease =
+          new Lease(
+              claims.leaseId,
+              last,
+              claims.nanoTime + Math.max(1, claims.leaseSeconds(cursor)) * NANOS_PER_SECOND);
+      cursor.lease.popNumber = pop.number;
+      cursor.lease.holder = pop.request.caller();
+      cursor.lease.index(runs);
+      durable = !cursor.options().relaxesLeases();
+      cursor.lease.unwritten = !durable;
+      leases.watch(cursor);
+    }
+    if (durable) {
+      cursor.markDirty();
+    }
+    // After an auto-ack the partition may be ready again; a leased partition is not.
+    cursor.markReady();
+    return attempt == 1 ? runs : runs.stream().map(run -> run.delivered(attempt, 0)).toList();
+  }
+}

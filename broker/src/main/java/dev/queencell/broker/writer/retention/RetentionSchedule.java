@@ -1,0 +1,390 @@
+package dev.queencell.broker.writer.retention;
+
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.RetentionCommands.Head;
+import dev.queencell.broker.engine.RetentionCommands.Start;
+import dev.queencell.broker.rule.RetentionPolicy;
+import dev.queencell.broker.store.QueueCount;
+import dev.queencell.broker.writer.dedup.DedupBudget;
+import dev.queencell.broker.writer.state.Alarms;
+import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.QueueDirectory;
+import dev.queencell.broker.writer.state.QueueMinutes;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+
+/**
+ * Finds the partitions that are due for retention, by the age of the oldest segment of each. A
+ * partition stands here when something of it can become due; nothing is looked for in any other.
+ * One whose old segments wait for a slow group stands here again when that group has completed
+ * something.
+ *
+ * <p>The writer alone decides what goes: {@code Retention} reads for it what the oldest segments
+ * are, beside the writer, and deletes afterwards what is dead. The new first offset is durable
+ * before the first row goes. Used by the writer's thread.
+ */
+public final class RetentionSchedule {
+
+  private static final long MICROS = 1_000_000L;
+  private static final long SECONDS_PER_DAY = 86_400L;
+  private static final long RETRY_MICROS = 1_000_000L;
+
+  /** An empty partition of a crowded queue stays at least so long after its last use. */
+  private static final int CROWDED_SECONDS_MIN = 60;
+
+  private final OpenCommit commit;
+  private final QueueDirectory directory;
+  private final QueueMinutes history;
+  private final DedupBudget windows;
+  private final long cleanupMicros;
+  private final Alarms<Partition> due = new Alarms<>();
+
+  /** Partitions that are due for the cleanup; some may be in use again. */
+  public final BlockingQueue<Partition> unused = new LinkedBlockingQueue<>();
+
+  private volatile long nextMicros = Long.MAX_VALUE;
+
+  /** Stands for a partition that was taken and has not come back. */
+  private static final Alarms.Alarm<Partition> TAKEN = new Alarms.Alarm<>(0, null);
+
+  /**
+   * A partition whose dead rows are to be deleted.
+   *
+   * @param start as it was when they died
+   */
+  public record Dead(Partition partition, Start start) {}
+
+  public RetentionSchedule(
+      OpenCommit commit,
+      QueueDirectory directory,
+      QueueMinutes history,
+      DedupBudget windows,
+      int cleanupDays) {
+    this.commit = commit;
+    this.directory = directory;
+    this.history = history;
+    this.windows = windows;
+    this.cleanupMicros = cleanupDays * SECONDS_PER_DAY * MICROS;
+  }
+
+  /** When the next partition is due, by the message clock; read from anywhere. */
+  public long nextMicros() {
+    return nextMicros;
+  }
+
+  /** Schedules a partition's next expiry or cleanup, unless an earlier look is scheduled. */
+  public void watch(Partition partition) {
+    followCrowding(partition.queue);
+    if (partition.due == TAKEN || partition.waitsForGroup) {
+      return;
+    }
+    long at = dueMicros(partition);
+    if (partition.due == null ? at != Long.MAX_VALUE : at < partition.due.at) {
+      // An empty partition waits for its cleanup; its first segment may be due long before.
+      cancel(partition);
+      add(partition, at);
+    }
+  }
+
+  /** Brings the cleanup of empty partitions forward when their queue has become crowded. */
+  private void followCrowding(Queue queue) {
+    if (queue.wasCrowded != queue.isCrowded()) {
+      queue.wasCrowded = !queue.wasCrowded;
+      queue.partitions.values().stream()
+          .filter(partition -> queue.wasCrowded && partition.segmentCount == 0)
+          .forEach(this::watch);
+    }
+  }
+
+  private void cancel(Partition partition) {
+    if (partition.due != null) {
+      partition.due.cancel();
+      partition.due = null;
+    }
+  }
+
+  /** Computes a partition's due time anew, also when it becomes later. */
+  public void watchAnew(Partition partition) {
+    partition.waitsForGroup = false;
+    if (partition.due != TAKEN) {
+      cancel(partition);
+      watch(partition);
+    }
+  }
+
+  /** A group has completed something: old segments may have waited for that. */
+  public void completed(Partition partition) {
+    if (partition.queue.retention.completedSeconds() > 0 && partition.waitsForGroup) {
+      watchAnew(partition);
+    }
+  }
+
+  private void add(Partition partition, long at) {
+    partition.due = due.at(at, partition);
+    publishNext();
+  }
+
+  private void publishNext() {
+    nextMicros = due.untilNext(0, Long.MAX_VALUE);
+  }
+
+  private long dueMicros(Partition partition) {
+    if (partition.sweepDue) {
+      return 0;
+    }
+    if (partition.segmentCount == 0) {
+      return usedMicros(partition) + cleanupMicros(partition);
+    }
+    int seconds = partition.queue.retention.firstSeconds();
+    return seconds == 0 ? Long.MAX_VALUE : partition.oldestAtMicros + seconds * MICROS;
+  }
+
+  private long cleanupMicros(Partition partition) {
+    var options = partition.queue.options;
+    // The transaction keys go with their partition.
+    int seconds = Math.max(options.emptyPartitionSeconds(), options.dedupWindowSeconds());
+    long usual = options.emptyPartitionSeconds() == 0 ? cleanupMicros : seconds * MICROS;
+    int crowdedSeconds = Math.max(CROWDED_SECONDS_MIN, options.dedupWindowSeconds());
+    return partition.queue.isCrowded() ? Math.min(usual, crowdedSeconds * MICROS) : usual;
+  }
+
+  private static long usedMicros(Partition partition) {
+    return Math.max(
+        Math.max(partition.createdAtMicros, partition.newestAtMicros),
+        partition.usedAtSeconds * MICROS);
+  }
+
+  /**
+   * Takes out partitions of which something is old enough, up to a number. Each must come back, to
+   * {@link #expire} or {@link #leave}.
+   */
+  public List<Partition> take(int partitionsMax) {
+    var taken = new ArrayList<Partition>();
+    long now = commit.nowMicros();
+    while (taken.size() < partitionsMax) {
+      var partition = due.takeDue(now);
+      if (partition == null) {
+        break;
+      }
+      partition.due = null;
+      if (!directory.isThere(partition)) {
+        continue;
+      }
+      if (partition.sweepDue || mayExpire(partition, now)) {
+        partition.due = TAKEN;
+        partition.waitsForGroup = false;
+        taken.add(partition);
+      } else if (dueMicros(partition) > now) {
+        watch(partition);
+      } else if (partition.segmentCount == 0) {
+        unused.add(partition);
+      } else {
+        waitForGroup(partition);
+      }
+    }
+    publishNext();
+    return taken;
+  }
+
+  /** Its old segments stay until a group completes them, or until they are too old even so. */
+  private void waitForGroup(Partition partition) {
+    partition.due = null;
+    partition.waitsForGroup = true;
+    int seconds = partition.queue.retention.allSeconds();
+    if (seconds > 0) {
+      add(partition, partition.oldestAtMicros + seconds * MICROS);
+    }
+  }
+
+  /** Forgets the partitions of a queue that goes; their time may be days away. */
+  public void drop(Queue queue) {
+    due.removeIf(partition -> partition.queue == queue);
+    unused.removeIf(partition -> partition.queue == queue);
+    publishNext();
+  }
+
+  private static boolean mayExpire(Partition partition, long now) {
+    var policy = partition.queue.retention;
+    return partition.segmentCount > 0
+        && (isOlder(partition.oldestAtMicros, policy.allSeconds(), now)
+            || (isOlder(partition.oldestAtMicros, policy.completedSeconds(), now)
+                && completedBelow(partition) > partition.firstOffset));
+  }
+
+  private static boolean isOlder(long createdAtMicros, int seconds, long now) {
+    return seconds > 0 && createdAtMicros + seconds * MICROS <= now;
+  }
+
+  /** Every group has completed everything below; without a group nothing is completed. */
+  private static long completedBelow(Partition partition) {
+    if (partition.queue.options.sqs() != null && partition.cursor(PopRequest.QUEUE_MODE) == null) {
+      // An SQS queue keeps its messages for queue mode, also before the first receive.
+      return 0;
+    }
+    long below = partition.cursors().length == 0 ? 0 : Long.MAX_VALUE;
+    for (var cursor : partition.cursors()) {
+      below = Math.min(below, cursor.committed + 1);
+    }
+    return below;
+  }
+
+  /** Where what is kept of a partition begins. */
+  public static Start start(Partition partition) {
+    return new Start(partition.id, partition.firstOffset, partition.queue.slotMax);
+  }
+
+  /**
+   * Moves the first offsets of partitions over their oldest segments, as far as these are to go by
+   * what is true now.
+   *
+   * @param heads the oldest segments of each, which may not be all
+   * @return all whose dead rows are to be deleted
+   */
+  public List<Dead> expire(List<Partition> partitions, Map<Long, List<Head>> heads) {
+    long now = commit.nowMicros();
+    var dead = new ArrayList<Dead>();
+    for (var partition : partitions) {
+      if (directory.isThere(partition)) {
+        // A purge may have passed the segments since they were read.
+        var known =
+            heads.getOrDefault(partition.id, List.of()).stream()
+                .filter(head -> head.end() > partition.firstOffset)
+                .toList();
+        boolean moved = expire(partition, known, now);
+        if (partition.sweepDue) {
+          dead.add(new Dead(partition, start(partition)));
+        } else if (moved || partition.segmentCount == 0) {
+          leave(partition);
+        } else if (known.isEmpty()) {
+          // Its only segment is being committed.
+          add(partition, now + RETRY_MICROS);
+        } else {
+          waitForGroup(partition);
+        }
+      }
+    }
+    return dead;
+  }
+
+  /** The rule by which a segment goes, or null. */
+  private static QueueCount rule(RetentionPolicy policy, Head head, long completedBelow, long now) {
+    long createdAt = head.createdAtMicros();
+    if (isOlder(createdAt, policy.ageSeconds(), now)) {
+      return QueueCount.RETENTION_MESSAGES;
+    }
+    if (isOlder(createdAt, policy.waitSeconds(), now)) {
+      return QueueCount.EVICTION_MESSAGES;
+    }
+    boolean completed = head.end() <= completedBelow;
+    return completed && isOlder(createdAt, policy.completedSeconds(), now)
+        ? QueueCount.COMPLETED_RETENTION_MESSAGES
+        : null;
+  }
+
+  private boolean expire(Partition partition, List<Head> heads, long now) {
+    var policy = partition.queue.retention;
+    long completedBelow = completedBelow(partition);
+    int gone = 0;
+    for (var head : heads) {
+      var rule = rule(policy, head, completedBelow, now);
+      if (rule == null) {
+        break;
+      }
+      gone++;
+      history.add(partition.queue, rule, head.end() - partition.firstOffset);
+      partition.firstOffset = head.end();
+      partition.segmentCount--;
+      partition.retainedBytes -= head.bytes();
+    }
+    if (gone < heads.size()) {
+      partition.oldestAtMicros = heads.get(gone).createdAtMicros();
+    } else if (gone > 0) {
+      // The next one, if there is one, is not older; the next look will tell.
+      partition.oldestAtMicros = heads.getLast().createdAtMicros();
+    }
+    if (gone == 0) {
+      return false;
+    }
+    history.add(partition.queue, QueueCount.RETENTION_EVENTS, 1);
+    partition.sweepDue = true;
+    partition.uncacheBelow(partition.firstOffset);
+    commit.contentsChanged(partition);
+    for (var cursor : partition.cursors()) {
+      cursor.reconsider();
+    }
+    return true;
+  }
+
+  /** Gives up all segments of a partition that has no open one. */
+  public void purge(Partition partition) {
+    partition.firstOffset = partition.nextOffset;
+    partition.segmentCount = 0;
+    partition.retainedBytes = 0;
+    partition.sweepDue = true;
+    partition.uncacheBelow(partition.firstOffset);
+    commit.contentsChanged(partition);
+    watchAnew(partition);
+  }
+
+  /** The dead rows of partitions have been deleted. */
+  public void swept(List<Dead> dead) {
+    for (var one : dead) {
+      var partition = one.partition();
+      if (partition.firstOffset == one.start().firstOffset() && directory.isThere(partition)) {
+        partition.sweepDue = false;
+        commit.checkpointDue(partition);
+      }
+      leave(partition);
+    }
+  }
+
+  /** A partition that was taken has nothing to expire for now. */
+  public void leave(Partition partition) {
+    partition.due = null;
+    watch(partition);
+  }
+
+  /**
+   * Removes those of the partitions that are still unused and have neither dead letters nor a
+   * stream's state.
+   */
+  public int removeUnused(List<Partition> partitions, Set<Long> stillNeeded) {
+    long now = commit.nowMicros();
+    int removed = 0;
+    for (var partition : partitions) {
+      boolean unusedStill =
+          directory.isThere(partition)
+              && partition.isIdle(now)
+              && usedMicros(partition) + cleanupMicros(partition) <= now
+              && !stillNeeded.contains(partition.id);
+      if (unusedStill) {
+        remove(partition);
+        removed++;
+      } else {
+        partition.usedAtSeconds = (int) (now / MICROS);
+        watch(partition);
+      }
+    }
+    return removed;
+  }
+
+  /** Removes a partition in which nothing is and at which nobody is. */
+  private void remove(Partition partition) {
+    for (var cursor : partition.cursors()) {
+      // Its place in a ready list may outlive it.
+      cursor.committed = partition.nextOffset - 1;
+    }
+    directory.remove(partition);
+    followCrowding(partition.queue);
+    windows.remove(partition);
+    commit.drop(partition);
+    history.add(partition.queue, QueueCount.PARTITIONS_DELETED, 1);
+    commit.rows().deletedPartitions.add(partition.id);
+  }
+}

@@ -1,0 +1,144 @@
+package dev.queencell.broker.writer.sqs;
+
+import dev.queencell.broker.engine.HandleOutcome;
+import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.Received.Handle;
+import dev.queencell.broker.engine.Received.VisibilityChange;
+import dev.queencell.broker.engine.WorkKind;
+import dev.queencell.broker.writer.delivery.MessageCursor;
+import dev.queencell.broker.writer.delivery.OpenMessage;
+import dev.queencell.broker.writer.delivery.OpenMessage.State;
+import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.state.MovingTenants;
+import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.QueueDirectory;
+import dev.queencell.broker.writer.state.QueueMinutes;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * Completes or hides delivered messages by their {@link Handle}, in queue mode, with one outcome
+ * for each handle. Unlike an acknowledgement, a handle outlives its lease where the queue keeps no
+ * order.
+ */
+public abstract class HandleWork extends WriterWork<List<HandleOutcome>> {
+  private final String queueName;
+  private final List<Handle> handles;
+
+  HandleWork(UUID tenant, String queueName, List<Handle> handles) {
+    super(tenant);
+    this.queueName = queueName;
+    this.handles = handles;
+  }
+
+  /** Acts on one message; cursor and message are null for a message that is gone. */
+  abstract HandleOutcome act(
+      QueueMinutes history, int index, MessageCursor cursor, OpenMessage message);
+
+  @Override
+  public final WorkKind kind() {
+    return WorkKind.ACK;
+  }
+
+  @Override
+  public final int messages() {
+    return handles.size();
+  }
+
+  public final void process(QueueDirectory directory, MovingTenants moving, QueueMinutes history) {
+    var queue = directory.find(tenant, queueName);
+    var outcomes = new HandleOutcome[handles.size()];
+    for (int i = 0; i < outcomes.length; i++) {
+      var cursor = queue == null ? null : cursor(moving, queue, handles.get(i));
+      var message = cursor == null ? null : cursor.open.at(handles.get(i).offset());
+      outcomes[i] = queue == null ? HandleOutcome.NO_QUEUE : act(history, i, cursor, message);
+      if (message != null) {
+        cursor.group.acknowledged();
+        cursor.settle();
+      }
+    }
+    finish(List.of(outcomes));
+  }
+
+  private MessageCursor cursor(MovingTenants moving, Queue queue, Handle handle) {
+    var id = moving.present(tenant, PartitionId.of(handle.partitionId()));
+    var partition = id.queue() == queue.id ? queue.partitionsById.get(id.partition()) : null;
+
+    return partition != null && partition.cursor(PopRequest.QUEUE_MODE) instanceof MessageCursor c
+        ? c
+        : null;
+  }
+
+  /** Whether the handle is of the message's last delivery. */
+  final boolean isLast(int index, OpenMessage message) {
+    return handles.get(index).leaseId().equals(message.leaseId);
+  }
+
+  /** Whether a message's lease has expired. A lease of 0 s never counts as expired. */
+  static boolean hasEnded(OpenMessage message, long nowMicros) {
+    return !message.isHeld(nowMicros) && message.dueMicros != message.leasedAtMicros;
+  }
+
+  /** Completes messages. A message that is gone counts as completed. */
+  public static final class Completion extends HandleWork {
+    public Completion(UUID tenant, String queueName, List<Handle> handles) {
+      super(tenant, queueName, handles);
+    }
+
+    @Override
+    HandleOutcome act(QueueMinutes history, int index, MessageCursor cursor, OpenMessage message) {
+      if (message == null) {
+        return HandleOutcome.DONE;
+      }
+      boolean late =
+          cursor.keepsOrder() && (!isLast(index, message) || hasEnded(message, cursor.nowMicros()));
+      history.ackedByHandle(cursor.partition.queue, !late);
+      if (late) {
+        return HandleOutcome.EXPIRED;
+      }
+
+      cursor.close(message);
+      return HandleOutcome.DONE;
+    }
+  }
+
+  /** Gives messages new deadlines, sooner or later ones, up to a time after their delivery. */
+  public static final class DeadlineChange extends HandleWork {
+    private final List<VisibilityChange> changes;
+    private final long sinceDeliveryMicrosMax;
+
+    public DeadlineChange(
+        UUID tenant, String queueName, List<VisibilityChange> changes, int secondsMax) {
+      super(tenant, queueName, changes.stream().map(VisibilityChange::handle).toList());
+      this.changes = changes;
+      this.sinceDeliveryMicrosMax = secondsMax * MessageCursor.MICROS;
+    }
+
+    @Override
+    HandleOutcome act(QueueMinutes history, int index, MessageCursor cursor, OpenMessage message) {
+      if (message == null
+          || message.leaseId == null
+          || message.state == State.SPENT
+          || (cursor.keepsOrder() && !isLast(index, message))) {
+        return HandleOutcome.NOT_HELD;
+      }
+      long now = cursor.nowMicros();
+      int seconds = changes.get(index).seconds();
+      long due = now + seconds * MessageCursor.MICROS;
+      if (cursor.keepsOrder() && hasEnded(message, now)) {
+        return HandleOutcome.EXPIRED;
+      }
+      if (due - message.leasedAtMicros >= sinceDeliveryMicrosMax + MessageCursor.MICROS) {
+        return HandleOutcome.TOO_LONG;
+      }
+      if (seconds > 0 && message.state != State.LEASED && cursor.concurrencyRoom() == 0) {
+        return HandleOutcome.NOT_HELD;
+      }
+      message.leaseSize = -1;
+      var state = seconds == 0 ? State.VISIBLE : State.LEASED;
+      cursor.place(message, state, message.leaseId, due);
+      return HandleOutcome.DONE;
+    }
+  }
+}

@@ -1,0 +1,114 @@
+package dev.queencell.broker.writer.sqs;
+
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.PopResult;
+import dev.queencell.broker.engine.PopResult.Claim;
+import dev.queencell.broker.engine.PopResult.Repeated;
+import dev.queencell.broker.engine.PopResult.Run;
+import dev.queencell.broker.engine.WorkKind;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.writer.delivery.Leases;
+import dev.queencell.broker.writer.delivery.MessageCursor;
+import dev.queencell.broker.writer.delivery.OpenMessage;
+import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.pop.MessageOffer;
+import dev.queencell.broker.writer.pop.PopClaims;
+import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.OpenCommit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+
+/**
+ * Answers a pop once more: the messages of its lease get a new deadline, and no delivery is
+ * counted. That a message of the lease was completed or changed is known in memory only; a new term
+ * repeats what is left of the lease.
+ */
+public final class PopRepeat extends WriterWork<Repeated> {
+  private final String queueName;
+  private final UUID leaseId;
+  private final int leaseSeconds;
+  private final int withinSeconds;
+
+  /** The segments of the messages that were not in the cache. */
+  private final Map<OpenMessage, Segment> read = new HashMap<>();
+
+  public PopRepeat(
+      UUID tenant, String queueName, UUID leaseId, int leaseSeconds, int withinSeconds) {
+    super(tenant);
+    this.queueName = queueName;
+    this.leaseId = leaseId;
+    this.leaseSeconds = leaseSeconds;
+    this.withinSeconds = withinSeconds;
+  }
+
+  @Override
+  public WorkKind kind() {
+    return WorkKind.POP;
+  }
+
+  public void process(OpenCommit commit, Leases leases, ColdReader reader) {
+    var held = new LinkedHashMap<MessageCursor, List<OpenMessage>>();
+    for (var holder : leases.held(tenant, leaseId)) {
+      if (holder instanceof MessageCursor cursor
+          && cursor.group.name.equals(PopRequest.QUEUE_MODE)
+          && cursor.group.queue.key.name().equals(queueName)) {
+        var messages = cursor.open.of(leaseId);
+        messages.sort(Comparator.comparingLong(message -> message.offset));
+        held.put(cursor, messages);
+      }
+    }
+    var all = held.values().stream().flatMap(List::stream).toList();
+    long now = commit.nowMicros();
+    if (all.isEmpty() || !all.stream().allMatch(message -> isIntact(message, all.size(), now))) {
+      finish(new Repeated(PopResult.EMPTY, all.isEmpty()));
+    } else if (held.entrySet().stream().noneMatch(e -> reads(reader, e.getKey(), e.getValue()))) {
+      all.forEach(message -> message.leaseSize = all.size());
+      finish(new Repeated(renew(held, now), false));
+    }
+  }
+
+  private boolean isIntact(OpenMessage message, int stillLeased, long now) {
+    return (message.leaseSize == 0 || message.leaseSize == stillLeased)
+        && now - message.leasedAtMicros <= withinSeconds * MessageCursor.MICROS
+        && (!read.containsKey(message) || read.get(message).count() > 0);
+  }
+
+  /** Takes a cursor's messages from the cache; true when the work waits for a read instead. */
+  private boolean reads(ColdReader reader, MessageCursor cursor, List<OpenMessage> messages) {
+    messages.forEach(m -> read.computeIfAbsent(m, _ -> cursor.partition.cachedAt(m.offset)));
+    var missing = messages.stream().filter(message -> !read.containsKey(message)).toList();
+    if (!missing.isEmpty()) {
+      reader.messages(
+          cursor,
+          missing.stream().map(message -> message.offset).toList(),
+          found -> {
+            for (int i = 0; i < found.size(); i++) {
+              read.put(missing.get(i), found.get(i));
+            }
+            resume();
+          });
+    }
+    return !missing.isEmpty();
+  }
+
+  private PopResult renew(Map<MessageCursor, List<OpenMessage>> held, long now) {
+    long due = now + leaseSeconds * MessageCursor.MICROS;
+    var claims = new ArrayList<Claim>();
+    held.forEach(
+        (cursor, messages) -> {
+          var runs = new ArrayList<Run>();
+          for (var message : messages) {
+            cursor.place(message, OpenMessage.State.LEASED, leaseId, due);
+            MessageOffer.extend(runs, message, read.get(message));
+          }
+          cursor.settle();
+          claims.add(PopClaims.claimOf(cursor, messages.size(), runs));
+        });
+    return new PopResult(leaseId, claims);
+  }
+}

@@ -1,0 +1,97 @@
+package dev.queencell.broker.writer.sqs;
+
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.SqsCommands;
+import dev.queencell.broker.engine.SqsCommands.Counts;
+import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.store.SegmentReader;
+import dev.queencell.broker.store.SqlFunction;
+import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.state.Queue;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+
+/**
+ * Counts the messages of an SQS queue from its watermarks, on the writer's thread. All messages of
+ * a partition have one delay, so the delayed ones are its tail. Where that tail begins is searched
+ * beside the writer, and only in partitions that hold both due and delayed messages.
+ */
+public final class SqsCounts {
+  /** The most partitions searched; in the others all undelivered messages count as delayed. */
+  private static final int SEARCHES_MAX = 64;
+
+  private static final long MICROS_PER_SECOND = 1_000_000;
+  private static final Pattern DELAY_PARTITION =
+      Pattern.compile(SqsCommands.DELAY_PARTITION_PREFIX + "([0-9]{1,3})");
+
+  private final List<Tail> tails = new ArrayList<>();
+  private long waiting;
+  private long inFlight;
+  private long delayed;
+
+  /** A range of offsets, in which messages written at {@code sinceMicros} or later are delayed. */
+  private record Tail(SegmentReader.Source source, long from, long to, long sinceMicros) {}
+
+  /**
+   * Takes the counts that memory has.
+   *
+   * @param queue null for one that is gone
+   */
+  public SqsCounts(Queue queue, long nowMicros) {
+    if (queue == null) {
+      return;
+    }
+
+    for (var partition : queue.partitions.values()) {
+      var cursor = partition.cursor(PopRequest.QUEUE_MODE);
+      long from = partition.firstOffset;
+      if (cursor != null) {
+        from = Math.max(from, cursor.nextWanted());
+        inFlight += cursor.processing();
+        waiting += cursor.openCount() - cursor.processing();
+      }
+      waiting += partition.nextOffset - from;
+      long delayMicros = delayMicros(partition);
+      if (delayMicros > 0 && from < partition.nextOffset) {
+        addDelayed(partition, from, nowMicros - delayMicros);
+      }
+    }
+  }
+
+  private static long delayMicros(Partition partition) {
+    long ofQueue = Visibility.delayMicros(partition.queue.options);
+    if (partition.queue.isFifo()) {
+      return ofQueue;
+    }
+    var named = DELAY_PARTITION.matcher(partition.name);
+    return Math.max(
+        ofQueue, named.matches() ? Long.parseLong(named.group(1)) * MICROS_PER_SECOND : 0);
+  }
+
+  private void addDelayed(Partition partition, long from, long sinceMicros) {
+    long sealedEnd = Math.max(from, partition.sealedEnd());
+    delayed += partition.nextOffset - sealedEnd;
+    if (partition.newestAtMicros < sinceMicros) {
+      return;
+    }
+    if (partition.oldestAtMicros >= sinceMicros || tails.size() == SEARCHES_MAX) {
+      delayed += sealedEnd - from;
+    } else {
+      tails.add(new Tail(partition.source(), from, sealedEnd, sinceMicros));
+    }
+  }
+
+  /** Searches for the delayed messages on the caller's thread, and returns the counts. */
+  public Counts finish(Function<SqlFunction<SegmentReader, Long>, Long> read) {
+    long allDelayed = delayed;
+    for (var tail : tails) {
+      allDelayed +=
+          tail.to
+              - read.apply(
+                  reader -> reader.firstSince(tail.source, tail.from, tail.to, tail.sinceMicros));
+    }
+    return new Counts(waiting - allDelayed, inFlight, allDelayed);
+  }
+}

@@ -1,0 +1,114 @@
+package dev.queencell.broker.writer.sqs;
+
+import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.SqsCommands;
+import dev.queencell.broker.engine.SqsCommands.Move;
+import dev.queencell.broker.engine.SqsCommands.SqsQueue;
+import dev.queencell.broker.engine.WorkKind;
+import dev.queencell.broker.rule.OptionsJson;
+import dev.queencell.broker.store.SqsOptions.MoveStatus;
+import dev.queencell.broker.store.SqsOptions.MoveTask;
+import dev.queencell.broker.writer.delivery.MessageCursor;
+import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.intake.Appends;
+import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.QueueDirectory;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * One step of a move task. One commit appends the new messages, deletes the received ones, and
+ * writes the task's progress. A message that is no longer open is skipped, so the step can be
+ * repeated after a commit in doubt. The value says whether the step got through all its messages.
+ */
+public final class SqsMoveWork extends WriterWork<Boolean> {
+  private final SqsQueue addressed;
+  private final UUID taskId;
+  private final List<Move> moves;
+
+  public SqsMoveWork(SqsQueue source, UUID taskId, List<Move> moves) {
+    super(source.tenant());
+    this.addressed = source;
+    this.taskId = taskId;
+    this.moves = moves;
+  }
+
+  @Override
+  public WorkKind kind() {
+    return WorkKind.PUSH;
+  }
+
+  @Override
+  public long bytes() {
+    return moves.stream()
+        .mapToLong(one -> one.item() == null ? 0 : one.item().contentBytes())
+        .sum();
+  }
+
+  public void process(Appends appends, QueueDirectory directory) {
+    var source = directory.find(addressed);
+    var before = source == null ? null : source.options.sqs().runningMove();
+    if (before == null || !before.id().equals(taskId)) {
+      finish(false);
+      return;
+    }
+    var task = before;
+    int passed = 0;
+    while (passed < moves.size() && task.status() == MoveStatus.RUNNING) {
+      var next = move(appends, directory, source, task, moves.get(passed));
+      if (next == null) {
+        break;
+      }
+      task = next;
+      passed += task.status() == MoveStatus.FAILED ? 0 : 1;
+    }
+    if (!task.equals(before)) {
+      source.options =
+          OptionsJson.withSqs(source.options, source.options.sqs().withNewestMove(task));
+      directory.write(source);
+    }
+    finish(passed == moves.size());
+  }
+
+  /** Moves a message and returns the updated task; null when the destination refuses it now. */
+  private MoveTask move(
+      Appends appends, QueueDirectory directory, Queue source, MoveTask task, Move move) {
+    var partition = directory.find(tenant, PartitionId.of(move.handle().partitionId()));
+    var group = source.groups.get(PopRequest.QUEUE_MODE);
+    if (partition == null
+        || group == null
+        || !(partition.cursor(group) instanceof MessageCursor cursor)
+        || cursor.open.at(move.handle().offset()) == null) {
+      return task;
+    }
+    var item = move.item();
+    if (item == null) {
+      return failed(task, "A message names no queue that it came from; set a DestinationArn.");
+    }
+    var destination = directory.find(tenant, item.queue());
+    if (destination == null
+        || destination == source
+        || destination.options.sqs() == null
+        || item.queue().endsWith(SqsCommands.FIFO_SUFFIX) != addressed.isFifo()) {
+      return failed(task, "The destination of a message does not exist.");
+    }
+    if (SqsSendWork.obstacle(appends, destination) != null
+        || appends.isDiskFull(tenant)
+        || appends.refusal(source) != null) {
+      return null;
+    }
+    if (!directory.admitsMessageGroup(destination, item.partition(), task.groupsMax())) {
+      return failed(task, "The plan allows no more message groups (max_message_groups).");
+    }
+    appends.move(source, destination, null, item);
+    cursor.complete(move.handle().offset());
+    long moved = task.moved() + 1;
+    return task.with(
+        moved < task.toMove() ? MoveStatus.RUNNING : MoveStatus.COMPLETED, moved, null);
+  }
+
+  private static MoveTask failed(MoveTask task, String reason) {
+    return task.with(MoveStatus.FAILED, task.moved(), reason);
+  }
+}

@@ -1,0 +1,79 @@
+package dev.queencell.broker.writer.sqs;
+
+import dev.queencell.broker.engine.SqsCommands;
+import dev.queencell.broker.engine.SqsCommands.Change;
+import dev.queencell.broker.engine.SqsCommands.Creation;
+import dev.queencell.broker.engine.SqsCommands.SqsQueue;
+import dev.queencell.broker.rule.OptionsJson;
+import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.writer.admin.QueueAdmin;
+import dev.queencell.broker.writer.entries.Entries;
+import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.QueueDirectory;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * Creates and changes SQS queues. An entry keeps the name of a deleted queue for {@link
+ * SqsCommands#COOL_DOWN_MICROS}, so that no queue of that name is created meanwhile. Used by the
+ * writer's thread.
+ */
+public record SqsQueues(
+    OpenCommit commit, QueueDirectory directory, Entries entries, QueueAdmin admin) {
+  /** Creates a queue, unless another queue or a recent deletion holds the name. */
+  public void create(String name, QueueOptions options, int queuesMax, WriterWork<Creation> work) {
+    if (!knowsDeletion(name, work)) {
+      return;
+    }
+    // Native consumers that await the queue become its groups, and none of those may conflate.
+    var known = directory.findPopped(work.tenant, name);
+    var deletion = entries.get(deletion(work.tenant, name));
+    if (known != null
+        && (!known.awaited || known.groups.values().stream().anyMatch(one -> one.conflation))) {
+      work.finish(Creation.NAME_TAKEN);
+    } else if (deletion != null && !deletion.isDue(commit.nowMicros())) {
+      work.finish(Creation.DELETED_RECENTLY);
+    } else if (directory.queuesOf(work.tenant).size() >= queuesMax) {
+      work.finish(Creation.TOO_MANY_QUEUES);
+    } else {
+      admin.create(work.tenant, name, "", "", options);
+      work.finish(Creation.CREATED);
+    }
+  }
+
+  /** Keeps the name of a queue that is about to be deleted. */
+  public void reserve(String name, WriterWork<Void> work) {
+    if (knowsDeletion(name, work)) {
+      long untilMicros = commit.nowMicros() + SqsCommands.COOL_DOWN_MICROS;
+      entries.put(deletion(work.tenant, name), untilMicros, "", new byte[0]);
+      work.finish(null);
+    }
+  }
+
+  private boolean knowsDeletion(String name, WriterWork<?> work) {
+    return entries.knowsSqs(work.tenant, List.of(deletion(work.tenant, name)), work::resume);
+  }
+
+  private static EntryKey deletion(UUID tenant, String name) {
+    return new EntryKey(tenant, EntryKey.Kind.SQS, "", name);
+  }
+
+  /** Compare-and-set of a queue's options; false when they have changed or the queue is gone. */
+  public boolean change(SqsQueue seen, Change change) {
+    var queue = directory.find(seen);
+    if (queue == null || !queue.options.sqs().equals(seen.sqs())) {
+      return false;
+    }
+    var withSqs = OptionsJson.withSqs(queue.options, change.sqs());
+    if (change.options().isEmpty()) {
+      queue.options = withSqs;
+      directory.write(queue);
+    } else {
+      var options = OptionsJson.apply(withSqs, change.options(), false);
+      admin.change(queue, queue.namespace, queue.task, options);
+    }
+    return true;
+  }
+}

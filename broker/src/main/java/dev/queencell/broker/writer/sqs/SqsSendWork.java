@@ -1,0 +1,201 @@
+package dev.queencell.broker.writer.sqs;
+
+import dev.queencell.broker.engine.PushTag;
+import dev.queencell.broker.engine.SqsCommands;
+import dev.queencell.broker.engine.SqsCommands.Obstacle;
+import dev.queencell.broker.engine.SqsCommands.Send;
+import dev.queencell.broker.engine.SqsCommands.Sent;
+import dev.queencell.broker.engine.SqsCommands.SqsQueue;
+import dev.queencell.broker.engine.WorkKind;
+import dev.queencell.broker.store.Disk;
+import dev.queencell.broker.store.Entry;
+import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.writer.entries.Entries;
+import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.intake.Appends;
+import dev.queencell.broker.writer.intake.PushWork.Tries;
+import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.QueueDirectory;
+import dev.queencell.platform.Json;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+
+/**
+ * Appends the messages of one SQS send. Unlike a push, a send creates no queue, and deduplicates
+ * over the whole queue: an entry with the first message's id and offset is written by the commit of
+ * the append.
+ *
+ * <p>A send that deduplicates within its message group writes the group's entry, and the queue-wide
+ * one with {@code byGroup}. That entry counts only for sends that deduplicate over the queue. So a
+ * change of {@code DeduplicationScope} forgets no id.
+ */
+public final class SqsSendWork extends WriterWork<List<Sent>> {
+  private static final int MESSAGE_OVERHEAD_BYTES = 128;
+  private static final byte[] NO_VALUE = {};
+
+  private final SqsQueue addressed;
+  private final List<Send> sends;
+  private final int groupsMax;
+  private final Tries repeats;
+  private final Map<Long, UUID> stored;
+  private final List<EntryKey> keys = new ArrayList<>(0);
+  private long bytes;
+
+  /** The first message with a deduplication id, which its entry's attributes hold as a list. */
+  private record Original(UUID id, long offset, boolean byGroup) {
+    static Original of(Entry entry) {
+      var list = Json.mapper().readTree(entry.attributes());
+      return new Original(
+          UUID.fromString(list.get(0).stringValue()),
+          list.get(1).longValue(),
+          list.path(2).asBoolean(false));
+    }
+
+    String attributes() {
+      var list = Json.mapper().createArrayNode().add(id.toString()).add(offset);
+      return (byGroup ? list.add(true) : list).toString();
+    }
+  }
+
+  /**
+   * Prepares a send.
+   *
+   * @param groupsMax the partitions that the tenant's FIFO queues may have together
+   * @param stored the ids of the messages that an earlier try has stored, by their tags
+   */
+  public SqsSendWork(
+      SqsQueue queue, List<Send> sends, int groupsMax, Tries repeats, Map<Long, UUID> stored) {
+    super(queue.tenant());
+    this.addressed = queue;
+    this.sends = sends;
+    this.groupsMax = groupsMax;
+    this.repeats = repeats;
+    this.stored = stored;
+    for (var send : sends) {
+      bytes += send.item().contentBytes() + MESSAGE_OVERHEAD_BYTES;
+      if (send.deduplicationId() != null) {
+        keys.add(keyOf(send.deduplicationId()));
+      }
+      if (send.deduplicationGroup() != null) {
+        keys.add(groupKeyOf(send));
+      }
+    }
+  }
+
+  /** Ids contain no space, so a group's key never equals a queue-wide one. */
+  private EntryKey groupKeyOf(Send send) {
+    return keyOf(send.deduplicationGroup() + " " + send.deduplicationId());
+  }
+
+  private EntryKey keyOf(String name) {
+    return new EntryKey(tenant, EntryKey.Kind.SQS, addressed.name(), name);
+  }
+
+  @Override
+  public long bytes() {
+    return bytes;
+  }
+
+  @Override
+  public WorkKind kind() {
+    return WorkKind.PUSH;
+  }
+
+  @Override
+  public int messages() {
+    return sends.size();
+  }
+
+  @Override
+  public boolean lacksRoom(Disk disk) {
+    return disk.refuses(tenant);
+  }
+
+  public void process(Appends appends, QueueDirectory directory, Entries entries, long now) {
+    if (!keys.isEmpty() && !entries.knowsSqs(tenant, keys, this::resume)) {
+      return;
+    }
+    if (!sends.isEmpty() && repeats.isSuperseded(tenant, sends.getFirst().item())) {
+      refuse(Tries.superseded());
+      abandon();
+      return;
+    }
+    var queue = directory.find(addressed);
+    var outcomes = new ArrayList<Sent>(sends.size());
+    for (var send : sends) {
+      outcomes.add(
+          queue == null
+              ? Sent.refused(Obstacle.NO_QUEUE)
+              : send(appends, directory, entries, queue, send, now));
+    }
+    if (queue != null) {
+      appends.count(queue, sends.size());
+    }
+    finish(outcomes);
+  }
+
+  private Sent send(
+      Appends appends,
+      QueueDirectory directory,
+      Entries entries,
+      Queue queue,
+      Send send,
+      long now) {
+    var tag = send.item().tag();
+    if (!stored.isEmpty() && stored.containsKey(tag.value())) {
+      return new Sent(stored.get(tag.value()), 0, 0, false, null);
+    }
+    var key = send.deduplicationId() == null ? null : keyOf(send.deduplicationId());
+    var groupKey = send.deduplicationGroup() == null ? null : groupKeyOf(send);
+    var first = key == null ? null : entries.get(key);
+    if (groupKey != null
+        && (first == null || !isInForce(first, queue, now) || Original.of(first).byGroup())) {
+      first = entries.get(groupKey);
+    }
+    if (first != null && isInForce(first, queue, now)) {
+      var original = Original.of(first);
+      boolean duplicate = !PushTag.isOwn(send.item(), original.id());
+      return new Sent(original.id(), first.updatedAtMicros(), original.offset(), duplicate, null);
+    }
+    var obstacle = obstacle(appends, queue);
+    if (obstacle == null
+        && !directory.admitsMessageGroup(queue, send.item().partition(), groupsMax)) {
+      obstacle = Obstacle.TOO_MANY_GROUPS;
+    }
+    if (obstacle != null) {
+      return Sent.refused(obstacle);
+    }
+    var partition = directory.partition(queue, send.item().partition());
+    long offset = partition.nextOffset;
+    var id = appends.append(partition, null, send.item(), null, null);
+    if (key != null) {
+      var attributes = new Original(id, offset, groupKey != null).attributes();
+      long dueMicros = now + SqsCommands.DEDUPLICATION_MICROS;
+      entries.put(key, dueMicros, attributes, NO_VALUE);
+      if (groupKey != null) {
+        entries.put(groupKey, dueMicros, attributes, NO_VALUE);
+      }
+    }
+    return new Sent(id, now, offset, false, null);
+  }
+
+  /** A purge and a deletion end all deduplication ids at once, without touching their entries. */
+  private static boolean isInForce(Entry entry, Queue queue, long nowMicros) {
+    return !entry.isDue(nowMicros)
+        && entry.updatedAtMicros() >= queue.createdAtMicros
+        && entry.updatedAtMicros() > queue.options.sqs().purgedAtMicros();
+  }
+
+  /** Why a queue takes no message now; null when it does. */
+  static Obstacle obstacle(Appends appends, Queue queue) {
+    if (appends.refusal(queue) != null) {
+      return Obstacle.NO_ENCRYPTION_KEY;
+    }
+    if (queue.options.paused().pushes()) {
+      return Obstacle.PAUSED;
+    }
+    return appends.isFull(queue) ? Obstacle.FULL : null;
+  }
+}

@@ -1,0 +1,60 @@
+package dev.queencell.broker.writer.state;
+
+import java.util.PriorityQueue;
+import java.util.function.Predicate;
+
+/**
+ * Subjects that become due at an instant, earliest first. All instants are of one clock, which may
+ * wrap around. Used by one thread.
+ */
+public final class Alarms<T> {
+  /** A smaller heap is not worth a sweep for cancelled alarms. */
+  private static final int SWEEP_MIN = 1024;
+
+  private final PriorityQueue<Alarm<T>> heap =
+      new PriorityQueue<>((a, b) -> Long.compare(a.at - b.at, 0));
+  private int sweepSize = SWEEP_MIN;
+
+  /** An entry; cancelling lets go of its subject at once, its place in the heap goes later. */
+  public static final class Alarm<T> {
+    public final long at;
+    private T subject;
+
+    public Alarm(long at, T subject) {
+      this.at = at;
+      this.subject = subject;
+    }
+
+    public void cancel() {
+      subject = null;
+    }
+  }
+
+  public Alarm<T> at(long instant, T subject) {
+    if (heap.size() > sweepSize) {
+      removeIf(any -> false);
+    }
+    var alarm = new Alarm<>(instant, subject);
+    heap.add(alarm);
+    return alarm;
+  }
+
+  /** Removes the alarms of some subjects, and all cancelled ones. */
+  public void removeIf(Predicate<T> gone) {
+    heap.removeIf(alarm -> alarm.subject == null || gone.test(alarm.subject));
+    sweepSize = SWEEP_MIN + 2 * heap.size();
+  }
+
+  /** The time until the next alarm, at most {@code max}; 0 when one is due. */
+  public long untilNext(long now, long max) {
+    while (!heap.isEmpty() && heap.peek().subject == null) {
+      heap.remove();
+    }
+    return heap.isEmpty() ? max : Math.clamp(heap.peek().at - now, 0, max);
+  }
+
+  /** Takes the earliest subject that is due; null for none. */
+  public T takeDue(long now) {
+    return untilNext(now, 1) == 0 ? heap.remove().subject : null;
+  }
+}

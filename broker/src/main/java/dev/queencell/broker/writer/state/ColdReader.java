@@ -1,0 +1,361 @@
+package dev.queencell.broker.writer.state;
+
+import dev.queencell.broker.engine.PushOutcome;
+import dev.queencell.broker.journal.Storage;
+import dev.queencell.broker.share.Shares;
+import dev.queencell.broker.share.TenantShares.Share;
+import dev.queencell.broker.share.Turns;
+import dev.queencell.broker.store.Frames;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.store.SegmentReader;
+import dev.queencell.broker.store.StoredSegments;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.stream.Stream;
+
+/**
+ * Reads for the writer what is not in its memory, beside it: the writer goes on, and the result
+ * comes back as work of its own. A read begins only after the commit that was open when it was
+ * asked for, so that it sees everything the writer's memory knew then: what is not found is truly
+ * gone.
+ *
+ * <p>Tenants take turns, and a read is short: longer work asks again. What is read for a pop counts
+ * in its tenant's share of the answers until the pop has taken it, and without room nothing is
+ * read.
+ *
+ * <p>Asked by the writer's thread; one session and one thread, one read at a time.
+ */
+public final class ColdReader {
+  private static final int FETCH_SEGMENTS_MAX = 256;
+  private static final long FETCH_BYTES_MAX = 4L * 1024 * 1024;
+
+  private final Callable<Storage.Reader> opener;
+  private final Consumer<Exception> failed;
+  private final Executor later;
+  private final TailCache cache;
+  private final EngineCounters counters;
+  private final Shares shares;
+
+  /** The heap of each cursor's {@link GroupCursor#fetched}. */
+  private final Map<GroupCursor, Share> fetchedShares = new ConcurrentHashMap<>();
+
+  private final List<Runnable> afterCommit = new ArrayList<>();
+  private final Map<Partition, List<WantedId>> wantedIds = new LinkedHashMap<>();
+  private final Set<WantedId> unansweredIds = Collections.synchronizedSet(new LinkedHashSet<>());
+  private final Turns turns;
+
+  /** Reads whose turn comes after the term's end are dropped. */
+  private final ExecutorService executor;
+
+  private volatile Storage.Reader session;
+
+  /**
+   * Makes the reader; its thread and session start with the first read.
+   *
+   * @param opener opens its session when it is first needed
+   * @param executor runs the reads
+   * @param failed ends the term
+   * @param later runs something on the writer's thread
+   */
+  public ColdReader(
+      Callable<Storage.Reader> opener,
+      ExecutorService executor,
+      Consumer<Exception> failed,
+      Executor later,
+      TailCache cache,
+      EngineCounters counters,
+      Shares shares) {
+    this.shares = shares;
+    this.turns = new Turns(1, 1, shares.pace);
+    this.opener = opener;
+    this.executor = executor;
+    this.failed = failed;
+    this.later = later;
+    this.cache = cache;
+    this.counters = counters;
+  }
+
+  private record WantedId(long offset, Consumer<UUID> then) {}
+
+  public interface Question<T> {
+    T read(Storage.Reader stored) throws SQLException;
+  }
+
+  public interface Reading<T> {
+    T read(StoredSegments reader) throws SQLException;
+  }
+
+  /**
+   * Brings the segments from an offset on into the cache, adds them to what was fetched for the
+   * cursor, and makes it ready.
+   *
+   * @param before the segments in front of them, which must still be there when the rest comes
+   */
+  public void fetch(
+      BooleanSupplier popIsOver,
+      GroupCursor cursor,
+      List<Segment> before,
+      long from,
+      int messages) {
+    var partition = cursor.partition;
+    var source = partition.source();
+    long to = Math.min(partition.nextOffset, from + messages);
+    int moves = cursor.moves;
+    cursor.fetched = before;
+    readFor(
+        popIsOver,
+        cursor,
+        (reader, bytesMax) ->
+            reader.forward(
+                source, from, to, FETCH_SEGMENTS_MAX, Math.min(FETCH_BYTES_MAX, bytesMax)),
+        segments -> {
+          segments.forEach(segment -> cache.add(partition, segment));
+          long found = segments.isEmpty() ? to : segments.getFirst().base();
+          if (cursor.moves == moves && found > from) {
+            // Retention has deleted the offsets in between, so the cursor skips them.
+            cursor.skipTo = Math.max(cursor.skipTo, found);
+          }
+        });
+  }
+
+  /**
+   * Brings the newest segment below an offset that is not younger than an instant, for a group that
+   * wants only the newest message, and makes its cursor ready.
+   */
+  public void newest(
+      BooleanSupplier popIsOver, GroupCursor cursor, long before, long notAfterMicros) {
+    long partitionId = cursor.partition.id;
+    cursor.fetched = List.of();
+    // An empty segment says that nothing was found.
+    var none = new Segment(0, 0, Long.MAX_VALUE, new byte[0]);
+    readFor(
+        popIsOver,
+        cursor,
+        (reader, _) -> List.of(reader.newest(partitionId, before, notAfterMicros).orElse(none)),
+        _ -> {});
+  }
+
+  private interface BoundedReading {
+    List<Segment> read(StoredSegments reader, long bytesMax) throws SQLException;
+  }
+
+  /**
+   * Adds segments to those of a cursor, if its tenant has room when its turn comes.
+   *
+   * @param found sees the segments; not called when nothing was read
+   */
+  private void readFor(
+      BooleanSupplier popIsOver,
+      GroupCursor cursor,
+      BoundedReading reading,
+      Consumer<List<Segment>> found) {
+    int moves = cursor.beginFetch();
+    var share = fetchedShares.computeIfAbsent(cursor, _ -> shares.answers.open(cursor.tenant()));
+    share.resize(Segment.bytesOf(cursor.fetched));
+    this.<Optional<List<Segment>>>read(
+        cursor.tenant(),
+        reader -> {
+          long bytesMax = shares.answers.allowance(cursor.tenant());
+          if (bytesMax == 0) {
+            return Optional.empty();
+          }
+          var segments = reading.read(reader, bytesMax);
+          share.resize(share.bytes() + Segment.bytesOf(segments));
+          return Optional.of(segments);
+        },
+        segments -> {
+          segments.ifPresent(found);
+          cursor.fetched =
+              Stream.concat(cursor.fetched.stream(), segments.orElse(List.of()).stream()).toList();
+          if (cursor.moves != moves || popIsOver.getAsBoolean() || cursor.fetched.isEmpty()) {
+            drop(cursor);
+          }
+          cursor.endFetch();
+        });
+  }
+
+  /** Releases the segments that were fetched for a cursor; they may stay in the tail cache. */
+  public void drop(GroupCursor cursor) {
+    cursor.fetched = List.of();
+    var share = fetchedShares.remove(cursor);
+    if (share != null) {
+      share.close();
+    }
+  }
+
+  /** Runs a read on the reader's thread, and hands its result to the writer's thread. */
+  public <T> void ask(UUID tenant, Question<T> question, Consumer<T> then) {
+    afterCommit.add(() -> turns.ask(tenant, turn -> begin(turn, () -> run(question, then))));
+  }
+
+  private void begin(Turns.Turn turn, Runnable read) {
+    executor.execute(
+        () -> {
+          try {
+            read.run();
+          } finally {
+            turn.end();
+          }
+        });
+  }
+
+  /**
+   * Finds the id of one message; the zero id when the message is gone or the term ends first. A
+   * pass reads each segment once.
+   */
+  public void messageId(Partition partition, long offset, Consumer<UUID> then) {
+    var wanted = new WantedId(offset, then);
+    unansweredIds.add(wanted);
+    wantedIds.computeIfAbsent(partition, none -> new ArrayList<>()).add(wanted);
+  }
+
+  private void answer(WantedId wanted, UUID id) {
+    if (unansweredIds.remove(wanted)) {
+      wanted.then().accept(id);
+    }
+  }
+
+  private void readIds(Partition partition, List<WantedId> wanted) {
+    var source = partition.source();
+    read(
+        partition.queue.key.tenant(),
+        reader -> ids(reader, source, wanted),
+        ids -> wanted.forEach(each -> answer(each, ids.get(each.offset()))));
+  }
+
+  /** Holds one segment at a time. */
+  private static Map<Long, UUID> ids(
+      StoredSegments reader, SegmentReader.Source source, List<WantedId> wanted)
+      throws SQLException {
+    var ids = new TreeMap<Long, UUID>();
+    wanted.forEach(each -> ids.put(each.offset(), PushOutcome.UNKNOWN_ID));
+    for (Long next = ids.firstKey(); next != null; ) {
+      var segments = reader.forward(source, next, ids.lastKey() + 1, 1, FETCH_BYTES_MAX);
+      if (segments.isEmpty()) {
+        break;
+      }
+      var segment = segments.getFirst();
+      var frame = new Frames.Reader(segment.frames());
+      for (long offset = segment.base(); frame.next(); offset++) {
+        ids.replace(offset, frame.id());
+      }
+      next = ids.ceilingKey(Math.max(next + 1, segment.end()));
+    }
+    return ids;
+  }
+
+  /**
+   * Reads the messages at the first of some ascending offsets, at least one, each as a segment of
+   * its own. The segment of a message that is gone is empty.
+   */
+  public void messages(GroupCursor cursor, List<Long> offsets, Consumer<List<Segment>> then) {
+    var wanted = ScatteredRead.of(cursor, offsets);
+    read(cursor.tenant(), reader -> wanted.messages(reader, FETCH_BYTES_MAX), then);
+  }
+
+  /**
+   * The same as {@link #fetch} for open messages, which may lie anywhere.
+   *
+   * @param gone is told the offset of each message that is stored no more
+   */
+  public void fetchAt(
+      BooleanSupplier popIsOver,
+      GroupCursor cursor,
+      List<Segment> before,
+      List<Long> offsets,
+      LongConsumer gone) {
+    var partition = cursor.partition;
+    var wanted = ScatteredRead.of(cursor, offsets);
+    cursor.fetched = before;
+    readFor(
+        popIsOver,
+        cursor,
+        (reader, bytesMax) -> wanted.segments(reader, Math.min(FETCH_BYTES_MAX, bytesMax)),
+        segments -> {
+          for (var segment : segments) {
+            if (segment.count() == 0) {
+              gone.accept(segment.base());
+            } else if (segment.base() >= partition.firstOffset) {
+              // Below the first offset it may be a straggler's copy, which is this group's alone.
+              cache.add(partition, segment);
+            }
+          }
+        });
+  }
+
+  /** Finds the first offset at or after {@code from} written since an instant; or the end. */
+  public void startSince(Partition partition, long from, long sinceMicros, Consumer<Long> then) {
+    var source = partition.source();
+    long to = partition.nextOffset;
+    read(
+        partition.queue.key.tenant(),
+        reader -> reader.firstSince(source, from, to, sinceMicros),
+        then);
+  }
+
+  public <T> void read(UUID tenant, Reading<T> reading, Consumer<T> then) {
+    ask(tenant, stored -> reading.read(stored.segments()), then);
+  }
+
+  /** Starts the reads that the pass asked for, now that its commit is durable. */
+  public void start() {
+    if (!wantedIds.isEmpty()) {
+      wantedIds.forEach(this::readIds);
+      wantedIds.clear();
+    }
+    afterCommit.forEach(Runnable::run);
+    afterCommit.clear();
+  }
+
+  private <T> void run(Question<T> question, Consumer<T> then) {
+    try {
+      if (session == null) {
+        session = opener.call();
+      }
+      counters.coldReads.increment();
+      var value = question.read(session);
+      later.execute(() -> then.accept(value));
+    } catch (Exception e) {
+      failed.accept(e);
+    }
+  }
+
+  /** Reads that wait for their turn; asked from anywhere. */
+  public int waiting() {
+    return turns.waiting();
+  }
+
+  /** Whether the reader's session is open; the first read opens it. */
+  public boolean isOpen() {
+    return session != null;
+  }
+
+  /** Closes the session, after the writer's thread has ended. */
+  public void close() {
+    List.copyOf(unansweredIds).forEach(wanted -> answer(wanted, PushOutcome.UNKNOWN_ID));
+    fetchedShares.values().forEach(Share::close);
+    executor.execute(
+        () -> {
+          if (session != null) {
+            session.close();
+          }
+        });
+    executor.shutdown();
+  }
+}

@@ -1,0 +1,172 @@
+package dev.queencell.broker.writer.state;
+
+import dev.queencell.broker.engine.MessageTerms;
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.store.Rows.GroupRow;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
+
+/**
+ * A consumer group on a queue: which partitions are ready for it, and who waits. Touched by its
+ * queue's writer only.
+ */
+public final class Group {
+  public final Queue queue;
+  public final long id;
+  public final String name;
+
+  public final long createdAtMicros;
+  public final Consumers consumers;
+  private final OpenCommit commit;
+
+  /** The group has a subscription: it reads new partitions from their beginning. */
+  public boolean registered;
+
+  /** The subscription's mode: {@code new}, {@code all} or {@code timestamp}. */
+  public String mode;
+
+  /** The subscription covers the messages since then; 0 for all. */
+  public long subscribedFromMicros;
+
+  /** The group gets only the newest message of each partition. */
+  public boolean conflation;
+
+  /**
+   * Its cursors have been placed. They have not when they were deleted and its subscription stayed.
+   */
+  public boolean seeded;
+
+  /** The group's start offsets are being read or written; nothing is delivered meanwhile. */
+  public boolean seeding;
+
+  /** When a pop last came or ended, and when an acknowledgement last came; 0: not in this term. */
+  public long lastPopMicros;
+
+  public long lastAckMicros;
+
+  /** The group lags: its last pop got an old message, so pacing must not slow its consumers. */
+  public boolean behind;
+
+  /** Numbers the seedings of this term, so that the read of an earlier one is ignored. */
+  public int seedings;
+
+  /** Cursors with something to deliver, in order. An entry may have become stale. */
+  public final ArrayDeque<GroupCursor> ready = new ArrayDeque<>();
+
+  /** Cursors whose next segments are being read. */
+  public int fetching;
+
+  /** Open messages in all partitions, see {@code OpenBudget}. */
+  public int openMessages;
+
+  /** Cursors that wait for room in the {@code OpenBudget}. */
+  public int starvedCursors;
+
+  /** What the group's last pop has asked for; null before the term's first. */
+  public MessageTerms terms;
+
+  /** The group defers no message before this time, since a seek is under way. */
+  public long defersFromMicros;
+
+  /** The pops that are parked in a group. */
+  public interface Consumers {
+    int count();
+
+    /** Whether a pop waits for this partition alone. */
+    boolean awaits(String partition);
+
+    /** Marks the group for the next match, with the pops that are pinned to a partition or null. */
+    void touch(String partition);
+
+    /** Marks the group for the next match, with all its pinned pops. */
+    void touchAll();
+  }
+
+  Group(Queue queue, GroupRow row, OpenCommit commit, Function<Group, Consumers> newConsumers) {
+    this.commit = commit;
+    this.queue = queue;
+    this.id = row.id();
+    this.name = row.name();
+    this.createdAtMicros = row.createdAtMicros();
+    this.registered = row.registered();
+    this.mode = row.mode();
+    this.subscribedFromMicros = row.subscribedFromMicros();
+    this.conflation = row.conflation();
+    this.seeded = row.seeded();
+    this.consumers = newConsumers.apply(this);
+  }
+
+  public GroupRow toRow() {
+    return new GroupRow(
+        id,
+        queue.id,
+        name,
+        registered,
+        mode,
+        subscribedFromMicros,
+        conflation,
+        seeded,
+        createdAtMicros);
+  }
+
+  /** Whether the group gets a cursor on each new partition. */
+  public boolean subscribes() {
+    return registered && seeded;
+  }
+
+  /**
+   * Sorts the ready list of an SQS FIFO queue, oldest message group first. The list is not stored,
+   * so a load or a seeding fills it in no order.
+   *
+   * @param nextMicros by partition, the time of the next new message where it is not the oldest
+   */
+  public void sortReady(Map<Long, Long> nextMicros) {
+    if (queue.isFifo()) {
+      var cursors = new ArrayList<>(ready);
+      cursors.sort(
+          Comparator.<GroupCursor>comparingLong(cursor -> oldestMicros(cursor, nextMicros))
+              .thenComparingLong(cursor -> cursor.partition.id));
+      ready.clear();
+      ready.addAll(cursors);
+    }
+  }
+
+  /** The time of a cursor's first open message; without one, of its next new message. */
+  private static long oldestMicros(GroupCursor cursor, Map<Long, Long> nextMicros) {
+    var partition = cursor.partition;
+    long since = cursor.head().sinceMicros();
+    return since == 0 ? nextMicros.getOrDefault(partition.id, partition.oldestAtMicros) : since;
+  }
+
+  public boolean isQueueMode() {
+    return name.equals(PopRequest.QUEUE_MODE);
+  }
+
+  /** Notes that a pop has come or ended. */
+  public void popped() {
+    lastPopMicros = commit.nowMicros();
+  }
+
+  /** Notes that the open commit answers an acknowledgement. */
+  public void acknowledged() {
+    lastAckMicros = commit.nowMicros();
+    commit.serves(this);
+  }
+
+  /** The group's cursors, one for each partition that it reads. */
+  public List<GroupCursor> cursors() {
+    return queue.partitions.values().stream()
+        .map(partition -> partition.cursor(this))
+        .filter(Objects::nonNull)
+        .toList();
+  }
+
+  void changed(GroupCursor cursor) {
+    commit.dirty(cursor);
+  }
+}

@@ -1,0 +1,314 @@
+package dev.queencell.broker.writer.state;
+
+import dev.queencell.broker.engine.ReadPosition;
+import dev.queencell.broker.journal.Commit;
+import dev.queencell.broker.store.Caller;
+import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.broker.store.Segment;
+import java.util.List;
+import java.util.UUID;
+import org.roaringbitmap.longlong.Roaring64NavigableMap;
+
+/**
+ * How far a group has come in a partition, and who holds which messages. One subclass leases spans,
+ * the other single messages; each has its own offers and acknowledgements.
+ *
+ * <p>Nothing polls: a push, an acknowledgement, an expired lease or a finished read {@linkplain
+ * #markReady marks} the cursor, and the next match hands its messages out. Touched by the writer's
+ * thread only.
+ */
+public abstract class GroupCursor {
+  public final Group group;
+  public final Partition partition;
+
+  /** The group needs no segment up to this offset. */
+  public long committed;
+
+  /** Number of the last write of the stored row; 0: there is none yet. */
+  public int revision;
+
+  /** The cursor is in its group's ready list. */
+  public boolean inReady;
+
+  /** The cursor's next segments are being read from PostgreSQL. */
+  public boolean fetching;
+
+  /** The cursor was deleted; a pending read or alarm must not revive it. */
+  public boolean gone;
+
+  /** The suspension of the partition's delivery; null for none. */
+  public Suspension suspension;
+
+  /** Segments that a read brought for the next delivery, whatever the cache has room for. */
+  public List<Segment> fetched = List.of();
+
+  /** The open commit will write the cursor's row. */
+  public boolean dirty;
+
+  /** Counts seeks and purges; a read that began before one of them is discarded. */
+  public int moves;
+
+  /** Retention has deleted the offsets below this; 0 when no gap is known. */
+  public long skipTo;
+
+  /**
+   * The message by which the group's lag is judged, and its delivery.
+   *
+   * @param offset the partition's end without such a message
+   * @param dueMicros when the message is due; 0 when only its segment knows
+   * @param sinceMicros when an open message was written or is due; 0 when only its segment knows
+   * @param leaseId null without a lease
+   * @param holder who popped; null without a lease, and for a lease of an earlier term
+   * @param retryInNanos 0 outside of a {@code retryDelay}
+   * @param limited a limit of the partition, or the bound of open messages, holds messages back
+   */
+  public record Head(
+      long offset,
+      long dueMicros,
+      long sinceMicros,
+      UUID leaseId,
+      Caller holder,
+      long leaseLeftNanos,
+      int attempts,
+      int failures,
+      long retryInNanos,
+      boolean limited) {}
+
+  /** How many spans or messages a renewal has found alive, and the time left to the first. */
+  public record Renewal(int count, long earliestNanos) {}
+
+  public GroupCursor(Group group, Partition partition, long committed) {
+    this.group = group;
+    this.partition = partition;
+    this.committed = committed;
+  }
+
+  public QueueOptions options() {
+    return partition.queue.options;
+  }
+
+  public UUID tenant() {
+    return partition.queue.key.tenant();
+  }
+
+  /** Has the open commit write the cursor's row, as it stands when the commit closes. */
+  public void markDirty() {
+    group.changed(this);
+  }
+
+  /** Puts the cursor into its group's ready list, if it has anything to deliver. */
+  public void markReady() {
+    if (!isHeld() && (deliverable() > 0 || isBehindGap())) {
+      lineUp(false);
+      group.consumers.touch(partition.name);
+    }
+  }
+
+  /** Suspends delivery until an alarm, which calls {@link #resume}. */
+  public void suspend(Suspension.Why why, Alarms.Alarm<Runnable> alarm) {
+    endSuspension();
+    suspension = new Suspension(why, alarm);
+  }
+
+  public void resume() {
+    endSuspension();
+    markReady();
+  }
+
+  /** Ends a suspension, whatever its reason; the caller marks the cursor ready. */
+  public void endSuspension() {
+    if (suspension != null) {
+      suspension.alarm().cancel();
+      suspension = null;
+    }
+  }
+
+  /** Numbers the next write of the row. The number wraps to 2, since 1 means an insert. */
+  void nextRevision() {
+    revision = revision == Integer.MAX_VALUE ? 2 : revision + 1;
+  }
+
+  /** Adds the cursor to its group's ready list, unless it is there. */
+  public void lineUp(boolean inFront) {
+    if (!inReady && inFront) {
+      group.ready.addFirst(this);
+    } else if (!inReady) {
+      group.ready.addLast(this);
+    }
+    inReady = true;
+  }
+
+  /** Blocks delivery until {@link #endFetch}; returns the cursor's {@link #moves}. */
+  public int beginFetch() {
+    fetching = true;
+    group.fetching++;
+    return moves;
+  }
+
+  /** Ends a read. The cursor is served first, before its segments leave the cache again. */
+  public void endFetch() {
+    fetching = false;
+    group.fetching--;
+    if (isReady()) {
+      lineUp(true);
+    }
+    group.consumers.touch(partition.name);
+  }
+
+  /** The segment that holds an offset, if it is in memory; else null. */
+  public Segment segmentAt(long offset) {
+    for (var segment : fetched) {
+      if (segment.holds(offset)) {
+        return segment;
+      }
+    }
+    return partition.cachedAt(offset);
+  }
+
+  /** Whether pops must skip the cursor, even with messages pending. */
+  public boolean isHeld() {
+    return fetching || suspension != null || gone || group.seeding || options().paused().pops();
+  }
+
+  /** Whether the partition waits for more messages, by {@code windowBuffer}. */
+  public boolean isGathering() {
+    return suspension != null && suspension.why() == Suspension.Why.WINDOW;
+  }
+
+  /** The first message that has never been handed out, or that a span delivers next. */
+  public long nextWanted() {
+    return Math.max(Math.max(passed() + 1, partition.firstOffset), skipTo);
+  }
+
+  /** The messages from {@link #nextWanted} on. */
+  public long undelivered() {
+    return Math.max(0, partition.nextOffset - nextWanted());
+  }
+
+  /** The messages that the group has yet to complete. */
+  public long pending() {
+    return undelivered() + openCount();
+  }
+
+  public boolean hasPending() {
+    return pending() > 0;
+  }
+
+  /** Whether a pop may find a message here now. */
+  public boolean isReady() {
+    return !isHeld() && deliverable() > 0;
+  }
+
+  /** Whether retention has emptied the partition ahead of the cursor. */
+  public boolean isBehindGap() {
+    return partition.firstOffset == partition.nextOffset && passed() + 1 < partition.nextOffset;
+  }
+
+  /** Whether the open messages of a failed batch come again one by one; SQS has no such rule. */
+  public boolean singlesOut() {
+    return options().sqs() == null;
+  }
+
+  /** Adds the offsets of open messages that may have copies; others may be among them. */
+  public void addCopiedOffsets(Roaring64NavigableMap offsets) {}
+
+  // Position and counts.
+
+  /** The offset up to which every message is completed or open. */
+  public long passed() {
+    return committed;
+  }
+
+  /** The same without the delayed messages that no pop has come upon yet. */
+  public long passedByPops() {
+    return passed();
+  }
+
+  /** Moves {@link #passed} on; the messages between that are not open count as completed. */
+  public abstract void pass(long last);
+
+  /** Completes every message below an offset that is not open, with the open commit. */
+  public void completeBelow(long next) {
+    pass(next - 1);
+    markDirty();
+  }
+
+  /** The most messages that a pop could get now, were the cursor not held. */
+  public abstract long deliverable();
+
+  /** Open messages, which only a lease for each message has. */
+  public int openCount() {
+    return 0;
+  }
+
+  /** Open messages that wait for a retry or for their own delay. */
+  public int waitingCount() {
+    return 0;
+  }
+
+  /** Messages that are leased and not completed. */
+  public abstract long processing();
+
+  public boolean isPending(long offset) {
+    return offset >= nextWanted();
+  }
+
+  /** Whether the group has yet to complete a message of a segment. */
+  public boolean needs(Segment segment) {
+    return passed() < segment.end() - 1;
+  }
+
+  /** Whether messages have been handed to the group here. */
+  public abstract boolean wasDelivered();
+
+  /** Whether nothing would be lost with the cursor of an empty partition. */
+  public abstract boolean isIdle(long nowMicros);
+
+  public abstract Head head();
+
+  /** What the status of each message follows from. */
+  public abstract ReadPosition position();
+
+  // Consumers.
+
+  /** Extends the deadlines of a lease; never shortens them. */
+  public abstract Renewal renew(UUID leaseId, int seconds);
+
+  /**
+   * Ends a lease whose answer never reached its consumer, so that no attempt is counted.
+   *
+   * @param popNumber the number of the pop, since pops may share a lease id; 0 for any pop
+   */
+  public abstract void giveBack(UUID leaseId, long popNumber);
+
+  // People and retention.
+
+  /** Ends a lease, or any for null, without counting a failure; false when there is none. */
+  public abstract boolean endLease(UUID leaseId);
+
+  /** Whether a person may make a message a dead letter. */
+  public abstract boolean mayGiveUp(long offset);
+
+  /** What has been counted towards {@code retryLimit} for such a message. */
+  public abstract int failuresOf(long offset);
+
+  /** Ends all leases and counts, and starts behind an offset; see {@code Cursors.move}. */
+  public abstract void reset(long newCommitted, Seek seek);
+
+  /** Follows a load, new options, or a partition whose start has moved; takes the next turn. */
+  public abstract void reconsider();
+
+  /** Lets go of leases and alarms, and writes nothing: the group or the queue is deleted. */
+  public abstract void discard();
+
+  // Rows.
+
+  public abstract CursorRow toRow(long nanoTime);
+
+  /** Adds the rows of what has changed, under the current revision. */
+  public abstract void write(Commit rows, long nanoTime);
+
+  /** Takes on what the stored row says beside offset and revision. */
+  public abstract void load(CursorRow row);
+}

@@ -1,0 +1,173 @@
+package dev.queencell.broker.writer.state;
+
+import dev.queencell.broker.engine.IdMint;
+import dev.queencell.broker.engine.PushTag;
+import dev.queencell.broker.journal.Commit;
+import dev.queencell.broker.writer.inbox.Work;
+import dev.queencell.platform.sql.Statements;
+import dev.queencell.platform.sql.Tx;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+
+/**
+ * The commit that is being filled: its rows, the time of its messages, what of the memory is to be
+ * written with it, and who is answered once it is durable. Used by the writer's thread.
+ */
+public final class OpenCommit {
+  private static final int CHECKPOINT_ROWS_MAX = 10_000;
+
+  /** The number of messages that the commit appends. */
+  public int messagesAppended;
+
+  /** Tenants for which the commit answers a lagging consumer. */
+  public final Set<UUID> behind = new HashSet<>();
+
+  public final List<Work> answers = new ArrayList<>();
+
+  /** The partitions that have an {@link OpenSegment}. */
+  public final List<Partition> opened = new ArrayList<>();
+
+  private final IdMint mint;
+  private final Executor later;
+
+  private final List<GroupCursor> dirtyCursors = new ArrayList<>();
+  private final List<Partition> checkpointDue = new ArrayList<>();
+  private final List<Partition> contentsChanged = new ArrayList<>();
+  private Commit rows = new Commit();
+  private long nowMicros;
+
+  public OpenCommit(Executor later, IdMint mint) {
+    this.mint = mint;
+
+    this.later = later;
+  }
+
+  public Commit rows() {
+    return rows;
+  }
+
+  /** Adds a statement on rows that the writer does not keep in memory. */
+  public void change(Statements statements, String name, Object... parameters) {
+    rows.changes.add(session -> new Tx(session, statements).change(name, parameters));
+  }
+
+  /** The time of all decisions of the commit, and the creation time of its messages. */
+  public long nowMicros() {
+    return nowMicros;
+  }
+
+  /** Runs a task with a later commit, when others have had their turn. */
+  public void later(Runnable task) {
+    later.execute(task);
+  }
+
+  public void stamp(long micros) {
+    nowMicros = micros;
+  }
+
+  public UUID mint(PushTag tag) {
+    return mint.next(nowMicros, tag);
+  }
+
+  public UUID mint() {
+    return mint.next(nowMicros);
+  }
+
+  /** Answers a work once the commit is durable. */
+  public void answer(Work work) {
+    answers.add(work);
+  }
+
+  /** Notes that the commit answers a consumer of the group, who may be falling behind. */
+  public void serves(Group group) {
+    if (group.behind) {
+      behind.add(group.queue.key.tenant());
+    }
+  }
+
+  /** Marks a cursor as changed: its row is written as it stands when the commit closes. */
+  void dirty(GroupCursor cursor) {
+    cursor.partition.usedAtSeconds = (int) (nowMicros / 1_000_000);
+
+    if (!cursor.dirty) {
+      cursor.dirty = true;
+      dirtyCursors.add(cursor);
+    }
+  }
+
+  /** Adds the rows of the changed cursors, and reports the partition of each. */
+  public void closeCursors(long nanoTime, Consumer<Partition> changed) {
+    for (var cursor : dirtyCursors) {
+      cursor.dirty = false;
+      cursor.nextRevision();
+      cursor.write(rows, nanoTime);
+      changed.accept(cursor.partition);
+    }
+    dirtyCursors.clear();
+  }
+
+  /** Marks a partition as changed: the commit writes its row. */
+  public void contentsChanged(Partition partition) {
+    if (!partition.contentsChanged) {
+      partition.contentsChanged = true;
+      contentsChanged.add(partition);
+    }
+  }
+
+  public void closeContents() {
+    for (var partition : contentsChanged) {
+      partition.contentsChanged = false;
+      rows.contents(partition.id, partition.contents());
+    }
+    contentsChanged.clear();
+  }
+
+  /** Marks a partition for the next checkpoint: its row lags its segments. */
+  public void checkpointDue(Partition partition) {
+    if (!partition.checkpointDue) {
+      partition.checkpointDue = true;
+      checkpointDue.add(partition);
+    }
+  }
+
+  public boolean isCheckpointDue() {
+    return !checkpointDue.isEmpty();
+  }
+
+  /** Adds a bounded number of partitions to the checkpoint; true when none is left. */
+  public boolean checkpoint() {
+    boolean all = checkpointDue.size() <= CHECKPOINT_ROWS_MAX;
+    var some = all ? checkpointDue : checkpointDue.subList(0, CHECKPOINT_ROWS_MAX);
+    for (var partition : some) {
+      partition.checkpointDue = false;
+      if (!partition.contentsChanged) {
+        rows.contents(partition.id, partition.contents());
+      }
+    }
+    some.clear();
+    return all;
+  }
+
+  /** Takes a deleted partition out of the next checkpoint. */
+  public void drop(Partition partition) {
+    if (partition.checkpointDue) {
+      checkpointDue.remove(partition);
+    }
+  }
+
+  /** Takes a deleted queue's partitions out of the next checkpoint. */
+  public void drop(Queue queue) {
+    checkpointDue.removeIf(partition -> partition.queue == queue);
+  }
+
+  /** Begins the next commit. */
+  public void begin() {
+    rows = new Commit();
+    messagesAppended = 0;
+  }
+}

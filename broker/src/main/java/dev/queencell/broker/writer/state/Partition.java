@@ -1,0 +1,325 @@
+package dev.queencell.broker.writer.state;
+
+import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.rule.DedupWindow;
+import dev.queencell.broker.store.Rows.Contents;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.store.SegmentReader.Source;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.UUID;
+import org.roaringbitmap.longlong.Roaring64NavigableMap;
+
+/**
+ * A partition in memory: its watermarks, the segments of it that are cached, and the cursors of the
+ * groups that read it. Touched by its queue's writer only.
+ */
+public final class Partition {
+  private static final GroupCursor[] NO_CURSORS = {};
+
+  /** What PostgreSQL takes for a row of segments or of transaction keys, with its index entry. */
+  private static final int ROW_OVERHEAD_BYTES = 128;
+
+  public final Queue queue;
+  public final long id;
+  public final String name;
+  public final long createdAtMicros;
+
+  /** Oldest kept offset and next offset to give; the latter counts messages of the open commit. */
+  public long firstOffset;
+
+  public long nextOffset;
+
+  /** Messages gathered for the commit that is being filled; null when there are none. */
+  public OpenSegment open;
+
+  public DedupWindow window;
+  public boolean windowLoading;
+
+  /** The partition is new and has no transaction key yet, so no window has to be read. */
+  public boolean keyless;
+
+  /** The deduplication window has been read in this term. */
+  public boolean windowRead;
+
+  /** The number of works that keep the deduplication window in memory. */
+  public int windowPins;
+
+  /** Rows of {@code dead_letters} that came from here; see {@link #addDeadLetters}. */
+  public long deadLetters;
+
+  boolean checkpointDue;
+
+  /** The open commit will write the partition's row. */
+  boolean contentsChanged;
+
+  /** Rows below {@link #firstOffset} may still be in the database. */
+  public boolean sweepDue;
+
+  /** Old segments stay because a group has not completed them. */
+  public boolean waitsForGroup;
+
+  /** When a group last took or completed something, seconds since the epoch; 0 for unknown. */
+  public int usedAtSeconds;
+
+  /**
+   * Sealed segments that it keeps, 2,147,483,647 for more than that, and their size as they are
+   * stored.
+   */
+  public int segmentCount;
+
+  public long retainedBytes;
+
+  /** A lower bound on the oldest kept message's time, and the time of the newest message. */
+  public long oldestAtMicros;
+
+  public long newestAtMicros;
+
+  /** When retention next checks the partition, by the message clock; or null. */
+  public Alarms.Alarm<Partition> due;
+
+  private GroupCursor[] cursors = NO_CURSORS;
+
+  /**
+   * Cached segments by offset. Not always contiguous: groups far apart read in different places. A
+   * list of its own only while there are some: most partitions of many have none.
+   */
+  private List<Segment> cached = Collections.emptyList();
+
+  public Partition(Queue queue, long id, String name, long createdAtMicros, Contents contents) {
+    this.queue = queue;
+    this.id = id;
+    this.name = name;
+    this.createdAtMicros = createdAtMicros;
+    this.firstOffset = contents.firstOffset();
+    this.nextOffset = contents.nextOffset();
+    this.segmentCount = contents.segments();
+    this.retainedBytes = contents.bytes();
+    this.oldestAtMicros = contents.oldestAtMicros();
+    this.newestAtMicros = contents.newestAtMicros();
+    this.sweepDue = contents.sweepDue();
+  }
+
+  /** The values for the partition's row; valid only while no segment is open. */
+  Contents contents() {
+    return new Contents(
+        firstOffset,
+        nextOffset,
+        segmentCount,
+        retainedBytes,
+        oldestAtMicros,
+        newestAtMicros,
+        sweepDue);
+  }
+
+  /** Counts a sealed segment in the partition's size and times. */
+  public void sealed(long createdAt, int packedBytes) {
+    if (segmentCount == 0) {
+      oldestAtMicros = createdAt;
+    }
+    newestAtMicros = createdAt;
+    segmentCount = Math.max(segmentCount, segmentCount + 1);
+    retainedBytes += packedBytes;
+  }
+
+  /** Changes the dead-letter counts of the partition and its queue. */
+  public void addDeadLetters(long more) {
+    deadLetters += more;
+    queue.deadLetters.addAndGet(more);
+  }
+
+  /**
+   * What the partition counts towards its tenant's storage: its segments with their rows, and their
+   * transaction keys. Nobody counts the stored keys, so every message of the keys' retention is
+   * assumed to have one, and the messages to have come at an even pace.
+   */
+  public long storedBytes() {
+    long rowBytes = (long) segmentCount * ROW_OVERHEAD_BYTES;
+    if (segmentCount == 0 || queue.options.dedupWindowSeconds() <= 0) {
+      return retainedBytes + rowBytes;
+    }
+    long keyBytes = rowBytes + (sealedEnd() - firstOffset) * TransactionKey.BYTES;
+    double keptMicros = queue.retention.hashSeconds() * 1e6;
+    double keptShare =
+        keptMicros / Math.max(keptMicros, (double) (newestAtMicros - oldestAtMicros));
+    return retainedBytes + rowBytes + (long) (keyBytes * keptShare);
+  }
+
+  /** The part of {@link #storedBytes} that every group has completed, by the number of messages. */
+  public long completedBytes() {
+    long stored = nextOffset - firstOffset;
+    long pending = cursors.length == 0 ? stored : 0;
+    for (var cursor : cursors) {
+      pending = Math.max(pending, cursor.pending());
+    }
+    return pending >= stored ? 0 : Math.round(storedBytes() * (1 - (double) pending / stored));
+  }
+
+  /** Whether the partition holds neither messages nor dead letters. */
+  public boolean isEmpty() {
+    return retained() == 0 && deadLetters == 0;
+  }
+
+  /** The offset after the last sealed message; an open segment does not count. */
+  public long sealedEnd() {
+    return open == null ? nextOffset : Math.max(firstOffset, open.base);
+  }
+
+  /** The table slots that may hold the partition's segments. */
+  public Source source() {
+    return new Source(id, queue.slotMax);
+  }
+
+  /** The table slots that may hold the partition's transaction keys. */
+  public Source keySource() {
+    return new Source(id, queue.hashSlotMax);
+  }
+
+  /** Whether the partition is empty, and no lease, read or commit needs it. */
+  public boolean isIdle(long nowMicros) {
+    if (firstOffset < nextOffset || sweepDue || windowLoading || windowPins > 0) {
+      return false;
+    }
+    for (var cursor : cursors) {
+      if (!cursor.isIdle(nowMicros) || cursor.fetching || cursor.dirty) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  public UUID uuid() {
+    return new PartitionId(queue.id, id).toUuid();
+  }
+
+  /** The cursor of a group, or null. */
+  public GroupCursor cursor(Group group) {
+    int at = cursorsBefore(group);
+    return at < cursors.length && cursors[at].group == group ? cursors[at] : null;
+  }
+
+  /** The cursor of the group with this name, or null. */
+  public GroupCursor cursor(String groupName) {
+    var group = queue.groups.get(groupName);
+    return group == null ? null : cursor(group);
+  }
+
+  public GroupCursor addCursor(GroupCursor cursor) {
+    int at = cursorsBefore(cursor.group);
+    var grown = Arrays.copyOf(cursors, cursors.length + 1);
+    System.arraycopy(cursors, at, grown, at + 1, cursors.length - at);
+    grown[at] = cursor;
+    cursors = grown;
+    return grown[at];
+  }
+
+  /** Cursors stand in the order of their groups' ids, so that a search among thousands is short. */
+  private int cursorsBefore(Group group) {
+    int low = 0;
+    int high = cursors.length;
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      if (cursors[middle].group.id < group.id) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
+    }
+    return low;
+  }
+
+  public void removeCursor(GroupCursor cursor) {
+    cursor.gone = true;
+    cursors = Arrays.stream(cursors).filter(c -> !c.equals(cursor)).toArray(GroupCursor[]::new);
+  }
+
+  public GroupCursor[] cursors() {
+    return cursors;
+  }
+
+  /** The cached segment that holds an offset, or null. */
+  public Segment cachedAt(long offset) {
+    int at = indexBefore(offset + 1);
+    if (at < 0) {
+      return null;
+    }
+    var segment = cached.get(at);
+    return offset < segment.end() ? segment : null;
+  }
+
+  /** The id of a message whose segment is open or cached; null when it must be read. */
+  public UUID idInMemory(long offset) {
+    if (open != null && offset >= open.base) {
+      return open.idAt(offset);
+    }
+    var segment = cachedAt(offset);
+    return segment == null ? null : segment.frameAt(offset).id();
+  }
+
+  /** Caches a segment; false when it is cached already. */
+  boolean cache(Segment segment) {
+    int at = indexBefore(segment.base() + 1);
+    if (at >= 0 && cached.get(at).base() == segment.base()) {
+      return false;
+    }
+    if (cached.isEmpty()) {
+      cached = new ArrayList<>(1);
+    }
+    cached.add(at + 1, segment);
+    return true;
+  }
+
+  void uncache(Segment segment) {
+    int at = indexBefore(segment.base() + 1);
+    if (at >= 0 && cached.get(at).base() == segment.base()) {
+      cached.remove(at);
+      letGoIfEmpty();
+    }
+  }
+
+  /** Forgets cached segments that lie below an offset. */
+  public void uncacheBelow(long offset) {
+    cached.removeIf(segment -> segment.end() <= offset);
+    letGoIfEmpty();
+  }
+
+  private void letGoIfEmpty() {
+    if (cached.isEmpty()) {
+      cached = Collections.emptyList();
+    }
+  }
+
+  /** Index of the last cached segment whose base is below {@code offset}; -1 for none. */
+  private int indexBefore(long offset) {
+    int low = 0;
+    int high = cached.size() - 1;
+    // Most reads want the newest segment, and a binary search would miss the CPU's cache.
+    if (high > 0 && cached.get(high).base() < offset) {
+      return high;
+    }
+    while (low <= high) {
+      int middle = (low + high) >>> 1;
+      if (cached.get(middle).base() < offset) {
+        low = middle + 1;
+      } else {
+        high = middle - 1;
+      }
+    }
+    return high;
+  }
+
+  /** The messages that are stored: in segments, or only as the copies of stragglers. */
+  public long retained() {
+    if (queue.copyBytes == 0 || firstOffset == 0) {
+      return nextOffset - firstOffset;
+    }
+    var copied = new Roaring64NavigableMap(false, false);
+    for (var cursor : cursors) {
+      cursor.addCopiedOffsets(copied);
+    }
+    return nextOffset - firstOffset + copied.rankLong(firstOffset - 1);
+  }
+}

@@ -1,0 +1,153 @@
+package dev.queencell.broker.writer.state;
+
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.Scope;
+import dev.queencell.broker.engine.SqsCommands;
+import dev.queencell.broker.rule.OptionsJson;
+import dev.queencell.broker.rule.RetentionPolicy;
+import dev.queencell.broker.store.QueueCounts;
+import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.store.Ring;
+import dev.queencell.broker.store.Rows.QueueRow;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * A queue in memory: its options, partitions and groups. Only the writer's thread touches it;
+ * identity and tenant are fixed and may be read anywhere.
+ */
+public final class Queue {
+  /** A queue's identity: its name is unique only within its tenant. */
+  public record Key(UUID tenant, String name) {}
+
+  public final long id;
+  public final Key key;
+
+  public final Map<String, Partition> partitions = new HashMap<>();
+  public final Map<Long, Partition> partitionsById = new HashMap<>();
+  public final Map<String, Group> groups = new HashMap<>();
+
+  /** The queue was popped before any push or configure, see {@link QueueDirectory#awaited}. */
+  public boolean awaited;
+
+  public long createdAtMicros;
+  public String namespace;
+  public String task;
+  public QueueOptions options;
+
+  public final QueueSize size = new QueueSize(this);
+
+  /** What {@link #isCrowded} answered when retention last scheduled the partitions. */
+  public boolean wasCrowded;
+
+  /** The serial number of the last discovery pop that the queue served. */
+  public long served;
+
+  /** What the options say about how long messages stay. */
+  public RetentionPolicy retention;
+
+  /**
+   * The rings of table slots for new segments and keys; null for the slot that is never truncated.
+   */
+  public Ring segmentRing;
+
+  public Ring hashRing;
+
+  /** The highest slots that rows of this queue may be in. */
+  public short slotMax;
+
+  short hashSlotMax;
+
+  /** Dead letters of all its partitions; counted with every change, read by the metrics. */
+  public final AtomicLong deadLetters = new AtomicLong();
+
+  /** Stored bytes of its dead letters, see {@link QueueDirectory#addDeadLetterBytes}. */
+  public long deadLetterBytes;
+
+  /** Stored bytes of its stragglers' copies, see {@code MessageTimeouts}. */
+  public long copyBytes;
+
+  /** What happened since the last minute was written, see {@link QueueMinutes}; null: nothing. */
+  QueueCounts minuteCounts;
+
+  /** The counters of the queue's tenant, over all its queues. */
+  final TenantMeters.Counters meters;
+
+  /** Makes a queue without options; call {@link #change} before any other use. */
+  Queue(long id, Key key, TenantMeters.Counters meters) {
+    this.id = id;
+    this.key = key;
+    this.meters = meters;
+  }
+
+  /** Sets the queue's options, and with them the table slots of its new rows. */
+  public void change(String namespace, String task, QueueOptions changed) {
+    this.namespace = namespace;
+    this.task = task;
+    options = changed;
+    retention = RetentionPolicy.of(changed);
+    segmentRing = retention.segmentRing();
+    hashRing = retention.hashRing();
+    mayBeIn(
+        segmentRing == null ? Ring.KEPT : segmentRing.lastSlot,
+        hashRing == null ? Ring.KEPT : hashRing.lastSlot);
+  }
+
+  /** Widens the range of table slots that reads of this queue must cover. */
+  void mayBeIn(short segments, short hashes) {
+    slotMax = (short) Math.max(slotMax, segments);
+    hashSlotMax = (short) Math.max(hashSlotMax, hashes);
+  }
+
+  QueueRow toRow() {
+    return new QueueRow(
+        id,
+        key.tenant(),
+        key.name(),
+        namespace,
+        task,
+        OptionsJson.write(options),
+        createdAtMicros,
+        slotMax,
+        hashSlotMax,
+        awaited);
+  }
+
+  /** The number of pops that are parked on the queue, in all its groups. */
+  public int parkedPops() {
+    return groups.values().stream().mapToInt(group -> group.consumers.count()).sum();
+  }
+
+  /** Whether the queue has more partitions than its plan's cap, which empty ones may cause. */
+  public boolean isCrowded() {
+    return options.partitionsMax() > 0 && partitions.size() > options.partitionsMax();
+  }
+
+  public boolean isIn(Scope scope) {
+    return scope.holds(key.tenant(), key.name(), namespace, task);
+  }
+
+  public boolean matches(PopRequest discovery) {
+    return matches(discovery.namespace(), namespace) && matches(discovery.task(), task);
+  }
+
+  private static boolean matches(String wanted, String actual) {
+    return wanted == null || wanted.isEmpty() || wanted.equals(actual);
+  }
+
+  /** What the messages of all partitions count towards the tenant's storage. */
+  public long retainedBytes() {
+    long bytes = copyBytes;
+    for (var partition : partitions.values()) {
+      bytes += partition.storedBytes();
+    }
+    return bytes;
+  }
+
+  /** Whether this is a FIFO queue of SQS. */
+  public boolean isFifo() {
+    return options.sqs() != null && key.name().endsWith(SqsCommands.FIFO_SUFFIX);
+  }
+}

@@ -1,0 +1,436 @@
+package dev.queencell.broker.writer.state;
+
+import dev.queencell.broker.engine.DeadLetterCommands;
+import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.SqsCommands.SqsQueue;
+import dev.queencell.broker.rule.OptionsJson;
+import dev.queencell.broker.store.QueueCount;
+import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.store.Rows.Contents;
+import dev.queencell.broker.store.Rows.DeadLetterRow;
+import dev.queencell.broker.store.Rows.GroupRow;
+import dev.queencell.broker.store.Rows.HighestIds;
+import dev.queencell.broker.store.Rows.PartitionRow;
+import dev.queencell.broker.store.Rows.QueueRow;
+import java.util.Collection;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * The queues, with their partitions and groups, by name and number. What does not exist is created
+ * here, in memory and in the open commit at once. Used by the writer's thread.
+ */
+public final class QueueDirectory {
+  private static final QueueOptions IMPLICIT =
+      QueueOptions.defaults(QueueOptions.LEASE_TIME_IMPLICIT_SECONDS);
+
+  /** The options of a queue that is created by an encrypted message. */
+  public static final QueueOptions IMPLICIT_ENCRYPTED = OptionsJson.encrypting(IMPLICIT);
+
+  private final QueueIndex all;
+  private final OpenCommit commit;
+  private final QueueMinutes history;
+  private final TenantMeters tenants;
+  private final TenantPlans plans;
+  private final Function<Group, Group.Consumers> newConsumers;
+  private final TenantQueues queues = new TenantQueues();
+
+  /**
+   * Queues that are only popped from: nothing was pushed to them or configured yet. They hold the
+   * groups of consumers that have come first, so that these miss nothing; for everybody else there
+   * is no such queue.
+   */
+  private final TenantQueues awaited = new TenantQueues();
+
+  private long partitionCount;
+  private long queueId;
+  private long partitionId;
+  private long groupId;
+
+  public QueueDirectory(
+      QueueIndex all,
+      HighestIds ids,
+      TenantPlans plans,
+      OpenCommit commit,
+      QueueMinutes history,
+      TenantMeters tenants,
+      Function<Group, Group.Consumers> newConsumers) {
+    this.all = all;
+    this.plans = plans;
+    this.commit = commit;
+    this.history = history;
+    this.tenants = tenants;
+    this.newConsumers = newConsumers;
+    this.queueId = ids.queueId();
+    this.partitionId = ids.partitionId();
+    this.groupId = ids.groupId();
+  }
+
+  /**
+   * Keeps numbers free for rows that come from another cell.
+   *
+   * @param partitionFloor all partitions get higher numbers from here on
+   * @return the numbers before the free ones
+   */
+  public HighestIds reserve(long queues, long partitions, long groups, long partitionFloor) {
+    var before = new HighestIds(queueId, Math.max(partitionId, partitionFloor), groupId, 0);
+    queueId += queues;
+    partitionId = before.partitionId() + partitions;
+    groupId += groups;
+    return before;
+  }
+
+  public Collection<Queue> queues() {
+    return all.all();
+  }
+
+  public Collection<Queue> queuesOf(UUID tenant) {
+    return queues.of(tenant);
+  }
+
+  /** The queues of one tenant that may have groups: with those that are only awaited. */
+  public List<Queue> poppedOf(UUID tenant) {
+    return Stream.concat(queuesOf(tenant).stream(), awaited.of(tenant).stream()).toList();
+  }
+
+  /** The groups of all queues, also of awaited ones. */
+  public Stream<Group> groups() {
+    return Stream.concat(queues().stream(), awaited.all().stream())
+        .flatMap(queue -> queue.groups.values().stream());
+  }
+
+  /** A tenant's groups of one name, or for null of all names; one for each queue that they read. */
+  public Stream<Group> groupsOf(UUID tenant, String name) {
+    return poppedOf(tenant).stream()
+        .flatMap(queue -> queue.groups.values().stream())
+        .filter(group -> name == null || group.name.equals(name));
+  }
+
+  public long partitionCount() {
+    return partitionCount;
+  }
+
+  /** Whether a partition and its queue have not been deleted. */
+  public boolean isThere(Partition partition) {
+    return all.find(partition.queue.id) == partition.queue
+        && partition.queue.partitionsById.get(partition.id) == partition;
+  }
+
+  /** A queue, or null. */
+  public Queue find(UUID tenant, String name) {
+    return queues.find(tenant, name);
+  }
+
+  /** A tenant's queue by number, or null. */
+  public Queue find(UUID tenant, long id) {
+    return all.find(tenant, id);
+  }
+
+  /** The queue of a snapshot; null when that queue is gone. */
+  public Queue find(SqsQueue seen) {
+    var queue = find(seen.tenant(), seen.name());
+    return queue != null && queue.id == seen.id() && queue.options.sqs() != null ? queue : null;
+  }
+
+  /** A partition by its names, or null. */
+  public Partition find(UUID tenant, String queueName, String name) {
+    var queue = find(tenant, queueName);
+    return queue == null ? null : queue.partitions.get(name);
+  }
+
+  /** A tenant's partition by its id; null when the tenant has no such partition. */
+  public Partition find(UUID tenant, PartitionId id) {
+    var queue = all.find(tenant, id.queue());
+    return queue == null ? null : queue.partitionsById.get(id.partition());
+  }
+
+  /** Finds a queue, or creates it with the implicit lease time. */
+  public Queue queue(UUID tenant, String name) {
+    return queue(tenant, name, IMPLICIT);
+  }
+
+  /** Finds a queue, or creates it with {@code encryptionEnabled}. */
+  public Queue queueForEncrypted(UUID tenant, String name) {
+    return queue(tenant, name, IMPLICIT_ENCRYPTED);
+  }
+
+  private Queue queue(UUID tenant, String name, QueueOptions options) {
+    var queue = find(tenant, name);
+    return queue != null
+        ? queue
+        : create(tenant, name, part(name, 0), part(name, 1), underPlan(tenant, options));
+  }
+
+  /**
+   * The options with which a tenant's new queue starts: these, and its plan's default retention.
+   */
+  public QueueOptions underPlan(UUID tenant, QueueOptions options) {
+    return OptionsJson.retaining(options, defaultRetentionSeconds(tenant));
+  }
+
+  /** The default retention of a tenant's plan; the open commit stores a changed one. */
+  public int defaultRetentionSeconds(UUID tenant) {
+    return plans.retentionSeconds(tenant, commit);
+  }
+
+  /** A queue that exists or is awaited; else null. */
+  public Queue findPopped(UUID tenant, String name) {
+    var queue = find(tenant, name);
+    return queue != null ? queue : awaited.find(tenant, name);
+  }
+
+  /** Finds a queue to pop from; a missing one is created as awaited. */
+  public Queue popped(UUID tenant, String name) {
+    var queue = findPopped(tenant, name);
+    if (queue == null) {
+      // At the bound, the oldest awaited queues without a parked pop are deleted.
+      awaited.of(tenant).stream()
+          .filter(old -> old.parkedPops() == 0)
+          .limit(Math.max(0, awaited.of(tenant).size() + 1 - Limits.AWAITED_QUEUES_MAX))
+          .toList()
+          .forEach(this::forget);
+      queue = newQueue(++queueId, tenant, name);
+      queue.awaited = true;
+      add(queue, "", "", IMPLICIT, commit.nowMicros());
+      write(queue);
+    }
+    return queue;
+  }
+
+  /** Deletes an awaited queue with its groups. */
+  public void forget(Queue queue) {
+    delete(queue);
+    awaited.remove(queue);
+    all.rowsLeft.set(true);
+  }
+
+  /** Creates a queue; an awaited queue of that name becomes it, and keeps its groups. */
+  public Queue create(
+      UUID tenant, String name, String namespace, String task, QueueOptions options) {
+    var queue = awaited.find(tenant, name);
+    if (queue == null) {
+      queue = newQueue(++queueId, tenant, name);
+    } else {
+      awaited.remove(queue);
+      queue.awaited = false;
+    }
+    add(queue, namespace, task, options, commit.nowMicros());
+    write(queue);
+    return queue;
+  }
+
+  /** Records that a queue has had a message with a delay of its own. */
+  public void delaysMessages(Queue queue) {
+    if (!queue.options.delaysMessages()) {
+      queue.options = OptionsJson.delaying(queue.options);
+      write(queue);
+    }
+  }
+
+  private Queue newQueue(long id, UUID tenant, String name) {
+    return new Queue(id, new Queue.Key(tenant, name), tenants.of(tenant));
+  }
+
+  /** Puts a queue's row, as it is now, into the open commit. */
+  public void write(Queue queue) {
+    commit.rows().queues.add(queue.toRow());
+    all.publish(queue);
+  }
+
+  /** Takes a stored queue into memory. */
+  public Queue load(QueueRow row) {
+    var queue = newQueue(row.id(), row.tenant(), row.name());
+    queue.mayBeIn(row.slotMax(), row.hashSlotMax());
+    queue.awaited = row.awaited();
+    var options = OptionsJson.read(row.optionsJson());
+    add(queue, row.namespace(), row.task(), options, row.createdAtMicros());
+    return queue;
+  }
+
+  private void add(Queue queue, String namespace, String task, QueueOptions options, long micros) {
+    queue.createdAtMicros = micros;
+    queue.change(namespace, task, options);
+    if (queue.awaited) {
+      awaited.add(queue);
+    } else {
+      queues.add(queue);
+      all.add(queue);
+    }
+  }
+
+  /** Deletes a queue; retention sweeps its rows later. */
+  public void remove(Queue queue) {
+    delete(queue);
+    queues.remove(queue);
+    partitionCount -= queue.partitions.size();
+    all.remove(queue);
+  }
+
+  /**
+   * The partition of an item, created with its queue when it is new.
+   *
+   * @param previous the partition of the item before, which most often is the same; or null
+   */
+  public Partition partition(UUID tenant, PushItem item, Partition previous) {
+    if (previous != null
+        && previous.name.equals(item.partition())
+        && previous.queue.key.name().equals(item.queue())) {
+      return previous;
+    }
+    return partition(queue(tenant, item.queue()), item.partition());
+  }
+
+  /** A partition, created when it is new. */
+  public Partition partition(Queue queue, String name) {
+    var partition = queue.partitions.get(name);
+    return partition != null ? partition : create(queue, name);
+  }
+
+  private Partition create(Queue queue, String name) {
+    long createdAt = commit.nowMicros();
+    var partition = new Partition(queue, ++partitionId, name, createdAt, Contents.NONE);
+    partition.keyless = true;
+    add(partition);
+    history.add(queue, QueueCount.PARTITIONS_CREATED, 1);
+    commit.rows().partitions.add(new PartitionRow(partition.id, queue.id, name, createdAt));
+    noteCap(queue);
+    return partition;
+  }
+
+  /** Records the plan's cap in a queue that outgrows it, and follows the cap's later changes. */
+  private void noteCap(Queue queue) {
+    int cap = plans.partitionsMax(queue.key.tenant());
+    int noted = queue.options.partitionsMax();
+    boolean matters = noted != 0 || queue.partitions.size() > cap;
+    // The message groups of SQS have a limit and a cleanup of their own.
+    if (cap != 0 && cap != noted && matters && queue.options.sqs() == null) {
+      queue.options = OptionsJson.capped(queue.options, cap);
+      write(queue);
+    }
+  }
+
+  public void add(Partition partition) {
+    partition.queue.partitions.put(partition.name, partition);
+    partition.queue.partitionsById.put(partition.id, partition);
+    partitionCount++;
+  }
+
+  public void remove(Partition partition) {
+    for (var cursor : partition.cursors()) {
+      cursor.gone = true;
+    }
+    partition.queue.partitions.remove(partition.name);
+    partition.queue.partitionsById.remove(partition.id);
+    all.rowsLeft.set(true);
+    partitionCount--;
+  }
+
+  /** A group, created without a subscription when it is new. */
+  public Group group(Queue queue, String name) {
+    var group = queue.groups.get(name);
+    if (group == null) {
+      long now = commit.nowMicros();
+      var row = new GroupRow(++groupId, queue.id, name, false, "all", 0, false, true, now);
+      group = add(queue, row);
+      commit.rows().groups.add(row);
+    }
+    return group;
+  }
+
+  /** Whether a queue has a group of this name, or its tenant may have one more. */
+  public boolean admitsGroup(UUID tenant, Queue queue, String name, int groupsMax) {
+    return name.equals(PopRequest.QUEUE_MODE)
+        || (queue != null && queue.groups.containsKey(name))
+        || all.sums.of(tenant).groups() < groupsMax;
+  }
+
+  /** Whether a queue has this partition, or its tenant's FIFO queues may have one more. */
+  public boolean admitsMessageGroup(Queue queue, String partition, int groupsMax) {
+    if (!queue.isFifo() || partitionCount < groupsMax || queue.partitions.containsKey(partition)) {
+      return true;
+    }
+    long groups = 0;
+    for (var own : queuesOf(queue.key.tenant())) {
+      groups += own.isFifo() ? own.partitions.size() : 0;
+    }
+    return groups < groupsMax;
+  }
+
+  /** Takes a new or a stored group into memory. */
+  public Group add(Queue queue, GroupRow row) {
+    var group = new Group(queue, row, commit, newConsumers);
+    queue.groups.put(row.name(), group);
+    all.sums.addGroups(queue.key.tenant(), group.isQueueMode() ? 0 : 1);
+    return group;
+  }
+
+  /** Deletes a group that has no cursors. */
+  public void remove(Group group) {
+    group.queue.groups.remove(group.name);
+    all.sums.addGroups(group.queue.key.tenant(), group.isQueueMode() ? 0 : -1);
+    commit.rows().deletedGroups.add(group.id);
+    all.rowsLeft.set(true);
+  }
+
+  /** Puts a dead letter into the open commit, and counts it. */
+  public void file(Partition partition, DeadLetterRow letter) {
+    commit.rows().deadLetters.add(letter);
+    partition.addDeadLetters(1);
+    addDeadLetterBytes(partition.queue, letter.storedBytes());
+    history.deadLettered(partition.queue);
+  }
+
+  /** Removes the row of a dead letter whose queue exists. */
+  public void remove(DeadLetterCommands.Row row) {
+    commit.rows().deadLettersGone.add(row.id());
+    var queue = all.find(row.queueId());
+    addDeadLetterBytes(queue, -row.storedBytes());
+    var partition = queue.partitionsById.get(row.partitionId());
+    if (partition != null) {
+      partition.addDeadLetters(-1);
+    }
+  }
+
+  /** Changes the bytes of a queue's dead letters, and its tenant's sum. */
+  public void addDeadLetterBytes(Queue queue, long more) {
+    queue.deadLetterBytes += more;
+    all.sums.addDeadLetterBytes(queue.key.tenant(), more);
+  }
+
+  private void delete(Queue queue) {
+    long named = queue.groups.values().stream().filter(group -> !group.isQueueMode()).count();
+    all.sums.addGroups(queue.key.tenant(), -named);
+    addDeadLetterBytes(queue, -queue.deadLetterBytes);
+    history.drop(queue);
+    queue.groups.values().forEach(group -> group.seeding = false);
+    commit.rows().deletedQueues.add(queue.id);
+  }
+
+  /** Gives the subscription of a group that is gone to a new group, which has no cursors yet. */
+  public void resubscribe(Group gone) {
+    var row =
+        new GroupRow(
+            ++groupId,
+            gone.queue.id,
+            gone.name,
+            true,
+            gone.mode,
+            gone.subscribedFromMicros,
+            gone.conflation,
+            false,
+            gone.createdAtMicros);
+    add(gone.queue, row);
+    commit.rows().groups.add(row);
+  }
+
+  private static String part(String name, int index) {
+    var parts = name.split("\\.", 3);
+    // Without a dot there is neither namespace nor task in a name.
+    return parts.length == 1 ? "" : parts[index];
+  }
+}

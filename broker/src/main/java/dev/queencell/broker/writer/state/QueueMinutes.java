@@ -1,0 +1,237 @@
+package dev.queencell.broker.writer.state;
+
+import dev.queencell.broker.engine.History.Counted;
+import dev.queencell.broker.engine.History.Named;
+import dev.queencell.broker.engine.History.Unwritten;
+import dev.queencell.broker.engine.Metering.LastMinute;
+import dev.queencell.broker.engine.Metering.QueueMinute;
+import dev.queencell.broker.store.QueueCount;
+import dev.queencell.broker.store.QueueCounts;
+import dev.queencell.broker.store.Rows.MinuteRow;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.SequencedMap;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * What happens to the queues, counted per queue and minute as it is decided: an array's element per
+ * event, no lock, no row looked at twice. The first event of a minute sets an alarm; when the
+ * minute is over, the counts of all queues that had any are written, 500 with a commit. So an idle
+ * writer writes nothing, and the minute of thousands of queues holds up no request for long.
+ *
+ * <p>A queue's minute with nothing but empty pops is shown in the metrics and never stored, so a
+ * consumer that only waits takes no disk.
+ *
+ * <p>Used by the writer's thread; {@link #lastMinute()} is for everybody.
+ */
+public final class QueueMinutes {
+  private static final long MICROS_PER_MINUTE = 60_000_000;
+  private static final int STEP_ROWS = 500;
+  private static final long STEP_PAUSE_NANOS = 50_000_000;
+
+  private final WriterClock clock;
+  private final OpenCommit commit;
+  private final EngineCounters counters;
+  private final ProcessSampler sampler;
+  private final Set<Queue> touched = new LinkedHashSet<>();
+
+  /** The rows of the minute that is over, until they go into a commit. */
+  private final SequencedMap<Queue, MinuteRow> closed = new LinkedHashMap<>();
+
+  private int minute;
+  private long flushes;
+  private volatile Minute last = new Minute(0, Map.of());
+
+  /** The counts of a closed minute since the epoch; by key, so that no deleted queue stays. */
+  private record Minute(int minute, Map<Queue.Key, QueueCounts> queues) {}
+
+  public QueueMinutes(
+      WriterClock clock, OpenCommit commit, EngineCounters counters, ProcessSampler sampler) {
+    this.clock = clock;
+    this.commit = commit;
+    this.counters = counters;
+    this.sampler = sampler;
+  }
+
+  public void pushed(Queue queue, int messages) {
+    var counts = counts(queue);
+    counts.add(QueueCount.PUSH_REQUESTS, 1);
+    counts.add(QueueCount.PUSH_MESSAGES, messages);
+    queue.meters.pushRequests.increment();
+    queue.meters.pushMessages.add(messages);
+  }
+
+  /** A pop was served from a partition; the lag is the age of the oldest message of it. */
+  public void popped(Queue queue, int messages, long lagMicros) {
+    var counts = counts(queue);
+    long lagMillis = Math.max(0, lagMicros) / 1_000;
+    counts.add(QueueCount.POPS, 1);
+    counts.add(QueueCount.POP_MESSAGES, messages);
+    counts.add(QueueCount.LAG_MILLIS, lagMillis);
+    counts.raise(QueueCount.LAG_MILLIS_MAX, lagMillis);
+    queue.meters.popMessages.add(messages);
+  }
+
+  public void acked(Queue queue, int succeeded, int failed) {
+    var counts = counts(queue);
+    counts.add(QueueCount.ACK_REQUESTS, 1);
+    counts.add(QueueCount.ACK_SUCCESS, succeeded);
+    counts.add(QueueCount.ACK_FAILED, failed);
+    queue.meters.acksSucceeded.add(succeeded);
+    queue.meters.acksFailed.add(failed);
+  }
+
+  /** Counts messages that the acknowledgement of a later message has completed. */
+  public void completedUnnamed(Queue queue, long messages) {
+    add(queue, QueueCount.ACK_SUCCESS, messages);
+    queue.meters.acksSucceeded.add(messages);
+    counters.ackMessages.add(messages);
+  }
+
+  /** Counts the completion of a message by its handle. */
+  public void ackedByHandle(Queue queue, boolean succeeded) {
+    acked(queue, succeeded ? 1 : 0, succeeded ? 0 : 1);
+    counters.ackMessages.add(succeeded ? 1 : 0);
+  }
+
+  public void leaseExpired(Queue queue) {
+    add(queue, QueueCount.FAILURES, 1);
+    counters.leasesExpired.increment();
+  }
+
+  public void deadLettered(Queue queue) {
+    add(queue, QueueCount.DEAD_LETTERS, 1);
+    queue.meters.deadLetters.increment();
+  }
+
+  public void add(Queue queue, QueueCount what, long number) {
+    counts(queue).add(what, number);
+  }
+
+  private QueueCounts counts(Queue queue) {
+    if (queue.minuteCounts == null) {
+      queue.minuteCounts = new QueueCounts();
+      if (touched.isEmpty()) {
+        minute = (int) (commit.nowMicros() / MICROS_PER_MINUTE);
+        long leftMicros = MICROS_PER_MINUTE - commit.nowMicros() % MICROS_PER_MINUTE;
+        clock.at(clock.nanoTime() + leftMicros * 1_000, this::closeAndWriteSome);
+      }
+      touched.add(queue);
+    }
+    return queue.minuteCounts;
+  }
+
+  /** Puts what was counted into the open commit, begins anew, and tells of how many queues. */
+  public int flush() {
+    int queues = close();
+    write(closed.size());
+    return queues;
+  }
+
+  private void closeAndWriteSome() {
+    close();
+    writeSome();
+  }
+
+  private void writeSome() {
+    write(Math.min(STEP_ROWS, closed.size()));
+    if (!closed.isEmpty()) {
+      clock.at(clock.nanoTime() + STEP_PAUSE_NANOS, this::writeSome);
+    }
+  }
+
+  private void write(int rows) {
+    for (int i = 0; i < rows; i++) {
+      commit.rows().minutes.add(closed.pollFirstEntry().getValue());
+    }
+  }
+
+  /** Ends the counting of a minute; tells of how many queues. */
+  private int close() {
+    if (touched.isEmpty()) {
+      return 0;
+    }
+    // A flush on demand splits a minute: its parts are one for whoever reads the last minute.
+    var written = new LinkedHashMap<>(last.minute() == minute ? last.queues() : Map.of());
+    for (var queue : touched) {
+      var part = unwritten(queue);
+      var earlier = written.getOrDefault(queue.key, new QueueCounts());
+      var whole = part.copy();
+      whole.fold(earlier);
+      if (whole.hasMoreThanEmptyPops()) {
+        var unstored = earlier.hasMoreThanEmptyPops() ? part : whole.copy();
+        keepClosed(queue, new MinuteRow(queue.id, minute, unstored));
+      }
+      written.put(queue.key, whole);
+      queue.minuteCounts = null;
+    }
+    touched.clear();
+    var sample = closed.isEmpty() ? null : sampler.take(minute);
+    if (sample != null) {
+      commit.rows().cellMinute = sample;
+    }
+    flushes++;
+    last = new Minute(minute, written);
+    return closed.size();
+  }
+
+  /** A queue has one closed row: one statement can't add to a stored row twice. */
+  private void keepClosed(Queue queue, MinuteRow row) {
+    var earlier = closed.put(queue, row);
+    if (earlier != null && earlier.minute() == row.minute()) {
+      row.counts().fold(earlier.counts());
+    } else if (earlier != null) {
+      commit.rows().minutes.add(earlier);
+    }
+  }
+
+  /** What is counted but not written, of some queues. */
+  public Unwritten snapshot(Predicate<Queue> wanted) {
+    var counted = new ArrayList<Counted>();
+    closed.forEach(
+        (queue, row) -> {
+          if (wanted.test(queue)) {
+            counted.add(new Counted(named(queue), row.minute(), row.counts().copy()));
+          }
+        });
+    int closedRows = counted.size();
+    for (var queue : touched) {
+      if (wanted.test(queue)) {
+        counted.add(new Counted(named(queue), minute, unwritten(queue)));
+      }
+    }
+    return new Unwritten(flushes, closedRows, counted);
+  }
+
+  private static Named named(Queue queue) {
+    return new Named(queue.key.tenant(), queue.key.name(), queue.namespace, queue.task);
+  }
+
+  private static QueueCounts unwritten(Queue queue) {
+    var counts = queue.minuteCounts.copy();
+    counts.set(QueueCount.PARTITION_COUNT, queue.partitions.size());
+    counts.set(QueueCount.PARKED, queue.parkedPops());
+    return counts;
+  }
+
+  /** A queue is going: nothing of it may be written any more. */
+  void drop(Queue queue) {
+    touched.remove(queue);
+    closed.remove(queue);
+    queue.minuteCounts = null;
+  }
+
+  /** The newest minute that was closed. */
+  public LastMinute lastMinute() {
+    var written = last;
+    var queues = new ArrayList<QueueMinute>();
+    written
+        .queues()
+        .forEach((key, counts) -> queues.add(new QueueMinute(key.tenant(), key.name(), counts)));
+    long ageSeconds = clock.instant().getEpochSecond() - (written.minute() + 1L) * 60;
+    return new LastMinute(written.minute() == 0 ? -1 : Math.max(0, ageSeconds), queues);
+  }
+}

@@ -1,0 +1,22 @@
+package dev.queencell.broker.writer.state;
+
+/**
+ * What a seek or a purge does to the open messages of a {@code MessageCursor}. Those behind the new
+ * place are read from their segments again. Those in front of it are completed, unless the seek
+ * goes back: that repeats work, and must drop none.
+ *
+ * @param sinceMicros stragglers written since then come again, also when their segments are gone
+ * @param back the seek moves a cursor of the group back, so it moves none forward
+ */
+public record Seek(long sinceMicros, boolean back) {
+  public static final Seek TO_THE_END = new Seek(Long.MAX_VALUE, false);
+
+  /**
+   * Whether an open message in front of the new place stays as it is.
+   *
+   * @param skips the seek passes messages that were never handed out
+   */
+  public boolean keeps(boolean scheduled, boolean skips) {
+    return back || (scheduled && !skips);
+  }
+}

@@ -1,0 +1,154 @@
+package dev.queencell.broker.writer.state;
+
+import dev.queencell.broker.store.Segment;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
+
+/**
+ * Keeps recent segments unpacked under one byte budget, so that a pop of recent messages needs no
+ * SQL. First in, first out: what was written or read longest ago leaves first. Used by one thread.
+ *
+ * <p>A segment that all groups complete soon leaves early. It would otherwise grow old in the heap,
+ * where only a long collection frees it. So does a large segment of a queue without a group: each
+ * collection would copy it while all tenants wait, and a read of it costs little beyond its bytes.
+ *
+ * <p>A tenant that holds more than half of a full cache displaces only its own segments. That is no
+ * {@code Budget}: a tenant that is alone may fill the cache, since segments can be taken from it at
+ * any time.
+ *
+ * <p>It makes room for partitions. They and what is kept share twice the budget, so that a heap
+ * which is large enough for either is not filled by a million partitions that each have a recent
+ * segment. Pushes that wait unread take their heap from the budget itself. An eighth of the budget
+ * stays.
+ */
+public final class TailCache {
+  /** Heap of a segment beside its frames, with the list that a partition needs for its first. */
+  private static final int OVERHEAD_BYTES = 144;
+
+  /** Heap of a push that waits unread, with its connection: an estimate from a heap histogram. */
+  private static final int UNREAD_PUSH_BYTES = 10 * 1024;
+
+  private static final int SHARE_KEPT = 8;
+
+  /** The part of the budget that holds the newest segments, completed or not. */
+  private static final int SHARE_YOUNG = 64;
+
+  private static final int LARGE_SEGMENT_BYTES = 256 * 1024;
+
+  private record Entry(Partition partition, Segment segment) {
+    UUID tenant() {
+      return partition.queue.key.tenant();
+    }
+
+    boolean isLargeAndUnread() {
+      return segment.frames().length >= LARGE_SEGMENT_BYTES && partition.queue.groups.isEmpty();
+    }
+
+    boolean isCompleted() {
+      for (var cursor : partition.cursors()) {
+        if (cursor.needs(segment)) {
+          return false;
+        }
+      }
+      return partition.cursors().length > 0;
+    }
+  }
+
+  private final ArrayDeque<Entry> young = new ArrayDeque<>();
+  private final ArrayDeque<Entry> old = new ArrayDeque<>();
+
+  /** The bytes of each tenant among the old segments. */
+  private final Map<UUID, Long> oldBytes = new HashMap<>();
+
+  private final long budgetBytes;
+  private final LongSupplier partitions;
+  private final IntSupplier unreadPushes;
+  private long bytes;
+  private long youngBytes;
+
+  /**
+   * @param partitions tells how many partitions of messages there are
+   * @param unreadPushes tells how many pushes wait unread
+   */
+  public TailCache(long budgetBytes, LongSupplier partitions, IntSupplier unreadPushes) {
+    this.unreadPushes = unreadPushes;
+    this.budgetBytes = budgetBytes;
+    this.partitions = partitions;
+  }
+
+  public void add(Partition partition, Segment segment) {
+    if (!partition.cache(segment)) {
+      return;
+    }
+    young.add(new Entry(partition, segment));
+    bytes += cost(segment);
+    youngBytes += cost(segment);
+    // The newest always stays, whatever its size: somebody is about to read it.
+    while (youngBytes > budgetBytes / SHARE_YOUNG && young.size() > 1) {
+      var aged = young.remove();
+      youngBytes -= cost(aged.segment());
+      if (aged.isCompleted() || aged.isLargeAndUnread()) {
+        forget(aged);
+      } else {
+        old.add(aged);
+        countOld(aged, cost(aged.segment()));
+      }
+    }
+    long room = room();
+    while (!old.isEmpty() && (bytes > room || old.element().isCompleted())) {
+      var oldest = old.remove();
+      var tenant = partition.queue.key.tenant();
+      if (!oldest.tenant().equals(tenant)
+          && !oldest.isCompleted()
+          && oldBytes.getOrDefault(tenant, 0L) > room / 2) {
+        old.add(oldest);
+      } else {
+        countOld(oldest, -cost(oldest.segment()));
+        forget(oldest);
+      }
+    }
+  }
+
+  private void countOld(Entry entry, long more) {
+    oldBytes.merge(
+        entry.tenant(), more, (before, added) -> before + added == 0 ? null : before + added);
+  }
+
+  private void forget(Entry entry) {
+    entry.partition().uncache(entry.segment());
+    bytes -= cost(entry.segment());
+  }
+
+  private long room() {
+    long left = 2 * budgetBytes - partitions.getAsLong() * CacheBudget.PARTITION_BYTES;
+    long lent = (long) unreadPushes.getAsInt() * UNREAD_PUSH_BYTES;
+    return Math.max(Math.min(left, budgetBytes) - lent, budgetBytes / SHARE_KEPT);
+  }
+
+  /** Forgets what is kept of a queue that goes, and with it the queue's partitions. */
+  public void drop(Queue queue) {
+    old.stream()
+        .filter(entry -> entry.partition().queue == queue)
+        .forEach(entry -> countOld(entry, -cost(entry.segment())));
+    youngBytes = drop(queue, young);
+    bytes = youngBytes + drop(queue, old);
+  }
+
+  /** Returns the bytes that stay. */
+  private static long drop(Queue queue, ArrayDeque<Entry> entries) {
+    entries.removeIf(entry -> entry.partition().queue == queue);
+    return entries.stream().mapToLong(entry -> cost(entry.segment())).sum();
+  }
+
+  public long bytes() {
+    return bytes;
+  }
+
+  private static long cost(Segment segment) {
+    return (long) segment.frames().length + OVERHEAD_BYTES;
+  }
+}

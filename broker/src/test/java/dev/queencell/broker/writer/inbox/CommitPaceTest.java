@@ -1,0 +1,148 @@
+package dev.queencell.broker.writer.inbox;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.engine.PaceConfig;
+import dev.queencell.broker.engine.WorkKind;
+import dev.queencell.broker.host.Clock;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+/** The pace on a clock of the test's own, and the ends of a pause in the inbox. */
+class CommitPaceTest {
+  private static final long MS = 1_000_000;
+  private static final long COMMIT = MS / 4;
+  private static final UUID TENANT = UUID.randomUUID();
+
+  private CommitPace pace = new CommitPace(new PaceConfig(0.1, 4, 0), 0);
+  private long now;
+
+  /** Commits and waits as asked, while so many works come up to the end of each wait. */
+  private long waitedFor(int commits, long commitNanos, int works) {
+    long sum = 0;
+    for (int i = 0; i < commits; i++) {
+      pace.committed(now, now + commitNanos, 1, 1);
+      now += commitNanos;
+      long wait = pace.waitNanos(now);
+      if (wait > 0) {
+        pace.waited(now, now + wait, works, now + wait);
+      }
+      now += wait;
+      sum += wait;
+    }
+    return sum;
+  }
+
+  @Test
+  void aRunOfCommitsAfterAQuietMomentDoesNotWait() {
+    waitedFor(1_000, COMMIT, 5);
+    now += 100 * MS;
+    assertEquals(0, waitedFor(20, COMMIT, 5));
+  }
+
+  @Test
+  void steadyCommitsTakeTheirShare() {
+    waitedFor(100, COMMIT, 5);
+    assertEquals(9 * 100 * COMMIT, waitedFor(100, COMMIT, 5));
+  }
+
+  @Test
+  void aSlowCommitLeavesNoDebtBeyondTheLongestWait() {
+    assertEquals(4 * MS, waitedFor(1, 1_000 * MS, 5));
+    assertEquals(9 * COMMIT, waitedFor(1, COMMIT, 5));
+  }
+
+  @Test
+  void manySmallRequestsHalveTheLongestWaitAndBatchesDoNot() {
+    pace.committed(0, 100 * MS, 20, 10);
+    assertEquals(2 * MS, pace.waitNanos(100 * MS));
+    pace.committed(200 * MS, 300 * MS, 20, 1_000);
+    assertEquals(4 * MS, pace.waitNanos(300 * MS));
+  }
+
+  @Test
+  void aLongestWaitOfZeroTurnsPacingOff() {
+    pace = new CommitPace(new PaceConfig(0.1, 0, 0), 0);
+    assertEquals(0, waitedFor(1_000, COMMIT, 5));
+  }
+
+  @Test
+  void aClientThatAwaitsEachAnswerKeepsItsRateAndPacingReturnsWithCompany() {
+    assertTrue(waitedFor(10_000, COMMIT, 1) < now / 20);
+    waitedFor(2_000, COMMIT, 5);
+    assertEquals(9 * COMMIT, waitedFor(1, COMMIT, 5));
+  }
+
+  @Test
+  void clientsThatAllComeEarlyInTheWaitAreNotHeld() {
+    for (int i = 0; i < 8; i++) {
+      pace.waited(0, 4 * MS, 10, MS);
+    }
+    now = 4 * MS;
+    assertEquals(0, waitedFor(100, COMMIT, 10));
+  }
+
+  @Test
+  void managementEndsAPause() throws Exception {
+    assertEndsAPause(WorkKind.MAINT, 1);
+  }
+
+  @Test
+  void aConsumerThatFallsBehindEndsAPause() throws Exception {
+    assertEndsAPause(WorkKind.ACK, 1);
+  }
+
+  @Test
+  void aFullInboxEndsAPause() throws Exception {
+    assertEndsAPause(WorkKind.PUSH, 126);
+  }
+
+  private static void assertEndsAPause(WorkKind kind, int works) throws Exception {
+    long start = System.nanoTime();
+    long hour = 3_600_000 * MS;
+    var endless = new CommitPace(new PaceConfig(1e-9, 3_600_000, 0), start);
+    endless.committed(start, start + MS, 1, 1);
+    var inbox = new Inbox(Clock.system(), new WorkMeters(), _ -> {});
+    inbox.expedite(Set.of(TENANT), start + hour);
+    inbox.put(work(TENANT, WorkKind.PUSH));
+    inbox.put(work(UUID.randomUUID(), WorkKind.ACK));
+    var pause =
+        new FutureTask<Void>(
+            () -> {
+              inbox.pause(endless);
+              return null;
+            });
+    var writer = Thread.ofPlatform().daemon().start(pause);
+    while (writer.isAlive() && writer.getState() != Thread.State.TIMED_WAITING) {
+      Thread.onSpinWait();
+    }
+    assertFalse(pause.isDone());
+
+    for (int i = 0; i < works; i++) {
+      inbox.put(work(TENANT, kind));
+    }
+
+    pause.get(1, TimeUnit.MINUTES);
+  }
+
+  private static Work work(UUID tenant, WorkKind kind) {
+    return new Work(tenant) {
+      @Override
+      public WorkKind kind() {
+        return kind;
+      }
+
+      @Override
+      public void answer() {}
+
+      @Override
+      public void refuse(EngineUnavailableException why) {}
+    };
+  }
+}

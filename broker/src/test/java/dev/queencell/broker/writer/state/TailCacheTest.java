@@ -1,0 +1,142 @@
+package dev.queencell.broker.writer.state;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.store.Rows.Contents;
+import dev.queencell.broker.store.Rows.GroupRow;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.writer.delivery.SpanCursor;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+class TailCacheTest {
+  private static final long BUDGET_BYTES = 80_000;
+  private static final int FRAME_BYTES = 856;
+  private static final int SEGMENTS = 200;
+  private final AtomicLong partitions = new AtomicLong();
+  private final AtomicInteger unreadPushes = new AtomicInteger();
+  private final TailCache cache = new TailCache(BUDGET_BYTES, partitions::get, unreadPushes::get);
+  private final Partition partition = ofNewTenant();
+  private int added;
+
+  private void addSome() {
+    for (int i = 0; i < SEGMENTS; i++) {
+      cache.add(partition, segment(added));
+      added++;
+    }
+  }
+
+  private static Partition ofNewTenant() {
+    var queue = new Queue(1, new Queue.Key(UUID.randomUUID(), "q"), null);
+    return new Partition(queue, 1, "p", 0, Contents.NONE);
+  }
+
+  private Group group(long id) {
+    return new Group(
+        partition.queue,
+        new GroupRow(id, 1, "g" + id, true, "all", 0, false, true, 0),
+        null,
+        _ -> null);
+  }
+
+  private static Segment segment(int base) {
+    return new Segment(base, 1, 0, new byte[FRAME_BYTES]);
+  }
+
+  @Test
+  void theNewestStayWithinTheBudget() {
+    addSome();
+    assertEquals(BUDGET_BYTES, cache.bytes());
+    assertNotNull(partition.cachedAt(added - 1));
+    assertNotNull(partition.cachedAt(added - 80));
+    assertNull(partition.cachedAt(added - 81));
+  }
+
+  @Test
+  void aLargeSegmentStaysBehindTheNewestOnlyWhereAGroupMayReadIt() {
+    var roomy = new TailCache(16 << 20, partitions::get, unreadPushes::get);
+    var read = ofNewTenant();
+    read.queue.groups.put("g1", group(1));
+    for (int base = 0; base < 2; base++) {
+      roomy.add(read, new Segment(base, 1, 0, new byte[1 << 20]));
+      roomy.add(partition, new Segment(base, 1, 0, new byte[1 << 20]));
+    }
+    assertNotNull(read.cachedAt(0));
+    assertNull(partition.cachedAt(0));
+    assertNotNull(partition.cachedAt(1));
+  }
+
+  @Test
+  void aTenantWithMoreThanHalfDisplacesOnlyItsOwnSegments() {
+    var quiet = ofNewTenant();
+    cache.add(quiet, segment(0));
+    addSome();
+    assertNotNull(quiet.cachedAt(0));
+    assertEquals(BUDGET_BYTES, cache.bytes());
+  }
+
+  @Test
+  void manyPartitionsTakeTheirRoomFromItAndLeaveAnEighth() {
+    partitions.set(200);
+    addSome();
+    assertEquals(BUDGET_BYTES, cache.bytes());
+    partitions.set(300);
+    addSome();
+    assertEquals(2 * BUDGET_BYTES - 300 * 400, cache.bytes());
+    partitions.set(1_000_000);
+    addSome();
+    assertEquals(BUDGET_BYTES / 8, cache.bytes());
+    partitions.set(0);
+    addSome();
+    assertEquals(BUDGET_BYTES, cache.bytes());
+  }
+
+  @Test
+  void pushesThatWaitUnreadTakeTheirRoomFromItAndLeaveAnEighth() {
+    unreadPushes.set(4);
+    addSome();
+    assertEquals(39_000, cache.bytes());
+    unreadPushes.set(20_000);
+    addSome();
+    assertEquals(BUDGET_BYTES / 8, cache.bytes());
+    unreadPushes.set(0);
+    addSome();
+    assertEquals(BUDGET_BYTES, cache.bytes());
+  }
+
+  @Test
+  void theOnlySegmentStaysWhateverItsSizeAndAPartitionWithoutOneTakesMore() {
+    partitions.set(1_000_000);
+    cache.add(partition, new Segment(0, 1, 0, new byte[(int) BUDGET_BYTES]));
+    assertNotNull(partition.cachedAt(0));
+    partition.uncacheBelow(1);
+    assertNull(partition.cachedAt(0));
+    partition.uncacheBelow(1);
+    cache.add(partition, segment(1));
+    assertNotNull(partition.cachedAt(1));
+    assertTrue(cache.bytes() < BUDGET_BYTES);
+  }
+
+  @Test
+  void onlySegmentsThatEveryGroupHasCompletedLeaveEarly() {
+    partition.queue.options = QueueOptions.defaults(QueueOptions.LEASE_TIME_IMPLICIT_SECONDS);
+    partition.addCursor(new SpanCursor(null, group(1), partition, 19));
+    var slower = partition.addCursor(new SpanCursor(null, group(2), partition, 9));
+    for (int i = 0; i < 20; i++) {
+      cache.add(partition, segment(i));
+    }
+    assertNull(partition.cachedAt(9));
+    assertNotNull(partition.cachedAt(10));
+
+    slower.committed = 14;
+    cache.add(partition, segment(20));
+    assertNull(partition.cachedAt(14));
+    assertNotNull(partition.cachedAt(15));
+  }
+}
