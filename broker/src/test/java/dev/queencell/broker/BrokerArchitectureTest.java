@@ -3,6 +3,8 @@ package dev.queencell.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.tngtech.archunit.core.domain.AccessTarget;
+import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaField;
@@ -109,6 +111,25 @@ class BrokerArchitectureTest {
               Map.entry("crypto", List.of("store")),
               Map.entry("auth", List.of())));
 
+  /**
+   * Each room of the writer with the rooms that it may use. No room knows the writer's own package.
+   */
+  private static final Map<String, List<String>> ROOM_MAY_USE =
+      Map.ofEntries(
+          Map.entry("inbox", List.of()),
+          Map.entry("state", List.of("inbox")),
+          Map.entry("dedup", List.of("state", "inbox")),
+          Map.entry("entries", List.of("state")),
+          Map.entry("intake", List.of("dedup", "state", "inbox")),
+          Map.entry("delivery", List.of("intake", "state")),
+          Map.entry("pop", List.of("delivery", "intake", "state", "inbox")),
+          Map.entry("ack", List.of("delivery", "state", "inbox")),
+          Map.entry("retention", List.of("dedup", "state")),
+          Map.entry(
+              "admin", List.of("retention", "ack", "pop", "delivery", "entries", "state", "inbox")),
+          Map.entry(
+              "sqs", List.of("admin", "pop", "delivery", "intake", "entries", "state", "inbox")));
+
   /** The ways to the system's time. */
   private static final Pattern SYSTEM_TIME =
       Pattern.compile(
@@ -141,6 +162,46 @@ class BrokerArchitectureTest {
   }
 
   @Test
+  void everyRoomOfTheWriterUsesOnlyThoseItMayKnow() {
+    var against = new TreeSet<String>();
+    for (var type : writerTypes().filter(BrokerArchitectureTest::isInRoom).toList()) {
+      var own = roomOf(type);
+      used(type).stream()
+          .filter(BrokerArchitectureTest::isInWriter)
+          .filter(
+              used -> !roomOf(used).equals(own) && !ROOM_MAY_USE.get(own).contains(roomOf(used)))
+          .forEach(used -> against.add(own + ": " + type.getName() + " uses " + used.getName()));
+    }
+    assertEquals("", String.join("\n", against));
+  }
+
+  /** A class gets the parts that it uses. One that hands its parts on would be a bag of fields. */
+  @Test
+  void noClassInARoomReachesAPartOfTheWriterThroughAnother() {
+    var parts =
+        CLASSES.get(ROOT + ".writer.Writer").getFields().stream()
+            .map(JavaField::getRawType)
+            .filter(BrokerArchitectureTest::isInRoom)
+            .collect(Collectors.toSet());
+    var reaches =
+        writerTypes()
+            .filter(BrokerArchitectureTest::isInRoom)
+            .flatMap(type -> type.getAccessesFromSelf().stream())
+            .filter(access -> !access.getOriginOwner().equals(access.getTargetOwner()))
+            .filter(
+                access ->
+                    switch (access.getTarget()) {
+                      case AccessTarget.FieldAccessTarget field ->
+                          parts.contains(field.getRawType());
+                      case AccessTarget.MethodCallTarget method ->
+                          parts.contains(method.getRawReturnType());
+                      default -> false;
+                    })
+            .map(JavaAccess::getDescription);
+    assertEquals(List.of(), reaches.toList());
+  }
+
+  @Test
   void theWriterAndItsRulesTakeTimeOnlyFromTheInjectedClock() {
     var readers = new TreeSet<String>();
     for (var type : CLASSES) {
@@ -156,15 +217,14 @@ class BrokerArchitectureTest {
 
   @Test
   void theWriterHasAtMostTwentyPublicTypes() {
-    var names =
-        writerTypes().filter(BrokerArchitectureTest::isPublic).map(JavaClass::getName).toList();
+    var names = entrances().map(JavaClass::getName).toList();
     assertTrue(names.size() <= WRITER_PUBLIC_TYPES_MAX, names.size() + " public types: " + names);
   }
 
   @Test
   void theWriterHasNoPublicMutableField() {
     var mutable =
-        writerTypes()
+        entrances()
             .flatMap(type -> type.getFields().stream())
             .filter(BrokerArchitectureTest::isPublic)
             .filter(
@@ -188,8 +248,7 @@ class BrokerArchitectureTest {
   @Test
   void noPublicMemberOfTheWriterTakesOrGivesItsMemory() {
     var leaks =
-        writerTypes()
-            .filter(BrokerArchitectureTest::isPublic)
+        entrances()
             .flatMap(type -> type.getMembers().stream())
             .filter(BrokerArchitectureTest::isPublic)
             .filter(
@@ -216,12 +275,28 @@ class BrokerArchitectureTest {
     return CLASSES.stream().filter(BrokerArchitectureTest::isInWriter);
   }
 
+  /**
+   * The public types of the writer's own package; what is public in a room is so for other rooms.
+   */
+  private static Stream<JavaClass> entrances() {
+    return writerTypes().filter(type -> !isHidden(type));
+  }
+
+  private static boolean isInRoom(JavaClass type) {
+    return type.getPackageName().startsWith(ROOT + ".writer.");
+  }
+
+  /** Empty for the writer's own package. */
+  private static String roomOf(JavaClass type) {
+    return type.getPackageName().replaceFirst(".*\\.writer\\.?", "");
+  }
+
   private static boolean isInWriter(JavaClass type) {
     return (type.getPackageName() + ".").startsWith(ROOT + ".writer.");
   }
 
   private static boolean isHidden(JavaClass type) {
-    return isInWriter(type) && !isPublic(type);
+    return isInWriter(type) && (isInRoom(type) || !isPublic(type));
   }
 
   private static boolean isPublic(HasModifiers element) {
@@ -236,6 +311,9 @@ class BrokerArchitectureTest {
   }
 
   private static String packageOf(JavaClass type) {
-    return type.getPackageName().substring(ROOT.length()).replaceFirst("^\\.", "");
+    return type.getPackageName()
+        .substring(ROOT.length())
+        .replaceFirst("^\\.", "")
+        .replaceFirst("^writer\\..*", "writer");
   }
 }

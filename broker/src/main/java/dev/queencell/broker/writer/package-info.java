@@ -1,8 +1,9 @@
 /**
- * Holds the writer, its memory and its kinds of work. The writer is the thread that owns all
- * queues, decides about them, and makes one commit at a time.
+ * Holds the writer, the thread that owns all queues, decides about them, and makes one commit at a
+ * time. Its decisions are divided among <em>rooms</em>, the packages below this one. {@code Writer}
+ * wires them together; no room knows this package.
  *
- * <p>No other package sees that memory. Each subject has one public class of named commands, such
+ * <p>No other package sees a room. Each subject has one public class of named commands here, such
  * as {@link dev.queencell.broker.writer.MessageCalls}, which takes and returns the immutable values
  * of the package {@code engine}. All of them reach the writer through {@link
  * dev.queencell.broker.writer.WriterCalls}.
