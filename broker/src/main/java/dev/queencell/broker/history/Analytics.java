@@ -25,7 +25,7 @@ import java.util.TreeMap;
  * readings would make a minute count twice or not at all: then both are done again.
  */
 public final class Analytics implements AutoCloseable {
-  private static final Statements SQL = Statements.beside(Analytics.class);
+  static final Statements SQL = Statements.beside(Analytics.class);
 
   /** The writer writes a queue's counts once a minute, so a repetition is rare. */
   private static final int ATTEMPTS_MAX = 4;

@@ -7,11 +7,13 @@ import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.http.Window;
-import dev.queencell.broker.store.PostgresReader;
+import dev.queencell.broker.store.Database;
+import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The cell itself: what the broker uses, what it did, what PostgreSQL tells. There is one broker
@@ -91,11 +93,11 @@ public record CellRoutes(Analytics analytics) {
   }
 
   private static Document postgres(Connection session) throws SQLException {
-    var reader = new PostgresReader(session);
-    return Document.of("database", reader.database())
-        .put("tables", reader.tables())
-        .put("activity", reader.activity())
-        .put("settings", reader.settings());
+    var tx = new Tx(session, Analytics.SQL);
+    return Document.of("database", tx.one("postgres_database", ObjectNode.class))
+        .put("tables", tx.list("postgres_tables", ObjectNode.class))
+        .put("activity", tx.list("postgres_activity", ObjectNode.class))
+        .put("settings", Database.settings(session));
   }
 
   /** Writes what is counted so far, though the minute is not over. */

@@ -3,8 +3,11 @@ package dev.queencell.broker.store;
 import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.platform.sql.NewerSchemaException;
 import dev.queencell.platform.sql.Primary;
+import dev.queencell.platform.sql.Statements;
+import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.flywaydb.core.Flyway;
@@ -162,5 +165,13 @@ public final class Database {
     } catch (SQLException e) {
       // The session is lost already.
     }
+  }
+
+  /** The settings of PostgreSQL that decide how it performs, by name. */
+  public static Map<String, String> settings(Connection session) throws SQLException {
+    var settings = new LinkedHashMap<String, String>();
+    new Tx(session, Statements.beside(Database.class))
+        .visit("postgres_settings", row -> settings.put(row.getString(1), row.getString(2)));
+    return settings;
   }
 }

@@ -3,7 +3,7 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.Metering;
 import dev.queencell.broker.engine.WorkKind;
-import dev.queencell.broker.store.PostgresReader;
+import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.ReadSessions;
 import dev.queencell.broker.writer.state.EngineCounters;
 import java.util.List;
@@ -77,7 +77,7 @@ final class WriterMetering implements Metering {
 
   private Server readServer() {
     try {
-      var settings = calls.read(session -> new PostgresReader(session).settings());
+      var settings = calls.read(Database::settings);
       return new Server(settings.get("server_version"), settings);
     } catch (EngineUnavailableException e) {
       return null;

@@ -1,4 +1,5 @@
-SELECT application_name AS application, coalesce(state, 'unknown') AS state, wait_event_type, wait_event,
+SELECT application_name AS application, coalesce(state, 'unknown') AS state,
+  wait_event_type AS "waitEventType", wait_event AS "waitEvent",
   count(*) AS sessions
 FROM pg_stat_activity
 WHERE datname = current_database() AND backend_type = 'client backend' AND pid <> pg_backend_pid()
