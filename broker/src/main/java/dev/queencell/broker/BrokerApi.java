@@ -117,10 +117,12 @@ public final class BrokerApi implements AutoCloseable {
     var pruning = DueEntries.pruning(calls, gates.maintenance());
     var sqsPruning = DueEntries.sqsPruning(calls);
     var replays = new ReplayRunner(calls, gates.maintenance());
+    var backlogs = BacklogSeries.writer(calls, gates.maintenance());
     var metrics =
-        new MetricsPages(engine, build, bodies, counters, gates.pushes(), gates.maintenance());
+        new MetricsPages(
+            engine, build, bodies, counters, gates.pushes(), gates.maintenance(), backlogs);
     var meters = metrics.meters;
-    metrics.addTenantSeries(BacklogSeries.writer(calls, gates.maintenance())::accept);
+
     var forward = new OwnerForward(engine, gates.owner()::ask, bodies, counters);
     var refusals = new Refusals(engine, forward, counters);
     var pops = new Pops(engine, gates.maintenance(), counters);

@@ -2,7 +2,6 @@ package dev.queencell.broker.system;
 
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineStats;
-import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.Metering;
 import dev.queencell.broker.engine.Metering.TenantCounts;
 import dev.queencell.broker.engine.WorkKind;
@@ -32,7 +31,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.DoubleSupplier;
 import java.util.function.ToDoubleFunction;
@@ -44,11 +43,6 @@ import tools.jackson.databind.node.ObjectNode;
  * for, so that metrics cost the hot routes nothing. Thread-safe.
  */
 public final class MetricsPages {
-  /** Writes series that name tenants: all of them, or a bounded number. */
-  @FunctionalInterface
-  public interface TenantWriter {
-    void write(boolean all, StringBuilder page);
-  }
 
   private static final double NANOS_PER_SECOND = 1e9;
   private static final String OF_CELL = "What all brokers of the cell did";
@@ -60,12 +54,14 @@ public final class MetricsPages {
 
   public final Meters meters = new Meters(registry);
   private final QueueSeries series = new QueueSeries(meters);
-  private final List<Runnable> beforeScrape = new CopyOnWriteArrayList<>();
-  private final List<TenantWriter> tenantWriters = new CopyOnWriteArrayList<>();
+  private final MultiGauge primary =
+      meters.series("queencell.db.primary", "1 for the primary's address");
 
-  /** As of the last page: a broker that can't tell now repeats itself, counters never go back. */
-  private volatile EngineStats stats =
-      new EngineStats(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
+  /** Writes the series of groups to a page: all of them for true, else a bounded number. */
+  private final BiConsumer<Boolean, StringBuilder> groupSeries;
+
+  /** As of the last page. */
+  private volatile EngineStats stats;
 
   public MetricsPages(
       Engine engine,
@@ -73,8 +69,10 @@ public final class MetricsPages {
       BodyBudget bodies,
       HttpCounters http,
       Pushes pushes,
-      Maintenance maintenance) {
+      Maintenance maintenance,
+      BiConsumer<Boolean, StringBuilder> groupSeries) {
     this.engine = engine;
+    this.groupSeries = groupSeries;
     this.build = build;
     new JvmMemoryMetrics().bindTo(registry);
     new JvmThreadMetrics().bindTo(registry);
@@ -103,7 +101,7 @@ public final class MetricsPages {
 
   /** The JSON page. Rates are always 0, as in Queen MQ: whoever wants one takes two pages. */
   ObjectNode json() {
-    refresh();
+    stats = engine.stats();
     var s = stats;
     var page = Json.object().put("uptime", ProcessUse.uptimeMs() / 1000);
     page.putObject("requests")
@@ -142,32 +140,21 @@ public final class MetricsPages {
     return database;
   }
 
-  /** Has a subject write its series of tenants to each page. */
-  public void addTenantSeries(TenantWriter writer) {
-    tenantWriters.add(writer);
-  }
-
   /**
    * The Prometheus text page; one at a time, since a refresh replaces series.
    *
    * @param all with the series of every tenant, queue and group, instead of a bounded number
    */
   synchronized byte[] prometheus(boolean all) {
-    refresh();
-    beforeScrape.forEach(Runnable::run);
+    stats = engine.stats();
+    var address = engine.primary().address();
+    if (address != null) {
+      primary.register(List.of(MultiGauge.Row.of(Tags.of("address", address), 1)));
+    }
     var page = new StringBuilder();
     series.write(engine.metering(), all, page);
-    tenantWriters.forEach(writer -> writer.write(all, page));
+    groupSeries.accept(all, page);
     return page.insert(0, registry.scrape()).toString().getBytes(StandardCharsets.UTF_8);
-  }
-
-  private void refresh() {
-    try {
-      stats = engine.stats();
-    } catch (EngineUnavailableException e) {
-      // Keeps what was known; the role on the page tells why it stands still.
-      return;
-    }
   }
 
   private void queenMeters() {
@@ -227,14 +214,6 @@ public final class MetricsPages {
       DoubleSupplier value = () -> age.value().applyAsLong(engine.primary().ages());
       meters.gauge(age.name(), age.help(), value, "database", "messages");
     }
-    var primary = meters.series("queencell.db.primary", "1 for the primary's address");
-    beforeScrape.add(
-        () -> {
-          var address = engine.primary().address();
-          if (address != null) {
-            primary.register(List.of(MultiGauge.Row.of(Tags.of("address", address), 1)));
-          }
-        });
   }
 
   private void gateMeters(Pushes pushes, Maintenance maintenance) {
