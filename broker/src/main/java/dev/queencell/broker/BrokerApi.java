@@ -54,8 +54,8 @@ import dev.queencell.broker.system.ApiDocument;
 import dev.queencell.broker.system.MetricsPages;
 import dev.queencell.broker.system.StatusRoutes;
 import dev.queencell.broker.system.SystemRoutes;
+import dev.queencell.broker.timers.Firing;
 import dev.queencell.broker.timers.Schedules;
-import dev.queencell.broker.timers.TimerFiring;
 import dev.queencell.broker.timers.TimerRoutes;
 import dev.queencell.broker.traces.TraceRoutes;
 import dev.queencell.broker.traces.Traces;
@@ -113,7 +113,7 @@ public final class BrokerApi implements AutoCloseable {
     var counters = new HttpCounters();
     var analytics = new Analytics(calls);
     var store = new EntryStore(calls, gates.cipher());
-    var firing = new TimerFiring(calls, gates.cipher(), gates.maintenance());
+
     var pruning = DueEntries.pruning(calls, gates.maintenance());
     var sqsPruning = DueEntries.sqsPruning(calls);
     var replays = new ReplayRunner(calls, gates.maintenance());
@@ -130,7 +130,7 @@ public final class BrokerApi implements AutoCloseable {
     var pushRoute = new PushRoute(engine, gates.pushes());
     var ephemeral = new EphemeralRoutes(calls, config, gates.maintenance());
     store.measure(meters);
-    firing.measure(meters);
+    var firing = Firing.start(calls, gates.cipher(), gates.maintenance(), meters);
     ephemeral.measure(meters);
     var messages = new MessageRoutes(engine, pushRoute, popRoute, tenancy, bodies, refusals);
     var actions = sqsActions(engine, calls, pops, store, gates);

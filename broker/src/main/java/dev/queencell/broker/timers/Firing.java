@@ -1,10 +1,15 @@
 package dev.queencell.broker.timers;
 
 import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.entries.DueEntries;
+import dev.queencell.broker.http.Meters;
+import dev.queencell.broker.maintenance.Maintenance;
+import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.writer.Rider;
 import dev.queencell.broker.writer.RiderContext;
+import dev.queencell.broker.writer.WriterCalls;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -19,7 +24,7 @@ import java.util.stream.Stream;
  * can't be opened is tried again, and becomes a dead letter in the end. A schedule's run is a new
  * push: whatever would refuse a push skips the run.
  */
-final class Firing implements Rider {
+public final class Firing implements Rider {
   private static final int ATTEMPTS_MAX = 5;
 
   /** Doubles with each attempt. */
@@ -48,6 +53,24 @@ final class Firing implements Rider {
       bytes += timers.getLast().message().contentBytes();
     }
     hasSchedules = timers.stream().anyMatch(due -> due.runs() != null);
+  }
+
+  /** Starts the thread that finds due timers and schedules, and fires each tenant's. */
+  public static DueEntries start(
+      WriterCalls calls, PayloadCipher cipher, Maintenance maintenance, Meters meters) {
+    var counts = new FiringCounts();
+    var due =
+        new DueEntries(
+            calls,
+            EntryKey.Kind.TIMER,
+            () -> !maintenance.known() || maintenance.paused(Switches.Kind.TIMERS_FIRE),
+            entries -> new Firing(entries, calls.term().nowMicros(), cipher, counts));
+    counts.measure(meters);
+    meters.gauge(
+        "queencell.timers.lag.seconds",
+        "How long the oldest due timer has waited",
+        due::lagSeconds);
+    return due;
   }
 
   @Override

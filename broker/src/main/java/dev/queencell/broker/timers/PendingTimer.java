@@ -56,20 +56,9 @@ record PendingTimer(
     return Json.mapper().writeValueAsString(this);
   }
 
+  /** The timer after a try to fire has failed. */
   PendingTimer failed(String error) {
-    return new PendingTimer(
-        partition,
-        txn,
-        messageId,
-        deliverAtMicros,
-        payloadZstd,
-        encrypted,
-        sealed,
-        producerSub,
-        attempts + 1,
-        error,
-        headers,
-        schedule);
+    return with(messageId, deliverAtMicros, attempts + 1, error, schedule);
   }
 
   /**
@@ -78,19 +67,23 @@ record PendingTimer(
    * @param error why the schedule can't make messages; null when it can
    */
   PendingTimer setAgain(EntryKey key, Schedule next, UUID nextId, String error) {
+    return with(nextId, next.deliverAtMicros(key), attempts, error, next);
+  }
+
+  private PendingTimer with(UUID id, long atMicros, int tries, String error, Schedule runs) {
     return new PendingTimer(
         partition,
         txn,
-        nextId,
-        next.deliverAtMicros(key),
+        id,
+        atMicros,
         payloadZstd,
         encrypted,
         sealed,
         producerSub,
-        attempts,
+        tries,
         error,
         headers,
-        next);
+        runs);
   }
 
   /**

@@ -9,15 +9,17 @@ import dev.queencell.broker.GatesFixture;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.entries.EntryStore;
 import dev.queencell.broker.http.Fields;
+import dev.queencell.broker.http.Meters;
 import dev.queencell.broker.kv.KvBatch;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.timers.Firing;
 import dev.queencell.broker.timers.TimerBatch;
-import dev.queencell.broker.timers.TimerFiring;
 import dev.queencell.broker.writer.TransactionCalls;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -112,7 +114,12 @@ final class StateModel {
     var store = new EntryStore(engine.calls(), PayloadCipher.NONE);
     store.ride(TENANT, timer("schedule", text, 0, partition));
     try (var maintenance = new Maintenance(GatesFixture.switches());
-        var _ = new TimerFiring(engine.calls(), PayloadCipher.NONE, maintenance)) {
+        var _ =
+            Firing.start(
+                engine.calls(),
+                PayloadCipher.NONE,
+                maintenance,
+                new Meters(new SimpleMeterRegistry()))) {
       var all = new EntryKey(TENANT, EntryKey.Kind.TIMER, space, "");
       Await.until("only the other timers are pending", () -> store.count(all) == timers.size());
     }
