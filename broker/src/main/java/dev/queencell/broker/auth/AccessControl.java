@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
 
 /**
  * Lets a request in or not: first the level of its path, then, unless that is public, its token.
@@ -57,11 +56,11 @@ public final class AccessControl implements AutoCloseable {
     if (level == AccessLevel.PUBLIC) {
       return null;
     }
-    var bearer = verifier.verify(token(authorization));
-    if (!bearer.may(level)) {
+    var holder = holderOf(authorization);
+    if (!holder.levels().contains(level)) {
       throw new HttpProblem(403, "Insufficient permissions", null);
     }
-    return bearer.subject();
+    return holder.subject();
   }
 
   /**
@@ -77,11 +76,11 @@ public final class AccessControl implements AutoCloseable {
     if (level == AccessLevel.PUBLIC) {
       return true;
     }
-    var bearer = verifier.cached(withoutScheme(authorization));
-    if (bearer == null || !bearer.may(level)) {
+    var holder = cachedHolderOf(authorization);
+    if (holder == null || !holder.levels().contains(level)) {
       return false;
     }
-    onSubject.accept(bearer.subject());
+    onSubject.accept(holder.subject());
     return true;
   }
 
@@ -106,12 +105,7 @@ public final class AccessControl implements AutoCloseable {
   }
 
   /** The subject of a token, which may be null, and the levels that its roles allow. */
-  public record Holder(String subject, List<AccessLevel> levels) {
-    private static Holder of(TokenVerifier.Bearer bearer) {
-      var levels = Stream.of(AccessLevel.values()).filter(bearer::may).toList();
-      return new Holder(bearer.subject(), levels);
-    }
-  }
+  public record Holder(String subject, List<AccessLevel> levels) {}
 
   /**
    * Who holds a token, for a call whose level does not follow from its path. Only while enabled.
@@ -119,13 +113,12 @@ public final class AccessControl implements AutoCloseable {
    * @throws HttpProblem 401 without a good token
    */
   public Holder holderOf(String authorization) {
-    return Holder.of(verifier.verify(token(authorization)));
+    return verifier.verify(token(authorization));
   }
 
   /** The same without blocking; null for a token that has not been verified before. */
   public Holder cachedHolderOf(String authorization) {
-    var bearer = verifier.cached(withoutScheme(authorization));
-    return bearer == null ? null : Holder.of(bearer);
+    return verifier.cached(withoutScheme(authorization));
   }
 
   /**

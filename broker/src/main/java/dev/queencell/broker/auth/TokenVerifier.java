@@ -1,11 +1,13 @@
 package dev.queencell.broker.auth;
 
 import dev.queencell.api.route.AccessLevel;
+import dev.queencell.broker.auth.AccessControl.Holder;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.token.Sha256;
 import dev.queencell.platform.token.SignedToken;
 import java.security.Key;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -33,20 +35,9 @@ final class TokenVerifier {
   private final InstantSource clock;
   private final Map<String, Verified> cache = new ConcurrentHashMap<>();
 
-  /**
-   * Whom a token stands for.
-   *
-   * @param subject null when it names none
-   */
-  record Bearer(String subject, Set<Role> roles) {
-    boolean may(AccessLevel level) {
-      return roles.stream().anyMatch(role -> role.satisfies(level));
-    }
-  }
-
   /** A token with a good signature, issuer and audience, and what may still invalidate it. */
   private record Verified(
-      Bearer bearer, Validity validity, Key key, String algorithm, String keyId) {}
+      Holder holder, Validity validity, Key key, String algorithm, String keyId) {}
 
   /** The claims {@code exp}, {@code nbf} and {@code iat} in seconds; infinite where absent. */
   private record Validity(double expires, double notBefore, double issued) {}
@@ -62,7 +53,7 @@ final class TokenVerifier {
    *
    * @throws HttpProblem 401 when it is not good, 500 when this broker lacks the key material
    */
-  Bearer verify(String token) {
+  Holder verify(String token) {
     var cached = cached(token);
     if (cached != null) {
       return cached;
@@ -80,24 +71,24 @@ final class TokenVerifier {
       throw refused(problem);
     }
     checkParties(claims);
-    var bearer = new Bearer(claims.path("sub").stringValue(null), roles(claims));
+    var holder = new Holder(claims.path("sub").stringValue(null), levels(roles(claims)));
     if (cache.size() >= CACHED_TOKENS_MAX) {
       cache.clear();
     }
-    cache.put(Sha256.hex(token), new Verified(bearer, validity, key, algorithm, signed.keyId()));
-    return bearer;
+    cache.put(Sha256.hex(token), new Verified(holder, validity, key, algorithm, signed.keyId()));
+    return holder;
   }
 
   /**
    * Whom a token stands for that was verified before and is still good; else null. Never blocks.
    */
-  Bearer cached(String token) {
+  Holder cached(String token) {
     var known = cache.get(Sha256.hex(token));
     boolean isGood =
         known != null
             && problemNow(known.validity()) == null
             && keys.isCurrent(known.key(), known.algorithm(), known.keyId());
-    return isGood ? known.bearer() : null;
+    return isGood ? known.holder() : null;
   }
 
   private static Validity validity(ObjectNode claims) {
@@ -137,6 +128,12 @@ final class TokenVerifier {
   private static boolean names(JsonNode claim, String wanted) {
     var named = claim.isArray() ? claim.valueStream() : Stream.of(claim);
     return named.anyMatch(one -> wanted.equals(one.stringValue(null)));
+  }
+
+  private static List<AccessLevel> levels(Set<Role> roles) {
+    return Stream.of(AccessLevel.values())
+        .filter(level -> roles.stream().anyMatch(role -> role.satisfies(level)))
+        .toList();
   }
 
   private Set<Role> roles(ObjectNode claims) {

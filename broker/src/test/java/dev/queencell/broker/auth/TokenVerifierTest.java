@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.route.AccessLevel;
 import dev.queencell.broker.GatesFixture;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
@@ -56,7 +57,9 @@ class TokenVerifierTest {
     claims.putArray("roles").add("write-only").add("unheard-of").add(7);
     var bearer = verifier(hs()).verify(Tokens.hs(claims));
     assertEquals("ann", bearer.subject());
-    assertEquals(Set.of(Role.READ_ONLY, Role.WRITE_ONLY), bearer.roles());
+    assertEquals(
+        Set.of(AccessLevel.PUBLIC, AccessLevel.READ_ONLY, AccessLevel.WRITE_ONLY),
+        Set.copyOf(bearer.levels()));
   }
 
   @ParameterizedTest
@@ -276,9 +279,9 @@ class TokenVerifierTest {
     var claims = Json.object().put("https://x/role", "boss").put("role", "reader");
     claims.putArray("groups").add("reader");
     var bearer = verifier(config).verify(Tokens.hs(claims));
-    assertEquals(Set.of(Role.ADMIN, Role.READ_ONLY), bearer.roles());
+    assertEquals(List.of(AccessLevel.values()), bearer.levels());
     assertNull(bearer.subject());
-    assertTrue(verifier(config).verify(Tokens.hs(claims())).roles().isEmpty());
+    assertTrue(verifier(config).verify(Tokens.hs(claims())).levels().isEmpty());
   }
 
   @ParameterizedTest
