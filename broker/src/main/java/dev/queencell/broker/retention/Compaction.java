@@ -2,6 +2,7 @@ package dev.queencell.broker.retention;
 
 import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.retention.TableCompaction.Table;
+import dev.queencell.broker.store.SqlFunction;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;
@@ -25,7 +26,10 @@ final class Compaction {
 
   private final Clock clock;
   private final int batchSize;
-  private final ArrayDeque<CompactionTask> round = new ArrayDeque<>();
+
+  /** The tasks of this round; each takes a bounded step, and returns false when it is done. */
+  private final ArrayDeque<SqlFunction<Connection, Boolean>> round = new ArrayDeque<>();
+
   private long beganNanos;
   private long nextRoundNanos;
 
@@ -43,7 +47,7 @@ final class Compaction {
     var task = round.poll();
     if (task != null) {
       nextRoundNanos = clock.nanoTime() + pauseNanos();
-      if (task.step(session)) {
+      if (task.apply(session)) {
         round.push(task);
       }
     }
@@ -65,14 +69,14 @@ final class Compaction {
     for (var table : new Tx(session, SQL).list("compaction/tables", Table.class)) {
       var slot = RING_SLOT.matcher(table.name());
       if (slot.matches()) {
-        round.add(new Sweep(Short.parseShort(slot.group(1))));
+        round.add(new Sweep(Short.parseShort(slot.group(1)))::step);
       }
-      round.add(new TableCompaction(table));
+      round.add(new TableCompaction(table)::step);
     }
   }
 
   /** Deletes the dead segments of a ring's slot. */
-  private final class Sweep implements CompactionTask {
+  private final class Sweep {
     private final short slot;
     private long fromPartition = Long.MIN_VALUE;
 
@@ -80,8 +84,8 @@ final class Compaction {
       this.slot = slot;
     }
 
-    @Override
-    public boolean step(Connection session) throws SQLException {
+    /** Takes the next step; false when nothing is left to do. */
+    boolean step(Connection session) throws SQLException {
       var starts = Slots.starts(session, slot, fromPartition);
       if (!starts.isEmpty()
           && new RetentionStore(session).sweep(slot, starts, batchSize) < batchSize) {

@@ -149,7 +149,7 @@ public final class Retention implements Runnable {
     }
     if (term.clock.nanoTime() - nextCleanupNanos >= 0) {
       boolean more = inSteps(() -> cleanUp(store));
-      more |= inSteps(() -> Housekeeping.step(session, config.batchSize()));
+      more |= inSteps(() -> store.tidy(config.batchSize()));
       more |= inSteps(() -> oldHashes.step(session, term.nowMicros(), config.batchSize()));
       nextCleanupNanos = term.clock.nanoTime() + (more ? 0 : CLEANUP_INTERVAL_NANOS);
       store.expireDeletedNames(config.batchSize());

@@ -23,6 +23,9 @@ public final class RetentionStore {
   /** A deletion that is repeated later than this is a new call. */
   private static final int DELETED_NAME_DAYS = 30;
 
+  /** A former owner asks for its mark when it settles a commit in doubt, in its next term. */
+  private static final int OWNER_MARKS_MAX = 1_000;
+
   private final Tx tx;
 
   public RetentionStore(Connection connection) {
@@ -52,6 +55,17 @@ public final class RetentionStore {
   int sweep(short slot, List<Start> starts, int rowsMax) throws SQLException {
     Object[] bounds = {partitionIds(starts), firstOffsets(starts), rowsMax, rowsMax, rowsMax};
     return (int) tx.onTables(slot).number("retention_sweep", bounds);
+  }
+
+  /**
+   * Keeps the broker's own tables small: folds the changes of the dead letters' sums, and deletes
+   * what moves and former owners have left. False when no rows are left for another step.
+   */
+  boolean tidy(int rowsMax) throws SQLException {
+    tx.change("housekeeping/entry_marks", OWNER_MARKS_MAX);
+    long folded = tx.number("housekeeping/fold_dead_letters", rowsMax);
+    int expired = tx.change("housekeeping/former_partitions", rowsMax);
+    return folded == rowsMax || expired == rowsMax;
   }
 
   /** Deletes some of the names of queues that were deleted long ago. */

@@ -15,7 +15,7 @@ import java.sql.SQLException;
  * lie in a second file (TOAST), at places that SQL does not tell. Their rows move on until that
  * file has few gaps, which is so at the latest when each has moved once.
  */
-final class TableCompaction implements CompactionTask {
+final class TableCompaction {
   private static final Statements SQL = Statements.beside(TableCompaction.class);
   private static final int VACUUM_SECONDS_MAX = 1_800;
   private static final int STEP_PAGES = 32;
@@ -72,8 +72,8 @@ final class TableCompaction implements CompactionTask {
     this.table = table;
   }
 
-  @Override
-  public boolean step(Connection session) throws SQLException {
+  /** Takes the next step; false when nothing is left to do. */
+  boolean step(Connection session) throws SQLException {
     if (shape == null) {
       vacuum(session);
       firstXid = new Tx(session, SQL).number("slots/next_xid");
