@@ -64,7 +64,7 @@ public record DeadLetters(WriterCalls calls) {
       Slice headers,
       long storedBytes) {
     private static DeadLetter of(ResultSet row) throws SQLException {
-      var producer = row.getBytes("producer");
+
       return new DeadLetter(
           row.getObject("id", UUID.class),
           Slice.of(row.getBytes("transaction_id")).text(),
@@ -78,16 +78,16 @@ public record DeadLetters(WriterCalls calls) {
           Slice.of(row.getBytes("payload")),
           row.getLong("failed_at_micros"),
           row.getObject("trace_id", UUID.class),
-          producer == null ? null : Slice.of(producer),
-          headersOf(row),
+          slice(row, "producer"),
+          slice(row, "headers"),
           row.getLong("stored_bytes"));
     }
   }
 
-  /** The column {@code headers} of a dead letter's row; null for none. */
-  static Slice headersOf(ResultSet row) throws SQLException {
-    var headers = row.getBytes("headers");
-    return headers == null ? null : Slice.of(headers);
+  /** A column of bytes; null stays null. */
+  static Slice slice(ResultSet row, String column) throws SQLException {
+    var bytes = row.getBytes(column);
+    return bytes == null ? null : Slice.of(bytes);
   }
 
   /**

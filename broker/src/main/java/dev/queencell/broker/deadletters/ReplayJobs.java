@@ -156,7 +156,7 @@ record ReplayJobs(WriterCalls calls) {
   private static Letter letter(DeadLetterCalls writer, String queue, ResultSet row)
       throws SQLException {
     var mark = ReplayJob.Mark.of(row, "");
-    var producer = row.getBytes("producer");
+
     var stored = Slice.of(row.getBytes("payload"));
     var payload = writer.opened(stored);
     var item =
@@ -165,9 +165,9 @@ record ReplayJobs(WriterCalls calls) {
                 Objects.requireNonNullElse(
                     row.getString("partition_name"), Names.DEFAULT_PARTITION),
                 Slice.utf8(DeadLetters.replayedId(mark.id())),
-                producer == null ? null : Slice.of(producer),
+                DeadLetters.slice(row, "producer"),
                 payload)
-            .withHeaders(writer.opened(DeadLetters.headersOf(row)));
+            .withHeaders(writer.opened(DeadLetters.slice(row, "headers")));
     return new Letter(
         mark,
         row.getLong("partition_id"),

@@ -1,5 +1,6 @@
 package dev.queencell.broker.engine;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.queencell.api.plan.Holdings;
 import java.util.List;
 import java.util.UUID;
@@ -13,7 +14,7 @@ import java.util.UUID;
  */
 public record Inventory(UUID tenant, List<QueueRow> queues, long otherBytes, Holdings holdings) {
   /**
-   * One queue.
+   * One queue, as a row of the answer to a proxy.
    *
    * @param emptyPartitions those of its partitions that hold neither messages nor dead letters
    * @param partitionNames null for a queue with more partitions than were asked for
@@ -23,5 +24,5 @@ public record Inventory(UUID tenant, List<QueueRow> queues, long otherBytes, Hol
       int partitions,
       int emptyPartitions,
       long retainedBytes,
-      List<String> partitionNames) {}
+      @JsonInclude(JsonInclude.Include.NON_NULL) List<String> partitionNames) {}
 }

@@ -88,18 +88,10 @@ public final class InventoryRoutes {
     return inventory.queues() == null
         ? document
         : document
-            .rows("queues", inventory.queues(), InventoryRoutes::row)
+            .put("queues", inventory.queues())
             .put("otherBytes", inventory.otherBytes())
             .put("holdings", inventory.holdings().toJson())
             .putUnlessNull("scheduledRuns", runs == null ? null : runs.toJson());
-  }
-
-  private static Document row(Inventory.QueueRow queue) {
-    return Document.of("name", queue.name())
-        .put("partitions", queue.partitions())
-        .put("emptyPartitions", queue.emptyPartitions())
-        .put("retainedBytes", queue.retainedBytes())
-        .putUnlessNull("partitionNames", queue.partitionNames());
   }
 
   private static List<UUID> tenants(Fields body, String name) {

@@ -1,6 +1,5 @@
 package dev.queencell.broker.sqs;
 
-import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.engine.RedriveHistory;
 import dev.queencell.broker.engine.SqsCommands;
@@ -12,17 +11,17 @@ import java.util.Map;
 final class Delivery {
   private final String queueName;
   private final Received received;
-  private final RedriveHistory past;
+  private final RedriveHistory history;
 
   Delivery(String queueName, Received received) {
     this.queueName = queueName;
     this.received = received;
-    this.past = new RedriveHistory(queueName, received);
+    this.history = new RedriveHistory(queueName, received);
   }
 
-  /** The queue that has redriven the message; null for a message that was sent here. */
-  String sourceQueue() {
-    var name = past.sourceQueue();
+  /** The queue that has redriven a message; null for a message that was sent to its queue. */
+  static String sourceQueue(RedriveHistory history) {
+    var name = history.sourceQueue();
     return name.isEmpty() || !Texts.isAllowed(name) ? null : name;
   }
 
@@ -56,10 +55,10 @@ final class Delivery {
     var sender = received.frame().producer();
     boolean hasSender = sender != null && Texts.isAllowed(sender);
     system.put("SenderId", hasSender ? sender.text() : ActionCall.ACCOUNT);
-    system.put("SentTimestamp", Long.toString(past.sentMs()));
-    system.put("ApproximateReceiveCount", Long.toString(past.receives()));
-    system.put("ApproximateFirstReceiveTimestamp", Long.toString(past.firstReceiveMs()));
-    var source = sourceQueue();
+    system.put("SentTimestamp", Long.toString(history.sentMs()));
+    system.put("ApproximateReceiveCount", Long.toString(history.receives()));
+    system.put("ApproximateFirstReceiveTimestamp", Long.toString(history.firstReceiveMs()));
+    var source = sourceQueue(history);
     if (source != null) {
       system.put("DeadLetterQueueSourceArn", ActionCall.arn(region, source));
     }
@@ -73,10 +72,5 @@ final class Delivery {
       system.put("SequenceNumber", Message.sequenceNumber(received.createdAtMicros(), offset));
     }
     return system;
-  }
-
-  /** A move task's copy of the message. */
-  PushItem renewed(String destination) {
-    return past.renewed(destination);
   }
 }

@@ -1,6 +1,7 @@
 package dev.queencell.broker.sqs;
 
 import dev.queencell.broker.store.Slice;
+import dev.queencell.platform.token.Sha256;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
@@ -10,7 +11,11 @@ final class Digests {
   private Digests() {}
 
   static MessageDigest md5() {
-    return named("MD5");
+    try {
+      return MessageDigest.getInstance("MD5");
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every Java runtime has MD5", e);
+    }
   }
 
   static String md5(Slice bytes) {
@@ -18,7 +23,7 @@ final class Digests {
   }
 
   static String sha256(Slice bytes) {
-    return hex(named("SHA-256"), bytes);
+    return hex(Sha256.empty(), bytes);
   }
 
   static String hex(MessageDigest digest) {
@@ -28,13 +33,5 @@ final class Digests {
   private static String hex(MessageDigest digest, Slice bytes) {
     digest.update(bytes.array(), bytes.offset(), bytes.length());
     return hex(digest);
-  }
-
-  private static MessageDigest named(String algorithm) {
-    try {
-      return MessageDigest.getInstance(algorithm);
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("this JDK lacks " + algorithm, e);
-    }
   }
 }

@@ -7,6 +7,7 @@ import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.MessageTerms;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.Received;
+import dev.queencell.broker.engine.RedriveHistory;
 import dev.queencell.broker.engine.SqsCommands.Change;
 import dev.queencell.broker.engine.SqsCommands.Move;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
@@ -148,9 +149,10 @@ final class MoveRunner implements AutoCloseable {
   }
 
   private static Move move(SqsQueue source, MoveTask task, Received message) {
-    var delivery = new Delivery(source.name(), message);
-    var destination = task.destination() == null ? delivery.sourceQueue() : task.destination();
-    return new Move(message.handle(), destination == null ? null : delivery.renewed(destination));
+    var history = new RedriveHistory(source.name(), message);
+    var destination =
+        task.destination() == null ? Delivery.sourceQueue(history) : task.destination();
+    return new Move(message.handle(), destination == null ? null : history.renewed(destination));
   }
 
   /**
