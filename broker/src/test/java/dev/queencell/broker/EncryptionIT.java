@@ -54,7 +54,7 @@ class EncryptionIT {
   }
 
   private void start(String... keys) {
-    var cipher = PayloadCipher.of(List.of(keys));
+    var cipher = PayloadCipher.of(List.of(keys), List.of());
     engine =
         OwnerEngine.open(
             new EngineSetup(

@@ -40,7 +40,7 @@ class FetchIT {
 
   @BeforeAll
   static void open() {
-    var cipher = PayloadCipher.of(List.of("5a".repeat(32)));
+    var cipher = PayloadCipher.of(List.of("5a".repeat(32)), List.of());
     var database = new Database(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password());
     engine =
         OwnerEngine.open(

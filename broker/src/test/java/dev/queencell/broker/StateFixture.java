@@ -26,7 +26,7 @@ import tools.jackson.databind.JsonNode;
  * tests use, and finds them untouched in the end.
  */
 final class StateFixture implements AutoCloseable {
-  private static final PayloadCipher CIPHER = PayloadCipher.of(List.of("ab".repeat(32)));
+  private static final PayloadCipher CIPHER = PayloadCipher.of(List.of("ab".repeat(32)), List.of());
 
   final LostSession lostSession = new LostSession();
   final OwnerEngine engine;

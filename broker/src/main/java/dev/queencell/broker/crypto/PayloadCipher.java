@@ -65,11 +65,6 @@ public final class PayloadCipher {
     this.generalCount = generalCount;
   }
 
-  /** A cipher with general keys alone, see {@link #of(List, List)}. */
-  public static PayloadCipher of(List<String> generalKeys) {
-    return of(generalKeys, List.of());
-  }
-
   /**
    * A cipher with these keys, the first of which seals. Each is exactly 64 hexadecimal characters.
    *

@@ -98,17 +98,6 @@ public final class Frames {
       out = ByteBuffer.allocate(capacityBytes);
     }
 
-    /** Adds a frame without headers. */
-    public void add(
-        UUID id,
-        Slice transactionId,
-        UUID traceId,
-        Slice producer,
-        Slice payload,
-        int delaySeconds) {
-      add(id, transactionId, traceId, producer, payload, delaySeconds, null);
-    }
-
     /** Adds a frame; {@link Frames#sizeBytes} says which parts may be missing. */
     public void add(
         UUID id,

@@ -23,7 +23,7 @@ class PayloadCipherTest {
   private static final String KEY = "0f".repeat(32);
   private static final String OTHER_KEY = "A1".repeat(32);
 
-  private final PayloadCipher cipher = PayloadCipher.of(List.of(KEY));
+  private final PayloadCipher cipher = PayloadCipher.of(List.of(KEY), List.of());
 
   private static byte[] open(PayloadCipher with, byte[] bytes) {
     return with.open(bytes, 0, bytes.length);
@@ -99,7 +99,7 @@ class PayloadCipherTest {
   @Test
   void aChangedByteAndAnotherKeyOpenNothing() {
     var sealed = seal("\"x\"");
-    assertNull(open(PayloadCipher.of(List.of(OTHER_KEY)), sealed));
+    assertNull(open(PayloadCipher.of(List.of(OTHER_KEY), List.of()), sealed));
     assertNull(open(PayloadCipher.NONE, sealed));
     for (int at = 0; at < sealed.length; at++) {
       var changed = sealed.clone();
@@ -115,7 +115,7 @@ class PayloadCipherTest {
 
   @Test
   void aFormerKeyStillOpensButNoLongerSeals() {
-    var both = PayloadCipher.of(List.of(OTHER_KEY, KEY));
+    var both = PayloadCipher.of(List.of(OTHER_KEY, KEY), List.of());
     assertArrayEquals("1".getBytes(UTF_8), open(both, seal("1")));
     var fresh = both.seal("1".getBytes(UTF_8), 0, 1);
     assertNull(open(cipher, fresh));
@@ -132,7 +132,8 @@ class PayloadCipherTest {
       })
   void aKeyThatIsNoneIsRefusedWithoutBeingShown(String key) {
     var problem =
-        assertThrows(IllegalArgumentException.class, () -> PayloadCipher.of(List.of(key)));
+        assertThrows(
+            IllegalArgumentException.class, () -> PayloadCipher.of(List.of(key), List.of()));
     assertFalse(key.length() > 2 && problem.getMessage().contains(key), problem.getMessage());
   }
 }

@@ -74,7 +74,7 @@ class JsonTortureIT {
 
   @BeforeAll
   static void start() {
-    var cipher = PayloadCipher.of(List.of("5a".repeat(32)));
+    var cipher = PayloadCipher.of(List.of("5a".repeat(32)), List.of());
     engine =
         OwnerEngine.open(
             new EngineSetup(

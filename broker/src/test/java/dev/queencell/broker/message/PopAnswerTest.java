@@ -38,7 +38,7 @@ class PopAnswerTest {
     int messages = 40;
     var frames = new Frames.Writer(64);
     for (int i = 0; i < messages; i++) {
-      frames.add(ID, null, null, null, Slice.utf8("1"), 0);
+      frames.add(ID, null, null, null, Slice.utf8("1"), 0, null);
     }
     var run = new Run(0, 0, frames.toBytes(), 0, messages, 1, 0);
     var result = new PopResult(LEASE, List.of(claim("p", 1, run)));
@@ -56,15 +56,16 @@ class PopAnswerTest {
   @Test
   void anAnswerHasTheKeysOfQueenMq() {
     var frames = new Frames.Writer(64);
-    frames.add(ID, null, null, null, Slice.utf8("1"), 0);
+    frames.add(ID, null, null, null, Slice.utf8("1"), 0, null);
     frames.add(
         ID,
         Slice.utf8("tx \"2\"\n\\é"),
         LEASE,
         Slice.utf8("me\u0001"),
         Slice.utf8("{\"a\": 2}"),
-        0);
-    frames.add(ID, Slice.utf8("tx3"), null, null, Slice.utf8("\"\\ud800\""), 0);
+        0,
+        null);
+    frames.add(ID, Slice.utf8("tx3"), null, null, Slice.utf8("\"\\ud800\""), 0, null);
     long micros =
         ChronoUnit.MICROS.between(Instant.EPOCH, Instant.parse("2026-01-02T03:04:05.000456Z"));
     var run = new Run(41, micros, frames.toBytes(), 0, 3, 1, 0);
@@ -100,7 +101,7 @@ class PopAnswerTest {
   void onlyTheAskedPartOfASegmentIsWritten() {
     var frames = new Frames.Writer(64);
     for (int i = 0; i < 10; i++) {
-      frames.add(ID, null, null, null, Slice.utf8(Integer.toString(i)), 0);
+      frames.add(ID, null, null, null, Slice.utf8(Integer.toString(i)), 0, null);
     }
     var bytes = frames.toBytes();
     var json =
@@ -132,7 +133,7 @@ class PopAnswerTest {
       return;
     }
     var frames = new Frames.Writer(16);
-    frames.add(ID, Slice.utf8(transaction), null, null, Slice.utf8(payload), 0);
+    frames.add(ID, Slice.utf8(transaction), null, null, Slice.utf8(payload), 0, null);
     var result =
         new PopResult(LEASE, List.of(claim("p", 1, new Run(0, 0, frames.toBytes(), 0, 1, 1, 0))));
     var out = PopAnswer.write(result, "q", "g", Chosen.NOTHING, PayloadCipher.NONE);

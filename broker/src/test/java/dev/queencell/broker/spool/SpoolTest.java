@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The files of the spool: what is kept, what is cut, what is refused. */
 class SpoolTest {
   private static final UUID TENANT = new UUID(0, 9);
-  private static final PayloadCipher CIPHER = PayloadCipher.of(List.of("ab".repeat(32)));
+  private static final PayloadCipher CIPHER = PayloadCipher.of(List.of("ab".repeat(32)), List.of());
 
   @TempDir Path directory;
 

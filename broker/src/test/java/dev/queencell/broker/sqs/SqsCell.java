@@ -25,7 +25,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** A broker with an encryption key, whose clock runs by itself and can be put forward. */
 final class SqsCell implements AutoCloseable {
-  static final PayloadCipher CIPHER = PayloadCipher.of(List.of("ab".repeat(32)));
+  static final PayloadCipher CIPHER = PayloadCipher.of(List.of("ab".repeat(32)), List.of());
   private static final UUID BYSTANDER = new UUID(1, 1);
 
   final OwnerEngine engine;

@@ -26,7 +26,8 @@ class FramesTest {
           i % 3 == 0 ? new UUID(7, i) : null,
           i % 5 == 0 ? Slice.utf8("producer") : null,
           Slice.of(payloads.get(i)),
-          0);
+          0,
+          null);
     }
     var reader = new Frames.Reader(writer.toBytes());
     for (int i = 0; i < payloads.size(); i++) {
@@ -49,7 +50,8 @@ class FramesTest {
   void skippingLandsOnTheSameFrameAsWalking(
       @ForAll @Size(min = 1, max = 30) List<byte[]> payloads) {
     var writer = new Frames.Writer(16);
-    payloads.forEach(payload -> writer.add(new UUID(1, 2), null, null, null, Slice.of(payload), 0));
+    payloads.forEach(
+        payload -> writer.add(new UUID(1, 2), null, null, null, Slice.of(payload), 0, null));
     for (int i = 0; i < payloads.size(); i++) {
       var reader = new Frames.Reader(writer.toBytes());
       reader.skip(i);
@@ -62,7 +64,7 @@ class FramesTest {
   void theLongestTransactionIdFits() {
     var id = "x".repeat(Frames.TRANSACTION_ID_BYTES_MAX);
     var writer = new Frames.Writer(16);
-    writer.add(new UUID(1, 2), Slice.utf8(id), null, null, Slice.utf8("1"), 0);
+    writer.add(new UUID(1, 2), Slice.utf8(id), null, null, Slice.utf8("1"), 0, null);
     var reader = new Frames.Reader(writer.toBytes());
     reader.next();
     assertEquals(id, reader.transactionId().text());

@@ -17,7 +17,7 @@ class VisibilityTest {
   private static Segment segment(long createdAt, int... delays) {
     var writer = new Frames.Writer(16);
     for (int delay : delays) {
-      writer.add(UUID.randomUUID(), null, null, null, Slice.utf8("1"), delay);
+      writer.add(UUID.randomUUID(), null, null, null, Slice.utf8("1"), delay, null);
     }
     return new Segment(0, delays.length, createdAt, writer.toBytes());
   }
@@ -30,9 +30,9 @@ class VisibilityTest {
   void aFrameRemembersItsDelayBesideEverythingElse() {
     var writer = new Frames.Writer(16);
     var id = UUID.randomUUID();
-    writer.add(id, Slice.utf8("t"), id, Slice.utf8("who"), Slice.utf8("{}"), 0);
+    writer.add(id, Slice.utf8("t"), id, Slice.utf8("who"), Slice.utf8("{}"), 0, null);
     assertFalse(Frames.someDelayed(writer.toBytes()));
-    writer.add(id, Slice.utf8("t"), id, Slice.utf8("who"), Slice.utf8("{\"a\":1}"), 77);
+    writer.add(id, Slice.utf8("t"), id, Slice.utf8("who"), Slice.utf8("{\"a\":1}"), 77, null);
     var frames = writer.toBytes();
     assertTrue(Frames.someDelayed(frames));
     var reader = new Frames.Reader(frames);

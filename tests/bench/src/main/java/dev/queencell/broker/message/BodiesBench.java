@@ -51,7 +51,7 @@ public class BodiesBench {
           .append("\",\"payload\":")
           .append(payload)
           .append('}');
-      frames.add(id, null, null, null, Slice.utf8(payload), 0);
+      frames.add(id, null, null, null, Slice.utf8(payload), 0, null);
     }
     push = body.append("]}").toString().getBytes(StandardCharsets.UTF_8);
     var run = new PopResult.Run(0, CREATED_AT_MICROS, frames.toBytes(), 0, messages, 1, 0);

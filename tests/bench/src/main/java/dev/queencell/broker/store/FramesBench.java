@@ -63,7 +63,7 @@ public class FramesBench {
   public SegmentCodec.Packed pack() {
     var frames = new Frames.Writer(1024);
     for (int i = 0; i < messages; i++) {
-      frames.add(ids[i], null, null, null, payloads[i], 0);
+      frames.add(ids[i], null, null, null, payloads[i], 0, null);
     }
     return codec.pack(frames.toBytes());
   }
