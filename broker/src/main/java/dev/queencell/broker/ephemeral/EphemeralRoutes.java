@@ -127,7 +127,7 @@ public final class EphemeralRoutes implements AutoCloseable {
     var pop = new EphemeralPop(queues, tenant, request.query(), config.popDefaultTimeoutMs());
     var share = request.hold(pops.take(tenant, WAIT_BYTES, WAIT_BYTES));
     try (pop) {
-      if (!request.exchange().hasClientEnded() && !pop.start()) {
+      if (!request.exchange.hasClientEnded() && !pop.start()) {
         await(request, pop, term);
       }
     }
@@ -141,7 +141,7 @@ public final class EphemeralRoutes implements AutoCloseable {
   private void await(ApiRequest request, EphemeralPop pop, Term term) {
     waiting.increment();
     try {
-      pop.await(request.exchange(), () -> term.isOver() || paused());
+      pop.await(request.exchange, () -> term.isOver() || paused());
     } finally {
       waiting.decrement();
     }

@@ -121,7 +121,7 @@ public final class FetchRoutes {
   private boolean sleep(ApiRequest request, CompletableFuture<Void> woken, long deadlineNanos) {
     waiting.increment();
     try {
-      return LongPoll.sleep(request.exchange(), woken, deadlineNanos - System.nanoTime())
+      return LongPoll.sleep(request.exchange, woken, deadlineNanos - System.nanoTime())
           && woken.isDone();
     } finally {
       waiting.decrement();

@@ -1,7 +1,6 @@
 package dev.queencell.broker.http;
 
 import dev.queencell.broker.auth.AccessControl;
-import dev.queencell.broker.store.Slice;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.AsyncRoutes;
 import io.javalin.config.RoutesConfig;
@@ -46,13 +45,7 @@ public record AccessGate(AccessControl access) {
     ctx.attribute(SUBJECT, subject);
   }
 
-  static String subjectText(Context ctx) {
+  static String subject(Context ctx) {
     return ctx.attribute(SUBJECT);
-  }
-
-  /** Whose token the request came with, as UTF-8; null without one. */
-  public static Slice subject(Context ctx) {
-    var subject = subjectText(ctx);
-    return subject == null ? null : Slice.utf8(subject);
   }
 }

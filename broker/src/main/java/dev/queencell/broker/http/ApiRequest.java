@@ -11,7 +11,6 @@ import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.platform.Json;
 import io.javalin.http.Context;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -30,13 +29,15 @@ public final class ApiRequest {
 
   public final Context ctx;
 
+  /** For who sent the request, and for a {@link LongPoll}; the handler returns the answer. */
+  public final ThreadExchange exchange;
+
   /** Whose shares and turns the request takes; unlike {@link #tenant} it refuses nothing. */
   final UUID payer;
 
   private long pieceBytes;
   private final ApiRoutes api;
   private final List<AutoCloseable> held = new ArrayList<>();
-  private ThreadExchange exchange;
   private UUID tenant;
   private Query query;
   private byte[] heldBody;
@@ -44,17 +45,8 @@ public final class ApiRequest {
   ApiRequest(Context ctx, ApiRoutes api) {
     this.ctx = ctx;
     this.api = api;
+    this.exchange = new ThreadExchange(ctx, api.bodies());
     this.payer = api.tenancy().named(ctx.header(Tenancy.HEADER));
-  }
-
-  /**
-   * The request for a {@link LongPoll}, or for its caller; the handler still returns the answer.
-   */
-  public ThreadExchange exchange() {
-    if (exchange == null) {
-      exchange = new ThreadExchange(ctx, api.bodies());
-    }
-    return exchange;
   }
 
   public UUID tenant() {
@@ -230,10 +222,5 @@ public final class ApiRequest {
       throw BodyScan.bad(field + " must be a string");
     }
     return body.path(field).stringValue(null);
-  }
-
-  /** Gives the values of all headers of a request with a name. */
-  public static Function<String, List<String>> headersOf(Context ctx) {
-    return name -> Collections.list(ctx.req().getHeaders(name));
   }
 }

@@ -55,23 +55,7 @@ public final class BodyBudget {
   }
 
   /** A body and its share of the budget, held until {@link #close()}. */
-  public static final class Body implements AutoCloseable {
-    private final byte[] bytes;
-    private final Share share;
-
-    private Body(byte[] bytes, Share share) {
-      this.bytes = bytes;
-      this.share = share;
-    }
-
-    public byte[] bytes() {
-      return bytes;
-    }
-
-    Share share() {
-      return share;
-    }
-
+  public record Body(byte[] bytes, Share share) implements AutoCloseable {
     @Override
     public void close() {
       share.close();

@@ -4,6 +4,7 @@ import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.broker.store.Caller;
+import dev.queencell.broker.store.Slice;
 import dev.queencell.http.selector.ClientWatch;
 import dev.queencell.http.selector.MessageCount;
 import java.net.URLEncoder;
@@ -44,6 +45,11 @@ public abstract sealed class Exchange implements Executor permits SelectorExchan
 
   /** The subject of the request's token; null without one. */
   public abstract String subject();
+
+  /** The {@link #subject} as the messages of the request store it. */
+  public final Slice producer() {
+    return subject() == null ? null : Slice.utf8(subject());
+  }
 
   /** The address of the client; null over a link. */
   abstract String address();

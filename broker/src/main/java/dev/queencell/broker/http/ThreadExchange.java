@@ -102,7 +102,7 @@ public final class ThreadExchange extends Exchange {
 
   @Override
   public String subject() {
-    return AccessGate.subjectText(ctx);
+    return AccessGate.subject(ctx);
   }
 
   @Override

@@ -12,7 +12,6 @@ import dev.queencell.broker.http.Exchange;
 import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.spool.Pushes;
-import dev.queencell.broker.store.Slice;
 import dev.queencell.http.TraceContext;
 import dev.queencell.http.selector.MessageCount;
 import dev.queencell.platform.HttpProblem;
@@ -33,10 +32,10 @@ public record PushRoute(Engine engine, Pushes pushes) {
   /** Stores a push. Blocks only for one that may have been stored before ({@code again=true}). */
   void serve(Exchange exchange, UUID tenant, byte[] body) {
     boolean again = exchange.query() != null && Query.parse(exchange.query()).flag("again");
-    var producer = exchange.subject() == null ? null : Slice.utf8(exchange.subject());
     var items =
         tagged(
-            PushBody.parse(body, producer, TraceContext.ofRequest(exchange::headerValues)),
+            PushBody.parse(
+                body, exchange.producer(), TraceContext.ofRequest(exchange::headerValues)),
             OwnerForward.tagOf(exchange.header(OwnerForward.LEASE_HEADER), again));
     var uncovered = again ? notDeduplicated(tenant, items) : List.<PushItem>of();
     if (uncovered.isEmpty()) {

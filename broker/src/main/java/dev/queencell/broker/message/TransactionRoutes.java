@@ -11,12 +11,11 @@ import dev.queencell.broker.engine.Transactions.Reason;
 import dev.queencell.broker.engine.Transactions.Result;
 import dev.queencell.broker.entries.EntryStore;
 import dev.queencell.broker.entries.Refusal;
-import dev.queencell.broker.http.AccessGate;
 import dev.queencell.broker.http.Answer;
-import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.BodyBudget;
 import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.http.Tenancy;
+import dev.queencell.broker.http.ThreadExchange;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.share.Payer;
@@ -65,12 +64,13 @@ public final class TransactionRoutes {
   }
 
   private void execute(Context ctx) throws IOException {
-    var tenant = tenancy.of(ctx);
-    var producer = AccessGate.subject(ctx);
+    var exchange = new ThreadExchange(ctx, bodies);
+    var tenant = tenancy.of(exchange);
+    var producer = exchange.producer();
     try (var body = bodies.read(ctx)) {
       var parsed =
           TransactionBody.parse(
-              body.bytes(), producer, TraceContext.ofRequest(ApiRequest.headersOf(ctx)));
+              body.bytes(), producer, TraceContext.ofRequest(exchange::headerValues));
 
       var tag = OwnerForward.tagOf(ctx.header(OwnerForward.LEASE_HEADER), false);
       var request = new Transactions.Request(tenant, parsed.tagged(tag), parsed.requiredLeases());

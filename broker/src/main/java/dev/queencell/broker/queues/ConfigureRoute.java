@@ -33,7 +33,7 @@ public record ConfigureRoute(Engine engine) {
   public void register(ApiRoutes routes) {
     routes.post(
         "/api/v1/configure",
-        request -> configure(request.tenant(), request.exchange().caller(), request.utf8Json()));
+        request -> configure(request.tenant(), request.exchange.caller(), request.utf8Json()));
   }
 
   private Document configure(UUID tenant, Caller caller, ObjectNode request) {

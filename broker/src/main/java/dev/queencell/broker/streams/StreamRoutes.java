@@ -5,7 +5,6 @@ import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.entries.EntryStore;
 import dev.queencell.broker.entries.Range;
 import dev.queencell.broker.entries.Refusal;
-import dev.queencell.broker.http.AccessGate;
 import dev.queencell.broker.http.Answer;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
@@ -86,7 +85,7 @@ public final class StreamRoutes {
 
   private Document cycle(ApiRequest request, Fields fields) {
     var address = StateAddress.read(request.tenant(), fields, calls);
-    var cycle = new Cycle(CycleBody.read(address, AccessGate.subject(request.ctx), fields));
+    var cycle = new Cycle(CycleBody.read(address, request.exchange.producer(), fields));
     (store.ride(address.tenant(), cycle) ? committed : undone).increment();
     return cycle.document();
   }

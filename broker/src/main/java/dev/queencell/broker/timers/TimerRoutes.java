@@ -5,7 +5,6 @@ import dev.queencell.broker.entries.EntryPage;
 import dev.queencell.broker.entries.EntryStore;
 import dev.queencell.broker.entries.Range;
 import dev.queencell.broker.entries.Refusal;
-import dev.queencell.broker.http.AccessGate;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
@@ -58,7 +57,7 @@ public record TimerRoutes(EntryStore store, Maintenance maintenance) {
     var batch =
         new TimerBatch(
             tenant,
-            AccessGate.subject(request.ctx),
+            request.exchange.producer(),
             PlanHeaders.limit(request.ctx::header, PlanHeaders.SCHEDULES_MAX),
             operations);
     if (batch.schedules() && maintenance.paused(Switches.Kind.TIMERS_SCHEDULE)) {
