@@ -78,7 +78,7 @@ public final class RedriveHistory {
   }
 
   private boolean isFifo() {
-    return queueName.endsWith(SqsCommands.FIFO_SUFFIX);
+    return SqsCommands.isFifo(queueName);
   }
 
   private PushItem item(String queue, UUID id, ObjectNode newHeaders) {

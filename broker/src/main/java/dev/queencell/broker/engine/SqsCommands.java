@@ -20,6 +20,11 @@ public interface SqsCommands {
   /** Begins the name of a standard queue's partition whose messages all have one delay. */
   String DELAY_PARTITION_PREFIX = "delay-";
 
+  /** Whether an SQS queue of this name is a FIFO queue. */
+  static boolean isFifo(String queueName) {
+    return queueName.endsWith(FIFO_SUFFIX);
+  }
+
   /**
    * An SQS queue as the writer last decided it. Immutable.
    *
@@ -31,7 +36,7 @@ public interface SqsCommands {
     }
 
     public boolean isFifo() {
-      return name.endsWith(FIFO_SUFFIX);
+      return SqsCommands.isFifo(name);
     }
   }
 

@@ -62,7 +62,7 @@ final class Delivery {
     if (source != null) {
       system.put("DeadLetterQueueSourceArn", ActionCall.arn(region, source));
     }
-    if (queueName.endsWith(SqsCommands.FIFO_SUFFIX)) {
+    if (SqsCommands.isFifo(queueName)) {
       var partition = received.partition();
       system.putIfAbsent(Message.GROUP_ID, Texts.isAllowed(partition) ? partition : "?");
       if (source != null || !system.containsKey(Message.DEDUPLICATION_ID)) {

@@ -180,7 +180,7 @@ record QueueAttributes(SqsCalls calls, PayloadCipher cipher) {
       problem = "does not exist";
     } else if (target.name().equals(source)) {
       problem = "is the queue itself";
-    } else if (target.isFifo() != source.endsWith(SqsCommands.FIFO_SUFFIX)) {
+    } else if (target.isFifo() != SqsCommands.isFifo(source)) {
       problem = "is of the other kind: both queues must be FIFO, or neither";
     } else if (!allowsSource(target, source)) {
       problem = "does not allow this queue in its RedriveAllowPolicy";
@@ -215,7 +215,7 @@ record QueueAttributes(SqsCalls calls, PayloadCipher cipher) {
     var change = change(call, name, SqsOptions.NONE.withTags(tags), all);
     var options = change.options();
     options.put("retentionEnabled", true).put("completedRetentionSeconds", LINGER_SECONDS);
-    if (name.endsWith(SqsCommands.FIFO_SUFFIX)) {
+    if (SqsCommands.isFifo(name)) {
       options.put("delivery", "ordered").put("emptyPartitionSeconds", LINGER_SECONDS);
       options.put("dedupWindowSeconds", LINGER_SECONDS);
     } else {
@@ -238,7 +238,7 @@ record QueueAttributes(SqsCalls calls, PayloadCipher cipher) {
           }
         });
     // A new delay applies to a FIFO queue's stored messages too, but not to a standard queue's.
-    if (name.endsWith(SqsCommands.FIFO_SUFFIX) && set.containsKey(Attribute.DELAY_SECONDS)) {
+    if (SqsCommands.isFifo(name) && set.containsKey(Attribute.DELAY_SECONDS)) {
       options.put("delayedProcessing", set.get(Attribute.DELAY_SECONDS));
     }
     if (set.containsKey(Attribute.REDRIVE_POLICY)) {

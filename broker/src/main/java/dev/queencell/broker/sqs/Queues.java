@@ -72,7 +72,7 @@ record Queues(SqsCalls calls, QueueAttributes attributes, Schedules schedules) {
 
   private static boolean isName(String name, boolean fifo) {
     int suffix = fifo ? SqsCommands.FIFO_SUFFIX.length() : 0;
-    return name.endsWith(SqsCommands.FIFO_SUFFIX) == fifo
+    return SqsCommands.isFifo(name) == fifo
         && Texts.isWord(name.substring(0, name.length() - suffix), NAME_CHARS_MAX - suffix);
   }
 
@@ -139,7 +139,7 @@ record Queues(SqsCalls calls, QueueAttributes attributes, Schedules schedules) {
     } catch (IllegalArgumentException e) {
       name = "";
     }
-    if (!token.isEmpty() && !isName(name, name.endsWith(SqsCommands.FIFO_SUFFIX))) {
+    if (!token.isEmpty() && !isName(name, SqsCommands.isFifo(name))) {
       throw INVALID_PARAMETER_VALUE.because("NextToken is not the token of an earlier page.");
     }
     return name;

@@ -90,7 +90,7 @@ public final class SqsMoveWork extends WriterWork<Boolean> {
     if (destination == null
         || destination == source
         || destination.options.sqs() == null
-        || item.queue().endsWith(SqsCommands.FIFO_SUFFIX) != addressed.isFifo()) {
+        || SqsCommands.isFifo(item.queue()) != addressed.isFifo()) {
       return failed(task, "The destination of a message does not exist.");
     }
     if (SqsSendWork.obstacle(appends, destination) != null

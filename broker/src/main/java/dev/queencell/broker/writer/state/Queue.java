@@ -148,6 +148,6 @@ public final class Queue {
 
   /** Whether this is a FIFO queue of SQS. */
   public boolean isFifo() {
-    return options.sqs() != null && key.name().endsWith(SqsCommands.FIFO_SUFFIX);
+    return options.sqs() != null && SqsCommands.isFifo(key.name());
   }
 }
