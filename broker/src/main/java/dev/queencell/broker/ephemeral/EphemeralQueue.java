@@ -81,7 +81,8 @@ final class EphemeralQueue {
   EphemeralQueue(long now, Consumer<Drop> dropped) {
     this.dropped = dropped;
     this.usedNanos = now;
-    // Above all numbers of a deleted queue of the same name: a push takes more than a nanosecond.
+    // Numbers start at the time, which is above those of a deleted queue of the same name:
+    // a push takes more than a nanosecond.
     this.nextNumber = now;
   }
 
@@ -89,7 +90,10 @@ final class EphemeralQueue {
     return heapBytes(groups.size(), messages.size(), payloadBytes + nameBytes, deliveries);
   }
 
-  /** The first group is paid in advance, so that a tenant without room can drain its queues. */
+  /**
+   * The heap of the first group is counted from the start, so that a tenant without room can drain
+   * its queues.
+   */
   private static long heapBytes(long groups, long messages, long bytes, long deliveries) {
     return QUEUE_BYTES
         + Math.max(1, groups) * GROUP_BYTES
@@ -136,7 +140,8 @@ final class EphemeralQueue {
   }
 
   /**
-   * The end of a push that fits the bounds. All before it is dropped, and never offered to a group.
+   * The last payloads of a push that fit the queue's bounds. The earlier ones are dropped, and
+   * never offered to a group.
    */
   private List<byte[]> survivors(List<byte[]> payloads, long totalBytes) {
     int first = 0;
@@ -264,7 +269,7 @@ final class EphemeralQueue {
     }
   }
 
-  /** Does everything that time alone does; true when the queue itself may go. */
+  /** Expires leases, messages and idle groups; true when the queue itself may be deleted. */
   boolean sweep(long now) {
     expire(now);
     for (var each = groups.values().iterator(); each.hasNext(); ) {
@@ -278,7 +283,7 @@ final class EphemeralQueue {
     return !declared && messages.isEmpty() && groups.isEmpty() && now - usedNanos >= IDLE_NANOS;
   }
 
-  /** The messages of the last group stay for the next one. */
+  /** Removes a group. The messages of the last group stay for the next one. */
   private void forget(Subscription group) {
     if (groups.isEmpty()) {
       deliveries = 0;

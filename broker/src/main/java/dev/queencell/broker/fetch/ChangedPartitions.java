@@ -47,13 +47,13 @@ record ChangedPartitions(LogCalls logs) {
     }
   }
 
-  /** A place in a list as a text: the cursor of a page. */
+  /** Encodes the sort key of a page's last row as the cursor of the next page. */
   private static String cursor(SortKey place) {
     return Base64.getUrlEncoder()
         .encodeToString((place.micros() + ":" + place.name()).getBytes(StandardCharsets.UTF_8));
   }
 
-  /** The place that an entry starts behind; null for a cursor of no such list. */
+  /** Decodes the cursor of an entry; null when it is malformed, or belongs to another order. */
   private static SortKey before(Entry entry) {
     if (entry.after().isEmpty()) {
       return new SortKey(Long.MIN_VALUE, "");

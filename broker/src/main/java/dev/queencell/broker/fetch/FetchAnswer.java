@@ -34,7 +34,7 @@ final class FetchAnswer {
   private long bytesLeft;
   private int records;
 
-  /** Of the entry that is being written: its next offset, and the frames that it may still take. */
+  /** The next offset of the entry that is being written, and the frame bytes left for it. */
   private long next;
 
   private long entryBytesLeft;
@@ -71,7 +71,7 @@ final class FetchAnswer {
     return records;
   }
 
-  /** Returns the view whose bounds are to be told. */
+  /** Writes the records of an entry, and returns the view whose offsets the answer shows. */
   private LogView writeRecords(LogView view) {
     next = view.entry().offset();
     entryBytesLeft = view.entry().bytesMax();

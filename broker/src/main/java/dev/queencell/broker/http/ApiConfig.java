@@ -32,20 +32,20 @@ public record ApiConfig(
     ClientProbes probes,
     long stopTimeoutMs) {
   /**
-   * What a pop that asks for it may leave to the broker.
+   * The parameters that the broker chooses for a pop with {@code autopilot=true}.
    *
    * @param batch messages of a pop that names none
    */
   public record Autopilot(Mode mode, int batch) {
     public static final Autopilot DEFAULT = new Autopilot(Mode.ON, 100);
 
-    /** What becomes of what it chooses. */
+    /** Whether autopilot's choices are applied. */
     public enum Mode {
-      /** Pops are served by it. */
+      /** Pops use autopilot's choices. */
       ON,
-      /** Pops are served as if they had not asked; the metrics tell what it would have chosen. */
+      /** Pops are served as if they had not asked; the metrics tell what autopilot would choose. */
       SHADOW,
-      /** It chooses nothing. */
+      /** Autopilot chooses nothing. */
       OFF
     }
   }

@@ -4,10 +4,10 @@ import dev.queencell.platform.HttpProblem;
 
 /** The part of a list that a query asks for with {@code limit} and {@code offset}. */
 public record Page(int limit, int offset) {
-  /** Rows of one answer; a larger wish gets this. */
+  /** The most rows of one answer; a larger limit is lowered to it. */
   static final int LIMIT_MAX = 1_000;
 
-  /** Rows that may be skipped; whoever wants to go deeper narrows the question instead. */
+  /** The largest offset; a client that needs later rows narrows its query instead. */
   static final int OFFSET_MAX = 100_000;
 
   /**

@@ -92,7 +92,7 @@ public record Window(Instant from, Instant to, int bucketMinutes) {
     return new Window(start, end, Math.max(bucketMinutes, unitMinutes));
   }
 
-  /** The length for rates: at least 1. */
+  /** The length by which rates are divided; at least 1. */
   public int minutes() {
     return Math.max(1, toMinute() - fromMinute());
   }

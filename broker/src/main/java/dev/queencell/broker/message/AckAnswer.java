@@ -6,8 +6,8 @@ import dev.queencell.broker.json.JsonOut;
 import java.util.List;
 
 /**
- * Writes the answer of an acknowledgement, always an array. Older clients like an object for a
- * single one; no document is both, so the format of Queen MQ 1.x decides.
+ * Writes the answer of an acknowledgement, always an array, as Queen MQ 1.x does. Older clients
+ * would prefer an object for a single acknowledgement, but no document is both.
  */
 final class AckAnswer {
   private static final byte[] INDEX = JsonOut.ascii("{\"index\":");

@@ -24,7 +24,9 @@ record HeldPush(List<PushItem> items, Pushes.Result result, CompletableFuture<Vo
 
   private static final int PART_BYTES = 96;
 
-  /** Lines a push up at the first slowed queue that it added to; null when it need not wait. */
+  /**
+   * Holds the answer for the first slowed queue that the push added to; null when it need not wait.
+   */
   static HeldPush of(PushHolds holds, UUID tenant, List<PushItem> items, Pushes.Result result) {
     if (!holds.slowsAny()) {
       return null;

@@ -67,12 +67,12 @@ final class ItemReader {
   final BodyScan scan;
   private final Slice producer;
 
-  /** For the pushed items that bring none of their own; null for none. */
+  /** The trace context of pushed items that have none of their own; null for none. */
   private TraceContext requestTrace;
 
   private int pushes;
 
-  /** The list that is being read, and the place in it; null outside of lists. */
+  /** The list that is being read, and the index in it; null outside of lists. */
   private String list;
 
   private int index;
@@ -355,7 +355,9 @@ final class ItemReader {
     return name;
   }
 
-  /** Null when there is none. Empty counts as none: an empty id could never be acknowledged. */
+  /**
+   * Reads an id; null when it is absent or empty, since an empty id could never be acknowledged.
+   */
   private Slice newId(String field) {
     var id = id(field);
     if (id.length() > Limits.TRANSACTION_ID_BYTES_MAX) {

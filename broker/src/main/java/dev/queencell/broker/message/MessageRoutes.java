@@ -19,7 +19,7 @@ import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.http.ThreadExchange;
 import dev.queencell.broker.http.Uuids;
 import dev.queencell.broker.json.BodyScan;
-import dev.queencell.broker.share.PushAdmission.Place;
+import dev.queencell.broker.share.PushAdmission.Ticket;
 import dev.queencell.broker.spool.OwnerClient;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.AsyncRoutes;
@@ -138,12 +138,12 @@ public record MessageRoutes(
     // The proxy bounds the pushes on a link itself.
     if (unread.any() && request.peer() != null) {
       var waiting = new SelectorExchange(request, bodies, refusals);
-      var place =
+      var ticket =
           waiting.bodyFits(PUSH.bodyBytesMax())
               ? unread.enter(tenancy.named(request), request.bodyBytes())
               : null;
-      if (place != null) {
-        waiting.serve(exchange -> push(exchange, place));
+      if (ticket != null) {
+        waiting.serve(exchange -> push(exchange, ticket));
         return true;
       }
     }
@@ -190,15 +190,15 @@ public record MessageRoutes(
   /**
    * Reads a push when its turn has come, so that a waiting push holds no share of the body budget.
    *
-   * @param place null for a push that need not wait
+   * @param ticket null for a push that need not wait
    */
-  private void push(Exchange exchange, Place place) {
+  private void push(Exchange exchange, Ticket ticket) {
     Consumer<byte[]> store = body -> pushes.serve(exchange, tenancy.of(exchange), body);
-    if (place == null) {
+    if (ticket == null) {
       exchange.readBody(store);
     } else {
-      exchange.onEnd(place::close);
-      exchange.then(place.turn(), _ -> exchange.readBody(store));
+      exchange.onEnd(ticket::close);
+      exchange.then(ticket.turn(), _ -> exchange.readBody(store));
     }
   }
 

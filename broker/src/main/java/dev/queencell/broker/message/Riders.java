@@ -14,8 +14,8 @@ import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The arrays {@code kv} and {@code timers} of a transaction. Their results stand behind those of
- * the pushes and acknowledgements.
+ * The arrays {@code kv} and {@code timers} of a transaction. Their results follow those of the
+ * pushes and acknowledgements.
  */
 final class Riders implements AutoCloseable {
   private final KvBatch kv;

@@ -118,7 +118,7 @@ record TransactionBody(
     }
 
     private List<Operation> readOperation() {
-      // The type decides what the other fields mean, and may stand behind them.
+      // The type decides what the other fields mean, and may come after them.
       int start = scan.mark();
       String type = null;
       boolean nested = false;

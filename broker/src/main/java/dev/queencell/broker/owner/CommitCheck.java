@@ -20,8 +20,8 @@ final class CommitCheck implements AutoCloseable {
   private static final long INTERVAL_MS = 1_000;
   private static final int TIMEOUT_SECONDS = 10;
 
-  /** A commit is overdue after so many looks. Looks are counted, since this process may pause. */
-  private static final int OVERDUE_LOOKS = 3;
+  /** A commit is overdue after so many checks. They are counted, since this process may pause. */
+  private static final int OVERDUE_CHECKS = 3;
 
   private final Database database;
   private final long epoch;
@@ -47,12 +47,12 @@ final class CommitCheck implements AutoCloseable {
    */
   void watch(Term term) throws SQLException, InterruptedException {
     long before = 0;
-    int looks = 0;
+    int checks = 0;
     while (!term.awaitEnd(INTERVAL_MS)) {
       long commit = term.commitUnderWay();
-      looks = commit != 0 && commit == before ? looks + 1 : 0;
+      checks = commit != 0 && commit == before ? checks + 1 : 0;
       before = commit;
-      boolean overdue = looks >= OVERDUE_LOOKS;
+      boolean overdue = checks >= OVERDUE_CHECKS;
       if (overdue || database.primary().status().synchronous()) {
         confirm();
       } else {

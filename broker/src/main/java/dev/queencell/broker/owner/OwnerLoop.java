@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 final class OwnerLoop implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(OwnerLoop.class);
 
-  /** How long the ownership outlives its owner; safety never depends on it. */
+  /** How long the ownership lasts without a renewal; safety never depends on it. */
   private static final long OWNER_TERM_MS = 3_000;
 
   private static final long RENEW_INTERVAL_MS = 1_000;
@@ -140,7 +140,8 @@ final class OwnerLoop implements Runnable {
         roundTripEnded(true);
         boolean predecessor =
             config.ownUrl().equals(owner) && predecessorPolls++ < PREDECESSOR_POLLS_MAX;
-        // What is left of a broker at this place ends soon: requests wait for that.
+        // The sessions of a killed broker with this URL end soon, so requests wait instead of being
+        // forwarded.
         terms.become(predecessor ? Role.LOADING : Role.STANDBY, null, owner);
         isClosing(predecessor ? PREDECESSOR_POLL_MS : STANDBY_POLL_MS);
       }
@@ -151,7 +152,7 @@ final class OwnerLoop implements Runnable {
     terms.become(Role.LOADING, null, config.ownUrl());
     var over = new CountDownLatch(1);
     var lost = new CompletableFuture<Void>();
-    // A thread of its own: busy request threads must not keep the owner from its sign of life.
+    // A thread of its own: busy request threads must not delay the renewal of the ownership.
     var renewer =
         Thread.ofPlatform()
             .name("owner-renewal")
@@ -167,7 +168,7 @@ final class OwnerLoop implements Runnable {
       }
       serve(term, openRetention(term));
     } finally {
-      // All that it had in memory goes before the next one is loaded.
+      // The term's memory is freed before the next term is loaded.
       serving = null;
       over.countDown();
       if (!isClosing(0)) {

@@ -39,13 +39,13 @@ public final class PushAdmission {
   }
 
   /** One push's request to be admitted. */
-  public final class Place implements AutoCloseable {
+  public final class Ticket implements AutoCloseable {
     private final CompletableFuture<Void> turn = new CompletableFuture<>();
     private final Tenant tenant;
     private final long bytes;
     private final long enteredAtNanos = nowNanos;
 
-    private Place(Tenant tenant, long bytes) {
+    private Ticket(Tenant tenant, long bytes) {
       this.tenant = tenant;
       this.bytes = bytes;
     }
@@ -70,7 +70,7 @@ public final class PushAdmission {
   /** Changed under this object's monitor; read without it, so that other pushes take no lock. */
   private final Map<UUID, Tenant> tenants = new ConcurrentHashMap<>();
 
-  private final FairQueue<Tenant, Place> waiting = new FairQueue<>(place -> place.tenant);
+  private final FairQueue<Tenant, Ticket> waiting = new FairQueue<>(ticket -> ticket.tenant);
   private volatile int waitingCount;
   private long nowNanos;
 
@@ -84,24 +84,24 @@ public final class PushAdmission {
    *
    * @param bodyBytes negative for a body of unannounced length
    */
-  public Place enter(UUID tenantId, long bodyBytes) {
+  public Ticket enter(UUID tenantId, long bodyBytes) {
     if (!tenants.containsKey(tenantId)) {
       return null;
     }
     var turns = new ArrayList<CompletableFuture<Void>>(1);
-    Place place;
+    Ticket ticket;
     synchronized (this) {
       var tenant = tenants.get(tenantId);
       if (tenant == null) {
         return null;
       }
       long bytes = bodyBytes < 0 ? UNANNOUNCED_BYTES : bodyBytes;
-      place = new Place(tenant, Math.clamp(bytes, PUSH_BYTES_MIN, ADMITTED_BYTES_MAX));
-      waiting.add(place);
+      ticket = new Ticket(tenant, Math.clamp(bytes, PUSH_BYTES_MIN, ADMITTED_BYTES_MAX));
+      waiting.add(ticket);
       admit(turns);
     }
     PushHolds.release(turns);
-    return place;
+    return ticket;
   }
 
   /** Pushes that wait unread; takes no lock. */
@@ -146,9 +146,9 @@ public final class PushAdmission {
     waitingCount = waiting.size();
   }
 
-  private boolean isDue(Place place) {
-    return place.tenant.admittedBytes < ADMITTED_BYTES_MAX
-        || nowNanos - place.enteredAtNanos >= place.tenant.waitNanosMax;
+  private boolean isDue(Ticket ticket) {
+    return ticket.tenant.admittedBytes < ADMITTED_BYTES_MAX
+        || nowNanos - ticket.enteredAtNanos >= ticket.tenant.waitNanosMax;
   }
 
   private void forgetIfUnused(Tenant tenant) {
