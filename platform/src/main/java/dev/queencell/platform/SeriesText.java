@@ -1,6 +1,8 @@
 package dev.queencell.platform;
 
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /**
  * Writes series in Prometheus' text format straight to a page. A registry keeps some hundred bytes
@@ -15,6 +17,15 @@ public final class SeriesText {
 
   public SeriesText(StringBuilder page) {
     this.page = page;
+  }
+
+  /**
+   * Has a registry write its series on a platform thread. On a virtual thread the JDK's {@code
+   * BufferedWriter} starts small and grows by the length of each write, and Prometheus' client
+   * writes single characters: one page would allocate 60 MB.
+   */
+  public static String scraped(Supplier<String> registry) {
+    return CompletableFuture.supplyAsync(registry).join();
   }
 
   /** Begins a gauge; one without series leaves no line. */

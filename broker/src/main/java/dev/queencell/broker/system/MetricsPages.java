@@ -12,6 +12,7 @@ import dev.queencell.broker.http.Meters;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.spool.Pushes;
 import dev.queencell.platform.Json;
+import dev.queencell.platform.SeriesText;
 import dev.queencell.platform.process.BuildIdentity;
 import dev.queencell.platform.process.JvmAllocation;
 import dev.queencell.platform.sql.DatabaseAges;
@@ -154,7 +155,9 @@ public final class MetricsPages {
     var page = new StringBuilder();
     series.write(engine.metering(), all, page);
     groupSeries.accept(all, page);
-    return page.insert(0, registry.scrape()).toString().getBytes(StandardCharsets.UTF_8);
+    return page.insert(0, SeriesText.scraped(registry::scrape))
+        .toString()
+        .getBytes(StandardCharsets.UTF_8);
   }
 
   private void queenMeters() {

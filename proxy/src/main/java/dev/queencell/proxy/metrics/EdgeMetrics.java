@@ -125,7 +125,7 @@ public final class EdgeMetrics implements AutoCloseable {
    *     anything else, null too, for a bounded number
    */
   public String scrape(String tenants) {
-    var page = new StringBuilder(registry.scrape());
+    var page = new StringBuilder(SeriesText.scraped(registry::scrape));
     if (!"none".equals(tenants)) {
       labelled.forEach(
           (family, rows) -> {
