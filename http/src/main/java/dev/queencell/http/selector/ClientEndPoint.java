@@ -7,7 +7,7 @@ import org.eclipse.jetty.io.SocketChannelEndPoint;
 import org.eclipse.jetty.util.thread.Invocable;
 import org.eclipse.jetty.util.thread.Scheduler;
 
-/** A client's socket. Its callbacks that don't block run as a {@link SelectorTurn}. */
+/** A client's socket. Its callbacks that don't block run as a turn of its selector. */
 public final class ClientEndPoint extends SocketChannelEndPoint {
   private final SelectorThread selector;
 

@@ -8,11 +8,17 @@ import java.util.Queue;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.eclipse.jetty.io.ManagedSelector;
 import org.eclipse.jetty.io.SelectorManager;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One of a listener's selectors. A connection stays with its selector, so its state needs no lock.
+ * Jetty lends the selector's thread from its pool, so work on it runs as a <em>turn</em>, by which
+ * code knows where it is. A turn must not block.
  */
 public final class SelectorThread extends ManagedSelector {
+  private static final Logger LOG = LoggerFactory.getLogger(SelectorThread.class);
+
   /** Tasks that keep submitting tasks let the sockets have their turn after so many rounds. */
   private static final int ROUNDS_MAX = 4;
 
@@ -20,7 +26,7 @@ public final class SelectorThread extends ManagedSelector {
    * The tasks that this selector's own turns have submitted. Jetty's queue would have the selector
    * wake itself for them, which takes three system calls. Confined to the selector's thread.
    */
-  final Queue<Runnable> ownTasks = new ArrayDeque<>();
+  private final Queue<Runnable> ownTasks = new ArrayDeque<>();
 
   private final AtomicInteger unwrittenBytes = new AtomicInteger();
 
@@ -28,6 +34,9 @@ public final class SelectorThread extends ManagedSelector {
   private final ByteBuffer readBuffer = ByteBuffer.allocate(4 * 1024);
 
   private final ByteBuffer writeBuffer = ByteBuffer.allocateDirect(64 * 1024);
+
+  /** Null between turns. Need not be volatile: a thread only asks whether it wrote the value. */
+  private Thread inTurn;
 
   SelectorThread(SelectorManager manager, int id) {
     super(manager, id);
@@ -37,7 +46,7 @@ public final class SelectorThread extends ManagedSelector {
   protected int nioSelect(Selector selector, boolean now) throws IOException {
     for (int round = 0; round < ROUNDS_MAX && !ownTasks.isEmpty(); round++) {
       for (int left = ownTasks.size(); left > 0; left--) {
-        SelectorTurn.runSafely(this, ownTasks.remove());
+        runLogged(ownTasks.remove());
       }
     }
     return super.nioSelect(selector, now || !ownTasks.isEmpty());
@@ -55,7 +64,7 @@ public final class SelectorThread extends ManagedSelector {
 
   /** Whether the caller is in a turn of this selector. */
   public boolean isCurrent() {
-    return SelectorTurn.current() == this;
+    return Thread.currentThread().equals(inTurn);
   }
 
   /** The bytes of relayed answers that this selector's clients have yet to take. */
@@ -68,9 +77,13 @@ public final class SelectorThread extends ManagedSelector {
     unwrittenBytes.addAndGet(bytes);
   }
 
-  /** Runs a task in a later {@link SelectorTurn}; any thread may ask. */
+  /** Runs a task in a later turn; any thread may ask. */
   public void later(Runnable task) {
-    SelectorTurn.submit(this, task);
+    if (isCurrent()) {
+      ownTasks.add(task);
+    } else {
+      TaskBatch.submit(this, task);
+    }
   }
 
   /** Runs a task at once if the caller is in a turn of this selector, else later. */
@@ -84,6 +97,21 @@ public final class SelectorThread extends ManagedSelector {
 
   /** Runs a task as a turn. Only for callbacks that this selector calls. */
   public void now(Runnable task) {
-    SelectorTurn.run(this, task);
+    var outer = inTurn;
+    inTurn = Thread.currentThread();
+    try {
+      task.run();
+    } finally {
+      inTurn = outer;
+    }
+  }
+
+  /** Runs a task as a turn and logs its failure, so that the tasks behind it still run. */
+  void runLogged(Runnable task) {
+    try {
+      now(task);
+    } catch (RuntimeException | Error e) {
+      LOG.error("something failed on the selector's thread", e);
+    }
   }
 }

@@ -6,7 +6,7 @@ import dev.queencell.http.link.LinkServer;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.AsyncRoutes;
 import dev.queencell.http.selector.SelectorConnector;
-import dev.queencell.http.selector.SelectorTurn;
+import dev.queencell.http.selector.TaskBatch;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.process.BudgetUse;
 import io.javalin.Javalin;
@@ -157,7 +157,7 @@ public final class HttpServer implements AutoCloseable {
    * selectors at the task's end, which wakes each selector once.
    */
   public static void together(Runnable answering) {
-    SelectorTurn.together(answering);
+    TaskBatch.together(answering);
   }
 
   /** The port that is listened on. */
