@@ -185,10 +185,5 @@ public final class SampleTraffic {
     public void fails(Failure failure) {
       whole.completeExceptionally(new IOException(failure.toString()));
     }
-
-    @Override
-    public void onSlowCall() {
-      // The call's timeout ends the wait.
-    }
   }
 }

@@ -24,9 +24,6 @@ public interface AnswerReceiver {
 
         @Override
         public void fails(Failure failure) {}
-
-        @Override
-        public void onSlowCall() {}
       };
 
   /**
@@ -67,9 +64,6 @@ public interface AnswerReceiver {
 
   /** The call failed before or during its answer. No other callback follows. */
   void fails(Failure failure);
-
-  /** The call is still unanswered after about 250 ms, and continues. Called at most once. */
-  void onSlowCall();
 
   /** The call broke unanswered and is about to be sent once more, see {@link Call#replace}. */
   default void repeats() {}

@@ -39,9 +39,6 @@ public final class Call {
   private volatile boolean over;
   private boolean repeated;
 
-  /** Confined to the sweeping thread. */
-  private boolean reportedSlow;
-
   Call(
       AsyncClient client,
       AsyncClient.Address address,
@@ -262,16 +259,7 @@ public final class Call {
               fail(AnswerReceiver.Failure.TIMED_OUT);
             }
           });
-    } else if (!reportedSlow && !answered) {
-      reportedSlow = true;
-      selectorClient.later(this::reportSlowCall);
     }
     return false;
-  }
-
-  private void reportSlowCall() {
-    if (!over && !answered) {
-      receiver.onSlowCall();
-    }
   }
 }

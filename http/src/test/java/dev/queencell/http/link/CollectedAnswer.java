@@ -61,9 +61,6 @@ public final class CollectedAnswer implements AnswerReceiver {
     outcome.completeExceptionally(new IOException(failure.name()));
   }
 
-  @Override
-  public void onSlowCall() {}
-
   public String text() throws Exception {
     return new String(outcome.get(), StandardCharsets.US_ASCII);
   }

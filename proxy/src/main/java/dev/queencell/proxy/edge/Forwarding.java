@@ -224,14 +224,6 @@ final class Forwarding implements AnswerReceiver {
     }
   }
 
-  /** Watches the client of a long poll, which exempts its connection from the idle timeout. */
-  @Override
-  public void onSlowCall() {
-    if (parked) {
-      watchClient();
-    }
-  }
-
   @Override
   public void begins(int status, Headers headers, long lengthBytes) {
     leaveGate(Math.max(0, lengthBytes));

@@ -78,9 +78,4 @@ final class LateAcknowledgement implements AnswerReceiver {
       await();
     }
   }
-
-  @Override
-  public void onSlowCall() {
-    // There is no client to watch.
-  }
 }
