@@ -143,7 +143,7 @@ public final class SampleTraffic {
     }
     var bytes = request.append("\r\n").append(body).toString().getBytes(StandardCharsets.UTF_8);
     var answer = new Answer();
-    var call = client.call(HOST, port, ByteBuffer.wrap(bytes), false, TIMEOUT_MS, answer);
+    var call = client.call(HOST, port, head -> head.lines(bytes), false, TIMEOUT_MS, answer);
     (round % 2 == 0 ? call.overHttp() : call).send();
     return answer.whole;
   }

@@ -65,7 +65,7 @@ public interface AnswerReceiver {
   /** The call failed before or during its answer. No other callback follows. */
   void fails(Failure failure);
 
-  /** The call broke unanswered and is about to be sent once more, see {@link Call#replace}. */
+  /** The call broke unanswered and is about to be sent once more, see {@link Call#retryWithin}. */
   default void repeats() {}
 
   /** Why there is no answer. */

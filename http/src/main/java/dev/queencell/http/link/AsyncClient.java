@@ -2,7 +2,6 @@ package dev.queencell.http.link;
 
 import dev.queencell.http.selector.SelectorConnector;
 import dev.queencell.http.selector.SelectorThread;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -11,6 +10,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
@@ -67,18 +67,18 @@ public final class AsyncClient {
   /**
    * Prepares a call, which {@link Call#send} sends.
    *
-   * @param request head and body
+   * @param head writes the head each time that the call is sent, so a waiting call holds no bytes
    * @param repeatable whether it may be sent once more
    * @param timeoutMs how long the other side may be silent
    */
   public Call call(
       String host,
       int port,
-      ByteBuffer request,
+      Consumer<RequestBytes> head,
       boolean repeatable,
       long timeoutMs,
       AnswerReceiver receiver) {
-    return new Call(this, new Address(host, port), request, repeatable, timeoutMs, receiver);
+    return new Call(this, new Address(host, port), head, repeatable, timeoutMs, receiver);
   }
 
   /** Ends the calls to a server that is known to be gone, as if their connections had broken. */

@@ -4,17 +4,19 @@ import dev.queencell.http.Headers;
 import dev.queencell.http.selector.SelectorThread;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 
 /** One request of an {@link AsyncClient}, with its deadline and its progress. */
 public final class Call {
+  private static final byte[] NO_BODY = new byte[0];
+
   private final AsyncClient client;
   final AsyncClient.Address address;
-  private ByteBuffer request;
+  private final Consumer<RequestBytes> head;
   final boolean repeatable;
   private volatile long timeoutNanos;
   final AnswerReceiver receiver;
-  private final AtomicReference<Transport> connection = new AtomicReference<>();
+  private volatile Transport connection;
   private volatile SelectorClient selectorClient;
   boolean overHttp;
   boolean isHead;
@@ -24,11 +26,8 @@ public final class Call {
   int number;
   int bytesToCome;
 
-  /**
-   * A body sent apart from the head, or null. Cleared at the end, since the sweep keeps the call
-   * longer.
-   */
-  private ByteBuffer body;
+  /** A body sent apart from the head. Cleared at the end, since the sweep keeps the call longer. */
+  private byte[] body = NO_BODY;
 
   /** A streamed body; null when the whole request is in memory. */
   Upload upload;
@@ -42,13 +41,13 @@ public final class Call {
   Call(
       AsyncClient client,
       AsyncClient.Address address,
-      ByteBuffer request,
+      Consumer<RequestBytes> head,
       boolean repeatable,
       long timeoutMs,
       AnswerReceiver receiver) {
     this.client = client;
     this.address = address;
-    this.request = request;
+    this.head = head;
     this.repeatable = repeatable;
     this.timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMs);
     this.receiver = receiver;
@@ -69,7 +68,7 @@ public final class Call {
 
   /** Attaches a body, which is not copied into the buffer of the head. */
   public Call with(byte[] bytes) {
-    body = ByteBuffer.wrap(bytes);
+    body = bytes;
     return this;
   }
 
@@ -95,9 +94,8 @@ public final class Call {
     selectorClient.selector.soonest(() -> selectorClient.send(this));
   }
 
-  /** Replaces the request for a retry. Allowed only within {@link AnswerReceiver#repeats}. */
-  public void replace(ByteBuffer next, long timeoutMs) {
-    request = next;
+  /** Sets the timeout of a retry. Allowed only within {@link AnswerReceiver#repeats}. */
+  public void retryWithin(long timeoutMs) {
     timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMs);
   }
 
@@ -112,7 +110,7 @@ public final class Call {
    * thread.
    */
   public Call halfClose() {
-    var used = connection.get();
+    var used = connection;
     halfClosed = true;
     if (used != null && !over) {
       used.halfClose(this);
@@ -132,7 +130,7 @@ public final class Call {
   public void resume() {
     deadlineNanos = System.nanoTime() + timeoutNanos;
     held = false;
-    var used = connection.get();
+    var used = connection;
     if (used != null && !over) {
       used.resume(this);
     }
@@ -141,12 +139,12 @@ public final class Call {
   /** Records the link that carries the call, and the call's number on that link. */
   void sentOver(LinkClient link, int asNumber) {
     number = asNumber;
-    connection.set(link);
+    connection = link;
   }
 
   /** Sends the call over an HTTP connection; false when the connection has closed. */
   boolean sendOver(ClientConnection own) {
-    connection.set(own);
+    connection = own;
     return own.begin(this);
   }
 
@@ -172,21 +170,17 @@ public final class Call {
     }
   }
 
-  int requestBytes() {
-    return request.remaining() + (body == null ? 0 : body.remaining());
+  /** Writes the head into a buffer that the caller may reuse. */
+  RequestBytes head(RequestBytes buffer) {
+    return buffer.rewrite(head);
   }
 
-  void putRequest(ByteBuffer frame) {
-    frame.put(request.array(), request.arrayOffset() + request.position(), request.remaining());
-    if (body != null) {
-      frame.put(body.array());
-    }
+  byte[] body() {
+    return body;
   }
 
   ByteBuffer[] request() {
-    return body == null
-        ? new ByteBuffer[] {request.duplicate()}
-        : new ByteBuffer[] {request.duplicate(), body.duplicate()};
+    return new ByteBuffer[] {head(new RequestBytes()).buffer(), ByteBuffer.wrap(body)};
   }
 
   void begins(int status, Headers headers, long lengthBytes) {
@@ -208,14 +202,14 @@ public final class Call {
   /** The whole answer was read. */
   void ended() {
     over = true;
-    body = null;
+    body = NO_BODY;
     client.inUse.decrementAndGet();
     receiver.ends();
   }
 
   /** The call's transport broke. On the selector's thread. */
   void broke(Transport broken) {
-    if (over || connection.get() != broken) {
+    if (over || !broken.equals(connection)) {
       return;
     }
     if (!answered) {
@@ -226,7 +220,7 @@ public final class Call {
       client.repeats.incrementAndGet();
       receiver.repeats();
       deadlineNanos = System.nanoTime() + timeoutNanos;
-      connection.set(null);
+      connection = null;
       selectorClient.connect(this);
     } else {
       fail(AnswerReceiver.Failure.BROKEN);
@@ -238,9 +232,9 @@ public final class Call {
       return;
     }
     over = true;
-    body = null;
+    body = NO_BODY;
     client.inUse.decrementAndGet();
-    var used = connection.get();
+    var used = connection;
     if (used != null) {
       used.drop(this);
     }

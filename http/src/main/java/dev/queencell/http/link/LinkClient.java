@@ -44,6 +44,7 @@ final class LinkClient extends LinkEnd implements Transport {
   private long roomBytes;
 
   private final Map<Integer, Call> calls = new HashMap<>();
+  private final RequestBytes head = new RequestBytes();
   private int lastNumber;
 
   /** The server has announced its shutdown. */
@@ -70,7 +71,7 @@ final class LinkClient extends LinkEnd implements Transport {
 
   /** Sends a call over this link; false when the link is closed or full, or the call too large. */
   boolean begin(Call call) {
-    int bytes = call.requestBytes();
+    int bytes = call.head(head).length() + call.body().length;
     if (isClosed() || bytes > REQUEST_BYTES_MAX || backlogBytes() > REQUESTS_BYTES_MAX) {
       return false;
     }
@@ -78,7 +79,9 @@ final class LinkClient extends LinkEnd implements Transport {
     call.sentOver(this, number);
     calls.put(number, call);
     giveRoom();
-    call.putRequest(writeFrame(Kind.REQUEST, number, bytes));
+    var frame = writeFrame(Kind.REQUEST, number, bytes);
+    head.putInto(frame);
+    frame.put(call.body());
     if (call.halfClosed) {
       halfClose(call);
     }

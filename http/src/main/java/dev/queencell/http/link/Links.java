@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
 import org.slf4j.Logger;
@@ -33,6 +34,7 @@ final class Links {
 
   private final SelectorClient selectorClient;
   private final Map<AsyncClient.Address, Peer> peers = new HashMap<>();
+  private final Function<AsyncClient.Address, Peer> newPeer = Peer::new;
 
   Links(SelectorClient selectorClient) {
     this.selectorClient = selectorClient;
@@ -40,7 +42,7 @@ final class Links {
 
   /** The link to a server; null while there is none. */
   LinkClient to(AsyncClient.Address address) {
-    var peer = peers.computeIfAbsent(address, Peer::new);
+    var peer = peers.computeIfAbsent(address, newPeer);
     if (peer.link != null && (!peer.link.isClosed() || peer.link.hasJustLeft())) {
       return peer.link;
     }

@@ -1,6 +1,7 @@
 package dev.queencell.http.link;
 
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.function.Consumer;
 
@@ -8,33 +9,41 @@ import java.util.function.Consumer;
  * The head of a {@link Call} as it goes over the network. A character that has no place in a head
  * is sent as a question mark, so that no value can end its line.
  *
- * <p>Not thread-safe; one use.
+ * <p>Not thread-safe.
  */
 public final class RequestBytes {
   private static final int HEAD_BYTES = 512;
+  private static final byte[] VERSION_AND_HOST =
+      " HTTP/1.1\r\nHost: ".getBytes(StandardCharsets.US_ASCII);
 
   private byte[] bytes = new byte[HEAD_BYTES];
   private int length;
 
-  private RequestBytes() {}
+  RequestBytes() {}
 
-  public RequestBytes(String method, String pathAndQuery, String host, int port) {
+  /**
+   * Writes the request line and {@code Host}.
+   *
+   * @param query null for none
+   */
+  public void begin(String method, String path, String query, String host, int port) {
     text(method);
     text(" ");
-    text(pathAndQuery);
-    text(" HTTP/1.1");
-    endLine();
-    text("Host: ");
+    text(path);
+    if (query != null) {
+      text("?");
+      text(query);
+    }
+    lines(VERSION_AND_HOST);
     text(host);
     text(":");
-    text(Integer.toString(port));
+    digits(port);
     endLine();
   }
 
   /** Encodes header lines once, for the {@link #lines} of many heads. */
   public static byte[] encode(Consumer<RequestBytes> headers) {
-    var lines = new RequestBytes();
-    headers.accept(lines);
+    var lines = new RequestBytes().rewrite(headers);
     return Arrays.copyOf(lines.bytes, lines.length);
   }
 
@@ -52,10 +61,44 @@ public final class RequestBytes {
     endLine();
   }
 
-  /** Ends the head. */
-  public ByteBuffer end() {
+  /** Adds a header whose value is a number from 0. */
+  public void header(String name, long value) {
+    text(name);
+    text(": ");
+    digits(value);
     endLine();
+  }
+
+  /** Ends the head. */
+  public void end() {
+    endLine();
+  }
+
+  /** Replaces the content by what a writer writes. */
+  RequestBytes rewrite(Consumer<RequestBytes> writer) {
+    length = 0;
+    writer.accept(this);
+    return this;
+  }
+
+  int length() {
+    return length;
+  }
+
+  void putInto(ByteBuffer frame) {
+    frame.put(bytes, 0, length);
+  }
+
+  ByteBuffer buffer() {
     return ByteBuffer.wrap(bytes, 0, length);
+  }
+
+  private void digits(long number) {
+    if (number >= 10) {
+      digits(number / 10);
+    }
+    ensure(1);
+    bytes[length++] = (byte) ('0' + number % 10);
   }
 
   private void endLine() {

@@ -157,7 +157,7 @@ class LinkTest {
         client.call(
             "127.0.0.1",
             port,
-            ByteBuffer.wrap(request.getBytes(ASCII)),
+            head -> head.lines(request.getBytes(ASCII)),
             method.equals("GET"),
             timeoutMs,
             answer);

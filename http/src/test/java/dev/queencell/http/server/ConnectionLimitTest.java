@@ -52,8 +52,10 @@ class ConnectionLimitTest {
       var request = "GET / HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
       for (int i = 0; i < ROUNDS; i++) {
         var answer = new CollectedAnswer(false);
-        var bytes = ByteBuffer.wrap(request.getBytes(StandardCharsets.US_ASCII));
-        client.call("127.0.0.1", other.port(), bytes, true, 10_000, answer).send();
+        var bytes = request.getBytes(StandardCharsets.US_ASCII);
+        client
+            .call("127.0.0.1", other.port(), head -> head.lines(bytes), true, 10_000, answer)
+            .send();
         assertEquals("1", answer.text());
       }
       var crowd = new ArrayList<Socket>();

@@ -14,7 +14,6 @@ import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.upstream.BrokerAddress;
 import dev.queencell.proxy.upstream.CellBrokers;
 import dev.queencell.proxy.upstream.WaitingRoom;
-import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -116,12 +115,12 @@ final class Attempts {
   }
 
   /**
-   * The target of the next try: a pop that has waited for its broker waits no longer in all, and a
-   * push, or a pop with acknowledgements, says that it may have been carried out.
+   * The query of the next try, or null: a pop that has waited for its broker waits no longer in
+   * all, and a push, or a pop with acknowledgements, says that it may have been carried out.
    */
-  private String pathAndQuery() {
+  private String nextQuery() {
     if (inDoubt && exchange.route.repeat() == Repeat.WITH_IDS) {
-      return exchange.path + "?again=true";
+      return "again=true";
     }
     var sent = exchange.query;
     if (again && sharesItsWait()) {
@@ -130,7 +129,7 @@ final class Attempts {
     if (inDoubt && exchange.route.acksAndPops()) {
       sent = sent == null ? "again=true" : sent + "&again=true";
     }
-    return sent == null ? exchange.path : exchange.path + "?" + sent;
+    return sent;
   }
 
   /** The next try, to the broker that owns the cell now; the caller sends it. */
@@ -145,7 +144,8 @@ final class Attempts {
             && !uploads()
             && breaks == 0;
     var call =
-        edge.brokers.call(owner.host(), owner.port(), request(), repeatable, timeoutMs, receiver);
+        edge.brokers.call(
+            owner.host(), owner.port(), this::writeHead, repeatable, timeoutMs, receiver);
     if (uploads()) {
       call.with(upload);
     } else if (body.length > 0) {
@@ -159,9 +159,8 @@ final class Attempts {
     return fitsLink ? call : call.overHttp();
   }
 
-  /** The head of the next try. */
-  private ByteBuffer request() {
-    var head = new RequestBytes(exchange.method, pathAndQuery(), owner.host(), owner.port());
+  private void writeHead(RequestBytes head) {
+    head.begin(exchange.method, exchange.path, nextQuery(), owner.host(), owner.port());
     exchange.wire.toBroker(exchange, head);
     var tenant = edge.headersOf(cluster, exchange.limits.use());
     head.lines(tenant.ofAll());
@@ -187,9 +186,9 @@ final class Attempts {
     if (uploads()) {
       upload.announce(head::header);
     } else if (body.length > 0 || !exchange.reads()) {
-      head.header("Content-Length", Integer.toString(body.length));
+      head.header("Content-Length", body.length);
     }
-    return head.end();
+    head.end();
   }
 
   /** Counts a broken connection, once for each try: an immediate retry meets the same crash. */
@@ -218,7 +217,7 @@ final class Attempts {
   /** A call is about to be sent once more, with only the rest of the request's time. */
   void repeat(Call call) {
     again = true;
-    call.replace(request(), timeoutMs());
+    call.retryWithin(timeoutMs());
   }
 
   /** Whether an answer of this status may bring messages under a lease. */

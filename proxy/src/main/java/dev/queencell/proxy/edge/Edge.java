@@ -147,7 +147,7 @@ public final class Edge implements ChangeFollower.Listener {
   private void tellPlan(ClusterView cluster, RequestBytes head) {
     long seconds = Math.max(0, cluster.limits().get(PlanLimit.DEFAULT_RETENTION_SECONDS));
     head.header(PlanHeaders.CODE, cluster.planCode());
-    head.header(PlanHeaders.DEFAULT_RETENTION_SECONDS, Long.toString(seconds));
+    head.header(PlanHeaders.DEFAULT_RETENTION_SECONDS, seconds);
     tellLimit(cluster, PlanLimit.MAX_PARTITIONS_PER_QUEUE, PlanHeaders.PARTITIONS_MAX, head);
   }
 
@@ -156,7 +156,7 @@ public final class Edge implements ChangeFollower.Listener {
     long value = cluster.limits().get(limit);
     if (value != ClusterLimits.UNLIMITED
         && (limit.type() == PlanLimit.Type.SIZE || enforcement.isOn())) {
-      head.header(header, Long.toString(value));
+      head.header(header, value);
     }
   }
 

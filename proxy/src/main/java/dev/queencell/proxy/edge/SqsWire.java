@@ -147,8 +147,8 @@ final class SqsWire implements Wire {
     if (receives()) {
       // All tries share one wait, and the receive's pauses count too.
       long leftMs = exchange.waiting.timeoutMs(edge.policy) - exchange.elapsedMs();
-      head.header(SqsHeaders.WAIT_MS_MAX, Long.toString(Math.max(0, leftMs)));
-      head.header(SqsHeaders.BATCH_MAX, Long.toString(batchMax));
+      head.header(SqsHeaders.WAIT_MS_MAX, Math.max(0, leftMs));
+      head.header(SqsHeaders.BATCH_MAX, batchMax);
     } else if (!call.action().settles()) {
       var cluster = exchange.cluster();
       if (signature != null) {
