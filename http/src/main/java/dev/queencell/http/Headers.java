@@ -9,7 +9,8 @@ import org.eclipse.jetty.http.HttpHeader;
 
 /**
  * A read-only view of the header fields of a request or an answer, so that code outside this module
- * needs no type of Jetty. Nothing is copied. Names match in any case.
+ * needs no type of Jetty. Nothing is copied, and no look-up takes an iterator. Names match in any
+ * case.
  */
 public final class Headers {
   private final HttpFields fields;
@@ -20,16 +21,17 @@ public final class Headers {
 
   /** The value of the first field with this name; null when there is none. */
   public String get(String name) {
-    return fields.get(name);
+    var field = fields.getField(name);
+    return field == null ? null : field.getValue();
   }
 
   /** The values of all fields with this name, in their order. */
   public List<String> all(String name) {
-    return fields.getValuesList(name);
+    return contains(name) ? fields.getValuesList(name) : List.of();
   }
 
   public boolean contains(String name) {
-    return fields.contains(name);
+    return fields.getField(name) != null;
   }
 
   /**
@@ -38,7 +40,8 @@ public final class Headers {
    */
   public void forward(Predicate<String> isForwarded, BiConsumer<String, String> to) {
     var connection = fields.getField(HttpHeader.CONNECTION);
-    for (var field : fields) {
+    for (int i = 0; i < fields.size(); i++) {
+      var field = fields.getField(i);
       if (crosses(field, connection, isForwarded)) {
         to.accept(field.getName(), field.getValue());
       }
@@ -48,7 +51,8 @@ public final class Headers {
   /** Adds the same fields to an answer; a pre-encoded field is not encoded again. */
   public void forward(Predicate<String> isForwarded, HttpFields.Mutable to) {
     var connection = fields.getField(HttpHeader.CONNECTION);
-    for (var field : fields) {
+    for (int i = 0; i < fields.size(); i++) {
+      var field = fields.getField(i);
       if (crosses(field, connection, isForwarded)) {
         to.add(field);
       }

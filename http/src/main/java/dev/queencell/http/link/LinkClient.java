@@ -3,7 +3,6 @@ package dev.queencell.http.link;
 import dev.queencell.http.Headers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Map;
@@ -24,6 +23,8 @@ final class LinkClient extends LinkEnd implements Transport {
 
   private static final HttpField JSON =
       new PreEncodedHttpField(HttpHeader.CONTENT_TYPE, MimeTypes.Type.APPLICATION_JSON.asString());
+
+  private static final Headers JSON_ALONE = new Headers(HttpFields.from(JSON));
 
   /** With more unsent bytes than this the server is not reading, and calls go over HTTP. */
   private static final int REQUESTS_BYTES_MAX = 4 * 1024 * 1024;
@@ -197,28 +198,34 @@ final class LinkClient extends LinkEnd implements Transport {
     int fieldBytes = Short.toUnsignedInt(content.getShort());
     boolean json = content.get() != 0;
     int length = content.getInt();
+    boolean isWhole = length == content.remaining() - fieldBytes;
+    call.bytesToCome = length;
+    if (json && isWhole && fieldBytes == 0) {
+      call.begins(status, JSON_ALONE, length);
+      return;
+    }
     var fields = HttpFields.build(USUAL_FIELDS);
     if (json) {
-      fields.add(JSON).add(HttpHeader.CONTENT_LENGTH, length);
+      fields.add(JSON);
     }
-    if (fieldBytes > 0) {
-      addFields(fields, content, fieldBytes);
+    if (!isWhole) {
+      // Whoever passes the pieces on has to announce their sum.
+      fields.add(HttpHeader.CONTENT_LENGTH, length);
     }
-    call.bytesToCome = length;
+    int start = content.arrayOffset() + content.position();
+    addFields(fields, content.array(), start, start + fieldBytes);
+    content.position(content.position() + fieldBytes);
     call.begins(status, new Headers(fields), length);
   }
 
-  private static void addFields(HttpFields.Mutable fields, ByteBuffer content, int bytes) {
-    int start = content.arrayOffset() + content.position();
-    var text = new String(content.array(), start, bytes, StandardCharsets.ISO_8859_1);
-    content.position(content.position() + bytes);
-    for (int from = 0, to; from < bytes; from = to + 1) {
-      to = text.indexOf('\n', from);
-      to = to < 0 ? bytes : to;
-      int colon = text.indexOf(':', from, to);
-      if (colon > from) {
-        fields.add(text.substring(from, colon), text.substring(colon + 1, to).strip());
-      }
+  /** Reads the lines {@code name: value} that {@link LinkExchange#answerHeader} has written. */
+  private static void addFields(HttpFields.Mutable fields, byte[] bytes, int start, int end) {
+    for (int from = start, to; from < end; from = to + "\r\n".length()) {
+      to = LinkExchange.indexOf(bytes, from, end, (byte) '\r');
+      int colon = LinkExchange.indexOf(bytes, from, to, (byte) ':');
+      fields.add(
+          LinkExchange.text(bytes, from, colon),
+          LinkExchange.text(bytes, colon + ": ".length(), to));
     }
   }
 

@@ -340,7 +340,7 @@ final class LinkExchange implements AsyncExchange {
     onOver.run();
   }
 
-  private static int indexOf(byte[] bytes, int from, int end, byte wanted) {
+  static int indexOf(byte[] bytes, int from, int end, byte wanted) {
     for (int i = from; i < end; i++) {
       if (bytes[i] == wanted) {
         return i;
@@ -349,7 +349,7 @@ final class LinkExchange implements AsyncExchange {
     return -1;
   }
 
-  private static String text(byte[] bytes, int from, int end) {
+  static String text(byte[] bytes, int from, int end) {
     return new String(bytes, from, end - from, StandardCharsets.ISO_8859_1);
   }
 }

@@ -10,6 +10,7 @@ import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpGenerator;
 import org.eclipse.jetty.http.HttpHeaderValue;
 import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.util.BufferUtil;
 
 /** Turns the pieces of one answer into HTTP/1.1: head, length or chunks, and body. */
 final class AnswerEncoder {
@@ -107,7 +108,8 @@ final class AnswerEncoder {
     } else if (bytesLeft < 0) {
       out.put(CHUNKED);
     } else {
-      out.put(LENGTH).put(ascii(Long.toString(bytesLeft))).put(CRLF);
+      BufferUtil.putDecLong(out.put(LENGTH), bytesLeft);
+      out.put(CRLF);
     }
     (closes ? out.put(CLOSE) : out).put(CRLF);
   }

@@ -185,11 +185,11 @@ final class PlainBody extends Request.Wrapper implements AutoCloseable {
 
   /** How the body is packed; null for not at all. */
   private static String encoding(HttpFields fields) {
-    var named = fields.get(HttpHeader.CONTENT_ENCODING);
+    var named = fields.getField(HttpHeader.CONTENT_ENCODING);
     if (named == null) {
       return null;
     }
-    var encoding = named.strip().toLowerCase(Locale.ROOT);
+    var encoding = named.getValue().strip().toLowerCase(Locale.ROOT);
     return switch (encoding) {
       case "", "identity" -> null;
       case "x-gzip" -> "gzip";
@@ -199,11 +199,11 @@ final class PlainBody extends Request.Wrapper implements AutoCloseable {
 
   /** The charset of the body where it is none whose text is UTF-8 anyway. */
   private static String charset(HttpFields fields) {
-    var type = fields.get(HttpHeader.CONTENT_TYPE);
-    if (type == null || type.indexOf(';') < 0) {
+    var type = fields.getField(HttpHeader.CONTENT_TYPE);
+    if (type == null || type.getValue().indexOf(';') < 0) {
       return null;
     }
-    var named = CHARSET.matcher(type);
+    var named = CHARSET.matcher(type.getValue());
     if (!named.find()) {
       return null;
     }

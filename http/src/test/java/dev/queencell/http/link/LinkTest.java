@@ -175,8 +175,7 @@ class LinkTest {
     for (int i = 0; i < CALLS; i++) {
       assertEquals("body " + i, answers.get(i).text());
       assertEquals("application/json", answers.get(i).fields.get("Content-Type"));
-      assertEquals(
-          answers.get(i).announced, Long.parseLong(answers.get(i).fields.get("Content-Length")));
+      assertEquals(("body " + i).length(), answers.get(i).announced);
     }
     assertEquals(before + CALLS, linked.get());
     assertEquals(0, client.connectionsInUse());
