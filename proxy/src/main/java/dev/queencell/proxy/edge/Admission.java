@@ -13,6 +13,7 @@ import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.directory.NotRememberedException;
 import dev.queencell.proxy.limit.Allowance;
 import dev.queencell.proxy.limit.Allowance.Purpose;
+import dev.queencell.proxy.limit.Denial;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -43,7 +44,7 @@ final class Admission {
   Admission(Edge edge, HttpExchange http, Route route) {
     this.edge = edge;
     this.http = http;
-    this.exchange = new Exchange(http, route);
+    this.exchange = new Exchange(edge, http, route);
     this.reply = new Reply(edge, exchange);
   }
 
@@ -60,7 +61,7 @@ final class Admission {
   boolean begin() {
     if (http.waitsForGoAhead()
         || !exchange.hasSmallBody()
-        || exchange.bodyLength > bodyBytesMax()) {
+        || exchange.bodyLength > exchange.bodyBytesMax()) {
       return false;
     }
     ClusterView cluster;
@@ -126,21 +127,19 @@ final class Admission {
       try {
         return edge.gatekeeper.admit(exchange, false);
       } catch (NotRememberedException e) {
-        return exchange.lookUp(edge, () -> edge.gatekeeper.admit(exchange, true));
+        return exchange.lookUp(() -> edge.gatekeeper.admit(exchange, true));
       }
     } catch (HttpProblem e) {
       if (Refusals.usageClass(e) != null) {
         // A push block is reported before authentication; only a valid key's refusal is metered.
-        exchange.refusedCluster =
-            exchange.lookUp(edge, () -> edge.gatekeeper.clusterOfKey(exchange));
+        exchange.refusedCluster = exchange.lookUp(() -> edge.gatekeeper.clusterOfKey(exchange));
       }
       throw e;
     }
   }
 
   private void enter(ClusterView cluster) {
-    exchange.limits =
-        new Allowance(edge.rules, cluster, edge.cell.of(cluster), exchange.deadline(edge.policy));
+    exchange.limits = new Allowance(edge.rules, cluster, edge.cell.of(cluster), exchange);
     var holder = acknowledgesMany() ? SETTLING + cluster.id() : cluster.id();
     if (exchange.share == null) {
       exchange.share = edge.memory.share(holder);
@@ -202,7 +201,7 @@ final class Admission {
     long pauseMs = isPaced ? limits.bytesPauseMs() : 0;
     // Counted before the pause, or all large bodies that pause now would go on at the same instant.
     // A body over the bound is refused unread, or is counted when it begins to pass in pieces.
-    if (exchange.bodyLength <= bodyBytesMax()) {
+    if (exchange.bodyLength <= exchange.bodyBytesMax()) {
       limits.moved(Math.max(exchange.bytesIn, exchange.bodyLength));
     }
     pause(pauseMs);
@@ -279,7 +278,22 @@ final class Admission {
     if (exchange.route.pops() && exchange.limits.limitsBatch()) {
       exchange.wire.limitBatch(exchange);
     }
+    reply.showLimits();
+    if (exchange.waiting.waits()) {
+      park();
+    }
     new Forwarding(edge, exchange, reply, new Attempts(edge, exchange, body)).begin();
+  }
+
+  private void park() {
+    try {
+      exchange.limits.park();
+    } catch (Denial denial) {
+      if (!exchange.route.acksAndPops()) {
+        throw denial;
+      }
+      AckAndPop.refusePop(edge, exchange, denial);
+    }
   }
 
   private void readSmallBody(Consumer<byte[]> next, Supplier<HttpProblem> broken) {
@@ -306,18 +320,18 @@ final class Admission {
       return bodyRead;
     }
     if (exchange.bodyLength > exchange.route.bodyBytesMax()) {
-      throw Refusals.bodyTooLarge(bodyBytesMax());
+      throw Refusals.bodyTooLarge(exchange.bodyBytesMax());
     }
     new Inspection(edge, exchange).check(this::body);
     if (SessionCalls.isAudited(exchange)) {
       new SessionCalls(edge).note(exchange, body());
     }
     if (bodyRead == null) {
-      if (exchange.bodyLength > bodyBytesMax()) {
+      if (exchange.bodyLength > exchange.bodyBytesMax()) {
         exchange.limits.moved(exchange.bodyLength);
       }
       // A large body that passes in pieces holds a piece, a thread and a connection to the broker.
-      exchange.share.waitAtMost(exchange.waitLeftMs(edge.policy));
+      exchange.share.waitAtMost(exchange.leftMs());
       edge.memory.reserve(
           exchange.share,
           exchange.hasSmallBody() ? exchange.bodyLength : Exchange.ONE_PIECE_BYTES_MAX);
@@ -328,12 +342,8 @@ final class Admission {
   /** The whole body, which is read at the first call. */
   private byte[] body() {
     if (bodyRead == null) {
-      bodyRead = exchange.readBody(edge);
+      bodyRead = exchange.readBody();
     }
     return bodyRead;
-  }
-
-  private long bodyBytesMax() {
-    return exchange.bodyBytesMax(edge.policy);
   }
 }

@@ -82,11 +82,6 @@ final class Attempts {
     return exchange.route.repeat() == Repeat.BY_NAME;
   }
 
-  /** The attempts of the same request and body, after the request's route has changed. */
-  Attempts anew() {
-    return new Attempts(edge, exchange, body);
-  }
-
   /** Whether the body passes from the client to the broker in pieces. */
   boolean uploads() {
     return upload != null;
@@ -237,7 +232,7 @@ final class Attempts {
 
   /** How long the broker may take for the next try: the rest of the request's time. */
   long timeoutMs() {
-    long restMs = exchange.waitLeftMs(policy) + EdgePolicy.ANSWER_MS_MIN;
+    long restMs = exchange.leftMs() + EdgePolicy.ANSWER_MS_MIN;
     if (query.waits()) {
       return (again && sharesItsWait() ? Math.max(0, leftMs(popMs())) : query.timeoutMs(policy))
           + Math.min(policy.longPollMarginMs(), restMs);

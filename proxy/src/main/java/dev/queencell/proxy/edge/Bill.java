@@ -4,6 +4,7 @@ import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.api.route.Operation;
 import dev.queencell.api.route.Route;
 import dev.queencell.http.Headers;
+import dev.queencell.http.Status;
 import dev.queencell.platform.Numbers;
 import dev.queencell.proxy.body.AnswerCount;
 import dev.queencell.proxy.meter.UsageClass;
@@ -33,11 +34,29 @@ final class Bill {
   /**
    * @param counter null for an answer without messages
    */
-  Bill(Edge edge, Exchange exchange, AnswerCount counter) {
+  private Bill(Edge edge, Exchange exchange, AnswerCount counter) {
     this.edge = edge;
     this.exchange = exchange;
     this.usageClass = usageClass(exchange.route);
     this.counter = counter;
+  }
+
+  /**
+   * Opens the bill of an answer, and meters what its headers name: the stored bytes that the broker
+   * has searched, and a pop that the bound of open messages has left empty.
+   */
+  static Bill of(Edge edge, Exchange exchange, int status, Headers answer) {
+    var cluster = exchange.limits.use().clusterUuid();
+    var scanned = exchange.route.operation().isFrequent() ? null : answer.get(SCANNED_HEADER);
+    long bytes = scanned == null ? 0 : Numbers.parse(scanned, 0, Long.MAX_VALUE).orElse(0);
+    if (bytes > 0) {
+      edge.meter.add(cluster, UsageClass.SCANNED, 0, 0, 0, bytes);
+    }
+    if (exchange.route.pops() && answer.contains(PlanHeaders.LIMITED)) {
+      edge.meter.add(cluster, UsageClass.REFUSED_OPEN_MESSAGES, 1, 0, 0, 0);
+    }
+    var counter = Status.isSuccess(status) ? exchange.wire.counter(exchange, answer) : null;
+    return new Bill(edge, exchange, counter);
   }
 
   /** Meters a request that the broker never answered: one request, and no messages. */
@@ -48,23 +67,6 @@ final class Bill {
   /** True when the count is known only at the end, so that the last piece has to wait for it. */
   boolean needsEnd() {
     return exchange.route.is(Operation.TRANSACTION) || exchange.route.is(Operation.STREAMS_CYCLE);
-  }
-
-  /** Meters the stored bytes that the broker has searched for the answer, if it names any. */
-  void scanned(Headers answerHeaders) {
-    var said = exchange.route.operation().isFrequent() ? null : answerHeaders.get(SCANNED_HEADER);
-    long bytes = said == null ? 0 : Numbers.parse(said, 0, Long.MAX_VALUE).orElse(0);
-    if (bytes > 0) {
-      edge.meter.add(exchange.limits.use().clusterUuid(), UsageClass.SCANNED, 0, 0, 0, bytes);
-    }
-  }
-
-  /** Meters a pop that the bound of open messages has left empty as a refusal. */
-  void limited(Headers answerHeaders) {
-    if (exchange.route.pops() && answerHeaders.contains(PlanHeaders.LIMITED)) {
-      edge.meter.add(
-          exchange.limits.use().clusterUuid(), UsageClass.REFUSED_OPEN_MESSAGES, 1, 0, 0, 0);
-    }
   }
 
   /** Takes the broker's own count up to the end of the next piece, which is then not scanned. */

@@ -18,10 +18,11 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** One request and what is known of it by now. Confined to whoever serves it. */
-final class Exchange {
+final class Exchange implements Deadline {
   /** The largest body of a request or an answer that is not streamed. */
   static final int ONE_PIECE_BYTES_MAX = 64 * 1024;
 
+  private final Edge edge;
   final HttpExchange http;
   final String method;
   final Headers headers;
@@ -70,13 +71,14 @@ final class Exchange {
   /** How long the client took to send a body that was read without a thread. */
   private long smallBodyMs;
 
-  Exchange(HttpExchange http, Route route) {
-    this(http, route, NativeWire.INSTANCE);
+  Exchange(Edge edge, HttpExchange http, Route route) {
+    this(edge, http, route, NativeWire.INSTANCE);
     this.credential = Credential.of(http, reads(), route.pops());
   }
 
   /** A request without a credential yet. */
-  Exchange(HttpExchange http, Route route, Wire wire) {
+  Exchange(Edge edge, HttpExchange http, Route route, Wire wire) {
+    this.edge = edge;
     this.wire = wire;
     this.http = http;
     this.method = http.method();
@@ -106,8 +108,8 @@ final class Exchange {
   }
 
   /** The bound of a body that is held in memory here. */
-  long bodyBytesMax(EdgePolicy policy) {
-    return Math.min(route.bodyBytesMax(), policy.bodyBytesMax());
+  long bodyBytesMax() {
+    return Math.min(route.bodyBytesMax(), edge.policy.bodyBytesMax());
   }
 
   /**
@@ -116,15 +118,15 @@ final class Exchange {
    * @throws HttpProblem 413 when it is larger than its bound, 503 when there is no memory for it,
    *     400 when it breaks off, 408 when it stands still
    */
-  byte[] readBody(Edge edge) {
-    long bytesMax = bodyBytesMax(edge.policy);
+  byte[] readBody() {
+    long bytesMax = bodyBytesMax();
     if (bodyLength > bytesMax) {
       throw Refusals.bodyTooLarge(bytesMax);
     }
     byte[] body;
     try {
       if (bodyLength != 0) {
-        share.waitAtMost(waitLeftMs(edge.policy));
+        share.waitAtMost(leftMs());
       }
       body =
           bodyLength == 0
@@ -161,13 +163,9 @@ final class Exchange {
   }
 
   /** Asks the tenant state in the turn of the client's address, until the deadline. */
-  <T> T lookUp(Edge edge, Supplier<T> question) {
+  <T> T lookUp(Supplier<T> question) {
     var client = edge.client(http);
-    return deadline(edge.policy).await(() -> edge.visitors.lookUp(client, question));
-  }
-
-  Deadline deadline(EdgePolicy policy) {
-    return () -> waitLeftMs(policy);
+    return await(() -> edge.visitors.lookUp(client, question));
   }
 
   /** True for a list, a search or a probe: a call that the scope {@code read} allows. */
@@ -185,9 +183,11 @@ final class Exchange {
    * How much longer the request may wait, for anything. The time in which its client sent the body
    * does not count.
    */
-  long waitLeftMs(EdgePolicy policy) {
+  @Override
+  public long leftMs() {
     long sendingMs = smallBodyMs + (share == null ? 0 : share.readingMs());
-    return Math.max(0, policy.deadlineMs() - EdgePolicy.ANSWER_MS_MIN + sendingMs - elapsedMs());
+    return Math.max(
+        0, edge.policy.deadlineMs() - EdgePolicy.ANSWER_MS_MIN + sendingMs - elapsedMs());
   }
 
   long elapsedMs() {

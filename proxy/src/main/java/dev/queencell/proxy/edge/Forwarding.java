@@ -2,14 +2,12 @@ package dev.queencell.proxy.edge;
 
 import dev.queencell.api.route.Operation;
 import dev.queencell.http.Headers;
-import dev.queencell.http.Status;
 import dev.queencell.http.link.AnswerReceiver;
 import dev.queencell.http.link.Call;
 import dev.queencell.http.selector.ClientWatch;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.edge.CallGate.Kind;
-import dev.queencell.proxy.limit.Denial;
 import dev.queencell.proxy.upstream.WaitingRoom;
 import java.nio.ByteBuffer;
 
@@ -23,34 +21,37 @@ import java.nio.ByteBuffer;
  * <p>Serves one request, one step at a time, on the selector's thread.
  */
 final class Forwarding implements AnswerReceiver {
+  /** Where the request stands, and what it holds there. Only {@link #enter} changes it. */
+  private sealed interface State {}
+
+  private enum Phase implements State {
+    ADMITTED,
+    AWAITS_PERMIT,
+    /** The request holds nothing, and late callbacks are ignored. */
+    OVER
+  }
+
+  private record AwaitsBroker(WaitingRoom.Ticket ticket) implements State {}
+
+  /**
+   * @param lane of the call's permit; null for a call that takes none
+   */
+  private record Sent(Call call, CallGate.Lane lane, long sinceNs) implements State {}
+
+  private record Answering(Call call, Relay answer) implements State {}
+
+  private static final ClientWatch NO_WATCH = () -> {};
+
   private final Edge edge;
   private final Exchange exchange;
   private final Reply reply;
+  private final Attempts attempts;
 
-  // The resources that the request holds until its answer begins.
-  private Attempts attempts;
-  private boolean hasParkedSlot;
-  private boolean parked;
-  private boolean hasPermit;
-  private long permitAtNs;
-  private ClientWatch watch;
-  private ClientWatch disconnectCheck;
-
-  private WaitingRoom.Ticket ticket;
-  private Call call;
-  private boolean cut;
+  private State state = Phase.ADMITTED;
+  private ClientWatch watch = NO_WATCH;
 
   /** The client has ended its sending side, and may or may not read. Set by any thread. */
   private volatile boolean clientEnded;
-
-  /** The refusal that cancelled a parked pop; null after a disconnect or at shutdown. */
-  private HttpProblem cutReason;
-
-  /** Gives back the lease of the answer, when that can't be written; null for no lease. */
-  private Runnable returnLease;
-
-  /** Null until the broker's answer begins. */
-  private Relay answer;
 
   Forwarding(Edge edge, Exchange exchange, Reply reply, Attempts attempts) {
     this.edge = edge;
@@ -60,53 +61,63 @@ final class Forwarding implements AnswerReceiver {
   }
 
   void begin() {
-    reply.showLimits();
-    guarded(exchange.waiting.waits() ? this::park : this::attempt);
+    if (isParked()) {
+      edge.parkedPops.add(exchange, reason -> onSelector(() -> cut(reason)));
+    }
+    guarded(this::attempt);
   }
 
-  private void park() {
-    try {
-      hasParkedSlot = exchange.limits.park();
-    } catch (Denial denial) {
-      if (!exchange.route.acksAndPops()) {
-        throw denial;
-      }
-      AckAndPop.refusePop(edge, exchange, denial);
-      attempts = attempts.anew();
-      attempt();
-      return;
+  /** Changes the state, and gives back what the new state does not hold. */
+  private void enter(State next) {
+    boolean isBetweenTries = state == Phase.ADMITTED || state instanceof AwaitsBroker;
+    boolean isAllowed =
+        switch (next) {
+          case Sent _ -> isBetweenTries || state == Phase.AWAITS_PERMIT;
+          case Answering _ -> state instanceof Sent;
+          case AwaitsBroker _ -> state != Phase.OVER;
+          case Phase _ -> next == Phase.OVER || (next == Phase.AWAITS_PERMIT && isBetweenTries);
+        };
+    if (!isAllowed) {
+      throw new IllegalStateException("a request can't go from " + state + " to " + next);
     }
-    parked = true;
-    edge.parkedPops.add(exchange, reason -> onSelector(() -> cut(reason)));
-    attempt();
+    var before = state;
+    state = next;
+    var answer = next instanceof Answering answering ? answering.answer : null;
+    if (before instanceof AwaitsBroker waiting) {
+      waiting.ticket.leave();
+    } else if (before instanceof Sent sent && sent.lane != null) {
+      long bytes = exchange.bytesIn + (answer == null ? 0 : answer.announcedBytes());
+      edge.gate.leave(sent.lane, System.nanoTime() - sent.sinceNs, bytes);
+    }
+    // An answer in one piece may turn out to be a refusal, after which another try follows.
+    if (next == Phase.OVER || (answer != null && !answer.isInOnePiece())) {
+      watch.close();
+      if (exchange.limits.unpark()) {
+        edge.parkedPops.remove(exchange);
+      }
+    }
+  }
+
+  private boolean isParked() {
+    return exchange.limits.isParked();
   }
 
   /** Sends the request as soon as its broker is there and has a permit for it. */
   private void attempt() {
-    if (ticket != null) {
+    if (state instanceof AwaitsBroker) {
       attempts.followCluster();
+      // From here on a push is carried out even if its client disconnects.
+      watch.close();
     }
-    ticket = null;
-    if (!parked) {
-      // From here on the request is carried out even if its client disconnects.
-      unwatch();
-    }
-    if (cut) {
-      cancelled();
-    } else if (edge.room.isGone(attempts.cell())) {
+    if (edge.room.isGone(attempts.cell())) {
       failed(Trouble.UNREACHABLE, Refusals.brokerUnreachable());
     } else if (attempts.mayDouble()) {
       giveUp(Trouble.IN_DOUBT, Refusals.brokerBrokeOff());
-    } else if (parked || attempts.uploads()) {
+    } else if (isParked() || attempts.uploads()) {
       // Long polls and streamed uploads take no permit: they would hold it for too long.
-      send();
-    } else if (edge.gate.tryEnter(lane())
-        || edge.gate.enter(
-            lane(),
-            exchange.waitLeftMs(edge.policy),
-            () -> onSelector(this::permitted),
-            () -> onSelector(this::permitWaitExpired))) {
-      permitted();
+      send(null);
+    } else {
+      sendWithPermit(lane());
     }
   }
 
@@ -118,34 +129,39 @@ final class Forwarding implements AnswerReceiver {
     return new CallGate.Lane(exchange.cluster().id(), kind);
   }
 
-  private void permitted() {
-    hasPermit = true;
-    permitAtNs = System.nanoTime();
-    send();
+  /** Nothing but the gate ends a wait for a permit, so no permit is granted in vain. */
+  private void sendWithPermit(CallGate.Lane lane) {
+    if (edge.gate.tryEnter(lane)
+        || edge.gate.enter(
+            lane,
+            exchange.leftMs(),
+            () -> onSelector(() -> send(lane)),
+            () -> onSelector(() -> giveUp(Trouble.SILENT, Refusals.brokerTimedOut())))) {
+      send(lane);
+    } else {
+      enter(Phase.AWAITS_PERMIT);
+    }
   }
 
-  private void permitWaitExpired() {
-    giveUp(Trouble.SILENT, Refusals.brokerTimedOut());
-  }
-
-  private void send() {
-    if (disconnectCheck == null && (parked || exchange.route.is(Operation.POP))) {
-      disconnectCheck = exchange.http.checkDisconnect(this::noteClientEnd);
+  private void send(CallGate.Lane lane) {
+    var call = attempts.call(attempts.timeoutMs(), this);
+    enter(new Sent(call, lane, System.nanoTime()));
+    if (isParked() || exchange.route.is(Operation.POP)) {
+      watchClient();
     }
     if (clientEnded) {
-      cancelled();
-      return;
+      cancel(null);
+    } else {
+      call.send(exchange.http.selector());
     }
-    call = attempts.call(attempts.timeoutMs(), this);
-    call.send(exchange.http.selector());
   }
 
   /** A parked pop that is repeated waits for the rest of its timeout only. */
   @Override
   public void repeats() {
     attempts.noteBreak();
-    if (parked) {
-      attempts.repeat(call);
+    if (state instanceof Sent sent && isParked()) {
+      attempts.repeat(sent.call);
     }
   }
 
@@ -153,29 +169,29 @@ final class Forwarding implements AnswerReceiver {
    * A try failed or is in doubt: waits for the broker if a retry is safe, else refuses the request.
    */
   private void failed(Trouble trouble, HttpProblem problem) {
-    leaveGate();
-    call = null;
-    if (cut || clientEnded) {
-      cancelled();
+    if (clientEnded) {
+      cancel(null);
       return;
     }
-    ticket =
+    var ticket =
         attempts.awaitBroker(
             trouble,
             () -> onSelector(this::attempt),
             () -> onSelector(() -> brokerWaitExpired(trouble, problem)));
     if (ticket == null) {
       giveUp(trouble, problem);
-    } else if (attempts.endsWithClient()) {
+      return;
+    }
+    enter(new AwaitsBroker(ticket));
+    if (attempts.endsWithClient()) {
       watchClient();
     }
   }
 
   /** The broker was away for as long as the request may wait. */
   private void brokerWaitExpired(Trouble trouble, HttpProblem problem) {
-    ticket = null;
-    if (parked) {
-      leave();
+    if (isParked()) {
+      enter(Phase.OVER);
       reply.nothing();
     } else {
       giveUp(trouble, problem);
@@ -183,144 +199,148 @@ final class Forwarding implements AnswerReceiver {
   }
 
   private void giveUp(Trouble trouble, HttpProblem problem) {
+    enter(Phase.OVER);
     Bill.unanswered(edge, exchange);
     if (exchange.route.is(Operation.ACK) && !attempts.uploads() && attempts.mayRepeat(trouble)) {
       new LateAcknowledgement(edge, attempts).await();
     }
-    // A later try's refusal must not pass for the word that nothing was stored.
-    throw attempts.mayHaveStored() && trouble != Trouble.SILENT
-        ? Refusals.brokerBrokeOff()
-        : problem;
+    // A refusal of a later try would tell the client that nothing was stored.
+    boolean isInDoubt = attempts.mayHaveStored() && trouble != Trouble.SILENT;
+    reply.refuse(isInDoubt ? Refusals.brokerBrokeOff() : problem);
   }
 
+  /** Ends a parked pop whose key has lost its right, or whose proxy stops. */
   private void cut(HttpProblem reason) {
-    boolean left = ticket != null && ticket.leave();
-    if (parked) {
-      cut = true;
-      cutReason = reason == null ? cutReason : reason;
-      if (left) {
-        cancelled();
-      } else if (call != null) {
+    if (isParked()) {
+      var call = openCall();
+      if (call != null) {
         call.cancel();
       }
-    } else if (left) {
-      Bill.unanswered(edge, exchange);
-      leave();
+      cancel(reason);
+    }
+  }
+
+  /** Ends the request without the broker's answer; the reason is null unless it is refused. */
+  private void cancel(HttpProblem reason) {
+    boolean wasParked = isParked();
+    enter(Phase.OVER);
+    if (reason != null) {
+      reply.refuse(reason);
+    } else if (wasParked && edge.parkedPops.isStopping()) {
+      reply.nothing();
+    } else {
+      if (!wasParked) {
+        Bill.unanswered(edge, exchange);
+      }
       reply.abandon();
     }
   }
 
-  private void cancelled() {
-    if (!parked) {
-      Bill.unanswered(edge, exchange);
-    }
-    leave();
-    if (cutReason != null) {
-      reply.refuse(cutReason);
-    } else if (edge.parkedPops.isStopping()) {
-      reply.nothing();
-    } else {
-      reply.abandon();
-    }
+  /** The call that is at the broker; null for none. */
+  private Call openCall() {
+    return switch (state) {
+      case Sent sent -> sent.call;
+      case Answering answering -> answering.call;
+      case AwaitsBroker _, Phase _ -> null;
+    };
   }
 
   @Override
   public void begins(int status, Headers headers, long lengthBytes) {
-    leaveGate(Math.max(0, lengthBytes));
-    var counter = Status.isSuccess(status) ? exchange.wire.counter(exchange, headers) : null;
-    var bill = new Bill(edge, exchange, counter);
-    bill.scanned(headers);
-    bill.limited(headers);
-    answer = new Relay(exchange, status, headers, lengthBytes, bill);
-    returnLease = attempts.mayLease(status) ? attempts::returnLease : null;
-    if (!answer.isInOnePiece()) {
-      leave();
+    if (state instanceof Sent sent) {
+      var bill = Bill.of(edge, exchange, status, headers);
+      enter(new Answering(sent.call, new Relay(exchange, status, headers, lengthBytes, bill)));
     }
   }
 
   @Override
   public void counted(int messages, int spooled) {
-    answer.counted(messages, spooled);
+    if (state instanceof Answering answering) {
+      answering.answer.counted(messages, spooled);
+    }
   }
 
   @Override
   public void body(ByteBuffer bytes) {
-    answer.take(bytes);
+    if (state instanceof Answering answering) {
+      answering.answer.take(bytes);
+    }
   }
 
   @Override
   public void piece(ByteBuffer bytes) {
-    answer.borrow(bytes);
+    if (state instanceof Answering answering) {
+      answering.answer.borrow(bytes);
+    }
   }
 
   @Override
   public boolean more() {
+    if (!(state instanceof Answering(var call, var answer))) {
+      return false;
+    }
     if (answer.isInOnePiece()) {
       return true;
     }
-    if (crossesClientEnd()) {
+    if (crossesClientEnd(answer)) {
       call.cancel();
       withhold();
       return false;
     }
-    return answer.pass(call::resume, this::clientLeft);
+    return answer.pass(call::resume, () -> clientLeft(call, answer));
   }
 
   /** Whether the broker leased the messages before it heard that the client has left. */
-  private boolean crossesClientEnd() {
+  private boolean crossesClientEnd(Relay answer) {
     return clientEnded
-        && returnLease != null
+        && attempts.mayLease(answer.status())
         && !answer.isBegun()
         && !(exchange.route.acksAndPops() && answer.isInOnePiece() && !answer.hasMessages());
   }
 
   /** Gives the lease back, and answers without its messages. */
   private void withhold() {
-    returnLease.run();
-    leave();
+    attempts.returnLease();
+    enter(Phase.OVER);
     edge.metrics.clientGone();
     reply.nothing();
   }
 
   @Override
   public void ends() {
+    if (!(state instanceof Answering(_, var answer))) {
+      return;
+    }
     if (answer.isRefusal()) {
-      guarded(this::refused);
+      guarded(() -> refused(answer.refusal()));
     } else if (answer.isInOnePiece() && answer.status() >= 400 && attempts.mayHaveStored()) {
-      answer = null;
       guarded(() -> giveUp(Trouble.IN_DOUBT, Refusals.brokerBrokeOff()));
-    } else if (crossesClientEnd()) {
+    } else if (crossesClientEnd(answer)) {
       withhold();
     } else {
       if (clientEnded) {
         edge.metrics.clientGone();
       }
-      leave();
-      reply.complete(answer, this::giveBack);
+      enter(Phase.OVER);
+      reply.complete(answer, () -> giveBack(answer));
     }
   }
 
-  private void refused() {
-    var refusal = answer.refusal();
-    // No byte of the broker's refusal has reached the client.
-    answer = null;
+  private void refused(BrokerRefusal refusal) {
     failed(refusal.trouble(), refusal.problem());
   }
 
   @Override
   public void fails(AnswerReceiver.Failure failure) {
-    if (reply.isOver()) {
-      return;
-    }
-    if (answer != null && !answer.isInOnePiece()) {
+    if (state instanceof Answering(_, var answer) && !answer.isInOnePiece()) {
+      enter(Phase.OVER);
       reply.breakOff(answer);
       return;
     }
-    answer = null;
     guarded(
         () -> {
           switch (failure) {
-            case CANCELLED -> cancelled();
+            case CANCELLED -> cancel(null);
             case UNREACHABLE -> failed(Trouble.UNREACHABLE, Refusals.brokerUnreachable());
             case BROKEN -> brokeOff();
             case CUT_SHORT ->
@@ -334,7 +354,7 @@ final class Forwarding implements AnswerReceiver {
 
   private void brokeOff() {
     attempts.noteBreak();
-    if (parked && !cut && attempts.hasBrokenTooOften()) {
+    if (isParked() && attempts.hasBrokenTooOften()) {
       // A parked pop hardly caused the crashes, so it is answered as empty.
       brokerWaitExpired(Trouble.IN_DOUBT, Refusals.brokerBrokeOff());
     } else {
@@ -342,67 +362,36 @@ final class Forwarding implements AnswerReceiver {
     }
   }
 
-  private void clientLeft() {
+  private void clientLeft(Call call, Relay answer) {
+    enter(Phase.OVER);
     reply.clientLeft(answer);
     call.cancel();
-    giveBack();
+    giveBack(answer);
   }
 
-  private void giveBack() {
-    if (returnLease != null) {
-      exchange.http.execute(returnLease);
-    }
-  }
-
-  /** Releases the permit, the parked slot and the body, since no try follows. Idempotent. */
-  private void leave() {
-    attempts = null;
-    leaveGate();
-    unwatch();
-    if (parked) {
-      parked = false;
-      edge.parkedPops.remove(exchange);
-      exchange.limits.use().unpark(hasParkedSlot);
+  /** Gives back the lease of an answer that could not be written. */
+  private void giveBack(Relay answer) {
+    if (attempts.mayLease(answer.status())) {
+      exchange.http.execute(attempts::returnLease);
     }
   }
 
   private void watchClient() {
-    if (watch == null) {
-      watch = exchange.http.watch(this::noteClientEnd);
-    }
+    watch =
+        exchange.http.watch(
+            () -> {
+              clientEnded = true;
+              onSelector(this::passOnClientEnd);
+            });
   }
 
-  private void noteClientEnd() {
-    clientEnded = true;
-    onSelector(
-        () -> {
-          if (call == null) {
-            cut(null);
-          } else {
-            call.halfClose();
-          }
-        });
-  }
-
-  private void unwatch() {
-    if (disconnectCheck != null) {
-      disconnectCheck.close();
-      disconnectCheck = null;
-    }
-    if (watch != null) {
-      watch.close();
-      watch = null;
-    }
-  }
-
-  private void leaveGate() {
-    leaveGate(0);
-  }
-
-  private void leaveGate(long answerBytes) {
-    if (hasPermit) {
-      hasPermit = false;
-      edge.gate.leave(lane(), System.nanoTime() - permitAtNs, exchange.bytesIn + answerBytes);
+  /** A request that waits for a permit notices the client's end when it gets the permit. */
+  private void passOnClientEnd() {
+    var call = openCall();
+    if (call != null) {
+      call.halfClose();
+    } else if (state instanceof AwaitsBroker) {
+      cancel(null);
     }
   }
 
@@ -411,13 +400,14 @@ final class Forwarding implements AnswerReceiver {
     exchange.http.execute(() -> guarded(step));
   }
 
+  /** Runs a step unless the request is over. A step that fails ends it, and its client is told. */
   private void guarded(Runnable step) {
     try {
-      step.run();
+      if (state != Phase.OVER) {
+        step.run();
+      }
     } catch (RuntimeException | Error e) {
-      // Also after an OutOfMemoryError: the request's resources must be freed, and its client
-      // answered.
-      leave();
+      enter(Phase.OVER);
       reply.refuse(e);
     }
   }

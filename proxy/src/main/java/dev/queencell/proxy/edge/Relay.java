@@ -31,7 +31,7 @@ final class Relay {
   private final Headers headers;
   private final Bill bill;
   private final boolean inOnePiece;
-  private final int pieceBytes;
+  private final long lengthBytes;
 
   /** The copied bytes that have not been sent, in fill mode; null for none. */
   private ByteBuffer copied;
@@ -54,11 +54,16 @@ final class Relay {
     this.headers = headers;
     this.bill = bill;
     this.inOnePiece = lengthBytes >= 0 && lengthBytes <= Exchange.ONE_PIECE_BYTES_MAX;
-    this.pieceBytes = inOnePiece ? (int) lengthBytes : PIECE_BYTES;
+    this.lengthBytes = lengthBytes;
   }
 
   int status() {
     return status;
+  }
+
+  /** 0 when the length is not announced. */
+  long announcedBytes() {
+    return Math.max(0, lengthBytes);
   }
 
   /** Whether the answer is read whole before the client sees any of it. */
@@ -79,14 +84,16 @@ final class Relay {
   /** Appends bytes of the answer. Only the first ones of a piece may be more than it holds. */
   void take(ByteBuffer bytes) {
     if (copied == null) {
-      copied = ByteBuffer.allocate(Math.max(pieceBytes, bytes.remaining()));
+      copied =
+          ByteBuffer.allocate(
+              Math.max(inOnePiece ? (int) lengthBytes : PIECE_BYTES, bytes.remaining()));
     }
     copied.put(bytes);
   }
 
   /** Takes a piece that is valid until the next {@link #pass} or {@link #end} has returned. */
   void borrow(ByteBuffer piece) {
-    boolean goesOnNow = inOnePiece ? piece.remaining() == pieceBytes : !bill.needsEnd();
+    boolean goesOnNow = inOnePiece ? piece.remaining() == lengthBytes : !bill.needsEnd();
     if (goesOnNow && !isRefusal()) {
       lent = piece.slice();
     } else {

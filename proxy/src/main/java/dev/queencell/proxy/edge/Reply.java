@@ -35,16 +35,11 @@ final class Reply {
   private final Exchange exchange;
   private final HttpExchange http;
   private boolean limitsShown;
-  private boolean over;
 
   Reply(Edge edge, Exchange exchange) {
     this.edge = edge;
     this.exchange = exchange;
     this.http = exchange.http;
-  }
-
-  boolean isOver() {
-    return over;
   }
 
   /** Tells the client what is left of its limits, if there are any. The first call counts. */
@@ -181,7 +176,6 @@ final class Reply {
   }
 
   private void finish() {
-    over = true;
     if (exchange.share != null) {
       exchange.share.close();
     }

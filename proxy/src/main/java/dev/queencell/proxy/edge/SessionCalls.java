@@ -39,10 +39,7 @@ record SessionCalls(Edge edge) {
             .put("call", call)
             .put("body", start.isBlank() ? null : printable(start));
     try {
-      var answer =
-          exchange
-              .deadline(edge.policy)
-              .await(() -> edge.state.send("POST", "/api/edge/sessions/calls", note));
+      var answer = exchange.await(() -> edge.state.send("POST", "/api/edge/sessions/calls", note));
       if (answer.status() == 429) {
         throw Refusals.rateLimited(answer.json().path("error").asString(""), RETRY_SECONDS);
       }

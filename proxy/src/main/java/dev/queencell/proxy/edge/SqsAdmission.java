@@ -43,7 +43,7 @@ final class SqsAdmission {
     this.edge = edge;
     this.http = http;
     this.wire = new SqsWire(edge, SqsProtocol.of(http::header));
-    this.exchange = new Exchange(http, SqsRoutes.UNREAD, wire);
+    this.exchange = new Exchange(edge, http, SqsRoutes.UNREAD, wire);
     this.reply = new Reply(edge, exchange);
   }
 
@@ -73,7 +73,7 @@ final class SqsAdmission {
     try {
       if (hasTinyBody()) {
         exchange.share = edge.memory.share(UNVERIFIED);
-        body = exchange.readBody(edge);
+        body = exchange.readBody();
       }
       if (isFromConsole()) {
         exchange.credential = browserCredential();
@@ -83,7 +83,7 @@ final class SqsAdmission {
         return;
       }
       identifyOrAsk();
-      body = body == null ? exchange.readBody(edge) : body;
+      body = body == null ? exchange.readBody() : body;
       admission = verified(body);
     } catch (RuntimeException | Error e) {
       var read = body;
@@ -154,7 +154,7 @@ final class SqsAdmission {
     try {
       identify(false);
     } catch (NotRememberedException e) {
-      var _ = exchange.lookUp(edge, () -> identify(true));
+      var _ = exchange.lookUp(() -> identify(true));
     }
   }
 

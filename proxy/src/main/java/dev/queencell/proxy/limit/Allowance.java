@@ -58,6 +58,14 @@ public final class Allowance {
     OTHER
   }
 
+  /** What a pop that may wait holds. */
+  private enum Slot {
+    NONE,
+    OWN,
+    /** Shadow mode has let the pop in over a cap. */
+    OVER
+  }
+
   private static final int PARKED_RETRY_SECONDS = 5;
 
   /** Published clients give up after 30 s. */
@@ -70,6 +78,7 @@ public final class Allowance {
   private final Deadline deadline;
   private LongSupplier tokenWaitMs = () -> 0;
   private boolean shadowDenied;
+  private Slot slot = Slot.NONE;
   private long promisedBatch;
   private long advanceBytes;
 
@@ -325,21 +334,29 @@ public final class Allowance {
     return promisedBatch;
   }
 
-  /**
-   * Takes a slot for a pop that may wait.
-   *
-   * @return true when it is one of the cluster's own slots, false when shadow mode lets it in
-   *     without a slot; the caller gives it back, unless this denies
-   */
-  public boolean park() {
-    if (!shadowDenied) {
-      if (use.park(rules.cellParkedMax)) {
-        return true;
-      }
+  /** Takes a slot for a pop that may wait, until {@link #unpark}. */
+  public void park() {
+    if (!shadowDenied && use.park(rules.cellParkedMax)) {
+      slot = Slot.OWN;
+    } else {
       deny(new Denial(Reason.PARKED_POPS, "too many waiting pops", PARKED_RETRY_SECONDS));
+      use.parkOver();
+      slot = Slot.OVER;
     }
-    use.parkOver();
-    return false;
+  }
+
+  public boolean isParked() {
+    return slot != Slot.NONE;
+  }
+
+  /** Gives the slot back; false when the request holds none. */
+  public boolean unpark() {
+    boolean wasParked = isParked();
+    if (wasParked) {
+      use.unpark(slot == Slot.OWN);
+      slot = Slot.NONE;
+    }
+    return wasParked;
   }
 
   /** Debits delivered messages from the message bucket. */

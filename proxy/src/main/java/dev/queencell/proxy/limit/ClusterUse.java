@@ -229,7 +229,7 @@ public final class ClusterUse {
   }
 
   /** Takes a slot for a parked pop; false, and nothing taken, when cluster or cell has none. */
-  public boolean park(long cellMax) {
+  boolean park(long cellMax) {
     long max = limits.parkedPops();
     if (!increase(parked, max == ClusterLimits.UNLIMITED ? Integer.MAX_VALUE : max)) {
       return false;
@@ -249,18 +249,16 @@ public final class ClusterUse {
   }
 
   /** Counts a pop that shadow mode parks without a slot; it counts for no cap. */
-  public void parkOver() {
+  void parkOver() {
     over.incrementAndGet();
     cell.over.incrementAndGet();
   }
 
-  /**
-   * Releases the slot of a parked pop.
-   *
-   * @param own whether it had a slot
-   */
-  public void unpark(boolean own) {
-    (own ? parked : over).decrementAndGet();
+  /** Releases the slot of a parked pop, or the count of one that was parked without a slot. */
+  void unpark(boolean own) {
+    if ((own ? parked : over).getAndUpdate(count -> Math.max(0, count - 1)) == 0) {
+      throw new IllegalStateException(cluster + " gives back a parked slot that it does not hold");
+    }
     (own ? cell.parked : cell.over).decrementAndGet();
   }
 

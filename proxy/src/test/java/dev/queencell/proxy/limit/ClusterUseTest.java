@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.api.plan.PlanLimit;
@@ -87,6 +88,7 @@ class ClusterUseTest {
     assertEquals(4, cell.parked(), "what shadow mode lets in is seen");
     b.unpark(false);
     a.unpark(true);
+    assertThrows(IllegalStateException.class, () -> b.unpark(false), "given back twice");
     assertTrue(b.park(3), "a slot was given back");
   }
 
