@@ -56,7 +56,7 @@ class ArchitectureTest {
         .whereLayer("route")
         .mayOnlyBeAccessedByLayers("directory", "edge")
         .whereLayer("body")
-        .mayOnlyBeAccessedByLayers("edge")
+        .mayOnlyBeAccessedByLayers("limit", "edge")
         .whereLayer("sqs")
         .mayOnlyBeAccessedByLayers("edge")
         .whereLayer("upstream")

@@ -20,35 +20,36 @@ import java.util.stream.Stream;
  */
 public final class PushScan {
   /** Where the messages of a body are. */
+  @SuppressWarnings("ImmutableEnumChecker") // The scan takes an array, and never changes it.
   public enum Shape {
     /** {@code {"items": […]}}. */
-    PUSH,
+    PUSH("items"),
     /**
      * {@code {"operations": […]}} with flat and nested pushes and acks, and the lists of riders.
      */
-    TRANSACTION,
+    TRANSACTION("operations", "kv", "timers"),
     /** {@code {"push_items": […], "state_ops": […]}} of a stream's cycle. */
-    CYCLE,
+    CYCLE("push_items", "state_ops"),
     /** {@code {"messages": […]}} of an ephemeral push. */
-    EPHEMERAL,
+    EPHEMERAL("messages"),
     /** Operations on keys or locks, as {@code {"operations": […]}} or a bare list: no messages. */
-    KV,
+    KV("operations"),
     /** Operations on timers, likewise: each schedule is a message. */
-    TIMERS;
+    TIMERS("operations");
 
-    private List<String> lists() {
-      return switch (this) {
-        case PUSH -> List.of("items");
-        case TRANSACTION -> List.of("operations", "kv", "timers");
-        case CYCLE -> List.of("push_items", "state_ops");
-        case EPHEMERAL -> List.of("messages");
-        case KV, TIMERS -> List.of("operations");
-      };
+    private final String[] lists;
+
+    Shape(String... lists) {
+      this.lists = lists;
     }
   }
 
-  /** A partition that the body pushes to. */
-  public record Pair(String queue, String partition) {}
+  /**
+   * A queue that a request makes if it is missing.
+   *
+   * @param partition made likewise; null when the request makes the queue alone
+   */
+  public record Target(String queue, String partition) {}
 
   /**
    * The result of a scan.
@@ -65,7 +66,7 @@ public final class PushScan {
       int largestIndex,
       long largestBytes,
       long payloadBytes,
-      List<Pair> pairs,
+      List<Target> pairs,
       State state) {
     private static final Found NOTHING = new Found(0, -1, -1, 0, List.of(), State.NONE);
 
@@ -125,7 +126,7 @@ public final class PushScan {
   private final JsonScan scan;
   private final Shape shape;
   private final boolean wantsPairs;
-  private final List<Pair> pairs = new ArrayList<>();
+  private final List<Target> pairs = new ArrayList<>(1);
   private State state = State.NONE;
   private long items;
   private int largestIndex = -1;
@@ -169,7 +170,7 @@ public final class PushScan {
       boolean mayBeBare = shape == Shape.KV || shape == Shape.TIMERS;
       return new PushScan(scan, shape, wantsPairs).list(mayBeBare ? "operations" : "");
     }
-    var names = shape.lists().toArray(String[]::new);
+    var names = shape.lists;
     var lists = new Found[names.length];
     Arrays.fill(lists, Found.NOTHING);
     scan.open();
@@ -177,7 +178,8 @@ public final class PushScan {
       if (name.isEmpty()) {
         scan.skip();
       } else {
-        lists[shape.lists().indexOf(name)] = new PushScan(scan, shape, wantsPairs).list(name);
+        lists[Arrays.asList(names).indexOf(name)] =
+            new PushScan(scan, shape, wantsPairs).list(name);
       }
     }
     var found = lists[0];
@@ -378,7 +380,8 @@ public final class PushScan {
     lastPartition = partition;
     if (wantsPairs && queue != null) {
       var pair =
-          new Pair(queue, partition == null || partition.isEmpty() ? PARTITION_DEFAULT : partition);
+          new Target(
+              queue, partition == null || partition.isEmpty() ? PARTITION_DEFAULT : partition);
       if (pairs.isEmpty() || !pairs.getLast().equals(pair)) {
         if (pairs.size() == PAIRS_MAX) {
           throw new HttpProblem(

@@ -92,6 +92,8 @@ final class Admission {
             forward(bodyRead);
           } else if (bodyRead != null) {
             forward(inspected());
+          } else if (exchange.bodyLength == 0 && purpose == Purpose.CONSUME) {
+            forward(Exchange.NO_BODY);
           } else {
             readSmallBody(this::inspectAtOnce, HttpServer::brokenBody);
           }

@@ -38,8 +38,6 @@ final class Attempts {
   /** A broker searches twice this time for the earlier tries of a named push. */
   private static final long NAME_MS_MAX = 30_000;
 
-  private static final byte[] NOTHING = new byte[0];
-
   private final Edge edge;
   private final EdgePolicy policy;
   private final Exchange exchange;
@@ -74,7 +72,7 @@ final class Attempts {
             || (exchange.route.repeat() == Repeat.WITH_IDS
                 && !PopQuery.has(exchange.query, "again"));
     this.pushName = isNamed ? LeaseIds.nextWithTime() : null;
-    this.body = body == null ? NOTHING : body;
+    this.body = body == null ? Exchange.NO_BODY : body;
     this.upload = body == null ? new Upload(exchange.http.body(), exchange.bodyLength) : null;
   }
 

@@ -1,8 +1,9 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.api.json.Members;
 import dev.queencell.platform.HttpProblem;
-import dev.queencell.platform.Json;
 import dev.queencell.platform.Numbers;
+import java.util.Objects;
 import java.util.Set;
 
 /**
@@ -35,9 +36,9 @@ record BrokerRefusal(Trouble trouble, HttpProblem problem) {
    * @param retryAfter value of the header; null for none
    */
   static BrokerRefusal of(int status, String done, String retryAfter, byte[] body) {
-    var said = Json.readObjectOrEmpty(body);
-    var text = said.path("error").asString("the broker is not available");
-    var code = said.path("code").asString(null);
+    var said = Members.of(body, "error", "code");
+    var text = Objects.requireNonNullElse(said.text("error"), "the broker is not available");
+    var code = said.text("code");
     Trouble trouble = null;
     if (status == ELSEWHERE) {
       trouble = Trouble.REFUSED;

@@ -22,6 +22,8 @@ final class Exchange implements Deadline {
   /** The largest body of a request or an answer that is not streamed. */
   static final int ONE_PIECE_BYTES_MAX = 64 * 1024;
 
+  static final byte[] NO_BODY = new byte[0];
+
   private final Edge edge;
   final HttpExchange http;
   final String method;
@@ -128,10 +130,7 @@ final class Exchange implements Deadline {
       if (bodyLength != 0) {
         share.waitAtMost(leftMs());
       }
-      body =
-          bodyLength == 0
-              ? new byte[0]
-              : edge.memory.read(http.body(), bodyLength, bytesMax, share);
+      body = bodyLength == 0 ? NO_BODY : edge.memory.read(http.body(), bodyLength, bytesMax, share);
     } catch (IOException e) {
       throw HttpServer.brokenBody(e);
     } finally {

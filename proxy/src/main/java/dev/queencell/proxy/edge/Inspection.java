@@ -7,7 +7,6 @@ import dev.queencell.http.TraceContext;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.body.PushScan;
 import dev.queencell.proxy.limit.Messages;
-import java.util.List;
 import java.util.function.Supplier;
 
 /**
@@ -113,19 +112,13 @@ record Inspection(Edge edge, Exchange exchange) {
   }
 
   private Messages checked(PushScan.Found found, PushScan.Shape shape) {
-    List<Messages.Target> targets =
-        found.pairs().isEmpty()
-            ? List.of()
-            : found.pairs().stream()
-                .map(pair -> new Messages.Target(pair.queue(), pair.partition()))
-                .toList();
     var messages =
         new Messages(
             found.items(),
             found.payloadBytes() + traceStateBytes(found, shape),
             found.largestIndex(),
             found.largestBytes(),
-            targets);
+            found.pairs());
     exchange.limits.checkSizes(messages, shape != PushScan.Shape.CYCLE);
     return messages;
   }

@@ -1,10 +1,10 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.api.json.Members;
+import dev.queencell.proxy.body.PushScan.Target;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.limit.Allowance;
 import dev.queencell.proxy.limit.Denial;
-import dev.queencell.proxy.limit.Messages.Target;
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.Set;

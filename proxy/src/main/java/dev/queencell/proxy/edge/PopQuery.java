@@ -4,8 +4,6 @@ import dev.queencell.api.json.Members;
 import dev.queencell.platform.Numbers;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -35,8 +33,9 @@ record PopQuery(boolean waits, long timeoutMs) {
       return AT_ONCE;
     }
     long timeoutMs = -1;
-    for (var value : values(query, "timeout")) {
-      timeoutMs = Numbers.parse(value.strip(), timeoutMs, Long.MAX_VALUE).orElse(timeoutMs);
+    for (int at = find(query, "timeout", 0); at >= 0; at = find(query, "timeout", end(query, at))) {
+      timeoutMs =
+          Numbers.parse(value(query, at).strip(), timeoutMs, Long.MAX_VALUE).orElse(timeoutMs);
     }
     return new PopQuery(true, timeoutMs < 0 ? TIMEOUT_DEFAULT_MS : timeoutMs);
   }
@@ -63,7 +62,7 @@ record PopQuery(boolean waits, long timeoutMs) {
 
   /** Whether a query has a parameter; null is no query. */
   static boolean has(String query, String parameter) {
-    return !values(query, parameter).isEmpty();
+    return find(query, parameter, 0) >= 0;
   }
 
   /** The same query with another timeout. */
@@ -74,7 +73,8 @@ record PopQuery(boolean waits, long timeoutMs) {
   /** The most messages that a pop with this query may get; null is no query. */
   static long batch(String query, boolean isEphemeral) {
     long requested = 0;
-    for (var value : values(query, "batch")) {
+    for (int at = find(query, "batch", 0); at >= 0; at = find(query, "batch", end(query, at))) {
+      var value = value(query, at);
       if (!value.isEmpty()) {
         requested = Math.max(requested, Numbers.parse(value.strip(), 1, Long.MAX_VALUE).orElse(1));
       }
@@ -91,34 +91,41 @@ record PopQuery(boolean waits, long timeoutMs) {
   }
 
   private static String with(String query, String parameter, long value) {
-    var others = Stream.of(query.split("&", -1)).filter(pair -> !name(pair).equals(parameter));
+    var others = Stream.of(query.split("&", -1)).filter(pair -> !has(pair, parameter));
     return Stream.concat(others, Stream.of(parameter + "=" + value))
         .collect(Collectors.joining("&"));
   }
 
-  private static String name(String pair) {
-    int equals = pair.indexOf('=');
-    return decode(equals < 0 ? pair : pair.substring(0, equals));
-  }
-
-  /** The decoded values of a parameter. Pairs that can't have its name are not copied. */
-  private static List<String> values(String query, String parameter) {
-    var values = new ArrayList<String>(1);
-    boolean hasEscapes = query != null && query.indexOf('%') >= 0;
-    for (int from = 0, to; query != null && from < query.length(); from = to + 1) {
-      to = query.indexOf('&', from);
-      to = to < 0 ? query.length() : to;
-      var pair = hasEscapes || query.startsWith(parameter, from) ? query.substring(from, to) : "";
-      if (name(pair).equals(parameter)) {
-        values.add(pair.indexOf('=') < 0 ? "" : decode(pair.substring(pair.indexOf('=') + 1)));
+  /** Where the name of a parameter next ends, from an index on; -1 for nowhere. Copies nothing. */
+  private static int find(String query, String parameter, int from) {
+    for (int start = from; query != null && start < query.length(); start = end(query, start) + 1) {
+      int nameEnd = query.indexOf('=', start, end(query, start));
+      nameEnd = nameEnd < 0 ? end(query, start) : nameEnd;
+      boolean isNamed =
+          query.indexOf('%', start, nameEnd) < 0
+              ? nameEnd - start == parameter.length() && query.startsWith(parameter, start)
+              : decode(query.substring(start, nameEnd)).equals(parameter);
+      if (isNamed) {
+        return nameEnd;
       }
     }
-    return values;
+    return -1;
+  }
+
+  /** Where the pair around an index ends. */
+  private static int end(String query, int at) {
+    int end = query.indexOf('&', at);
+    return end < 0 ? query.length() : end;
+  }
+
+  private static String value(String query, int nameEnd) {
+    int end = end(query, nameEnd);
+    return decode(query.substring(Math.min(nameEnd + 1, end), end));
   }
 
   private static boolean isSet(String query, String parameter) {
-    for (var value : values(query, parameter)) {
-      if (TRUE.contains(value.strip().toLowerCase(Locale.ROOT))) {
+    for (int at = find(query, parameter, 0); at >= 0; at = find(query, parameter, end(query, at))) {
+      if (TRUE.contains(value(query, at).strip().toLowerCase(Locale.ROOT))) {
         return true;
       }
     }

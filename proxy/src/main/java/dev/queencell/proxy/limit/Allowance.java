@@ -1,5 +1,6 @@
 package dev.queencell.proxy.limit;
 
+import dev.queencell.proxy.body.PushScan.Target;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.limit.Denial.Reason;
@@ -217,7 +218,7 @@ public final class Allowance {
     return knows(messages.targets());
   }
 
-  private boolean knows(List<Messages.Target> targets) {
+  private boolean knows(List<Target> targets) {
     for (var target : targets) {
       if (!use.queues().isKnown(target.queue(), target.partition(), limits)) {
         return false;
@@ -285,7 +286,7 @@ public final class Allowance {
   }
 
   /** Admits queues and partitions that a request is about to make. May wait for the broker. */
-  public void admitTargets(List<Messages.Target> targets) {
+  public void admitTargets(List<Target> targets) {
     if (shadowDenied || knows(targets)) {
       return;
     }
@@ -312,7 +313,7 @@ public final class Allowance {
   }
 
   /** Records targets until a cap refuses one. */
-  private Verdict firstRefusal(List<Messages.Target> targets) {
+  private Verdict firstRefusal(List<Target> targets) {
     for (var target : targets) {
       var verdict =
           use.queues().admit(target.queue(), target.partition(), cluster, rules.inventory);

@@ -1,5 +1,6 @@
 package dev.queencell.proxy.limit;
 
+import dev.queencell.proxy.body.PushScan.Target;
 import java.util.List;
 
 /**
@@ -10,12 +11,4 @@ import java.util.List;
  * @param targets where they go; may be empty when the plan caps neither queues nor partitions
  */
 public record Messages(
-    long count, long bytes, int largestIndex, long largestBytes, List<Target> targets) {
-
-  /**
-   * A queue that a request makes if it is missing.
-   *
-   * @param partition made likewise; null when the request makes the queue alone
-   */
-  public record Target(String queue, String partition) {}
-}
+    long count, long bytes, int largestIndex, long largestBytes, List<Target> targets) {}

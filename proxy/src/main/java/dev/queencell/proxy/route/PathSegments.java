@@ -47,6 +47,31 @@ final class PathSegments {
     return segments;
   }
 
+  /** Whether a path is that of a route with at most one name, and the name needs no decoding. */
+  static boolean fitPlainly(String rawPath, String routePath) {
+    int start = routePath.indexOf('{');
+    if (start < 0) {
+      return rawPath.equals(routePath);
+    }
+    int tailStart = routePath.indexOf('}') + 1;
+    int tailChars = routePath.length() - tailStart;
+    int end = rawPath.length() - tailChars;
+    boolean fits =
+        end > start
+            && rawPath.regionMatches(0, routePath, 0, start)
+            && rawPath.regionMatches(end, routePath, tailStart, tailChars)
+            && rawPath.charAt(start) != '.';
+    for (int i = start; fits && i < end; i++) {
+      char c = rawPath.charAt(i);
+      fits = c != '/' && c != '%' && !isOdd(c);
+    }
+    return fits;
+  }
+
+  private static boolean isOdd(char c) {
+    return c <= ' ' || c >= 0x7f || c == '\\' || c == ';';
+  }
+
   /** True where a segment holds what other readers take for more than a part of it. */
   static boolean areAmbiguous(List<String> segments) {
     // No regular expression: every pop of a queue with an escape in its name comes here.
@@ -91,7 +116,7 @@ final class PathSegments {
       char c = path.charAt(i);
       if (c == '%') {
         escaped = true;
-      } else if (c <= ' ' || c >= 0x7f || c == '\\' || c == ';') {
+      } else if (isOdd(c)) {
         return null;
       }
     }

@@ -28,10 +28,15 @@ public final class RouteClassifier {
   /** Stands for every page outside of the API. */
   private static final Route PAGE = unlisted(RouteClass.READ, Repeat.ALWAYS);
 
-  private static final Route PUSH = RouteTable.row("POST", "/api/v1/push");
-  private static final Route ACK = RouteTable.row("POST", "/api/v1/ack");
-  private static final Route ACK_BATCH = RouteTable.row("POST", "/api/v1/ack/batch");
-  private static final List<Route> BUSIEST = List.of(PUSH, ACK_BATCH, ACK);
+  /** What most requests ask for; these are found without taking the path apart. */
+  private static final List<Route> BUSIEST =
+      List.of(
+          RouteTable.row("POST", "/api/v1/push"),
+          RouteTable.row("GET", "/api/v1/pop/queue/{queue}"),
+          RouteTable.row("POST", "/api/v1/ack/batch"),
+          RouteTable.row("POST", "/api/v1/ack"),
+          RouteTable.row("POST", "/api/v1/pop/queue/{queue}"),
+          RouteTable.row("POST", "/api/v1/lease/{leaseId}/extend"));
 
   private RouteClassifier() {}
 
@@ -41,10 +46,9 @@ public final class RouteClassifier {
    * @param rawPath as it came, without the query
    */
   public static Route classify(String method, String rawPath) {
-    // What most requests ask for, without taking the path apart.
     for (var route : BUSIEST) {
-      if (rawPath.equals(route.path())) {
-        return method.equals(route.method()) ? route : UNKNOWN;
+      if (method.equals(route.method()) && PathSegments.fitPlainly(rawPath, route.path())) {
+        return route;
       }
     }
     var segments = PathSegments.read(rawPath);

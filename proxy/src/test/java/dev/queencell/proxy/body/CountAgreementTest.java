@@ -13,8 +13,8 @@ import dev.queencell.broker.message.ParsedPushes;
 import dev.queencell.broker.streams.ParsedCycle;
 import dev.queencell.broker.timers.ParsedTimers;
 import dev.queencell.platform.HttpProblem;
-import dev.queencell.proxy.body.PushScan.Pair;
 import dev.queencell.proxy.body.PushScan.Shape;
+import dev.queencell.proxy.body.PushScan.Target;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -85,7 +85,7 @@ class CountAgreementTest {
       assertEquals(sizes.getSum(), found.payloadBytes(), shown);
     }
     if (shape != Shape.EPHEMERAL) {
-      var pairs = taken.stream().map(item -> new Pair(item.queue(), item.partition()));
+      var pairs = taken.stream().map(item -> new Target(item.queue(), item.partition()));
       assertEquals(pairs.collect(Collectors.toSet()), Set.copyOf(found.pairs()), shown);
     }
     assertEquals(found.items(), PushScan.scan(body, shape, false).items(), shown);

@@ -44,9 +44,9 @@ class PushScanTest {
     assertEquals("{\"a\":  [1, 2 ] }".length(), found.largestBytes());
     assertEquals(
         List.of(
-            new PushScan.Pair("q", "Default"),
-            new PushScan.Pair("q", "p"),
-            new PushScan.Pair("r", "Default")),
+            new PushScan.Target("q", "Default"),
+            new PushScan.Target("q", "p"),
+            new PushScan.Target("r", "Default")),
         found.pairs());
   }
 
@@ -130,7 +130,7 @@ class PushScanTest {
     assertEquals(9, found.largestBytes());
     assertEquals(
         List.of("q", "r", "s", "untyped"),
-        found.pairs().stream().map(PushScan.Pair::queue).toList());
+        found.pairs().stream().map(PushScan.Target::queue).toList());
   }
 
   @Test

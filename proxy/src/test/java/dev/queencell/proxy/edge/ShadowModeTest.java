@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.api.plan.PlanLimit;
+import dev.queencell.proxy.body.PushScan.Target;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterStatus;
 import dev.queencell.proxy.directory.ClusterView;
@@ -72,7 +73,7 @@ class ShadowModeTest {
     final EdgeMetrics metrics = new EdgeMetrics();
     final CellUse cell;
     final Allowance.Rules rules;
-    final Deque<Boolean> parked = new ArrayDeque<>();
+    final Deque<Allowance> parked = new ArrayDeque<>();
 
     World(boolean enforce, Clock clock) {
       cell = new CellUse(clock, null);
@@ -87,10 +88,8 @@ class ShadowModeTest {
         switch (step.kind()) {
           case 0 -> quota.admit(step.messages(), false);
           case 1 -> {
-            boolean own = quota.park();
-            if (own || quota.isShadowDenied()) {
-              parked.addLast(own);
-            }
+            quota.park();
+            parked.addLast(quota);
           }
           case 2 -> quota.debitDelivered(step.count());
           default -> new ManagementBodies(quota).configure(step.body());
@@ -116,8 +115,7 @@ class ShadowModeTest {
       var queue = "q" + random.nextInt(6);
       var partition = "p" + random.nextInt(4);
       var messages =
-          new Messages(
-              1 + random.nextInt(3), 3, 0, 1, List.of(new Messages.Target(queue, partition)));
+          new Messages(1 + random.nextInt(3), 3, 0, 1, List.of(new Target(queue, partition)));
       var body = "{\"queue\":\"%s\",\"retentionSeconds\":%d}".formatted(queue, random.nextInt(200));
       return new Step(
           kind,
@@ -156,7 +154,7 @@ class ShadowModeTest {
         var step = Step.random(random);
         enforced.add(enforcing.serve(cluster, step));
         shadowed.add(shadowing.serve(cluster, step));
-        leaveBoth(random, enforcing, shadowing, cluster);
+        leaveBoth(random, enforcing, shadowing);
         clock.nowNs += step.passNs();
       }
       assertEquals(enforced, shadowed, "seed " + seed);
@@ -164,15 +162,15 @@ class ShadowModeTest {
   }
 
   /** The oldest pop that has a slot ends in both; what has none ends in the shadow alone. */
-  private static void leaveBoth(Random random, World enforcing, World shadowing, ClusterView of) {
+  private static void leaveBoth(Random random, World enforcing, World shadowing) {
     if (random.nextInt(3) > 0 || enforcing.parked.isEmpty()) {
       return;
     }
-    enforcing.cell.of(of).unpark(enforcing.parked.removeFirst());
-    while (!shadowing.parked.getFirst()) {
-      shadowing.cell.of(of).unpark(shadowing.parked.removeFirst());
+    assertTrue(enforcing.parked.removeFirst().unpark());
+    while (shadowing.parked.getFirst().isShadowDenied()) {
+      assertTrue(shadowing.parked.removeFirst().unpark());
     }
-    shadowing.cell.of(of).unpark(shadowing.parked.removeFirst());
+    assertTrue(shadowing.parked.removeFirst().unpark());
   }
 
   @Test

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.api.route.Feature;
 import dev.queencell.platform.HttpProblem;
+import dev.queencell.proxy.body.PushScan.Target;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.testsupport.Await;
@@ -258,7 +259,7 @@ class QueueRegistryTest {
     var cluster = TestClusters.of("a", TestClusters.capped(1, 1));
     var use = new CellUse(System::nanoTime, null).of(cluster);
     var rules = new Allowance.Rules(1_000, 1, () -> true, broker, null);
-    var targets = List.of(new Messages.Target("second", "p"));
+    var targets = List.of(new Target("second", "p"));
 
     // The first request asks the broker, and the second one waits behind the first.
     for (int i = 0; i < 2; i++) {
