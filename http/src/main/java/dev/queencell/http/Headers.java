@@ -9,8 +9,7 @@ import org.eclipse.jetty.http.HttpHeader;
 
 /**
  * A read-only view of the header fields of a request or an answer, so that code outside this module
- * needs no type of Jetty. Nothing is copied, and no look-up takes an iterator. Names match in any
- * case.
+ * needs no type of Jetty. Nothing is copied. Names match in any case.
  */
 public final class Headers {
   private final HttpFields fields;
@@ -27,7 +26,16 @@ public final class Headers {
 
   /** The values of all fields with this name, in their order. */
   public List<String> all(String name) {
-    return contains(name) ? fields.getValuesList(name) : List.of();
+    List<String> found = List.of();
+    for (int i = 0; i < fields.size(); i++) {
+      if (fields.getField(i).is(name)) {
+        if (!found.isEmpty()) {
+          return fields.getValuesList(name);
+        }
+        found = List.of(fields.getField(i).getValue());
+      }
+    }
+    return found;
   }
 
   public boolean contains(String name) {

@@ -10,8 +10,8 @@ import javax.crypto.spec.SecretKeySpec;
 
 /** SHA-256 and its HMAC. A text counts as its UTF-8 bytes. Thread-safe. */
 public final class Sha256 {
-  /** Never fed: a copy costs less than asking the providers, and every request needs one. */
-  private static final MessageDigest EMPTY = empty();
+  /** A new digest takes 500 bytes, and a signed request needs two. */
+  private static final ThreadLocal<MessageDigest> DIGEST = ThreadLocal.withInitial(Sha256::empty);
 
   private Sha256() {}
 
@@ -20,11 +20,7 @@ public final class Sha256 {
   }
 
   public static byte[] of(byte[] bytes) {
-    try {
-      return ((MessageDigest) EMPTY.clone()).digest(bytes);
-    } catch (CloneNotSupportedException e) {
-      throw new IllegalStateException("the runtime's own SHA-256 can be copied", e);
-    }
+    return DIGEST.get().digest(bytes);
   }
 
   /** The hash in lower-case hex digits. */
@@ -33,10 +29,15 @@ public final class Sha256 {
   }
 
   public static byte[] hmac(byte[] key, String text) {
+    return mac(key).doFinal(text.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** An HMAC for many texts under one key, which is not thread-safe. */
+  public static Mac mac(byte[] key) {
     try {
       var mac = Mac.getInstance("HmacSHA256");
       mac.init(new SecretKeySpec(key, mac.getAlgorithm()));
-      return mac.doFinal(text.getBytes(StandardCharsets.UTF_8));
+      return mac;
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("every Java runtime has HMAC-SHA256", e);
     }

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import javax.crypto.Mac;
 
 /**
  * The AWS Signature Version 4 of a request, from its {@code Authorization} header or from the
@@ -104,10 +105,13 @@ public final class Signature {
       throw incomplete("Authorization must begin with " + ALGORITHM);
     }
     var parts = new HashMap<String, String>();
-    for (var part : authorization.substring(ALGORITHM.length()).split(",", -1)) {
-      int equals = part.indexOf('=');
-      if (equals > 0) {
-        parts.put(part.substring(0, equals).strip(), part.substring(equals + 1).strip());
+    for (int from = ALGORITHM.length(), to; from < authorization.length(); from = to + 1) {
+      to = authorization.indexOf(',', from);
+      to = to < 0 ? authorization.length() : to;
+      int equals = authorization.indexOf('=', from, to);
+      if (equals > from) {
+        var name = authorization.substring(from, equals).strip();
+        parts.put(name, authorization.substring(equals + 1, to).strip());
       }
     }
     var time = headers.get("X-Amz-Date");
@@ -187,18 +191,22 @@ public final class Signature {
   }
 
   /** The key that a secret yields for this scope. */
-  byte[] signingKey(String secret) {
+  Mac signingKey(String secret) {
     var key = ("AWS4" + secret).getBytes(StandardCharsets.UTF_8);
     for (var part : scope.split("/", -1)) {
       key = Sha256.hmac(key, part);
     }
-    return key;
+    return Sha256.mac(key);
   }
 
   /** Whether the request was signed with this key. Compares in constant time. */
-  boolean matches(byte[] signingKey, byte[] body) {
+  boolean matches(Mac signingKey, byte[] body) {
     var request = HEX.formatHex(Sha256.of(latin1(canonicalRequest(body))));
-    var expected = Sha256.hmac(signingKey, String.join("\n", ALGORITHM, time, scope, request));
+    var text = latin1(ALGORITHM + "\n" + time + "\n" + scope + "\n" + request);
+    byte[] expected;
+    synchronized (signingKey) {
+      expected = signingKey.doFinal(text);
+    }
     return MessageDigest.isEqual(latin1(HEX.formatHex(expected)), latin1(signature));
   }
 
@@ -218,7 +226,7 @@ public final class Signature {
       text.append('\n');
     }
     text.append('\n').append(signedHeaders).append('\n');
-    return text.append(HEX.formatHex(sent.bodyHash(body))).toString();
+    return HEX.formatHex(text, sent.bodyHash(body)).toString();
   }
 
   private String canonicalQuery() {

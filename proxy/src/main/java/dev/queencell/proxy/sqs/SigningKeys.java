@@ -4,7 +4,7 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import dev.queencell.api.sqs.SqsError;
 import dev.queencell.api.sqs.SqsException;
-import java.util.HexFormat;
+import javax.crypto.Mac;
 
 /**
  * Checks signatures, and keeps the latest signing key of each pair: deriving a key takes four of a
@@ -13,7 +13,7 @@ import java.util.HexFormat;
 public final class SigningKeys {
   private static final int PAIRS_MAX = 4_096;
 
-  private record SigningKey(String scope, String hex) {}
+  private record SigningKey(String scope, Mac mac) {}
 
   private final Cache<String, SigningKey> bySecret =
       Caffeine.newBuilder().maximumSize(PAIRS_MAX).executor(Runnable::run).build();
@@ -26,14 +26,14 @@ public final class SigningKeys {
   public void verify(Signature signature, String secret, byte[] body) {
     var kept = bySecret.getIfPresent(secret);
     boolean isKept = kept != null && kept.scope().equals(signature.scope());
-    var key = isKept ? HexFormat.of().parseHex(kept.hex()) : signature.signingKey(secret);
+    var key = isKept ? kept.mac() : signature.signingKey(secret);
     if (!signature.matches(key, body)) {
       throw SqsError.SIGNATURE_DOES_NOT_MATCH.because(
           "the signature is not the one that this key's secret gives; check the secret, and that"
               + " nothing on the way changes Host or another signed part of the request");
     }
     if (!isKept) {
-      bySecret.put(secret, new SigningKey(signature.scope(), HexFormat.of().formatHex(key)));
+      bySecret.put(secret, new SigningKey(signature.scope(), key));
     }
   }
 }
