@@ -104,6 +104,10 @@ final class DirectExchange extends HttpExchange {
   }
 
   private void await(BodyReader waiting) {
+    if (isOver) {
+      waiting.onBroken.run();
+      return;
+    }
     reader = waiting;
     readAvailable();
     if (reader != null) {
@@ -211,8 +215,19 @@ final class DirectExchange extends HttpExchange {
     }
   }
 
-  /** Half a request would make the connection unusable, see {@link UnreadBody}. */
-  private void discardBody(Runnable next) {
+  /**
+   * Half a request would make the connection unusable, see {@link UnreadBody}. A reader that still
+   * waits for the body is told after the answer that the body broke off.
+   */
+  private void discardBody(Runnable answering) {
+    var overtaken = reader;
+    Runnable next =
+        () -> {
+          answering.run();
+          if (overtaken != null) {
+            overtaken.onBroken.run();
+          }
+        };
     await(new BodyReader(null, _ -> next.run(), next));
     if (reader != null) {
       Runnable late =
@@ -309,8 +324,12 @@ final class DirectExchange extends HttpExchange {
   private void end() {
     if (!isOver) {
       isOver = true;
+      var unserved = reader;
       reader = null;
       connection.endExchange(answer.closesConnection());
+      if (unserved != null) {
+        unserved.onBroken.run();
+      }
       if (onOver != null) {
         onOver.run();
       }

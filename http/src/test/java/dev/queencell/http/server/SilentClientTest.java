@@ -10,14 +10,19 @@ import dev.queencell.platform.HttpProblem;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A client that stops sending its body, or stops reading its answer. */
 @Timeout(60)
@@ -94,6 +99,48 @@ class SilentClientTest {
 
     assertTrue(timedOut.get());
     exchange.abandon();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"answer", "last answer", "abandon"})
+  void aReaderIsToldWhenItsRequestEndsBeforeTheBody(String end) throws Exception {
+    client.send(HALF_A_BODY);
+    var exchange = begun.take();
+    var isWhole = new CompletableFuture<Boolean>();
+    exchange.readBody(2, _ -> isWhole.complete(true), () -> isWhole.complete(false));
+
+    if (end.equals("abandon")) {
+      exchange.abandon();
+    } else {
+      exchange.answerHeader("Connection", end.equals("answer") ? "keep-alive" : "close");
+      exchange.send(HttpProblem.badRequest("refused"));
+      var discards = new CompletableFuture<Void>();
+      exchange.execute(() -> discards.complete(null));
+      discards.get();
+      client.send("}");
+      assertTrue(client.body().contains("refused"));
+    }
+
+    assertFalse(isWhole.get(10, TimeUnit.SECONDS));
+  }
+
+  @Test
+  void bytesOfAClientDoNotProlongItsStalledAnswer() throws Exception {
+    client.send("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
+    var exchange = begun.take();
+    var cut = new CountDownLatch(1);
+    exchange.watchAnswer(500, () -> {});
+    exchange.write(ByteBuffer.allocate(64 << 20), true, null, cut::countDown);
+
+    // Fewer bytes than the connection would read ahead, for twenty times the time-out.
+    for (int sent = 0; !cut.await(10, TimeUnit.MILLISECONDS); sent++) {
+      assertTrue(sent < 1_000, "the answer is still open");
+      try {
+        client.send("x");
+      } catch (SocketException e) {
+        // The server has closed the connection, and is about to report the failure.
+      }
+    }
   }
 
   @Test
