@@ -25,8 +25,8 @@ import org.eclipse.jetty.util.thread.Invocable;
  * ServerConnection}. Jetty reads the bytes of that request and no others, and writes straight to
  * the client. When Jetty asks for the next request, the connection goes on by itself.
  *
- * <p>A parser finds the end of the request. A malformed request has no end, so Jetty keeps the
- * connection and closes it. Thread-safe.
+ * <p>A parser finds the end of the request. A malformed request has no end, so Jetty's answer to it
+ * is the last one of the connection. Thread-safe.
  */
 final class JettyBridge extends AbstractEndPoint implements ClientWatch.Source {
   /** A selector that takes longer for one read has stopped. */
@@ -144,9 +144,17 @@ final class JettyBridge extends AbstractEndPoint implements ClientWatch.Source {
     client.shutdownOutput();
   }
 
+  /**
+   * Jetty closes as soon as its last answer is out. With unread bytes that would reset the
+   * connection, and cost a client that still sends its answer. So the connection lingers instead.
+   */
   @Override
   protected void doClose() {
-    client.close();
+    if (client.isOpen() && client.isOutputShutdown()) {
+      connection.selector.later(() -> connection.endBridge(this));
+    } else {
+      client.close();
+    }
   }
 
   @Override

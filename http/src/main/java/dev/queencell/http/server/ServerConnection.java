@@ -44,7 +44,7 @@ final class ServerConnection extends AbstractConnection {
     JETTY_READS,
     /** Jetty has read its request, and answers it. */
     JETTY_ANSWERS,
-    /** The last answer is out; bytes are discarded until the client closes. */
+    /** The last answer is out; bytes are discarded until the client closes, up to a bound. */
     CLOSING
   }
 
@@ -68,6 +68,7 @@ final class ServerConnection extends AbstractConnection {
       Callback.from(InvocationType.NON_BLOCKING, this::onFillable, _ -> close());
 
   private State state = State.HEAD;
+  private long bytesAtLastAnswer;
   private DirectExchange exchange;
   private volatile JettyBridge bridge;
   private volatile long requests;
@@ -157,7 +158,7 @@ final class ServerConnection extends AbstractConnection {
         }
         case CLOSING -> {
           input.discard();
-          if (input.hasEnded()) {
+          if (input.hasEnded() || input.bytesRead() - bytesAtLastAnswer > UnreadBody.BYTES_MAX) {
             close();
           }
         }
@@ -276,6 +277,7 @@ final class ServerConnection extends AbstractConnection {
 
   private void endRequest(boolean closes) {
     answers = requests;
+    bytesAtLastAnswer = input.bytesRead();
     restoreIdleTimeout();
     if (closes) {
       getEndPoint().shutdownOutput();

@@ -22,7 +22,7 @@ import org.eclipse.jetty.util.thread.Scheduler;
  * that the connection ends.
  */
 final class UnreadBody implements Invocable.Task {
-  private static final long BYTES_MAX = 8 * 1024 * 1024;
+  static final long BYTES_MAX = 8 * 1024 * 1024;
   static final long WAIT_MS_MAX = 2_000;
 
   private final Request request;

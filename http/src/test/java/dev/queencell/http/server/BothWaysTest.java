@@ -8,9 +8,7 @@ import dev.queencell.http.selector.AsyncRoutes;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.net.SocketException;
 import java.util.List;
-import java.util.Optional;
 import java.util.Random;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
@@ -95,7 +93,6 @@ class BothWaysTest {
     var random = new Random(seed);
     try (var direct = start(true);
         var jetty = start(false)) {
-      int compared = 0;
       for (int i = 0; i < CONNECTIONS; i++) {
         var sent = new StringBuilder();
         for (int requests = 1 + random.nextInt(4); requests > 0; requests--) {
@@ -107,15 +104,11 @@ class BothWaysTest {
         UnaryOperator<String> certain = isCut ? BothWaysTest::withoutLastRefusal : text -> text;
         var ofJetty = answers(jetty, bytes, new Random(random.nextLong()));
         var ofDirect = answers(direct, bytes, new Random(random.nextLong()));
-        if (ofJetty.isPresent() && ofDirect.isPresent()) {
-          assertEquals(
-              ofJetty.map(certain),
-              ofDirect.map(certain),
-              "seed %d, connection %d".formatted(seed, i));
-          compared++;
-        }
+        assertEquals(
+            certain.apply(ofJetty),
+            certain.apply(ofDirect),
+            "seed %d, connection %d".formatted(seed, i));
       }
-      assertTrue(compared > CONNECTIONS / 2, compared + " connections were compared");
       assertTrue(3 * direct.requestsOnThreads() < 2 * jetty.requestsOnThreads());
     }
   }
@@ -152,12 +145,8 @@ class BothWaysTest {
     return random.nextInt(6) > 0 ? usual : odd.get(random.nextInt(odd.size()));
   }
 
-  /**
-   * All answers on a connection. Empty after a reset: a server that has refused a request may close
-   * while the client still sends, and the kernel then drops what the client has not read.
-   */
-  private static Optional<String> answers(HttpServer server, byte[] bytes, Random random)
-      throws IOException {
+  /** All answers on a connection. A reset fails the test, since it can cost a client its answer. */
+  private static String answers(HttpServer server, byte[] bytes, Random random) throws IOException {
     try (var client = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
       client.setTcpNoDelay(true);
       for (int at = 0; at < bytes.length; ) {
@@ -167,9 +156,7 @@ class BothWaysTest {
       }
       client.shutdownOutput();
       var text = new String(client.getInputStream().readAllBytes(), ISO_8859_1);
-      return Optional.of(text.replaceAll("Date: [^\r]*", "Date"));
-    } catch (SocketException e) {
-      return Optional.empty();
+      return text.replaceAll("Date: [^\r]*", "Date");
     }
   }
 }

@@ -2,6 +2,7 @@ package dev.queencell.http.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.http.RawClient;
@@ -116,6 +117,44 @@ class UnreadBodyTest {
       assertEquals("HTTP/1.1 401 Unauthorized", client.line());
       assertEquals(REFUSED, client.body());
       assertTrue(client.isEnding(), "did not say that the connection ends");
+    }
+  }
+
+  /** A reset would fail the client's write, and most clients then never read the refusal. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "POST /route HTTP/1.1\r\nA : b",
+        "POST /route HTTP/1.1\r\nExpect: x",
+        "POST /route HTTP/1.1\r\nExpect: 100-continue",
+        "POST /async HTTP/1.1\r\nConnection: close"
+      })
+  void aClientThatSendsOnBehindTheLastAnswerIsNotReset(String start) throws Exception {
+    try (var client = new RawClient(server.port())) {
+      client.send(start + "\r\nHost: x\r\nContent-Length: 1000000\r\n\r\n");
+      assertTrue(client.line().startsWith("HTTP/1.1 4"));
+      for (int i = 0; i < 1_000; i++) {
+        client.send("x".repeat(1_000));
+      }
+      assertTrue(client.body().contains("\"code\""));
+      assertTrue(client.isEnded());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"/route", "/async"})
+  void bytesBehindTheLastAnswerAreNotReadForEver(String path) throws Exception {
+    try (var client = new RawClient(server.port())) {
+      client.send("POST " + path + " HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
+      assertEquals(REFUSED, client.body());
+      var mebibyte = "x".repeat(1 << 20);
+      assertThrows(
+          IOException.class,
+          () -> {
+            for (int i = 0; i < 64; i++) {
+              client.send(mebibyte);
+            }
+          });
     }
   }
 
