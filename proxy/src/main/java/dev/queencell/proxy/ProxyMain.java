@@ -21,6 +21,7 @@ import dev.queencell.proxy.directory.UsedKeys;
 import dev.queencell.proxy.edge.Edge;
 import dev.queencell.proxy.edge.EdgeApi;
 import dev.queencell.proxy.edge.Enforcement;
+import dev.queencell.proxy.edge.SqsFront;
 import dev.queencell.proxy.inventory.BrokerInventory;
 import dev.queencell.proxy.inventory.Reconciler;
 import dev.queencell.proxy.limit.CellUse;
@@ -160,7 +161,7 @@ public final class ProxyMain implements AutoCloseable {
     BooleanSupplier knowsTenants = () -> follower.wasConnectedWithin(config.known().graceMs());
     var accepted = early.finish();
     int waitingClients = accepted.size();
-    tenants = opened(new EdgeApi(socket, accepted, tls, edge, knowsTenants));
+    tenants = opened(new EdgeApi(socket, accepted, tls, edge, new SqsFront(edge), knowsTenants));
     // Last, so that its health answer also says that the tenants' port serves.
     startAdminAndWarmUp(config, metrics, tls, waitingClients);
   }

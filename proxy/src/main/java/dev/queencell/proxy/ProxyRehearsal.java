@@ -12,6 +12,7 @@ import dev.queencell.proxy.directory.UsedKeys;
 import dev.queencell.proxy.edge.Edge;
 import dev.queencell.proxy.edge.EdgeApi;
 import dev.queencell.proxy.edge.Enforcement;
+import dev.queencell.proxy.edge.SqsFront;
 import dev.queencell.proxy.inventory.BrokerInventory;
 import dev.queencell.proxy.limit.CellUse;
 import dev.queencell.proxy.meter.Meter;
@@ -74,7 +75,12 @@ record ProxyRehearsal(ProxyConfig config) implements WarmUp.Rehearsal {
                 metrics);
         try (var api =
             new EdgeApi(
-                Listener.bind(SampleTraffic.HOST, 0), new ArrayDeque<>(), null, edge, () -> true)) {
+                Listener.bind(SampleTraffic.HOST, 0),
+                new ArrayDeque<>(),
+                null,
+                edge,
+                new SqsFront(edge),
+                () -> true)) {
           var key = "Authorization: Bearer qk_sample\r\n";
           int rounds = 0;
           for (int made = 1; made > 0 && rounds < ROUNDS_MAX; rounds += made) {

@@ -42,18 +42,17 @@ final class Admission {
   private byte[] bodyRead;
 
   Admission(Edge edge, HttpExchange http, Route route) {
-    this.edge = edge;
-    this.http = http;
-    this.exchange = new Exchange(edge, http, route);
-    this.reply = new Reply(edge, exchange);
+    this(new Exchange(edge, http, route), null);
   }
 
-  /** Judges an SQS call, whose body was read for its signature. */
-  Admission(Edge edge, Exchange exchange, Reply reply, byte[] body) {
-    this.edge = edge;
+  /**
+   * @param body null unless it has been read, as that of an SQS call is for its signature
+   */
+  public Admission(Exchange exchange, byte[] body) {
+    this.edge = exchange.edge;
     this.http = exchange.http;
     this.exchange = exchange;
-    this.reply = reply;
+    this.reply = new Reply(exchange);
     this.bodyRead = body;
   }
 
@@ -76,7 +75,7 @@ final class Admission {
     enter(cluster);
     var purpose = purpose();
     boolean mayPause = purpose != Purpose.SETTLE && exchange.limits.use().bytesPauseMs() > 0;
-    mayPause |= exchange.wire instanceof SqsWire sqs && sqs.lacksTokens(exchange);
+    mayPause |= exchange.wire.lacksTokens(exchange);
     if (mayPause || (bodyRead == null && !exchange.share.tryTake(exchange.bodyLength))) {
       return false;
     }
@@ -192,9 +191,7 @@ final class Admission {
     if (isAtLimit() && onlySettles()) {
       purpose = Purpose.SETTLE;
     }
-    if (exchange.wire instanceof SqsWire sqs) {
-      sqs.waitForTokens(exchange);
-    }
+    boolean mayWait = exchange.wire.waitForTokens(exchange);
     if (!isPerson) {
       pause(takeToken(purpose));
     }
@@ -208,7 +205,7 @@ final class Admission {
     }
     pause(pauseMs);
     limits.resume();
-    if (pauseMs > 0 || exchange.wire instanceof SqsWire) {
+    if (pauseMs > 0 || mayWait) {
       // The key may have been revoked, or the cluster suspended, during the pause.
       var _ = admitted();
     }
@@ -314,17 +311,10 @@ final class Admission {
 
   /** Reads the body if a limit or the audit trail needs it; null otherwise. */
   private byte[] inspected() {
-    if (exchange.wire instanceof SqsWire sqs) {
-      sqs.admit(exchange);
-      if (SessionCalls.isAudited(exchange)) {
-        new SessionCalls(edge).note(exchange, bodyRead);
-      }
-      return bodyRead;
-    }
     if (exchange.bodyLength > exchange.route.bodyBytesMax()) {
       throw Refusals.bodyTooLarge(exchange.bodyBytesMax());
     }
-    new Inspection(edge, exchange).check(this::body);
+    exchange.wire.inspect(exchange, this::body);
     if (SessionCalls.isAudited(exchange)) {
       new SessionCalls(edge).note(exchange, body());
     }

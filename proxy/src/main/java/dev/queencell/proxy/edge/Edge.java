@@ -23,11 +23,9 @@ import dev.queencell.proxy.limit.TenantHeaders;
 import dev.queencell.proxy.limit.Visitors;
 import dev.queencell.proxy.meter.Meter;
 import dev.queencell.proxy.metrics.EdgeMetrics;
-import dev.queencell.proxy.sqs.SigningKeys;
 import dev.queencell.proxy.upstream.Owners;
 import dev.queencell.proxy.upstream.WaitingRoom;
 import java.net.InetAddress;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 
 /** The parts that all requests of one listener share, and their gauges. Thread-safe. */
@@ -59,8 +57,6 @@ public final class Edge implements ChangeFollower.Listener {
   final ConnectionShares connections;
   final Visitors visitors = new Visitors(System::nanoTime);
   final LongAdder heldRefusals = new LongAdder();
-  final AtomicInteger heldReceives = new AtomicInteger();
-  final SigningKeys signingKeys = new SigningKeys();
   final CallGate gate = new CallGate();
   final BodyMemory memory = new BodyMemory(Runtime.getRuntime().maxMemory() / BODIES_SHARE);
   final LongAdder directRequests = new LongAdder();
@@ -171,9 +167,6 @@ public final class Edge implements ChangeFollower.Listener {
     metrics.budget("body_bytes", memory::use);
     metrics.budget("connections", () -> new BudgetUse(connections.open(), connectionsMax));
     metrics.budget("parked_pops", () -> new BudgetUse(cell.parked(), policy.cellParkedMax()));
-    metrics.budget(
-        "held_receives",
-        () -> new BudgetUse(heldReceives.get(), connectionsMax / HeldReceive.CONNECTION_PARTS));
     metrics.budget("broker_calls", gate::use);
     metrics.budget("broker_waits", room::requestUse);
     metrics.budget("broker_wait_bytes", room::byteUse);
@@ -188,7 +181,6 @@ public final class Edge implements ChangeFollower.Listener {
         "connections_max", "The most connections there may be", connections::connectionsMax);
     metrics.gauge("connections_closed", "Connections closed to make room", connections::closed);
     metrics.gauge("refusals_held", "Refusals that were answered slowly", heldRefusals::sum);
-    metrics.gauge("receives_held", "SQS receives held in place of a refusal", heldReceives::get);
     metrics.gauge("calls_running", "Calls at a broker, parked pops aside", gate::running);
     metrics.gauge("calls_waiting", "Calls that wait for their turn", gate::waiting);
     metrics.gauge("direct_requests", "Requests that took no thread", directRequests::sum);

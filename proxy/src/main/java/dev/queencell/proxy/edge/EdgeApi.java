@@ -1,6 +1,5 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.api.sqs.SqsProtocol;
 import dev.queencell.console.ConsolePage;
 import dev.queencell.http.selector.AsyncRoutes;
 import dev.queencell.http.selector.ClientProbes;
@@ -34,6 +33,7 @@ public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
   private final ConsolePage console =
       new ConsolePage(ctx -> Json.object().put("hasSession", ctx.cookie("queen_session") != null));
   private final Edge edge;
+  private final AsyncRoutes<HttpExchange> sqs;
   private final FrontDoor frontDoor;
   private final BooleanSupplier knowsTenants;
   private final HttpServer server;
@@ -43,14 +43,17 @@ public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
    *
    * @param accepted the connections to that port that are accepted already
    * @param tls null for plain HTTP
+   * @param sqs serves the calls of SQS, and leaves all other requests
    */
   public EdgeApi(
       ServerSocketChannel socket,
       Queue<SocketChannel> accepted,
       Tls tls,
       Edge edge,
+      AsyncRoutes<HttpExchange> sqs,
       BooleanSupplier knowsTenants) {
     this.edge = edge;
+    this.sqs = sqs;
     this.knowsTenants = knowsTenants;
     this.frontDoor = new FrontDoor(edge.state, edge.gatekeeper, edge.policy.trustedProxies());
     // Before every route: the paths are classified here, not by the server's router.
@@ -79,7 +82,7 @@ public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
   public boolean begin(HttpExchange http) {
     var path = http.path();
     if (path == null || !path.startsWith("/api/v1/")) {
-      return isSqs(http) && new SqsAdmission(edge, http).begin();
+      return sqs.begin(http);
     }
     var route = RouteClassifier.classify(http.method(), path);
     return route.operation().isFrequent() && new Admission(edge, http, route).begin();
@@ -93,12 +96,7 @@ public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
       }
       return false;
     }
-    if (isSqs(http)) {
-      new SqsAdmission(edge, http).serve();
-    } else if (SqsCredentials.claims(http.method(), http.path())) {
-      new Admission(edge, http, SqsRoutes.UNREAD)
-          .answer(credential -> SqsCredentials.answer(edge.directory, credential));
-    } else {
+    if (!sqs.serve(http)) {
       new Admission(edge, http, RouteClassifier.classify(http.method(), http.path())).serve();
     }
     return true;
@@ -106,15 +104,7 @@ public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
 
   @Override
   public void refuse(HttpExchange http, HttpProblem problem) {
-    if (isSqs(http)) {
-      new SqsAdmission(edge, http).refuse(problem);
-    } else {
-      http.send(problem);
-    }
-  }
-
-  private static boolean isSqs(HttpExchange http) {
-    return SqsProtocol.claims(http.method(), http.path(), http.query());
+    sqs.refuse(http, problem);
   }
 
   /** Slows down a person's calls and attempts to sign in; refuses those beyond any pause. */

@@ -24,7 +24,7 @@ final class Exchange implements Deadline {
 
   static final byte[] NO_BODY = new byte[0];
 
-  private final Edge edge;
+  final Edge edge;
   final HttpExchange http;
   final String method;
   final Headers headers;

@@ -3,7 +3,6 @@ package dev.queencell.proxy.edge;
 import dev.queencell.api.route.Feature;
 import dev.queencell.api.route.Route;
 import dev.queencell.api.route.RouteClass;
-import dev.queencell.api.sqs.SqsAction;
 import dev.queencell.http.Headers;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.directory.ClusterStatus;
@@ -45,9 +44,7 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
    */
   ClusterView admit(Exchange exchange, boolean mayAsk) {
     try {
-      return exchange.wire instanceof SqsWire sqs && exchange.credential.session() == null
-          ? checkSigned(exchange, sqs, mayAsk)
-          : check(exchange, mayAsk);
+      return exchange.wire.authorize(this, exchange, mayAsk);
     } catch (StateAwayException e) {
       throw Refusals.stateAway();
     }
@@ -73,9 +70,7 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
       last.tenant = lasts ? new LastKey.Tenant(host, revision, exchange.key, cluster) : null;
       return cluster;
     }
-    refuseByStatus(known.cluster(), exchange.route, () -> true);
-    refuseByRoute(known.cluster(), exchange.route);
-    authorize(new Principal(known.key(), null), exchange.route.routeClass());
+    checkKey(known.key(), known.cluster(), exchange.route, exchange.route.routeClass());
     noteKey(exchange, known.key());
     return known.cluster();
   }
@@ -150,7 +145,8 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
     }
   }
 
-  private ClusterView check(Exchange exchange, boolean mayAsk) {
+  /** The checks of {@link #admit} for a request that carries its key or session. */
+  public ClusterView check(Exchange exchange, boolean mayAsk) {
     boolean sharing = !policy.sharedHosts().isEmpty();
     var host = HostName.whole(exchange.headers.get("Host"));
     Principal principal = null;
@@ -206,36 +202,17 @@ record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePoli
     return cluster;
   }
 
-  /** The same for an SQS call whose signature has matched. Its cluster is always the key's. */
-  private ClusterView checkSigned(Exchange exchange, SqsWire sqs, boolean mayAsk) {
-    var key =
-        directory
-            .keyByHash(exchange.credential.keyHash(), mayAsk)
-            .filter(sqs::isSignedBy)
-            .orElseThrow(SqsErrors::unknownPair);
+  /** The cluster of a key that its wire has authenticated. Its checks are still to come. */
+  public ClusterView clusterOf(Exchange exchange, KeyView key, boolean mayAsk) {
     noteKey(exchange, key);
-    var principal = new Principal(key, null);
-    var cluster = clusterOf(principal, mayAsk);
-    var host = HostName.whole(exchange.headers.get("Host"));
-    var label =
-        HostName.isAddress(host) || policy.sharedHosts().contains(host)
-            ? null
-            : HostName.label(host);
-    if (label != null
-        && !label.equals(cluster.slug())
-        && !HostName.isUsualForSqs(label)
-        && directory.clusterBySlug(label, mayAsk).isPresent()) {
-      throw new HttpProblem(403, "the host names another cluster than the key's", "forbidden");
-    }
-    refuseByStatus(cluster, exchange.route, () -> true);
-    refuseByRoute(cluster, exchange.route);
-    // A call of STS has no action of SQS.
-    if (sqs.action() == null || sqs.action().access() != SqsAction.Access.WRITE) {
-      authorize(principal, exchange.route.routeClass());
-    } else if (key.scopes().stream().allMatch(Scope.READ::equals)) {
-      throw Refusals.missingScope("the scope produce, consume or admin");
-    }
-    return cluster;
+    return clusterOf(new Principal(key, null), mayAsk);
+  }
+
+  /** Checks the status of a key's own cluster, the route, and the key's scopes for a class. */
+  public void checkKey(KeyView key, ClusterView cluster, Route route, RouteClass needed) {
+    refuseByStatus(cluster, route, () -> true);
+    refuseByRoute(cluster, route);
+    authorize(new Principal(key, null), needed);
   }
 
   /**

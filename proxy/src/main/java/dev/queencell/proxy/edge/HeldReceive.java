@@ -7,8 +7,8 @@ import dev.queencell.http.Status;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.sqs.SqsCall;
 import java.nio.charset.StandardCharsets;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * An SQS receive that can't be served now. It is held for its wait, at least a second, and then
@@ -25,11 +25,13 @@ final class HeldReceive {
 
   private final Edge edge;
   private final Exchange exchange;
+  private final AtomicInteger all;
   private final SqsProtocol protocol;
   private boolean ended;
 
-  HeldReceive(Edge edge, Exchange exchange, SqsProtocol protocol) {
-    this.edge = edge;
+  HeldReceive(Exchange exchange, AtomicInteger all, SqsProtocol protocol) {
+    this.edge = exchange.edge;
+    this.all = all;
     this.exchange = exchange;
     this.protocol = protocol;
   }
@@ -40,7 +42,7 @@ final class HeldReceive {
   }
 
   void hold(SqsCall receive) {
-    int held = edge.heldReceives.incrementAndGet();
+    int held = all.incrementAndGet();
     boolean isAdmitted = exchange.limits != null;
     boolean hasRoom = isAdmitted && held <= edge.policy.connectionsMax() / CONNECTION_PARTS;
     long leftMs = (hasRoom ? holdMs(receive) : HOLD_MS_MIN) - exchange.elapsedMs();
@@ -48,12 +50,9 @@ final class HeldReceive {
       end(null);
       return;
     }
-    // Read the selector now: the later callback runs after the request has been recycled.
-    var selector = exchange.http.selector();
-    CompletableFuture.delayedExecutor(leftMs, TimeUnit.MILLISECONDS, selector::later)
-        .execute(() -> end(null));
+    exchange.after(leftMs, () -> end(null));
     if (isAdmitted) {
-      edge.parkedPops.add(exchange, reason -> selector.later(() -> end(reason)));
+      edge.parkedPops.add(exchange, reason -> exchange.http.execute(() -> end(reason)));
     }
   }
 
@@ -63,7 +62,7 @@ final class HeldReceive {
       return;
     }
     ended = true;
-    edge.heldReceives.decrementAndGet();
+    all.decrementAndGet();
     edge.parkedPops.remove(exchange);
     if (reason != null) {
       SqsErrors.of(reason, SqsAction.RECEIVE_MESSAGE).send(exchange.http, protocol);

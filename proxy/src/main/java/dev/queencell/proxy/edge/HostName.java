@@ -1,15 +1,10 @@
 package dev.queencell.proxy.edge;
 
 import java.util.Locale;
-import java.util.regex.Pattern;
 
 /** The {@code Host} header as names. */
 final class HostName {
   private static final int LABEL_CHARS_MAX = 63;
-  private static final Pattern USUAL_FOR_SQS =
-      Pattern.compile(
-          "sqs|sqs-fips|sts|queue|localhost|localstack|elasticmq|goaws|moto"
-              + "|[a-z]{2}(-gov)?-[a-z]+-[0-9]");
 
   private HostName() {}
 
@@ -35,15 +30,6 @@ final class HostName {
       }
     }
     return wholeName.isEmpty() || wholeName.indexOf('.') >= 0;
-  }
-
-  /**
-   * Whether hosts of AWS or of its emulators begin with this label: a service, a region or an
-   * emulator's name. Any tenant's program may use such a host, so in an SQS call it names no
-   * cluster.
-   */
-  static boolean isUsualForSqs(String label) {
-    return USUAL_FOR_SQS.matcher(label).matches();
   }
 
   /** The first label, if a slug can look like that; null otherwise. */

@@ -6,10 +6,22 @@ import dev.queencell.http.link.RequestBytes;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.body.AnswerCount;
 import dev.queencell.proxy.body.MemberCount;
+import dev.queencell.proxy.directory.ClusterView;
+import java.util.function.Supplier;
 
 /** The wire of the native API. Stateless. */
 enum NativeWire implements Wire {
   INSTANCE;
+
+  @Override
+  public ClusterView authorize(Gatekeeper gatekeeper, Exchange exchange, boolean mayAsk) {
+    return gatekeeper.check(exchange, mayAsk);
+  }
+
+  @Override
+  public void inspect(Exchange exchange, Supplier<byte[]> body) {
+    new Inspection(exchange.edge, exchange).check(body);
+  }
 
   @Override
   public void limitBatch(Exchange exchange) {

@@ -1,7 +1,6 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.api.route.Operation;
-import dev.queencell.api.sqs.SqsException;
 import dev.queencell.http.Status;
 import dev.queencell.http.server.HttpExchange;
 import dev.queencell.platform.HttpProblem;
@@ -36,8 +35,8 @@ final class Reply {
   private final HttpExchange http;
   private boolean limitsShown;
 
-  Reply(Edge edge, Exchange exchange) {
-    this.edge = edge;
+  public Reply(Exchange exchange) {
+    this.edge = exchange.edge;
     this.exchange = exchange;
     this.http = exchange.http;
   }
@@ -110,8 +109,6 @@ final class Reply {
   void refuse(Throwable why) {
     if (why instanceof Denial denial) {
       send(Refusals.of(denial), Refusals.usageClass(denial));
-    } else if (why instanceof SqsException refusal) {
-      send(SqsErrors.problem(refusal), null);
     } else if (why instanceof HttpProblem problem) {
       send(problem, Refusals.usageClass(problem));
     } else {

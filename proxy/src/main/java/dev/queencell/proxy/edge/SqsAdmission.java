@@ -14,7 +14,9 @@ import dev.queencell.proxy.directory.NotRememberedException;
 import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.sqs.CallerIdentity;
 import dev.queencell.proxy.sqs.Signature;
+import dev.queencell.proxy.sqs.SigningKeys;
 import java.time.Instant;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Authenticates an SQS call and hands it to {@link Admission}. The signature covers the body, so
@@ -33,18 +35,18 @@ final class SqsAdmission {
   private final HttpExchange http;
   private final SqsWire wire;
   private final Exchange exchange;
-  private final Reply reply;
+  private final SigningKeys signingKeys;
 
   private Signature signature;
   private String keyHash;
   private KeyView key;
 
-  SqsAdmission(Edge edge, HttpExchange http) {
+  SqsAdmission(Edge edge, SigningKeys signingKeys, AtomicInteger heldReceives, HttpExchange http) {
     this.edge = edge;
     this.http = http;
-    this.wire = new SqsWire(edge, SqsProtocol.of(http::header));
+    this.wire = new SqsWire(edge, heldReceives, SqsProtocol.of(http::header));
     this.exchange = new Exchange(edge, http, SqsRoutes.UNREAD, wire);
-    this.reply = new Reply(edge, exchange);
+    this.signingKeys = signingKeys;
   }
 
   /** Starts a call on the selector; false, without any effect, when the call needs a thread. */
@@ -79,7 +81,7 @@ final class SqsAdmission {
         exchange.credential = browserCredential();
         wire.unsigned(http);
         wire.read(exchange, body);
-        new Admission(edge, exchange, reply, body).serve();
+        new Admission(exchange, body).serve();
         return;
       }
       identifyOrAsk();
@@ -124,7 +126,7 @@ final class SqsAdmission {
     } catch (SqsException e) {
       // A call without a readable action is refused like any call that is not a receive.
     }
-    reply.refuse(why);
+    sendRefusal(why);
   }
 
   /** Whether the body is small enough to be read before authentication, as a receive's is. */
@@ -180,7 +182,7 @@ final class SqsAdmission {
   }
 
   private Admission verified(byte[] body) {
-    edge.signingKeys.verify(signature, key.sqsSecret(), body);
+    signingKeys.verify(signature, key.sqsSecret(), body);
     exchange.credential = new Credential(keyHash, null);
     exchange.bytesIn = body.length;
     wire.signed(http, signature, key);
@@ -189,7 +191,7 @@ final class SqsAdmission {
     } else {
       wire.read(exchange, body);
     }
-    return new Admission(edge, exchange, reply, body);
+    return new Admission(exchange, body);
   }
 
   private void admitAtOnce(byte[] body) {
@@ -199,11 +201,15 @@ final class SqsAdmission {
         Thread.ofVirtual().name("admit").start(admission::serve);
       }
     } catch (RuntimeException | Error e) {
-      reply.refuse(e);
+      sendRefusal(e);
     }
   }
 
   private void refuseBrokenBody() {
-    reply.refuse(http.hasBodyTimedOut() ? HttpServer.bodyTimedOut() : HttpServer.brokenBody());
+    sendRefusal(http.hasBodyTimedOut() ? HttpServer.bodyTimedOut() : HttpServer.brokenBody());
+  }
+
+  private void sendRefusal(Throwable why) {
+    new Reply(exchange).refuse(why instanceof SqsException own ? SqsErrors.problem(own) : why);
   }
 }

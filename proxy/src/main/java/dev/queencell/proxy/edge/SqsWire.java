@@ -1,6 +1,7 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.api.plan.PlanLimit;
+import dev.queencell.api.route.RouteClass;
 import dev.queencell.api.sqs.SqsAction;
 import dev.queencell.api.sqs.SqsException;
 import dev.queencell.api.sqs.SqsHeaders;
@@ -12,13 +13,18 @@ import dev.queencell.http.server.HttpExchange;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Numbers;
 import dev.queencell.proxy.body.AnswerCount;
+import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.directory.KeyView;
 import dev.queencell.proxy.limit.Messages;
 import dev.queencell.proxy.meter.UsageClass;
+import dev.queencell.proxy.route.Scope;
 import dev.queencell.proxy.sqs.Signature;
 import dev.queencell.proxy.sqs.SqsCall;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
 
 /**
  * The wire of one SQS call. The broker gets the client's body and learns from {@link SqsHeaders}
@@ -36,7 +42,17 @@ final class SqsWire implements Wire {
   /** How long a call other than a receive waits for the tokens of a rate limit. */
   private static final long TOKEN_WAIT_MS_MAX = 5_000;
 
+  /**
+   * Hosts of AWS and of its emulators begin with a service, a region or an emulator's name. Any
+   * tenant's program may use such a host, so in an SQS call it names no cluster.
+   */
+  private static final Pattern USUAL_LABEL =
+      Pattern.compile(
+          "sqs|sqs-fips|sts|queue|localhost|localstack|elasticmq|goaws|moto"
+              + "|[a-z]{2}(-gov)?-[a-z]+-[0-9]");
+
   private final Edge edge;
+  private final AtomicInteger heldReceives;
   private final SqsProtocol protocol;
 
   // Null until the signature has matched.
@@ -49,7 +65,8 @@ final class SqsWire implements Wire {
 
   private long batchMax;
 
-  SqsWire(Edge edge, SqsProtocol protocol) {
+  SqsWire(Edge edge, AtomicInteger heldReceives, SqsProtocol protocol) {
+    this.heldReceives = heldReceives;
     this.edge = edge;
     this.protocol = protocol;
   }
@@ -65,9 +82,38 @@ final class SqsWire implements Wire {
     origin = edge.policy.trustedProxies().schemeOf(http) + "://" + http.header("Host");
   }
 
-  /** Whether the key still has the secret with which the signature was checked. */
-  boolean isSignedBy(KeyView current) {
-    return key.sqsSecret().equals(current.sqsSecret());
+  /** The cluster of a signed call is always its key's. The key must still have the same secret. */
+  @Override
+  public ClusterView authorize(Gatekeeper gatekeeper, Exchange exchange, boolean mayAsk) {
+    if (signature == null) {
+      return gatekeeper.check(exchange, mayAsk);
+    }
+    var live =
+        edge.directory
+            .keyByHash(exchange.credential.keyHash(), mayAsk)
+            .filter(current -> key.sqsSecret().equals(current.sqsSecret()))
+            .orElseThrow(SqsErrors::unknownPair);
+    var cluster = gatekeeper.clusterOf(exchange, live, mayAsk);
+    if (namesOtherCluster(HostName.whole(exchange.headers.get("Host")), cluster, mayAsk)) {
+      throw new HttpProblem(403, "the host names another cluster than the key's", "forbidden");
+    }
+    // A call of STS has no action of SQS.
+    boolean creates = action() != null && action().access() == SqsAction.Access.WRITE;
+    var needed = creates ? RouteClass.GATED_READ : exchange.route.routeClass();
+    gatekeeper.checkKey(live, cluster, exchange.route, needed);
+    if (creates && live.scopes().stream().allMatch(Scope.READ::equals)) {
+      throw Refusals.missingScope("the scope produce, consume or admin");
+    }
+    return cluster;
+  }
+
+  private boolean namesOtherCluster(String host, ClusterView own, boolean mayAsk) {
+    boolean isShared = HostName.isAddress(host) || edge.policy.sharedHosts().contains(host);
+    var label = isShared ? null : HostName.label(host);
+    return label != null
+        && !label.equals(own.slug())
+        && !USUAL_LABEL.matcher(label).matches()
+        && edge.directory.clusterBySlug(label, mayAsk).isPresent();
   }
 
   /**
@@ -86,29 +132,32 @@ final class SqsWire implements Wire {
   }
 
   /** The call's action; null until it has been read. */
-  SqsAction action() {
+  private SqsAction action() {
     return call == null ? null : call.action();
   }
 
-  /** Whether the call would have to wait for a token, for which it needs a thread. */
-  boolean lacksTokens(Exchange exchange) {
+  @Override
+  public boolean lacksTokens(Exchange exchange) {
     var use = exchange.limits.use();
     return edge.enforcement.isOn()
         && !action().settles()
         && (use.isOutOfRequests() || (action().sends() && use.isOutOfMessages(call.messages())));
   }
 
-  /** Lets a call that has a thread wait for its tokens. Deletes pass without any. */
-  void waitForTokens(Exchange exchange) {
+  /** Deletes pass without any token. */
+  @Override
+  public boolean waitForTokens(Exchange exchange) {
     if (call == null || !action().settles()) {
       long waitMs = receives() ? HeldReceive.holdMs(call) : TOKEN_WAIT_MS_MAX;
       exchange.limits.waitForTokens(
           () -> edge.parkedPops.isStopping() ? 0 : waitMs - exchange.elapsedMs());
     }
+    return true;
   }
 
   /** Takes room and tokens for the messages of a send, and decides whether a receive may wait. */
-  void admit(Exchange exchange) {
+  @Override
+  public void inspect(Exchange exchange, Supplier<byte[]> body) {
     var limits = exchange.limits;
     if (call.action().sends()) {
       // The broker checks the size of each message. The body's length stands for their sum.
@@ -226,7 +275,7 @@ final class SqsWire implements Wire {
 
   @Override
   public void sendNothing(Exchange exchange) {
-    new HeldReceive(edge, exchange, protocol).hold(call);
+    new HeldReceive(exchange, heldReceives, protocol).hold(call);
   }
 
   private boolean receives() {

@@ -4,12 +4,30 @@ import dev.queencell.http.Headers;
 import dev.queencell.http.link.RequestBytes;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.body.AnswerCount;
+import dev.queencell.proxy.directory.ClusterView;
+import java.util.function.Supplier;
 
 /**
  * What differs between the native API and SQS once a request is read. Limits, waiting, retries and
  * metering are the same for both, and follow the request's route.
  */
-sealed interface Wire permits NativeWire, SqsWire {
+public interface Wire {
+  /** Checks the request's key or session, see {@link Gatekeeper#admit}. */
+  ClusterView authorize(Gatekeeper gatekeeper, Exchange exchange, boolean mayAsk);
+
+  /** Whether the request would have to wait for a token, for which it needs a thread. */
+  default boolean lacksTokens(Exchange exchange) {
+    return false;
+  }
+
+  /** Lets a request that has a thread wait for its tokens; false when it is refused instead. */
+  default boolean waitForTokens(Exchange exchange) {
+    return false;
+  }
+
+  /** Applies the limits on what the request stores, makes or waits for. */
+  void inspect(Exchange exchange, Supplier<byte[]> body);
+
   /** Lowers the number of messages that a request may take to what the cluster's rate allows. */
   void limitBatch(Exchange exchange);
 

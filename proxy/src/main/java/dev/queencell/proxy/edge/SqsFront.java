@@ -1,0 +1,90 @@
+package dev.queencell.proxy.edge;
+
+import dev.queencell.api.sqs.AccessKeyId;
+import dev.queencell.api.sqs.SqsProtocol;
+import dev.queencell.http.selector.AsyncRoutes;
+import dev.queencell.http.server.HttpExchange;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.process.BudgetUse;
+import dev.queencell.proxy.directory.StateAwayException;
+import dev.queencell.proxy.sqs.SigningKeys;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** The calls of SQS on the tenants' listener, and the route for a key's SQS pair. Thread-safe. */
+public final class SqsFront implements AsyncRoutes<HttpExchange> {
+  private static final String PAIR_PATH = "/api/v1/sqs/credentials";
+
+  private final Edge edge;
+  private final SigningKeys signingKeys = new SigningKeys();
+  private final AtomicInteger held = new AtomicInteger();
+
+  public SqsFront(Edge edge) {
+    this.edge = edge;
+    int heldMax = edge.policy.connectionsMax() / HeldReceive.CONNECTION_PARTS;
+    edge.metrics.budget("held_receives", () -> new BudgetUse(held.get(), heldMax));
+    edge.metrics.gauge("receives_held", "SQS receives held in place of a refusal", held::get);
+  }
+
+  @Override
+  public boolean begin(HttpExchange http) {
+    return isCall(http) && admission(http).begin();
+  }
+
+  @Override
+  public boolean serve(HttpExchange http) {
+    if (isCall(http)) {
+      admission(http).serve();
+    } else if (http.path().equals(PAIR_PATH) && http.method().equals("POST")) {
+      new Admission(edge, http, SqsRoutes.UNREAD).answer(this::pair);
+    } else {
+      return false;
+    }
+    return true;
+  }
+
+  @Override
+  public void refuse(HttpExchange http, HttpProblem problem) {
+    if (isCall(http)) {
+      admission(http).refuse(problem);
+    } else {
+      http.send(problem);
+    }
+  }
+
+  private static boolean isCall(HttpExchange http) {
+    return SqsProtocol.claims(http.method(), http.path(), http.query());
+  }
+
+  private SqsAdmission admission(HttpExchange http) {
+    return new SqsAdmission(edge, signingKeys, held, http);
+  }
+
+  /**
+   * Tells the holder of an API key the key's SQS pair. May wait for the tenant state.
+   *
+   * @throws HttpProblem 403 for a session, 404 when the tenant state has no pairs
+   */
+  private byte[] pair(Credential credential) {
+    if (credential.keyHash() == null) {
+      throw Refusals.forbidden("an API key; a session has no SQS pair");
+    }
+    try {
+      var key =
+          edge.directory.keyByHash(credential.keyHash(), true).orElseThrow(Refusals::unauthorized);
+      if (key.sqsSecret() == null) {
+        throw new HttpProblem(
+            404,
+            "there are no SQS pairs: the tenant state has no QUEENCELL_SQS_SECRET",
+            "not_configured");
+      }
+      return Json.bytes(
+          Json.object()
+              .put("access_key_id", AccessKeyId.of(UUID.fromString(key.id())))
+              .put("secret_access_key", key.sqsSecret()));
+    } catch (StateAwayException e) {
+      throw Refusals.stateAway();
+    }
+  }
+}
