@@ -29,7 +29,7 @@ import java.util.function.Supplier;
  *
  * <p>Serves one request, one step at a time.
  */
-final class Admission {
+public final class Admission {
   /** The prefix of the memory share of acknowledgements, which must not wait behind pushes. */
   private static final String SETTLING = "settling ";
 
@@ -41,7 +41,7 @@ final class Admission {
   /** Null until the whole body has been read on the request's own thread. */
   private byte[] bodyRead;
 
-  Admission(Edge edge, HttpExchange http, Route route) {
+  public Admission(Edge edge, HttpExchange http, Route route) {
     this(new Exchange(edge, http, route), null);
   }
 
@@ -57,7 +57,7 @@ final class Admission {
   }
 
   /** Serves a frequent request without a thread; false, and nothing taken, when it needs one. */
-  boolean begin() {
+  public boolean begin() {
     if (http.waitsForGoAhead()
         || !exchange.hasSmallBody()
         || exchange.bodyLength > exchange.bodyBytesMax()) {
@@ -101,7 +101,7 @@ final class Admission {
   }
 
   /** Serves any request, on a thread of its own. */
-  void serve() {
+  public void serve() {
     forwardAfter(
         () -> {
           enter(admitted());
@@ -112,7 +112,7 @@ final class Admission {
   }
 
   /** Serves a request that the proxy answers itself, on a thread of its own. */
-  void answer(Function<Credential, byte[]> answering) {
+  public void answer(Function<Credential, byte[]> answering) {
     try {
       enter(admitted());
       claimConnection();

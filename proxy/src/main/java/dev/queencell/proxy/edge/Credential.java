@@ -13,7 +13,7 @@ import dev.queencell.proxy.route.RouteClassifier;
  * @param keyHash of a program's key, as lower-case hex SHA-256; null for none
  * @param session the token of a person's session; null for none
  */
-record Credential(String keyHash, String session) {
+public record Credential(String keyHash, String session) {
   static final Credential NONE = new Credential(null, null);
 
   private static final String SCHEME = "Bearer ";
@@ -42,7 +42,7 @@ record Credential(String keyHash, String session) {
    * follows a link to an API path, or that another site's page has send something, sends its cookie
    * without anybody having meant to: it counts as nothing.
    */
-  static Credential of(Headers headers, String path, boolean reads, boolean pops) {
+  public static Credential of(Headers headers, String path, boolean reads, boolean pops) {
     var value = headers.get("Authorization");
     if (value != null && value.regionMatches(true, 0, SCHEME, 0, SCHEME.length())) {
       var token = value.substring(SCHEME.length()).strip();

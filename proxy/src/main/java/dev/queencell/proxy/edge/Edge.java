@@ -40,25 +40,25 @@ public final class Edge implements ChangeFollower.Listener {
   /** All bodies but one may take so much of the heap. */
   private static final int BODIES_SHARE = 8;
 
-  final EdgePolicy policy;
+  public final EdgePolicy policy;
   final StateClient state;
-  final Directory directory;
+  public final Directory directory;
   final CellUse cell;
   final AsyncClient brokers;
   final Owners owners;
-  final Meter meter;
-  final EdgeMetrics metrics;
-  final Enforcement enforcement;
-  final LimitNotes notes;
+  public final Meter meter;
+  public final EdgeMetrics metrics;
+  public final Enforcement enforcement;
+  public final LimitNotes notes;
   final Allowance.Rules rules;
   final Gatekeeper gatekeeper;
-  final ParkedPops parkedPops;
+  public final ParkedPops parkedPops;
   final WaitingRoom room;
   final ConnectionShares connections;
   final Visitors visitors = new Visitors(System::nanoTime);
   final LongAdder heldRefusals = new LongAdder();
   final CallGate gate = new CallGate();
-  final BodyMemory memory = new BodyMemory(Runtime.getRuntime().maxMemory() / BODIES_SHARE);
+  public final BodyMemory memory = new BodyMemory(Runtime.getRuntime().maxMemory() / BODIES_SHARE);
   final LongAdder directRequests = new LongAdder();
   final LongAdder lateAcknowledgements = new LongAdder();
 
@@ -148,7 +148,7 @@ public final class Edge implements ChangeFollower.Listener {
   }
 
   /** Tells a broker a limit that it applies, if the cluster has the limit and it is in force. */
-  void tellLimit(ClusterView cluster, PlanLimit limit, String header, RequestBytes head) {
+  public void tellLimit(ClusterView cluster, PlanLimit limit, String header, RequestBytes head) {
     long value = cluster.limits().get(limit);
     if (value != ClusterLimits.UNLIMITED
         && (limit.type() == PlanLimit.Type.SIZE || enforcement.isOn())) {

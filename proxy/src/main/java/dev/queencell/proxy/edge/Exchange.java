@@ -18,45 +18,45 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** One request and what is known of it by now. Confined to whoever serves it. */
-final class Exchange implements Deadline {
+public final class Exchange implements Deadline {
   /** The largest body of a request or an answer that is not streamed. */
   static final int ONE_PIECE_BYTES_MAX = 64 * 1024;
 
   static final byte[] NO_BODY = new byte[0];
 
-  final Edge edge;
-  final HttpExchange http;
-  final String method;
-  final Headers headers;
+  public final Edge edge;
+  public final HttpExchange http;
+  public final String method;
+  public final Headers headers;
   final Wire wire;
   final long startedNs = System.nanoTime();
 
   /** An SQS call gets its route when its action has been read. */
-  Route route;
+  public Route route;
 
   /** An SQS call gets its credential when its signature has matched. */
-  Credential credential;
+  public Credential credential;
 
   /** The path in its plain spelling. */
-  final String path;
+  public final String path;
 
   /** The query as the client spelled it; null for none. */
-  final String sentQuery;
+  public final String sentQuery;
 
   /** 0 for no body, -1 for one that comes in chunks. */
-  final long bodyLength;
+  public final long bodyLength;
 
   /** The request's share of the memory for bodies, from its admission until {@link Reply}. */
-  BodyMemory.Share share;
+  public BodyMemory.Share share;
 
   /** The query that the broker gets; null for none. */
-  String query;
+  public String query;
 
   /** The id of the cluster whose key was refused before its admission; null for none. */
   String refusedCluster;
 
   /** Null until the request is admitted. */
-  Allowance limits;
+  public Allowance limits;
 
   /** The URL-encoded name of the key or person; empty until the request is admitted. */
   String callerName = "";
@@ -65,10 +65,10 @@ final class Exchange implements Deadline {
   KeyView key;
 
   /** Whether the broker may park the request, and for how long. */
-  PopQuery waiting;
+  public PopQuery waiting;
 
   /** Bytes of a body that was inspected. */
-  long bytesIn;
+  public long bytesIn;
 
   /** How long the client took to send a body that was read without a thread. */
   private long smallBodyMs;
@@ -79,7 +79,7 @@ final class Exchange implements Deadline {
   }
 
   /** A request without a credential yet. */
-  Exchange(Edge edge, HttpExchange http, Route route, Wire wire) {
+  public Exchange(Edge edge, HttpExchange http, Route route, Wire wire) {
     this.edge = edge;
     this.wire = wire;
     this.http = http;
@@ -95,17 +95,17 @@ final class Exchange implements Deadline {
     this.bodyLength = http.announcedBytes();
   }
 
-  ClusterView cluster() {
+  public ClusterView cluster() {
     return limits.cluster();
   }
 
   /** True for GET and HEAD. */
-  boolean reads() {
+  public boolean reads() {
     return method.equals("GET") || method.equals("HEAD");
   }
 
   /** True when the body has a known length and is not worth streaming. */
-  boolean hasSmallBody() {
+  public boolean hasSmallBody() {
     return bodyLength >= 0 && bodyLength <= ONE_PIECE_BYTES_MAX;
   }
 
@@ -120,7 +120,7 @@ final class Exchange implements Deadline {
    * @throws HttpProblem 413 when it is larger than its bound, 503 when there is no memory for it,
    *     400 when it breaks off, 408 when it stands still
    */
-  byte[] readBody() {
+  public byte[] readBody() {
     long bytesMax = bodyBytesMax();
     if (bodyLength > bytesMax) {
       throw Refusals.bodyTooLarge(bytesMax);
@@ -150,7 +150,7 @@ final class Exchange implements Deadline {
   }
 
   /** Reads a small body without a thread. */
-  void readSmallBody(Consumer<byte[]> next, Runnable broken) {
+  public void readSmallBody(Consumer<byte[]> next, Runnable broken) {
     long beforeMs = elapsedMs();
     http.readBody(
         (int) bodyLength,
@@ -162,7 +162,7 @@ final class Exchange implements Deadline {
   }
 
   /** Asks the tenant state in the turn of the client's address, until the deadline. */
-  <T> T lookUp(Supplier<T> question) {
+  public <T> T lookUp(Supplier<T> question) {
     var client = edge.client(http);
     return await(() -> edge.visitors.lookUp(client, question));
   }
@@ -189,12 +189,12 @@ final class Exchange implements Deadline {
         0, edge.policy.deadlineMs() - EdgePolicy.ANSWER_MS_MIN + sendingMs - elapsedMs());
   }
 
-  long elapsedMs() {
+  public long elapsedMs() {
     return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startedNs);
   }
 
   /** Runs a step on the selector's thread after a pause. */
-  void after(long pauseMs, Runnable step) {
+  public void after(long pauseMs, Runnable step) {
     CompletableFuture.delayedExecutor(pauseMs, TimeUnit.MILLISECONDS, http).execute(step);
   }
 }

@@ -28,7 +28,7 @@ import java.util.function.BooleanSupplier;
  *
  * <p>Thread-safe.
  */
-record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePolicy policy) {
+public record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePolicy policy) {
   static final String ACT_CLUSTER = "x-queen-act-cluster";
 
   /** A key with its cluster, or a session with the one that it acts on; the other is null. */

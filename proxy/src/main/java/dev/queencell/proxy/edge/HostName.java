@@ -3,13 +3,13 @@ package dev.queencell.proxy.edge;
 import java.util.Locale;
 
 /** The {@code Host} header as names. */
-final class HostName {
+public final class HostName {
   private static final int LABEL_CHARS_MAX = 63;
 
   private HostName() {}
 
   /** The whole name, lower-cased, without port and trailing dot; empty when there is none. */
-  static String whole(String header) {
+  public static String whole(String header) {
     if (header == null || header.startsWith("[")) {
       return "";
     }
@@ -22,7 +22,7 @@ final class HostName {
   }
 
   /** Whether a whole name is an IP address or {@code localhost}, which anybody may connect to. */
-  static boolean isAddress(String wholeName) {
+  public static boolean isAddress(String wholeName) {
     for (int i = 0; i < wholeName.length(); i++) {
       char c = wholeName.charAt(i);
       if (c != '.' && (c < '0' || c > '9')) {
@@ -33,7 +33,7 @@ final class HostName {
   }
 
   /** The first label, if a slug can look like that; null otherwise. */
-  static String label(String wholeName) {
+  public static String label(String wholeName) {
     int dot = wholeName.indexOf('.');
     var label = dot < 0 ? wholeName : wholeName.substring(0, dot);
     if (label.isEmpty() || label.length() > LABEL_CHARS_MAX) {

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread-safe.
  */
-final class LimitNotes implements Allowance.Notes {
+public final class LimitNotes implements Allowance.Notes {
   private record Subject(String clusterId, String limit) {}
 
   /** The name that operators filter by. */

@@ -14,7 +14,7 @@ import java.util.function.Consumer;
  *
  * <p>Thread-safe. Bounded by the parked slots, and by the connections for held receives.
  */
-final class ParkedPops {
+public final class ParkedPops {
   private static final int STATE_AWAY = 502;
   private static final long GATHER_MS = 50;
 
@@ -35,14 +35,14 @@ final class ParkedPops {
    *
    * @param cut ends its call to the broker, from any thread; takes the refusal, or null at a stop
    */
-  void add(Exchange exchange, Consumer<HttpProblem> cut) {
+  public void add(Exchange exchange, Consumer<HttpProblem> cut) {
     pops.put(exchange, cut);
     if (stopping) {
       cut.accept(null);
     }
   }
 
-  void remove(Exchange exchange) {
+  public void remove(Exchange exchange) {
     pops.remove(exchange);
   }
 
@@ -75,7 +75,7 @@ final class ParkedPops {
   }
 
   /** True during shutdown, when cancelled pops are answered as empty. */
-  boolean isStopping() {
+  public boolean isStopping() {
     return stopping;
   }
 

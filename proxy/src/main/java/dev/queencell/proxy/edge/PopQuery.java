@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * @param waits whether the broker may park the pop
  * @param timeoutMs how long for
  */
-record PopQuery(boolean waits, long timeoutMs) {
+public record PopQuery(boolean waits, long timeoutMs) {
   static final long TIMEOUT_DEFAULT_MS = 30_000;
 
   static final PopQuery AT_ONCE = new PopQuery(false, 0);
@@ -51,7 +51,7 @@ record PopQuery(boolean waits, long timeoutMs) {
   }
 
   /** The timeout of a long poll, capped by the operator's maximum. */
-  long timeoutMs(EdgePolicy policy) {
+  public long timeoutMs(EdgePolicy policy) {
     return Math.min(timeoutMs, policy.longPollMaxMs());
   }
 

@@ -6,12 +6,12 @@ import dev.queencell.proxy.meter.UsageClass;
 import java.time.YearMonth;
 
 /** The proxy's refusals, each with its status and code. */
-final class Refusals {
+public final class Refusals {
   /**
    * Published client libraries go on consuming after an error only if its text speaks of a timeout;
    * after any other one a program's consumption is over for good.
    */
-  static final String TIMEOUT = "upstream timeout: ";
+  public static final String TIMEOUT = "upstream timeout: ";
 
   private static final int RETRY_SECONDS = 1;
 
@@ -30,7 +30,7 @@ final class Refusals {
     return retryable(status, text, code, RETRY_SECONDS);
   }
 
-  static HttpProblem unauthorized() {
+  public static HttpProblem unauthorized() {
     return new HttpProblem(401, "a valid API key or session is required", "unauthorized");
   }
 
@@ -95,7 +95,7 @@ final class Refusals {
     return new HttpProblem(404, "no such route", "route_blocked");
   }
 
-  static HttpProblem stateAway() {
+  public static HttpProblem stateAway() {
     return retryable(502, "the tenant state is away", "bad_gateway");
   }
 
@@ -116,11 +116,11 @@ final class Refusals {
     return new HttpProblem(400, "the body ended before its announced end", "invalid_request");
   }
 
-  static HttpProblem forbidden(String need) {
+  public static HttpProblem forbidden(String need) {
     return new HttpProblem(403, "this takes " + need, "forbidden");
   }
 
-  static HttpProblem missingScope(String scope) {
+  public static HttpProblem missingScope(String scope) {
     return forbidden(scope).because("missing_scope");
   }
 

@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
  * The ways in which a request ends for its client. Each gives the body's memory back and counts the
  * request in the metrics. Serves one request.
  */
-final class Reply {
+public final class Reply {
   private static final Logger LOG = LoggerFactory.getLogger(Reply.class);
 
   /**
@@ -106,7 +106,7 @@ final class Reply {
   }
 
   /** Sends a refusal; anything else that was thrown is logged and answered with 500. */
-  void refuse(Throwable why) {
+  public void refuse(Throwable why) {
     if (why instanceof Denial denial) {
       send(Refusals.of(denial), Refusals.usageClass(denial));
     } else if (why instanceof HttpProblem problem) {

@@ -6,8 +6,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /** {@code GetCallerIdentity}, the one action of STS that is offered: Terraform calls it first. */
-public final class CallerIdentity {
-  public static final String SERVICE = "sts";
+final class CallerIdentity {
+  static final String SERVICE = "sts";
 
   private static final String ACTION = "GetCallerIdentity";
   private static final int ACTION_BYTES_MAX = 128;
@@ -20,7 +20,7 @@ public final class CallerIdentity {
    * @param query null for none
    * @throws SqsException for any other action
    */
-  public static void checkAction(String query, byte[] body) {
+  static void checkAction(String query, byte[] body) {
     for (var form : List.of(Form.ofQuery(query), new Form(body))) {
       while (form.next()) {
         if (form.name().equals("Action") && form.value(ACTION_BYTES_MAX).equals(ACTION)) {
@@ -33,7 +33,7 @@ public final class CallerIdentity {
   }
 
   /** The answer in XML. The id is that of a live pair, and so needs no escapes. */
-  public static byte[] answer(String accessKeyId, String requestId) {
+  static byte[] answer(String accessKeyId, String requestId) {
     return """
         <GetCallerIdentityResponse xmlns="https://sts.amazonaws.com/doc/2011-06-15/">\
         <GetCallerIdentityResult><Arn>arn:aws:iam::000000000000:user/%s</Arn><UserId>%s</UserId>\

@@ -34,7 +34,7 @@ import javax.crypto.Mac;
  *
  * <p>Serves one request. Neither a text of a refusal nor {@code toString} shows the signature.
  */
-public final class Signature {
+final class Signature {
   private static final String ALGORITHM = "AWS4-HMAC-SHA256";
   private static final String PARAMETER_PREFIX = "X-Amz-";
   private static final Duration SKEW_MAX = Duration.ofMinutes(15);
@@ -92,7 +92,7 @@ public final class Signature {
    *
    * @throws SqsException when the request is unsigned, or its signature malformed
    */
-  public static Signature of(AsSent sent) {
+  static Signature of(AsSent sent) {
     var headers = sent.headers();
     var authorization = headers.get("Authorization");
     var parts =
@@ -151,17 +151,17 @@ public final class Signature {
     return parts;
   }
 
-  public String accessKeyId() {
+  String accessKeyId() {
     return accessKeyId;
   }
 
   /** Up to 64 visible characters of ASCII, without a slash or colon. */
-  public String region() {
+  String region() {
     return region;
   }
 
   /** The service of AWS for which the request was signed, such as {@code sqs}. */
-  public String service() {
+  String service() {
     return service;
   }
 
@@ -175,7 +175,7 @@ public final class Signature {
    *
    * @throws SqsException when the signature is not for now, or for neither SQS nor STS
    */
-  public void checkScope(Instant now) {
+  void checkScope(Instant now) {
     if (now.isBefore(signedAt.minus(SKEW_MAX)) || now.isAfter(signedAt.plus(life))) {
       throw SqsError.REQUEST_EXPIRED.because(
           "the request was signed at %s, and it is %s here".formatted(signedAt, now));

@@ -10,7 +10,7 @@ import javax.crypto.Mac;
  * Checks signatures, and keeps the latest signing key of each pair: deriving a key takes four of a
  * check's five HMACs. Only a signature that matched changes the cache. Thread-safe.
  */
-public final class SigningKeys {
+final class SigningKeys {
   private static final int PAIRS_MAX = 4_096;
 
   private record SigningKey(String scope, Mac mac) {}
@@ -23,7 +23,7 @@ public final class SigningKeys {
    *
    * @throws SqsException when it was not
    */
-  public void verify(Signature signature, String secret, byte[] body) {
+  void verify(Signature signature, String secret, byte[] body) {
     var kept = bySecret.getIfPresent(secret);
     boolean isKept = kept != null && kept.scope().equals(signature.scope());
     var key = isKept ? kept.mac() : signature.signingKey(secret);

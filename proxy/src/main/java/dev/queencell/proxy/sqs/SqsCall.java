@@ -16,11 +16,11 @@ import java.util.StringJoiner;
  * @param messages the most that the call sends or receives
  * @param waitSeconds of a receive; {@link #QUEUES_WAIT} when the call names none
  */
-public record SqsCall(SqsAction action, int messages, int waitSeconds) {
+record SqsCall(SqsAction action, int messages, int waitSeconds) {
   /** The receive waits as long as its queue says, which only the broker knows. */
-  public static final int QUEUES_WAIT = -1;
+  static final int QUEUES_WAIT = -1;
 
-  public static final int WAIT_SECONDS_MAX = 20;
+  static final int WAIT_SECONDS_MAX = 20;
 
   private static final int BATCH_MAX = 10;
   private static final int VALUE_BYTES_MAX = 128;
@@ -34,7 +34,7 @@ public record SqsCall(SqsAction action, int messages, int waitSeconds) {
    * @param target the header {@code X-Amz-Target}; null for none
    * @throws SqsException when the call names no action of SQS
    */
-  public static SqsCall ofJson(String target, byte[] body) {
+  static SqsCall ofJson(String target, byte[] body) {
     var action = SqsAction.ofTarget(target).orElseThrow(() -> unknown(target));
     var said = new Parameters();
     if (action == SqsAction.RECEIVE_MESSAGE || action == SqsAction.SEND_MESSAGE_BATCH) {
@@ -49,14 +49,14 @@ public record SqsCall(SqsAction action, int messages, int waitSeconds) {
    * @param query null for none
    * @throws SqsException when the call names no action of SQS
    */
-  public static SqsCall ofQuery(String query, byte[] body) {
+  static SqsCall ofQuery(String query, byte[] body) {
     var said = new Parameters();
     List.of(Form.ofQuery(query), new Form(body)).forEach(said::read);
     return said.call(SqsAction.named(said.action).orElseThrow(() -> unknown(said.action)));
   }
 
   /** A query without the parameters of its signature; null when nothing is left. */
-  public static String withoutSignature(String query) {
+  static String withoutSignature(String query) {
     if (query == null) {
       return null;
     }

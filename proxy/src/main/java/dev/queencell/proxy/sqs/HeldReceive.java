@@ -1,11 +1,12 @@
-package dev.queencell.proxy.edge;
+package dev.queencell.proxy.sqs;
 
 import dev.queencell.api.sqs.SqsAction;
 import dev.queencell.api.sqs.SqsHeaders;
 import dev.queencell.api.sqs.SqsProtocol;
 import dev.queencell.http.Status;
 import dev.queencell.platform.HttpProblem;
-import dev.queencell.proxy.sqs.SqsCall;
+import dev.queencell.proxy.edge.Edge;
+import dev.queencell.proxy.edge.Exchange;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;

@@ -1,4 +1,4 @@
-package dev.queencell.proxy.edge;
+package dev.queencell.proxy.sqs;
 
 import dev.queencell.api.sqs.AccessKeyId;
 import dev.queencell.api.sqs.SqsException;
@@ -12,9 +12,12 @@ import dev.queencell.proxy.body.BodyMemory;
 import dev.queencell.proxy.directory.KeyView;
 import dev.queencell.proxy.directory.NotRememberedException;
 import dev.queencell.proxy.directory.StateAwayException;
-import dev.queencell.proxy.sqs.CallerIdentity;
-import dev.queencell.proxy.sqs.Signature;
-import dev.queencell.proxy.sqs.SigningKeys;
+import dev.queencell.proxy.edge.Admission;
+import dev.queencell.proxy.edge.Credential;
+import dev.queencell.proxy.edge.Edge;
+import dev.queencell.proxy.edge.Exchange;
+import dev.queencell.proxy.edge.Refusals;
+import dev.queencell.proxy.edge.Reply;
 import java.time.Instant;
 import java.util.concurrent.atomic.AtomicInteger;
 

@@ -1,4 +1,4 @@
-package dev.queencell.proxy.edge;
+package dev.queencell.proxy.sqs;
 
 import dev.queencell.api.sqs.AccessKeyId;
 import dev.queencell.api.sqs.SqsProtocol;
@@ -8,7 +8,10 @@ import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.process.BudgetUse;
 import dev.queencell.proxy.directory.StateAwayException;
-import dev.queencell.proxy.sqs.SigningKeys;
+import dev.queencell.proxy.edge.Admission;
+import dev.queencell.proxy.edge.Credential;
+import dev.queencell.proxy.edge.Edge;
+import dev.queencell.proxy.edge.Refusals;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 

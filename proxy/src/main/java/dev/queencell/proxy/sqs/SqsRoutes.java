@@ -1,4 +1,4 @@
-package dev.queencell.proxy.edge;
+package dev.queencell.proxy.sqs;
 
 import dev.queencell.api.route.AccessLevel;
 import dev.queencell.api.route.Feature;

@@ -1,9 +1,10 @@
-package dev.queencell.proxy.edge;
+package dev.queencell.proxy.sqs;
 
 import dev.queencell.api.sqs.SqsAction;
 import dev.queencell.api.sqs.SqsError;
 import dev.queencell.api.sqs.SqsException;
 import dev.queencell.platform.HttpProblem;
+import dev.queencell.proxy.edge.Refusals;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.Map;

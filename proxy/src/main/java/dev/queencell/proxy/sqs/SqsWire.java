@@ -1,4 +1,4 @@
-package dev.queencell.proxy.edge;
+package dev.queencell.proxy.sqs;
 
 import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.api.route.RouteClass;
@@ -15,11 +15,17 @@ import dev.queencell.platform.Numbers;
 import dev.queencell.proxy.body.AnswerCount;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.directory.KeyView;
+import dev.queencell.proxy.edge.Edge;
+import dev.queencell.proxy.edge.EdgePolicy;
+import dev.queencell.proxy.edge.Exchange;
+import dev.queencell.proxy.edge.Gatekeeper;
+import dev.queencell.proxy.edge.HostName;
+import dev.queencell.proxy.edge.PopQuery;
+import dev.queencell.proxy.edge.Refusals;
+import dev.queencell.proxy.edge.Wire;
 import dev.queencell.proxy.limit.Messages;
 import dev.queencell.proxy.meter.UsageClass;
 import dev.queencell.proxy.route.Scope;
-import dev.queencell.proxy.sqs.Signature;
-import dev.queencell.proxy.sqs.SqsCall;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
