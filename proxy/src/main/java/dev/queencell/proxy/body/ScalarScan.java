@@ -1,5 +1,6 @@
 package dev.queencell.proxy.body;
 
+import dev.queencell.api.json.JsonGrammar;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
@@ -64,7 +65,7 @@ abstract class ScalarScan implements AnswerCount {
       }
       if (!escaped) {
         int from = i;
-        i = PlainText.end(bytes, from, end);
+        i = JsonGrammar.plainText(bytes, from, end);
         appendAll(bytes, from, i - from);
       }
       if (i < end) {
@@ -77,7 +78,7 @@ abstract class ScalarScan implements AnswerCount {
     return text.getBytes(StandardCharsets.US_ASCII);
   }
 
-  /** A quote, a backslash, or the byte behind a backslash. */
+  /** A quote, a backslash, the byte behind a backslash, or a control character. */
   private void string(byte b) {
     if (escaped) {
       escaped = false;
@@ -85,7 +86,7 @@ abstract class ScalarScan implements AnswerCount {
       valueLength = SHORT_MAX + 1;
     } else if (b == '\\') {
       escaped = true;
-    } else {
+    } else if (b == '"') {
       inString = false;
       if (afterColon) {
         ended();
