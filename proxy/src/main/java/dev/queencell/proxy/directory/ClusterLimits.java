@@ -31,6 +31,11 @@ public final class ClusterLimits {
     return values[limit.ordinal()];
   }
 
+  /** Whether the plan sets a limit. */
+  public boolean has(PlanLimit limit) {
+    return get(limit) != UNLIMITED;
+  }
+
   /** The same limits with one of them replaced. */
   public ClusterLimits with(PlanLimit limit, long value) {
     return new ClusterLimits(
@@ -39,53 +44,9 @@ public final class ClusterLimits {
             .toArray());
   }
 
-  public long requestsPerSecond() {
-    return get(PlanLimit.MAX_REQ_PER_SEC);
-  }
-
-  public long requestBurst() {
-    return get(PlanLimit.REQ_BURST);
-  }
-
-  public long messagesPerSecond() {
-    return get(PlanLimit.MAX_MSGS_PER_SEC);
-  }
-
-  public long messageBurst() {
-    return get(PlanLimit.MSGS_BURST);
-  }
-
-  public long queues() {
-    return get(PlanLimit.MAX_QUEUES);
-  }
-
-  public long partitionsPerQueue() {
-    return get(PlanLimit.MAX_PARTITIONS_PER_QUEUE);
-  }
-
-  public long parkedPops() {
-    return get(PlanLimit.MAX_PARKED_POPS);
-  }
-
-  public long payloadBytes() {
-    return get(PlanLimit.MAX_PAYLOAD_BYTES);
-  }
-
-  public long batchItems() {
-    return get(PlanLimit.MAX_BATCH_ITEMS);
-  }
-
-  public long retentionSeconds() {
-    return get(PlanLimit.MAX_RETENTION_SECONDS);
-  }
-
-  public long retainedBytes() {
-    return get(PlanLimit.MAX_RETAINED_BYTES);
-  }
-
   /** True when the plan caps the number of queues or of their partitions. */
   public boolean capsQueues() {
-    return queues() != UNLIMITED || partitionsPerQueue() != UNLIMITED;
+    return has(PlanLimit.MAX_QUEUES) || has(PlanLimit.MAX_PARTITIONS_PER_QUEUE);
   }
 
   @Override

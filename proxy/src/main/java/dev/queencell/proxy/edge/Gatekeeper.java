@@ -1,5 +1,6 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.api.route.Feature;
 import dev.queencell.api.route.Route;
 import dev.queencell.api.route.RouteClass;
@@ -124,7 +125,8 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, E
   boolean isFull(ClusterView cluster) {
     var use = cell.ofKnown(cluster.id());
     return cluster.blocks().storage()
-        || (use != null && use.storage().isBlocked(cluster.limits().retainedBytes()));
+        || (use != null
+            && use.storage().isBlocked(cluster.limits().get(PlanLimit.MAX_RETAINED_BYTES)));
   }
 
   /**

@@ -1,6 +1,7 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.api.json.Members;
+import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.api.route.Feature;
 import dev.queencell.api.route.Operation;
 import dev.queencell.http.TraceContext;
@@ -163,7 +164,7 @@ record Inspection(Edge edge, Exchange exchange) {
   }
 
   private boolean passesBlock(PushScan.Found found, PushScan.Shape shape) {
-    long capBytes = exchange.cluster().limits().retainedBytes();
+    long capBytes = exchange.cluster().limits().get(PlanLimit.MAX_RETAINED_BYTES);
     boolean cyclePasses =
         shape == PushScan.Shape.CYCLE && !exchange.limits.use().storage().isFarOver(capBytes);
     return found != null

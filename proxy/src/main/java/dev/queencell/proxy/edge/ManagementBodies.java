@@ -1,6 +1,7 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.api.json.Members;
+import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.proxy.body.PushScan.Target;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.limit.Allowance;
@@ -27,7 +28,7 @@ record ManagementBodies(Allowance quota) {
     var body =
         Members.of(
             bytes, "queue", "options", "retentionSeconds", "completedRetentionSeconds", WINDOW);
-    long ceiling = quota.cluster().limits().retentionSeconds();
+    long ceiling = quota.cluster().limits().get(PlanLimit.MAX_RETENTION_SECONDS);
     if (ceiling != ClusterLimits.UNLIMITED) {
       checkRetention(body, "", ceiling);
       checkRetention(body.object("options"), "options.", ceiling);

@@ -1,9 +1,9 @@
 package dev.queencell.proxy.inventory;
 
+import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.platform.Housekeeping;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.proxy.directory.ChangeFollower;
-import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterStatus;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.directory.Directory;
@@ -205,7 +205,7 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
   private static boolean isCapped(ClusterView cluster) {
     var limits = cluster.limits();
     return cluster.status() != ClusterStatus.SUSPENDED
-        && (limits.retainedBytes() != ClusterLimits.UNLIMITED || limits.capsQueues());
+        && (limits.has(PlanLimit.MAX_RETAINED_BYTES) || limits.capsQueues());
   }
 
   private Map<ClusterView, Inventory.Queues> oneByOne(List<ClusterView> clusters) {

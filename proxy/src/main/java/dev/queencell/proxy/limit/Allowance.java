@@ -1,5 +1,6 @@
 package dev.queencell.proxy.limit;
 
+import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.proxy.body.PushScan.Target;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
@@ -130,7 +131,7 @@ public final class Allowance {
     } else if (purpose == Purpose.SETTLE) {
       use.overdrawRequest();
       return rules.enforced.getAsBoolean() ? use.excessPauseMs(1) : 0;
-    } else if (purpose == Purpose.PRODUCE && limits.requestBurst() == 0) {
+    } else if (purpose == Purpose.PRODUCE && limits.get(PlanLimit.REQ_BURST) == 0) {
       deny(new Denial(Reason.REQUESTS, "req_burst is 0, so the plan allows no push"));
     } else {
       deny(new Denial(Reason.REQUESTS, "request rate limit exceeded", waitSeconds));
@@ -189,14 +190,16 @@ public final class Allowance {
    */
   public void checkSizes(Messages messages, boolean isBatch) {
     long itemsMax =
-        limits.batchItems() == ClusterLimits.UNLIMITED ? rules.batchItemsMax : limits.batchItems();
+        !limits.has(PlanLimit.MAX_BATCH_ITEMS)
+            ? rules.batchItemsMax
+            : limits.get(PlanLimit.MAX_BATCH_ITEMS);
     if (isBatch && messages.count() > itemsMax) {
       throw new Denial(
           Reason.ITEMS,
           "the request carries %d messages; it takes at most %d"
               .formatted(messages.count(), itemsMax));
     }
-    long payloadMax = limits.payloadBytes();
+    long payloadMax = limits.get(PlanLimit.MAX_PAYLOAD_BYTES);
     if (payloadMax != ClusterLimits.UNLIMITED && messages.largestBytes() > payloadMax) {
       throw new Denial(
           Reason.SIZE,
@@ -233,7 +236,8 @@ public final class Allowance {
    * @param targetsAreKnown from {@link #knowsTargets}; false may wait for the broker
    */
   public void admit(Messages messages, boolean targetsAreKnown) {
-    if (messages.count() > 0 && !use.storage().take(messages.bytes(), limits.retainedBytes())) {
+    if (messages.count() > 0
+        && !use.storage().take(messages.bytes(), limits.get(PlanLimit.MAX_RETAINED_BYTES))) {
       rules.notes.blocked(cluster, Reason.STORAGE.label());
       throw use.storageDenial();
     }
@@ -259,7 +263,7 @@ public final class Allowance {
 
   /** Counts values, timers or traces that are on their way to the broker. */
   public void addState(long bytes) {
-    use.storage().addState(bytes, limits.retainedBytes());
+    use.storage().addState(bytes, limits.get(PlanLimit.MAX_RETAINED_BYTES));
   }
 
   /** Takes tokens from the message bucket only. */
@@ -278,7 +282,7 @@ public final class Allowance {
    * broker does not say.
    */
   public Optional<Set<String>> partitionsOf(String queue) {
-    return limits.partitionsPerQueue() == ClusterLimits.UNLIMITED
+    return !limits.has(PlanLimit.MAX_PARTITIONS_PER_QUEUE)
         ? Optional.empty()
         : deadline
             .await(() -> rules.inventory.partitions(cluster, queue))
@@ -295,18 +299,20 @@ public final class Allowance {
       case TOO_MANY_QUEUES ->
           deny(
               new Denial(
-                  Reason.QUEUES, "one more queue would exceed max_queues = " + limits.queues()));
+                  Reason.QUEUES,
+                  "one more queue would exceed max_queues = " + limits.get(PlanLimit.MAX_QUEUES)));
       case TOO_MANY_PARTITIONS ->
           deny(
               new Denial(
                   Reason.PARTITIONS,
                   "one more partition of this queue would exceed max_partitions_per_queue = "
-                      + limits.partitionsPerQueue()));
+                      + limits.get(PlanLimit.MAX_PARTITIONS_PER_QUEUE)));
       case TOO_MANY_EMPTY_PARTITIONS -> {
         var text =
             ("with its empty partitions, this queue has %d times max_partitions_per_queue = %d;"
                     + " empty ones are removed after the queue's dedupWindowSeconds")
-                .formatted(QueueRegistry.CAPS_WITH_EMPTY, limits.partitionsPerQueue());
+                .formatted(
+                    QueueRegistry.CAPS_WITH_EMPTY, limits.get(PlanLimit.MAX_PARTITIONS_PER_QUEUE));
         deny(new Denial(Reason.PARTITIONS, text));
       }
     }
@@ -326,7 +332,7 @@ public final class Allowance {
 
   /** True when {@link #takeBatch} may answer less than was wanted. */
   public boolean limitsBatch() {
-    return limits.messagesPerSecond() != ClusterLimits.UNLIMITED && rules.enforced.getAsBoolean();
+    return limits.has(PlanLimit.MAX_MSGS_PER_SEC) && rules.enforced.getAsBoolean();
   }
 
   /** How many messages the request may take, from 1 to {@code wanted}. */

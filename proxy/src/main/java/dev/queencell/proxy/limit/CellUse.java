@@ -1,6 +1,6 @@
 package dev.queencell.proxy.limit;
 
-import dev.queencell.proxy.directory.ClusterLimits;
+import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.proxy.directory.ClusterView;
 import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
@@ -51,8 +51,7 @@ public final class CellUse {
   public boolean mayAsk(ClusterView cluster) {
     var limits = cluster.limits();
     return shared != null
-        && (limits.requestsPerSecond() != ClusterLimits.UNLIMITED
-            || limits.messagesPerSecond() != ClusterLimits.UNLIMITED);
+        && (limits.has(PlanLimit.MAX_REQ_PER_SEC) || limits.has(PlanLimit.MAX_MSGS_PER_SEC));
   }
 
   /** The use of a cluster that is remembered, or null. */

@@ -230,7 +230,7 @@ public final class ClusterUse {
 
   /** Takes a slot for a parked pop; false, and nothing taken, when cluster or cell has none. */
   boolean park(long cellMax) {
-    long max = limits.parkedPops();
+    long max = limits.get(PlanLimit.MAX_PARKED_POPS);
     if (!increase(parked, max == ClusterLimits.UNLIMITED ? Integer.MAX_VALUE : max)) {
       return false;
     }
@@ -244,7 +244,7 @@ public final class ClusterUse {
 
   /** True when the cluster's own cap leaves a slot for one more parked pop. */
   public boolean mayPark() {
-    long max = limits.parkedPops();
+    long max = limits.get(PlanLimit.MAX_PARKED_POPS);
     return max == ClusterLimits.UNLIMITED || parked.get() < max;
   }
 
@@ -279,8 +279,8 @@ public final class ClusterUse {
   public void take(Inventory.Queues found) {
     queues.take(found);
     if (found.retainedBytes() != StorageUse.UNKNOWN) {
-      storage.measured(found.retainedBytes(), limits.retainedBytes());
-      holdings = limits.retainedBytes() == ClusterLimits.UNLIMITED ? null : found.holdings();
+      storage.measured(found.retainedBytes(), limits.get(PlanLimit.MAX_RETAINED_BYTES));
+      holdings = !limits.has(PlanLimit.MAX_RETAINED_BYTES) ? null : found.holdings();
     }
   }
 
@@ -328,8 +328,8 @@ public final class ClusterUse {
   }
 
   private synchronized void apply(ClusterLimits wanted) {
-    var ofRequests = rate(wanted.requestsPerSecond(), wanted.requestBurst());
-    var ofMessages = rate(wanted.messagesPerSecond(), wanted.messageBurst());
+    var ofRequests = rate(wanted.get(PlanLimit.MAX_REQ_PER_SEC), wanted.get(PlanLimit.REQ_BURST));
+    var ofMessages = rate(wanted.get(PlanLimit.MAX_MSGS_PER_SEC), wanted.get(PlanLimit.MSGS_BURST));
     requests = changed(requests, SharedLimits.REQUESTS, ofRequests);
     messages = changed(messages, SharedLimits.MESSAGES, ofMessages);
     policy = header(ClusterUse::appendPolicy);

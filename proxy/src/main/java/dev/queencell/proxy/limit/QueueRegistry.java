@@ -1,5 +1,6 @@
 package dev.queencell.proxy.limit;
 
+import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.api.route.Feature;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
@@ -115,11 +116,12 @@ public final class QueueRegistry {
         listed = false;
         inventory.queues(cluster).ifPresent(this::take);
       }
-      boolean capsPartitions = limits.partitionsPerQueue() != ClusterLimits.UNLIMITED;
+      boolean capsPartitions = limits.has(PlanLimit.MAX_PARTITIONS_PER_QUEUE);
       var queue = queues.get(queueName);
       if (queue == null) {
         long missing = promised.stream().filter(name -> !queues.containsKey(name)).count();
-        if (!promised.contains(queueName) && isOver(queues.size() + missing + 1, limits.queues())) {
+        if (!promised.contains(queueName)
+            && isOver(queues.size() + missing + 1, limits.get(PlanLimit.MAX_QUEUES))) {
           return Verdict.TOO_MANY_QUEUES;
         }
         queue = new Queue();
@@ -152,7 +154,7 @@ public final class QueueRegistry {
 
   private static Verdict roomForPartition(
       String name, Queue queue, ClusterView cluster, Inventory inventory) {
-    long cap = cluster.limits().partitionsPerQueue();
+    long cap = cluster.limits().get(PlanLimit.MAX_PARTITIONS_PER_QUEUE);
     if (queue.size() < cap) {
       return Verdict.ADMITTED;
     }
@@ -214,7 +216,7 @@ public final class QueueRegistry {
   /** The queues that pending timers will make if they are missing, where a new queue must know. */
   private Set<String> promisedQueues(String queueName, ClusterView cluster, Inventory inventory) {
     if (queues.containsKey(queueName)
-        || cluster.limits().queues() == ClusterLimits.UNLIMITED
+        || !cluster.limits().has(PlanLimit.MAX_QUEUES)
         || !cluster.features().contains(Feature.TIMERS)) {
       return Set.of();
     }
@@ -236,7 +238,7 @@ public final class QueueRegistry {
       var queue = queues.get(queueName);
       return queue != null
           && (partition == null
-              || limits.partitionsPerQueue() == ClusterLimits.UNLIMITED
+              || !limits.has(PlanLimit.MAX_PARTITIONS_PER_QUEUE)
               || queue.partitions.contains(partition));
     } finally {
       lock.unlock();
