@@ -4,11 +4,11 @@ import dev.queencell.api.json.BinaryPush;
 import dev.queencell.api.json.JsonScan;
 import dev.queencell.api.json.JsonScan.Kind;
 import dev.queencell.platform.HttpProblem;
+import dev.queencell.proxy.body.Messages.Target;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /**
  * One pass over a produce body: counts the pushed messages, measures each payload in bytes as it
@@ -44,44 +44,9 @@ public final class PushScan {
     }
   }
 
-  /**
-   * A queue that a request makes if it is missing.
-   *
-   * @param partition made likewise; null when the request makes the queue alone
-   */
-  public record Target(String queue, String partition) {}
-
-  /**
-   * The result of a scan.
-   *
-   * @param items pushed messages
-   * @param largestIndex index of the message with the largest payload; -1 without messages
-   * @param largestBytes size of that payload
-   * @param payloadBytes of all payloads and their headers together
-   * @param pairs the partitions, each once per run of equal ones; empty when they were not asked
-   *     for
-   */
-  public record Found(
-      long items,
-      int largestIndex,
-      long largestBytes,
-      long payloadBytes,
-      List<Target> pairs,
-      State state) {
-    private static final Found NOTHING = new Found(0, -1, -1, 0, List.of(), State.NONE);
-
-    private Found plus(Found next) {
-      boolean isLarger = next.largestBytes > largestBytes;
-      return new Found(
-          items + next.items,
-          isLarger ? (int) items + next.largestIndex : largestIndex,
-          Math.max(largestBytes, next.largestBytes),
-          payloadBytes + next.payloadBytes,
-          pairs.isEmpty()
-              ? next.pairs
-              : Stream.concat(pairs.stream(), next.pairs.stream()).toList(),
-          state.plus(next.state));
-    }
+  /** The result of a scan. */
+  public record Found(Messages messages, State state) {
+    private static final Found NOTHING = new Found(Messages.NONE, State.NONE);
   }
 
   /**
@@ -184,7 +149,7 @@ public final class PushScan {
     }
     var found = lists[0];
     for (int i = 1; i < lists.length; i++) {
-      found = found.plus(lists[i]);
+      found = new Found(found.messages.plus(lists[i].messages), found.state.plus(lists[i].state));
     }
     return found;
   }
@@ -202,7 +167,7 @@ public final class PushScan {
     } else {
       items(shape == Shape.TRANSACTION);
     }
-    return new Found(items, largestIndex, largestBytes, payloadBytes, pairs, state);
+    return new Found(new Messages(items, payloadBytes, largestIndex, largestBytes, pairs), state);
   }
 
   /**

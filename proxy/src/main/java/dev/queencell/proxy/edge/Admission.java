@@ -236,7 +236,7 @@ public final class Admission {
         exchange.route.is(Operation.PUSH) ? new Inspection(edge, exchange).pushed(body) : null;
     if (messages == null) {
       forward(body);
-    } else if (limits.knowsTargets(messages)) {
+    } else if (limits.knows(messages.targets())) {
       limits.admit(messages, true);
       forward(body);
     } else {

@@ -6,8 +6,8 @@ import dev.queencell.api.route.Feature;
 import dev.queencell.api.route.Operation;
 import dev.queencell.http.TraceContext;
 import dev.queencell.platform.HttpProblem;
+import dev.queencell.proxy.body.Messages;
 import dev.queencell.proxy.body.PushScan;
-import dev.queencell.proxy.limit.Messages;
 import java.util.function.Supplier;
 
 /**
@@ -113,22 +113,13 @@ record Inspection(Edge edge, Exchange exchange) {
   }
 
   private Messages checked(PushScan.Found found, PushScan.Shape shape) {
-    var messages =
-        new Messages(
-            found.items(),
-            found.payloadBytes() + traceStateBytes(found, shape),
-            found.largestIndex(),
-            found.largestBytes(),
-            found.pairs());
-    exchange.limits.checkSizes(messages, shape != PushScan.Shape.CYCLE);
-    return messages;
-  }
-
-  /** The broker stores the request's {@code tracestate} with the messages. */
-  private long traceStateBytes(PushScan.Found found, PushScan.Shape shape) {
+    // The broker stores the request's tracestate with the messages.
     boolean stores = shape == PushScan.Shape.PUSH || shape == PushScan.Shape.TRANSACTION;
     var trace = stores ? TraceContext.ofRequest(exchange.headers::all) : null;
-    return trace == null ? 0 : trace.stateBytes(found.items());
+    var scanned = found.messages();
+    var messages = trace == null ? scanned : scanned.plusBytes(trace.stateBytes(scanned.count()));
+    exchange.limits.checkSizes(messages, shape != PushScan.Shape.CYCLE);
+    return messages;
   }
 
   /** A body that may carry state beside messages. It passes a push block when it grows nothing. */
@@ -157,7 +148,7 @@ record Inspection(Edge edge, Exchange exchange) {
     if (state.hasTimers()) {
       Gatekeeper.require(exchange.cluster(), Feature.TIMERS);
     }
-    if (found.items() > 0) {
+    if (found.messages().count() > 0) {
       exchange.limits.admit(messages, false);
     }
     exchange.limits.addState(state.bytes());
@@ -168,7 +159,7 @@ record Inspection(Edge edge, Exchange exchange) {
     boolean cyclePasses =
         shape == PushScan.Shape.CYCLE && !exchange.limits.use().storage().isFarOver(capBytes);
     return found != null
-        && found.items() == 0
+        && found.messages().count() == 0
         && !found.state().grows()
         && (cyclePasses || found.state().hasKv() || found.state().hasTimers());
   }

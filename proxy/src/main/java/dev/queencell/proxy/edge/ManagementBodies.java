@@ -2,7 +2,7 @@ package dev.queencell.proxy.edge;
 
 import dev.queencell.api.json.Members;
 import dev.queencell.api.plan.PlanLimit;
-import dev.queencell.proxy.body.PushScan.Target;
+import dev.queencell.proxy.body.Messages.Target;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.limit.Allowance;
 import dev.queencell.proxy.limit.Denial;

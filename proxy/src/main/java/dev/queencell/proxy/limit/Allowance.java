@@ -1,7 +1,8 @@
 package dev.queencell.proxy.limit;
 
 import dev.queencell.api.plan.PlanLimit;
-import dev.queencell.proxy.body.PushScan.Target;
+import dev.queencell.proxy.body.Messages;
+import dev.queencell.proxy.body.Messages.Target;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.limit.Denial.Reason;
@@ -216,12 +217,8 @@ public final class Allowance {
     }
   }
 
-  /** True when all targets of the messages are known, so that the broker need not be asked. */
-  public boolean knowsTargets(Messages messages) {
-    return knows(messages.targets());
-  }
-
-  private boolean knows(List<Target> targets) {
+  /** True when all targets are known, so that the broker need not be asked. */
+  public boolean knows(List<Target> targets) {
     for (var target : targets) {
       if (!use.queues().isKnown(target.queue(), target.partition(), limits)) {
         return false;
@@ -233,7 +230,7 @@ public final class Allowance {
   /**
    * Admits messages that are to be stored: reserves storage quota, partitions and tokens.
    *
-   * @param targetsAreKnown from {@link #knowsTargets}; false may wait for the broker
+   * @param targetsAreKnown from {@link #knows}; false may wait for the broker
    */
   public void admit(Messages messages, boolean targetsAreKnown) {
     if (messages.count() > 0

@@ -13,8 +13,8 @@ import dev.queencell.broker.message.ParsedPushes;
 import dev.queencell.broker.streams.ParsedCycle;
 import dev.queencell.broker.timers.ParsedTimers;
 import dev.queencell.platform.HttpProblem;
+import dev.queencell.proxy.body.Messages.Target;
 import dev.queencell.proxy.body.PushScan.Shape;
-import dev.queencell.proxy.body.PushScan.Target;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -79,16 +79,18 @@ class CountAgreementTest {
     var found = PushScan.scan(body, shape, true);
     assertNotNull(found, shown);
     var sizes = taken.stream().mapToLong(item -> item.payload().length()).summaryStatistics();
-    assertEquals(taken.size(), found.items(), shown);
-    assertEquals(Math.max(-1, sizes.getMax()), found.largestBytes(), shown);
+    assertEquals(taken.size(), found.messages().count(), shown);
+    assertEquals(Math.max(-1, sizes.getMax()), found.messages().largestBytes(), shown);
     if (shape != Shape.TIMERS && !found.state().hasTimers()) {
-      assertEquals(sizes.getSum(), found.payloadBytes(), shown);
+      assertEquals(sizes.getSum(), found.messages().bytes(), shown);
     }
     if (shape != Shape.EPHEMERAL) {
       var pairs = taken.stream().map(item -> new Target(item.queue(), item.partition()));
-      assertEquals(pairs.collect(Collectors.toSet()), Set.copyOf(found.pairs()), shown);
+      assertEquals(
+          pairs.collect(Collectors.toSet()), Set.copyOf(found.messages().targets()), shown);
     }
-    assertEquals(found.items(), PushScan.scan(body, shape, false).items(), shown);
+    assertEquals(
+        found.messages().count(), PushScan.scan(body, shape, false).messages().count(), shown);
   }
 
   /** Null when the broker refuses the body. */

@@ -25,8 +25,8 @@ class PushScanTest {
   @Test
   void headersTakeRoomButDoNotMakeAPayloadLarger() {
     var found = push("{\"items\":[{\"payload\":1,\"headers\":{\"a\":\"b\"}}]}");
-    assertEquals(1, found.largestBytes());
-    assertEquals(10, found.payloadBytes());
+    assertEquals(1, found.messages().largestBytes());
+    assertEquals(10, found.messages().bytes());
   }
 
   @Test
@@ -39,15 +39,15 @@ class PushScanTest {
               {"queue": "q", "partition": "p", "payload": {"a":  [1, 2 ] } },
               {"queue": "r", "payload": 12345}
             ]}""");
-    assertEquals(3, found.items());
-    assertEquals(1, found.largestIndex());
-    assertEquals("{\"a\":  [1, 2 ] }".length(), found.largestBytes());
+    assertEquals(3, found.messages().count());
+    assertEquals(1, found.messages().largestIndex());
+    assertEquals("{\"a\":  [1, 2 ] }".length(), found.messages().largestBytes());
     assertEquals(
         List.of(
-            new PushScan.Target("q", "Default"),
-            new PushScan.Target("q", "p"),
-            new PushScan.Target("r", "Default")),
-        found.pairs());
+            new Messages.Target("q", "Default"),
+            new Messages.Target("q", "p"),
+            new Messages.Target("r", "Default")),
+        found.messages().targets());
   }
 
   @ParameterizedTest
@@ -73,7 +73,10 @@ class PushScanTest {
             "{\"items\":[{\"queue\":\"q\",\"payload\":%s}]}",
             "{\"items\": [ {\"payload\" :  %s  , \"queue\":\"q\"} ] }")) {
       var found = push(template.formatted(payload));
-      assertEquals(payload.getBytes(StandardCharsets.UTF_8).length, found.largestBytes(), payload);
+      assertEquals(
+          payload.getBytes(StandardCharsets.UTF_8).length,
+          found.messages().largestBytes(),
+          payload);
     }
   }
 
@@ -82,13 +85,13 @@ class PushScanTest {
     var items =
         payloads.stream().map(payload -> "{\"queue\":\"q\",\"payload\":" + payload + "}").toList();
     var found = push("{\"items\":[" + String.join(",", items) + "]}");
-    assertEquals(payloads.size(), found.items());
+    assertEquals(payloads.size(), found.messages().count());
     long largest =
         payloads.stream()
             .mapToLong(payload -> payload.getBytes(StandardCharsets.UTF_8).length)
             .max()
             .orElse(-1);
-    assertEquals(largest, found.largestBytes());
+    assertEquals(largest, found.messages().largestBytes());
   }
 
   @Provide
@@ -104,13 +107,14 @@ class PushScanTest {
 
   @Test
   void ofARepeatedKeyTheLastOneCounts() {
-    assertEquals(1, push("{\"items\":[{},{}],\"items\":[{}]}").items());
-    assertEquals(4, push("{\"items\":[{\"payload\":1,\"payload\":\"xx\"}]}").largestBytes());
+    assertEquals(1, push("{\"items\":[{},{}],\"items\":[{}]}").messages().count());
+    assertEquals(
+        4, push("{\"items\":[{\"payload\":1,\"payload\":\"xx\"}]}").messages().largestBytes());
   }
 
   @Test
   void whatFollowsTheObjectDoesNotHideIt() {
-    assertEquals(1, push("{\"items\":[{\"payload\":1}]} garbage").items());
+    assertEquals(1, push("{\"items\":[{\"payload\":1}]} garbage").messages().count());
   }
 
   @Test
@@ -125,18 +129,18 @@ class PushScanTest {
               {"queue": "untyped", "payload": 22}
             ]}""",
             PushScan.Shape.TRANSACTION);
-    assertEquals(4, found.items());
-    assertEquals(1, found.largestIndex());
-    assertEquals(9, found.largestBytes());
+    assertEquals(4, found.messages().count());
+    assertEquals(1, found.messages().largestIndex());
+    assertEquals(9, found.messages().largestBytes());
     assertEquals(
         List.of("q", "r", "s", "untyped"),
-        found.pairs().stream().map(PushScan.Target::queue).toList());
+        found.messages().targets().stream().map(Messages.Target::queue).toList());
   }
 
   @Test
   void theLastTypeOfAnOperationCounts() {
     var body = "{\"operations\":[{\"type\":\"ack\",\"payload\":1,\"type\":\"push\"}]}";
-    assertEquals(1, scan(body, PushScan.Shape.TRANSACTION).items());
+    assertEquals(1, scan(body, PushScan.Shape.TRANSACTION).messages().count());
   }
 
   @ParameterizedTest
@@ -144,13 +148,14 @@ class PushScanTest {
       strings = {"", " ", "{", "{\"items\":[", "{\"items\":[{]}", "nonsense", "{\"items\" 1}"})
   void aBrokenBodyIsLeftToTheBroker(String body) {
     assertTrue(
-        push(body) == null || push(body).items() == 0, "nothing is counted in a broken body");
+        push(body) == null || push(body).messages().count() == 0,
+        "nothing is counted in a broken body");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"[]", "{}", "null", "{\"items\":{}}", "{\"items\":5}", "{\"item\":[{}]}"})
   void aBodyWithoutItemsHasNone(String body) {
-    assertEquals(0, push(body).items());
+    assertEquals(0, push(body).messages().count());
   }
 
   @Test
@@ -170,27 +175,30 @@ class PushScanTest {
 
   @Test
   void nestingBeyondTheBoundIsRefusedAndUpToItIsNot() {
-    assertEquals(1, push(nested(JsonGrammar.NESTING_MAX)).items());
+    assertEquals(1, push(nested(JsonGrammar.NESTING_MAX)).messages().count());
     assertNull(push(nested(JsonGrammar.NESTING_MAX + 1)));
   }
 
   @Test
   void pairsAreOnlyGatheredWhenAskedFor() {
     var body = "{\"items\":[{\"queue\":\"q\",\"payload\":1}]}".getBytes(StandardCharsets.UTF_8);
-    assertTrue(PushScan.scan(body, PushScan.Shape.PUSH, false).pairs().isEmpty());
+    assertTrue(PushScan.scan(body, PushScan.Shape.PUSH, false).messages().targets().isEmpty());
   }
 
   @Test
   void aKeyWithHalfACharacterHidesNothing() {
     var odd = "{\"cut \\ud83d\":1}";
     var item = "{\"type\":\"push\",\"op\":\"schedule\",\"payload\":" + odd + "}";
-    assertEquals(1, push("{\"items\":[" + item + "],\"note\":" + odd + "}").items());
+    assertEquals(1, push("{\"items\":[" + item + "],\"note\":" + odd + "}").messages().count());
     var operations = "{\"operations\":[" + item + "]}";
-    assertEquals(odd.length(), scan(operations, PushScan.Shape.TRANSACTION).largestBytes());
-    assertEquals(1, scan(operations, PushScan.Shape.TIMERS).items());
+    assertEquals(
+        odd.length(), scan(operations, PushScan.Shape.TRANSACTION).messages().largestBytes());
+    assertEquals(1, scan(operations, PushScan.Shape.TIMERS).messages().count());
     assertTrue(scan(operations, PushScan.Shape.KV).state().grows());
-    assertEquals(1, scan("{\"messages\":[" + item + "]}", PushScan.Shape.EPHEMERAL).items());
-    assertEquals(1, scan("{\"push_items\":[" + item + "]}", PushScan.Shape.CYCLE).items());
+    assertEquals(
+        1, scan("{\"messages\":[" + item + "]}", PushScan.Shape.EPHEMERAL).messages().count());
+    assertEquals(
+        1, scan("{\"push_items\":[" + item + "]}", PushScan.Shape.CYCLE).messages().count());
   }
 
   @Test
@@ -213,9 +221,9 @@ class PushScanTest {
     var body =
         ("{\"items\":[" + (item + ",").repeat(999) + item + "]}").getBytes(StandardCharsets.UTF_8);
     var thread = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-    assertEquals(1_000, PushScan.scan(body, PushScan.Shape.PUSH, false).items());
+    assertEquals(1_000, PushScan.scan(body, PushScan.Shape.PUSH, false).messages().count());
     long before = thread.getCurrentThreadAllocatedBytes();
-    assertEquals(1_000, PushScan.scan(body, PushScan.Shape.PUSH, false).items());
+    assertEquals(1_000, PushScan.scan(body, PushScan.Shape.PUSH, false).messages().count());
     long bytes = thread.getCurrentThreadAllocatedBytes() - before;
     assertTrue(bytes < 2_000, "bytes: " + bytes);
   }

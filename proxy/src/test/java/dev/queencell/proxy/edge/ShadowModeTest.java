@@ -4,7 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.api.plan.PlanLimit;
-import dev.queencell.proxy.body.PushScan.Target;
+import dev.queencell.proxy.body.Messages;
+import dev.queencell.proxy.body.Messages.Target;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterStatus;
 import dev.queencell.proxy.directory.ClusterView;
@@ -14,7 +15,6 @@ import dev.queencell.proxy.limit.Allowance.Purpose;
 import dev.queencell.proxy.limit.CellUse;
 import dev.queencell.proxy.limit.Denial;
 import dev.queencell.proxy.limit.Inventory;
-import dev.queencell.proxy.limit.Messages;
 import dev.queencell.proxy.metrics.EdgeMetrics;
 import dev.queencell.proxy.upstream.BrokerAddress;
 import dev.queencell.proxy.upstream.CellBrokers;

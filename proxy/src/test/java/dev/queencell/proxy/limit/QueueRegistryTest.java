@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.api.route.Feature;
 import dev.queencell.platform.HttpProblem;
-import dev.queencell.proxy.body.PushScan.Target;
+import dev.queencell.proxy.body.Messages.Target;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.testsupport.Await;
