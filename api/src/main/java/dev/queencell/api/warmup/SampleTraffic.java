@@ -167,11 +167,6 @@ public final class SampleTraffic {
     }
 
     @Override
-    public boolean more() {
-      return true;
-    }
-
-    @Override
     public void ends() {
       var body = text.toString(StandardCharsets.UTF_8);
       if (Status.isSuccess(status)) {

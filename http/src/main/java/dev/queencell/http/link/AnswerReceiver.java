@@ -3,35 +3,20 @@ package dev.queencell.http.link;
 import dev.queencell.http.Headers;
 import java.nio.ByteBuffer;
 
-/** Receives the answer to a {@link Call}. One thread at a time calls it, and it must not block. */
+/**
+ * Receives the answer to a {@link Call}. One thread at a time calls it, and it must not block. By
+ * default it does nothing.
+ */
 public interface AnswerReceiver {
   /** Discards the answer, and ignores a failure. */
-  AnswerReceiver NOBODY =
-      new AnswerReceiver() {
-        @Override
-        public void begins(int status, Headers headers, long lengthBytes) {}
-
-        @Override
-        public void body(ByteBuffer bytes) {}
-
-        @Override
-        public boolean more() {
-          return true;
-        }
-
-        @Override
-        public void ends() {}
-
-        @Override
-        public void fails(Failure failure) {}
-      };
+  AnswerReceiver NOBODY = new AnswerReceiver() {};
 
   /**
    * The status and the header fields of the answer have arrived.
    *
    * @param lengthBytes of its body; -1 when that is not announced
    */
-  void begins(int status, Headers headers, long lengthBytes);
+  default void begins(int status, Headers headers, long lengthBytes) {}
 
   /**
    * The server's own count of the answer's messages. Comes before each piece of the body, or never.
@@ -42,7 +27,7 @@ public interface AnswerReceiver {
   default void counted(int messages, int spooled) {}
 
   /** The next bytes of the body; the buffer is valid only until this method returns. */
-  void body(ByteBuffer bytes);
+  default void body(ByteBuffer bytes) {}
 
   /**
    * A whole piece of the body. The buffer is valid until the call of {@link #more} or {@link #ends}
@@ -57,13 +42,15 @@ public interface AnswerReceiver {
    *
    * @return false to pause the body until {@link Call#resume}
    */
-  boolean more();
+  default boolean more() {
+    return true;
+  }
 
   /** The answer is complete, and its connection is free for other calls. */
-  void ends();
+  default void ends() {}
 
   /** The call failed before or during its answer. No other callback follows. */
-  void fails(Failure failure);
+  default void fails(Failure failure) {}
 
   /** The call broke unanswered and is about to be sent once more, see {@link Call#retryWithin}. */
   default void repeats() {}

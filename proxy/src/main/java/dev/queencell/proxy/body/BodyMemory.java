@@ -107,7 +107,8 @@ public final class BodyMemory {
       return uncounted;
     }
 
-    private void take(long bytes) {
+    /** Takes memory for so many bytes more, and may wait; 503 when there is none in time. */
+    public void take(long bytes) {
       if (!uncounted && !tryTake(bytes) && !Interrupts.await(() -> await(this, bytes))) {
         throw HttpProblem.unavailable("too many request bytes in flight", "overloaded", null);
       }
@@ -194,11 +195,6 @@ public final class BodyMemory {
     budget.take(owner, share.heldBytes);
     share.tenant = owner;
     notifyAll();
-  }
-
-  /** Waits for the memory of a body that its caller reads; 503 when there is none in time. */
-  public void reserve(Share share, long bytes) {
-    share.take(bytes);
   }
 
   /**

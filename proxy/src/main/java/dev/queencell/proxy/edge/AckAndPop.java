@@ -19,26 +19,27 @@ final class AckAndPop {
   private AckAndPop() {}
 
   /** Takes the request's token; returns the milliseconds for which the request is to pause. */
-  static long takeRequest(Edge edge, Exchange exchange) {
+  static long takeRequest(Exchange exchange) {
     try {
       return exchange.limits.takeRequest(Purpose.CONSUME);
     } catch (Denial denial) {
-      refusePop(edge, exchange, denial);
+      refusePop(exchange, denial);
       return exchange.limits.takeRequest(Purpose.SETTLE);
     }
   }
 
   /** Counts the body, and drops a pop that would have to pause for the cluster's byte rate. */
-  static void admitBytes(Edge edge, Exchange exchange, byte[] body) {
+  static void admitBytes(Exchange exchange, byte[] body) {
     exchange.bytesIn = body.length;
-    if (edge.enforcement.isOn() && exchange.limits.use().bytesPauseMs() > 0) {
+    if (exchange.edge.enforcement.isOn() && exchange.limits.use().bytesPauseMs() > 0) {
       dropPop(exchange);
     }
   }
 
   /** Drops a pop that a limit has denied, and counts the refusal in the cluster's usage. */
-  static void refusePop(Edge edge, Exchange exchange, Denial denial) {
-    edge.meter.add(exchange.limits.use().clusterUuid(), Refusals.usageClass(denial), 1, 0, 0, 0);
+  static void refusePop(Exchange exchange, Denial denial) {
+    exchange.edge.meter.add(
+        exchange.limits.use().clusterUuid(), Refusals.usageClass(denial), 1, 0, 0, 0);
     dropPop(exchange);
   }
 

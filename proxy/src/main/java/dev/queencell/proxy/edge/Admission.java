@@ -58,9 +58,7 @@ public final class Admission {
 
   /** Serves a frequent request without a thread; false, and nothing taken, when it needs one. */
   public boolean begin() {
-    if (http.waitsForGoAhead()
-        || !exchange.hasSmallBody()
-        || exchange.bodyLength > exchange.bodyBytesMax()) {
+    if (!exchange.hasSmallBody() || exchange.bodyLength > exchange.bodyBytesMax()) {
       return false;
     }
     ClusterView cluster;
@@ -176,7 +174,7 @@ public final class Admission {
 
   private long takeToken(Purpose purpose) {
     return exchange.route.acksAndPops()
-        ? AckAndPop.takeRequest(edge, exchange)
+        ? AckAndPop.takeRequest(exchange)
         : exchange.limits.takeRequest(purpose);
   }
 
@@ -232,8 +230,7 @@ public final class Admission {
   private void inspectAtOnce(byte[] body) {
     exchange.bytesIn = body.length;
     var limits = exchange.limits;
-    var messages =
-        exchange.route.is(Operation.PUSH) ? new Inspection(edge, exchange).pushed(body) : null;
+    var messages = exchange.route.is(Operation.PUSH) ? new Inspection(exchange).pushed(body) : null;
     if (messages == null) {
       forward(body);
     } else if (limits.knows(messages.targets())) {
@@ -272,7 +269,7 @@ public final class Admission {
       return;
     }
     if (exchange.route.acksAndPops()) {
-      AckAndPop.admitBytes(edge, exchange, body);
+      AckAndPop.admitBytes(exchange, body);
     }
     if (exchange.route.pops() && exchange.limits.limitsBatch()) {
       exchange.wire.limitBatch(exchange);
@@ -281,7 +278,7 @@ public final class Admission {
     if (exchange.waiting.waits()) {
       park();
     }
-    new Forwarding(edge, exchange, reply, new Attempts(edge, exchange, body)).begin();
+    new Forwarding(exchange, reply, body).begin();
   }
 
   private void park() {
@@ -291,7 +288,7 @@ public final class Admission {
       if (!exchange.route.acksAndPops()) {
         throw denial;
       }
-      AckAndPop.refusePop(edge, exchange, denial);
+      AckAndPop.refusePop(exchange, denial);
     }
   }
 
@@ -324,8 +321,7 @@ public final class Admission {
       }
       // A large body that passes in pieces holds a piece, a thread and a connection to the broker.
       exchange.share.waitAtMost(exchange.leftMs());
-      edge.memory.reserve(
-          exchange.share,
+      exchange.share.take(
           exchange.hasSmallBody() ? exchange.bodyLength : Exchange.ONE_PIECE_BYTES_MAX);
     }
     return bodyRead;

@@ -59,8 +59,8 @@ final class Attempts {
   /**
    * @param body null when the client still sends it
    */
-  Attempts(Edge edge, Exchange exchange, byte[] body) {
-    this.edge = edge;
+  Attempts(Exchange exchange, byte[] body) {
+    this.edge = exchange.edge;
     this.policy = edge.policy;
     this.exchange = exchange;
     this.cluster = exchange.cluster();
@@ -144,7 +144,7 @@ final class Attempts {
     } else if (body.length > 0) {
       call.with(body);
     }
-    if (exchange.method.equals("HEAD")) {
+    if (exchange.http.method().equals("HEAD")) {
       call.forHead();
     }
     boolean fitsLink =
@@ -153,7 +153,8 @@ final class Attempts {
   }
 
   private void writeHead(RequestBytes head) {
-    head.begin(exchange.method, exchange.path, nextQuery(), owner.host(), owner.port());
+    head.begin(
+        exchange.http.method(), exchange.http.path(), nextQuery(), owner.host(), owner.port());
     exchange.wire.toBroker(exchange, head);
     var tenant = edge.headersOf(cluster, exchange.limits.use());
     head.lines(tenant.ofAll());
@@ -215,7 +216,7 @@ final class Attempts {
 
   /** Whether an answer of this status may bring messages under a lease. */
   boolean mayLease(int status) {
-    return leaseId != null && status == Status.OK && !PopQuery.autoAcks(exchange.sentQuery);
+    return leaseId != null && status == Status.OK && !PopQuery.autoAcks(exchange.http.query());
   }
 
   /**

@@ -34,8 +34,8 @@ final class Bill {
   /**
    * @param counter null for an answer without messages
    */
-  private Bill(Edge edge, Exchange exchange, AnswerCount counter) {
-    this.edge = edge;
+  private Bill(Exchange exchange, AnswerCount counter) {
+    this.edge = exchange.edge;
     this.exchange = exchange;
     this.usageClass = usageClass(exchange.route);
     this.counter = counter;
@@ -45,23 +45,24 @@ final class Bill {
    * Opens the bill of an answer, and meters what its headers name: the stored bytes that the broker
    * has searched, and a pop that the bound of open messages has left empty.
    */
-  static Bill of(Edge edge, Exchange exchange, int status, Headers answer) {
+  static Bill of(Exchange exchange, int status, Headers answer) {
+    var meter = exchange.edge.meter;
     var cluster = exchange.limits.use().clusterUuid();
     var scanned = exchange.route.operation().isFrequent() ? null : answer.get(SCANNED_HEADER);
     long bytes = scanned == null ? 0 : Numbers.parse(scanned, 0, Long.MAX_VALUE).orElse(0);
     if (bytes > 0) {
-      edge.meter.add(cluster, UsageClass.SCANNED, 0, 0, 0, bytes);
+      meter.add(cluster, UsageClass.SCANNED, 0, 0, 0, bytes);
     }
     if (exchange.route.pops() && answer.contains(PlanHeaders.LIMITED)) {
-      edge.meter.add(cluster, UsageClass.REFUSED_OPEN_MESSAGES, 1, 0, 0, 0);
+      meter.add(cluster, UsageClass.REFUSED_OPEN_MESSAGES, 1, 0, 0, 0);
     }
     var counter = Status.isSuccess(status) ? exchange.wire.counter(exchange, answer) : null;
-    return new Bill(edge, exchange, counter);
+    return new Bill(exchange, counter);
   }
 
   /** Meters a request that the broker never answered: one request, and no messages. */
-  static void unanswered(Edge edge, Exchange exchange) {
-    new Bill(edge, exchange, null).settle();
+  static void unanswered(Exchange exchange) {
+    new Bill(exchange, null).settle();
   }
 
   /** True when the count is known only at the end, so that the last piece has to wait for it. */

@@ -26,7 +26,6 @@ public final class Exchange implements Deadline {
 
   public final Edge edge;
   public final HttpExchange http;
-  public final String method;
   public final Headers headers;
   final Wire wire;
   final long startedNs = System.nanoTime();
@@ -36,12 +35,6 @@ public final class Exchange implements Deadline {
 
   /** An SQS call gets its credential when its signature has matched. */
   public Credential credential;
-
-  /** The path in its plain spelling. */
-  public final String path;
-
-  /** The query as the client spelled it; null for none. */
-  public final String sentQuery;
 
   /** 0 for no body, -1 for one that comes in chunks. */
   public final long bodyLength;
@@ -83,15 +76,12 @@ public final class Exchange implements Deadline {
     this.edge = edge;
     this.wire = wire;
     this.http = http;
-    this.method = http.method();
-    this.path = http.path();
-    this.sentQuery = http.query();
     this.headers = http.headers();
     this.route = route;
-    this.query = sentQuery;
+    this.query = http.query();
     this.credential = Credential.NONE;
     this.waiting =
-        route.waiting() == Route.Waiting.QUERY ? PopQuery.of(sentQuery) : PopQuery.AT_ONCE;
+        route.waiting() == Route.Waiting.QUERY ? PopQuery.of(http.query()) : PopQuery.AT_ONCE;
     this.bodyLength = http.announcedBytes();
   }
 
@@ -101,7 +91,7 @@ public final class Exchange implements Deadline {
 
   /** True for GET and HEAD. */
   public boolean reads() {
-    return method.equals("GET") || method.equals("HEAD");
+    return http.method().equals("GET") || http.method().equals("HEAD");
   }
 
   /** True when the body has a known length and is not worth streaming. */

@@ -2,10 +2,7 @@ package dev.queencell.proxy.edge;
 
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.api.sqs.SqsHeaders;
-import dev.queencell.http.Headers;
-import dev.queencell.http.link.RequestBytes;
 import dev.queencell.http.server.BrowserHeaders;
-import dev.queencell.http.server.HttpExchange;
 import dev.queencell.platform.HttpProblem;
 import java.util.Set;
 
@@ -65,17 +62,11 @@ final class ForwardedHeaders {
 
   private ForwardedHeaders() {}
 
-  /** Copies the client's headers that the broker may see. */
-  static void toBroker(Headers client, RequestBytes broker) {
-    client.forward(ForwardedHeaders::isForBroker, broker::header);
+  static boolean isForClient(String name) {
+    return !CONNECTION_ONLY.contains(name);
   }
 
-  /** Copies the broker's headers that the client may see. */
-  static void toClient(Headers broker, HttpExchange client) {
-    client.answerHeaders(broker, name -> !CONNECTION_ONLY.contains(name));
-  }
-
-  private static boolean isForBroker(String name) {
+  static boolean isForBroker(String name) {
     return !CONNECTION_ONLY.contains(name)
         && !CLIENT_ONLY.contains(name)
         && !BrowserHeaders.NAMES.contains(name);

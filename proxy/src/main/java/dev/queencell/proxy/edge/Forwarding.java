@@ -53,11 +53,11 @@ final class Forwarding implements AnswerReceiver {
   /** The client has ended its sending side, and may or may not read. Set by any thread. */
   private volatile boolean clientEnded;
 
-  Forwarding(Edge edge, Exchange exchange, Reply reply, Attempts attempts) {
-    this.edge = edge;
+  Forwarding(Exchange exchange, Reply reply, byte[] body) {
+    this.edge = exchange.edge;
     this.exchange = exchange;
     this.reply = reply;
-    this.attempts = attempts;
+    this.attempts = new Attempts(exchange, body);
   }
 
   void begin() {
@@ -200,7 +200,7 @@ final class Forwarding implements AnswerReceiver {
 
   private void giveUp(Trouble trouble, HttpProblem problem) {
     enter(Phase.OVER);
-    Bill.unanswered(edge, exchange);
+    Bill.unanswered(exchange);
     if (exchange.route.is(Operation.ACK) && !attempts.uploads() && attempts.mayRepeat(trouble)) {
       new LateAcknowledgement(edge, attempts).await();
     }
@@ -230,7 +230,7 @@ final class Forwarding implements AnswerReceiver {
       reply.nothing();
     } else {
       if (!wasParked) {
-        Bill.unanswered(edge, exchange);
+        Bill.unanswered(exchange);
       }
       reply.abandon();
     }
@@ -248,7 +248,7 @@ final class Forwarding implements AnswerReceiver {
   @Override
   public void begins(int status, Headers headers, long lengthBytes) {
     if (state instanceof Sent sent) {
-      var bill = Bill.of(edge, exchange, status, headers);
+      var bill = Bill.of(exchange, status, headers);
       enter(new Answering(sent.call, new Relay(exchange, status, headers, lengthBytes, bill)));
     }
   }
@@ -256,7 +256,7 @@ final class Forwarding implements AnswerReceiver {
   @Override
   public void counted(int messages, int spooled) {
     if (state instanceof Answering answering) {
-      answering.answer.counted(messages, spooled);
+      answering.answer.bill.stated(messages, spooled);
     }
   }
 
@@ -312,7 +312,8 @@ final class Forwarding implements AnswerReceiver {
       return;
     }
     if (answer.isRefusal()) {
-      guarded(() -> refused(answer.refusal()));
+      var refusal = answer.refusal();
+      guarded(() -> failed(refusal.trouble(), refusal.problem()));
     } else if (answer.isInOnePiece() && answer.status() >= 400 && attempts.mayHaveStored()) {
       guarded(() -> giveUp(Trouble.IN_DOUBT, Refusals.brokerBrokeOff()));
     } else if (crossesClientEnd(answer)) {
@@ -324,10 +325,6 @@ final class Forwarding implements AnswerReceiver {
       enter(Phase.OVER);
       reply.complete(answer, () -> giveBack(answer));
     }
-  }
-
-  private void refused(BrokerRefusal refusal) {
-    failed(refusal.trouble(), refusal.problem());
   }
 
   @Override

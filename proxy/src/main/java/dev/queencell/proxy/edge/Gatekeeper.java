@@ -222,7 +222,7 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, E
    */
   private boolean readsApiDocumentAnywhere(Exchange exchange, String host, boolean mayAsk) {
     return exchange.credential.session() != null
-        && (exchange.path.equals("/docs") || exchange.path.equals("/openapi.json"))
+        && (exchange.http.path().equals("/docs") || exchange.http.path().equals("/openapi.json"))
         && (policy.sharedHosts().contains(host) || clusterAt(host, mayAsk) == null);
   }
 

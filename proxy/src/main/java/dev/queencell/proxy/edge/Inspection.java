@@ -14,7 +14,7 @@ import java.util.function.Supplier;
  * Reads from the JSON body of a request what the request would store or make, and asks the
  * cluster's allowance for that. Serves one request.
  */
-record Inspection(Edge edge, Exchange exchange) {
+record Inspection(Exchange exchange) {
   /** Whether a request of this operation may do nothing but settle, as its body says. */
   static boolean maySettle(Operation operation) {
     return operation == Operation.TRANSACTION || operation == Operation.KV_BATCH;
@@ -96,7 +96,7 @@ record Inspection(Edge edge, Exchange exchange) {
 
   /** A trace is refused by the storage quota only, not by the other push blocks. */
   private void trace(Supplier<byte[]> body) {
-    if (edge.gatekeeper.isFull(exchange.cluster())) {
+    if (exchange.edge.gatekeeper.isFull(exchange.cluster())) {
       throw Refusals.of(exchange.limits.use().storageDenial());
     }
     exchange.limits.addState(body.get().length);
@@ -107,7 +107,7 @@ record Inspection(Edge edge, Exchange exchange) {
     boolean wantsPairs = cluster.limits().capsQueues() && shape != PushScan.Shape.EPHEMERAL;
     var found = PushScan.scan(body, shape, wantsPairs);
     if (found == null) {
-      edge.notes.unreadable(cluster);
+      exchange.edge.notes.unreadable(cluster);
     }
     return found;
   }
@@ -126,7 +126,7 @@ record Inspection(Edge edge, Exchange exchange) {
   private void mixed(byte[] body, PushScan.Shape shape) {
     var found = scan(body, shape);
     var messages = found == null ? null : checked(found, shape);
-    HttpProblem block = edge.gatekeeper.pushBlock(exchange.cluster(), () -> true);
+    HttpProblem block = exchange.edge.gatekeeper.pushBlock(exchange.cluster(), () -> true);
     if (block != null && !passesBlock(found, shape)) {
       if (shape == PushScan.Shape.TIMERS) {
         exchange.http.answerHeader(

@@ -3,7 +3,6 @@ package dev.queencell.proxy.edge;
 import dev.queencell.http.Headers;
 import dev.queencell.http.link.AnswerReceiver;
 import dev.queencell.proxy.upstream.WaitingRoom;
-import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -48,16 +47,6 @@ final class LateAcknowledgement implements AnswerReceiver {
   @Override
   public void begins(int code, Headers headers, long lengthBytes) {
     status = code;
-  }
-
-  @Override
-  public void body(ByteBuffer bytes) {
-    // The client already has its refusal.
-  }
-
-  @Override
-  public boolean more() {
-    return true;
   }
 
   @Override

@@ -20,7 +20,7 @@ enum NativeWire implements Wire {
 
   @Override
   public void inspect(Exchange exchange, Supplier<byte[]> body) {
-    new Inspection(exchange.edge, exchange).check(body);
+    new Inspection(exchange).check(body);
   }
 
   @Override
@@ -34,7 +34,7 @@ enum NativeWire implements Wire {
 
   @Override
   public void toBroker(Exchange exchange, RequestBytes head) {
-    ForwardedHeaders.toBroker(exchange.headers, head);
+    exchange.headers.forward(ForwardedHeaders::isForBroker, head::header);
   }
 
   @Override
@@ -64,7 +64,7 @@ enum NativeWire implements Wire {
 
   @Override
   public void toClient(Exchange exchange, Headers answer) {
-    ForwardedHeaders.toClient(answer, exchange.http);
+    exchange.http.answerHeaders(answer, ForwardedHeaders::isForClient);
   }
 
   @Override

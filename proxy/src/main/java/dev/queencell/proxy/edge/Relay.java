@@ -29,7 +29,7 @@ final class Relay {
   private final HttpExchange http;
   private final int status;
   private final Headers headers;
-  private final Bill bill;
+  final Bill bill;
   private final boolean inOnePiece;
   private final long lengthBytes;
 
@@ -74,11 +74,6 @@ final class Relay {
   /** Whether the client has seen a part of the answer. */
   boolean isBegun() {
     return begun;
-  }
-
-  /** See {@link Bill#stated}. */
-  void counted(int messages, int spooled) {
-    bill.stated(messages, spooled);
   }
 
   /** Appends bytes of the answer. Only the first ones of a piece may be more than it holds. */
@@ -161,11 +156,6 @@ final class Relay {
   /** Bills the complete answer. */
   void settle() {
     bill.feed(unsent());
-    bill.settle();
-  }
-
-  /** Bills an answer that broke off, as far as it was counted. */
-  void settleBroken() {
     bill.settle();
   }
 

@@ -61,12 +61,12 @@ public final class Reply {
       answer.settle();
     } catch (RuntimeException e) {
       // The answer could not be metered, so the client must not get it.
-      LOG.error("{} {} failed", exchange.method, exchange.path, e);
+      LOG.error("{} {} failed", http.method(), http.path(), e);
       http.abandon();
       return;
     }
     if (exchange.route.is(Operation.QUEUE_DELETE) && Status.isSuccess(answer.status())) {
-      exchange.limits.use().queues().remove(RouteClassifier.deletedQueue(exchange.path));
+      exchange.limits.use().queues().remove(RouteClassifier.deletedQueue(http.path()));
     }
     count(answer.status());
     answer.end(
@@ -78,7 +78,7 @@ public final class Reply {
 
   /** Bills a request that no broker saw, and sends the proxy's own answer, by default as JSON. */
   void own(byte[] json) {
-    Bill.unanswered(edge, exchange);
+    Bill.unanswered(exchange);
     showLimits();
     finish();
     count(Status.OK);
@@ -87,7 +87,7 @@ public final class Reply {
 
   /** Answers a long poll that got no messages. */
   void nothing() {
-    Bill.unanswered(edge, exchange);
+    Bill.unanswered(exchange);
     if (exchange.route.acksAndPops()) {
       refuse(AckAndPop.unconfirmed());
       return;
@@ -112,7 +112,7 @@ public final class Reply {
     } else if (why instanceof HttpProblem problem) {
       send(problem, Refusals.usageClass(problem));
     } else {
-      LOG.error("{} {} failed", exchange.method, exchange.path, why);
+      LOG.error("{} {} failed", http.method(), http.path(), why);
       refuse(new HttpProblem(500, "internal error", "internal"));
     }
   }
@@ -146,7 +146,7 @@ public final class Reply {
 
   /** The broker's answer broke off, and must not look complete. */
   void breakOff(Relay answer) {
-    answer.settleBroken();
+    answer.bill.settle();
     if (answer.isBegun()) {
       abandon();
     } else {
@@ -157,7 +157,7 @@ public final class Reply {
   /** The client's connection broke amid the answer. */
   void clientLeft(Relay answer) {
     finish();
-    answer.settleBroken();
+    answer.bill.settle();
     edge.metrics.clientGone();
   }
 

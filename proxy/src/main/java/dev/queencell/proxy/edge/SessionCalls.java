@@ -28,8 +28,8 @@ record SessionCalls(Edge edge) {
 
   void note(Exchange exchange, byte[] body) {
     boolean cellWide = exchange.route.routeClass() == RouteClass.OPERATOR;
-    var query = exchange.sentQuery == null ? "" : "?" + exchange.sentQuery;
-    var call = printable(exchange.method + " " + exchange.path + query);
+    var query = exchange.http.query() == null ? "" : "?" + exchange.http.query();
+    var call = printable(exchange.http.method() + " " + exchange.http.path() + query);
     var start = new String(body, 0, Math.min(body.length, TEXT_CHARS_MAX), StandardCharsets.UTF_8);
     var note =
         Json.object()

@@ -54,9 +54,7 @@ final class SqsAdmission {
 
   /** Starts a call on the selector; false, without any effect, when the call needs a thread. */
   boolean begin() {
-    if (http.waitsForGoAhead()
-        || !exchange.hasSmallBody()
-        || exchange.bodyLength > edge.policy.bodyBytesMax()) {
+    if (!exchange.hasSmallBody() || exchange.bodyLength > edge.policy.bodyBytesMax()) {
       return false;
     }
     try {
@@ -143,8 +141,8 @@ final class SqsAdmission {
    */
   private boolean isFromConsole() {
     return hasTinyBody()
-        && exchange.method.equals("POST")
-        && exchange.sentQuery == null
+        && http.method().equals("POST")
+        && http.query() == null
         && !exchange.headers.contains("Authorization")
         && SqsProtocol.of(http::header) == SqsProtocol.JSON
         && "AmazonSQS.CreateQueue".equals(http.header(SqsHeaders.TARGET))
@@ -152,7 +150,7 @@ final class SqsAdmission {
   }
 
   private Credential browserCredential() {
-    return Credential.of(exchange.headers, exchange.path, exchange.reads(), false);
+    return Credential.of(exchange.headers, http.path(), exchange.reads(), false);
   }
 
   private void identifyOrAsk() {
@@ -190,7 +188,7 @@ final class SqsAdmission {
     exchange.bytesIn = body.length;
     wire.signed(http, signature, key);
     if (callsSts()) {
-      CallerIdentity.checkAction(exchange.sentQuery, body);
+      CallerIdentity.checkAction(http.query(), body);
     } else {
       wire.read(exchange, body);
     }

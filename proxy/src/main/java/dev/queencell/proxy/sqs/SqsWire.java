@@ -131,10 +131,10 @@ final class SqsWire implements Wire {
     call =
         protocol == SqsProtocol.JSON
             ? SqsCall.ofJson(exchange.headers.get(SqsHeaders.TARGET), body)
-            : SqsCall.ofQuery(exchange.sentQuery, body);
+            : SqsCall.ofQuery(exchange.http.query(), body);
     batchMax = call.messages();
     exchange.route = SqsRoutes.of(call.action());
-    exchange.query = SqsCall.withoutSignature(exchange.sentQuery);
+    exchange.query = SqsCall.withoutSignature(exchange.http.query());
   }
 
   /** The call's action; null until it has been read. */

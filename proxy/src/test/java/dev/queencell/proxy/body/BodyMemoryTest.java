@@ -190,8 +190,8 @@ class BodyMemoryTest {
     var impatient = new BodyMemory(BYTES, 1);
     try (var first = impatient.share("a");
         var second = impatient.share("a")) {
-      impatient.reserve(first, 2 * BYTES);
-      var refusal = assertThrows(HttpProblem.class, () -> impatient.reserve(second, 2 * BYTES));
+      first.take(2 * BYTES);
+      var refusal = assertThrows(HttpProblem.class, () -> second.take(2 * BYTES));
       assertEquals(503, refusal.status());
       assertEquals(1, refusal.retryAfterSeconds());
     }
