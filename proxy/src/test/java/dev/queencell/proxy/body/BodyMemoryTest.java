@@ -137,14 +137,14 @@ class BodyMemoryTest {
   @Test
   void aTenantThatCameDuringAnothersUncountedBodyGoesOnNext() throws Exception {
     var first = memory.share("a");
-    memory.reserve(first, 2 * BYTES);
+    first.take(2 * BYTES);
     var order = new CopyOnWriteArrayList<String>();
     var threads = new ArrayList<Thread>();
     for (var tenant : List.of("a", "b")) {
       Runnable upload =
           () -> {
             try (var share = memory.share(tenant)) {
-              memory.reserve(share, 2 * BYTES);
+              share.take(2 * BYTES);
               order.add(tenant);
             }
           };
