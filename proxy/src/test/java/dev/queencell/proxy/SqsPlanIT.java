@@ -21,10 +21,14 @@ import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.Ports;
 import dev.queencell.testsupport.TestDatabase;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -32,6 +36,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Plans, usage, isolation and outages of SQS calls, on a real broker. Each test begins with the
@@ -85,6 +90,56 @@ class SqsPlanIT extends EdgeFixture {
         "requests and messages by class",
         () -> List.of(usage("push"), usage("delivery"), usage("configure"), usage("read")),
         List.of("3 5", "2 2", "4 0", "2 0")::equals);
+  }
+
+  /** The bounds hold without the optimising compiler, which saves some more. */
+  @Test
+  void theFrequentCallsOfBothProtocolsTakeNoThreadAndAllocateLittle() throws IOException {
+    override(
+        "{'max_req_per_sec':9000,'max_msgs_per_sec':9000,'max_queues':9,"
+            + "'max_partitions_per_queue':9,'max_bytes_per_sec':9000000}");
+    try (var connection = new Socket(InetAddress.getLoopbackAddress(), proxy.port())) {
+      nativeRound(new SelectorAllocation(connection));
+      var calls = new SelectorAllocation(connection);
+      double direct = EdgeBench.metric(proxy, "queencell_proxy_direct_requests");
+      int rounds = 21;
+
+      for (int i = 0; i < rounds; i++) {
+        nativeRound(calls);
+        sqsRound(calls);
+      }
+
+      assertEquals(direct + 8 * rounds, EdgeBench.metric(proxy, "queencell_proxy_direct_requests"));
+      var bytes = calls.medianBytes();
+      bytes.forEach(
+          (name, each) ->
+              assertTrue(
+                  each > 0 && each < (name.startsWith("SQS") ? 12_500 : 4_500), bytes::toString));
+    }
+  }
+
+  private void nativeRound(SelectorAllocation calls) {
+    var push = "{\"items\":[{\"queue\":\"n\",\"partition\":\"p\",\"payload\":1}]}";
+    calls.send("push", call("POST", "/api/v1/push").body(push));
+    var pop = call("GET", "/api/v1/pop/queue/n?batch=10&wait=true&timeout=30000");
+    var message = (ObjectNode) calls.send("pop", pop).json().at("/messages/0");
+    var lease = "/api/v1/lease/" + message.get("leaseId").stringValue();
+    calls.send("renewal", call("POST", lease + "/extend").body("{\"seconds\":60}"));
+    var ack = message.retain("transactionId", "partitionId", "leaseId").put("status", "completed");
+    calls.send("acknowledgement", call("POST", "/api/v1/ack").body(ack.toString()));
+  }
+
+  private void sqsRound(SelectorAllocation calls) {
+    BiFunction<String, String, EdgeClient.Answer> send =
+        (action, members) ->
+            calls.send(
+                "SQS " + action,
+                SqsRequest.json(action, "{'QueueUrl':'q'," + members + "}").signed(client, pair));
+    var _ = send.apply("SendMessage", "'MessageBody':'x'");
+    var received = send.apply("ReceiveMessage", "'WaitTimeSeconds':20").json();
+    var handle = "'ReceiptHandle':'" + received.at("/Messages/0/ReceiptHandle").stringValue() + "'";
+    var _ = send.apply("ChangeMessageVisibility", handle + ",'VisibilityTimeout':60");
+    var _ = send.apply("DeleteMessage", handle);
   }
 
   @Test
