@@ -345,6 +345,24 @@ class LinkedEdgeIT extends EdgeFixture {
     assertEquals(finds ? 1 : 0, bench.metered(tenant, "msgs", "push"));
   }
 
+  @Test
+  void aRefusalOfARepeatedPushDoesNotClaimThatNothingWasStored() throws Exception {
+    start(Map.of("QUEENCELL_PROXY_BROKER_WAIT_MS", "25000"));
+    errors.expect("failed to stop gracefully");
+    int port = broker.port();
+    var body = "{\"items\":[{\"queue\":\"held\",\"transactionId\":\"refused\",\"payload\":1}]}";
+    try (var push = call("POST", "/api/v1/push").body(body).open()) {
+      broker.parked.take();
+      broker.close();
+      broker = new LinkedBroker(port);
+
+      var answer = EdgeClient.read(push.getInputStream(), "POST");
+
+      assertEquals(502, answer.status());
+      assertTrue(answer.error().endsWith("may have been carried out"), answer::error);
+    }
+  }
+
   private int waits() {
     return (int) EdgeBench.metric(proxy, "queencell_proxy_broker_waits");
   }
@@ -419,6 +437,9 @@ class LinkedEdgeIT extends EdgeFixture {
         popTimeoutsMs.add(Long.valueOf(ctx.queryParam("timeout")));
       }
       int status = ctx.path().endsWith("/push") ? 201 : 200;
+      if (status == 201 && ctx.body().contains("refused")) {
+        throw new HttpProblem(429, "the queue is full", "queue_full");
+      }
       if (status == 201) {
         pushQueries.add(String.valueOf(ctx.queryString()));
         pushNames.add(ctx.header("x-queen-lease"));

@@ -3,6 +3,7 @@ package dev.queencell.proxy.directory;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -36,6 +37,15 @@ class ReplicaTest {
     assertEquals(ONE, replica.get("k", false));
     assertEquals(Optional.empty(), replica.get("revoked", false));
     assertEquals(List.of(), questions);
+  }
+
+  @Test
+  void forgettingANameThatWasEvictedEndsWhatConnectionsRemember() {
+    long remembered = freshness.revision();
+
+    replica.forget("evicted");
+
+    assertTrue(freshness.revision() > remembered);
   }
 
   @Test
