@@ -176,7 +176,7 @@ final class Invariants {
           message.copyBytes > 0 || message.offset > cursor.committed,
           "an open message keeps its segment, or has a copy",
           row);
-      if (message.state == OpenMessage.State.LEASED) {
+      if (message.state() == OpenMessage.State.LEASED) {
         var holders = writer.leases.held(partition.queue.key.tenant(), message.leaseId);
         require(Collections.frequency(holders, cursor) == 1, "a lease is found by its id", row);
         leased++;

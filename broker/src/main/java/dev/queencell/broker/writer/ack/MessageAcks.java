@@ -392,7 +392,7 @@ final class MessageAcks implements Acks {
     for (int i = 0; i < messages.length; i++) {
       filed[i] = verdicts[i] == Verdict.DONE && becomesLetter(messages[i]);
       heldBy[i] =
-          messages[i] != null && messages[i].state == State.LEASED ? messages[i].leaseId : null;
+          messages[i] != null && messages[i].state() == State.LEASED ? messages[i].leaseId : null;
     }
     deciding.forEach(
         (message, index) -> {

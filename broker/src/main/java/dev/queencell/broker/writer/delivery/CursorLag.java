@@ -23,7 +23,7 @@ public record CursorLag(MessageCursor cursor) {
     var deferred = cursor.firstDeferred();
     var first = cursor.open.firstNotWaiting();
     if (deferred != null && deferred.dueMicros <= cursor.nowMicros()) {
-      deferred.state = State.VISIBLE;
+      deferred.become(State.VISIBLE);
       first = first == null || since(deferred) < since(first) ? deferred : first;
     }
     long newDueMicros = cursor.firstNewDueMicros();
@@ -60,7 +60,7 @@ public record CursorLag(MessageCursor cursor) {
   }
 
   private static boolean awaitsRetry(OpenMessage message) {
-    return message.state == State.WAITING && message.deliveries > 0;
+    return message.state() == State.WAITING && message.deliveries > 0;
   }
 
   /** The delivery of an open message, or for null of the first new one. */
@@ -69,9 +69,9 @@ public record CursorLag(MessageCursor cursor) {
       return new Head(cursor.nextWanted(), 0, 0, null, null, 0, 0, 0, 0, cursor.isLimited());
     }
     long leftNanos = Math.max(0, message.dueMicros - cursor.nowMicros()) * 1_000;
-    boolean leased = message.state == State.LEASED;
+    boolean leased = message.state() == State.LEASED;
     boolean wasDelayed =
-        message.state == State.WAITING || (message.deferred && message.deliveries == 0);
+        message.state() == State.WAITING || (message.deferred && message.deliveries == 0);
     return new Head(
         message.offset,
         wasDelayed && !cursor.keepsOrder() ? message.dueMicros : 0,

@@ -272,8 +272,11 @@ public final class MessageCursor extends GroupCursor {
     return options().partitionRateSeconds() * MICROS;
   }
 
-  /** Opens a new message, whose state, lease and due time are set. */
-  public void add(OpenMessage message) {
+  /** Opens a new message, as leased or waiting. */
+  public void add(OpenMessage message, State state, UUID leaseId, long dueMicros) {
+    message.become(state);
+    message.leaseId = leaseId;
+    message.dueMicros = dueMicros;
     message.openedAtMicros = nowMicros();
     keep(message);
     changed(message);
@@ -281,7 +284,7 @@ public final class MessageCursor extends GroupCursor {
 
   /** Opens a new message whose due time is set, and defers it. */
   public void addDeferred(OpenMessage message, Segment alone) {
-    message.state = State.WAITING;
+    message.become(State.WAITING);
     message.openedAtMicros = nowMicros();
     writeCopy(message, alone);
     storeDeferred(message);
@@ -353,7 +356,7 @@ public final class MessageCursor extends GroupCursor {
   /** Gives an open message another state, lease or due time. */
   public void place(OpenMessage message, State state, UUID leaseId, long dueMicros) {
     unlist(message);
-    message.state = state;
+    message.become(state);
     message.leaseId = leaseId;
     message.dueMicros = dueMicros;
     message.deferred = false;
@@ -364,7 +367,7 @@ public final class MessageCursor extends GroupCursor {
   /** Makes a waiting message visible. Its row needs no update, since it has the due time. */
   void show(OpenMessage waiting) {
     unlist(waiting);
-    waiting.state = State.VISIBLE;
+    waiting.become(State.VISIBLE);
     list(waiting);
   }
 
@@ -386,7 +389,7 @@ public final class MessageCursor extends GroupCursor {
 
   private void forget(OpenMessage message) {
     release(message);
-    message.state = State.CLOSED;
+    message.become(State.CLOSED);
   }
 
   /** Takes a message out of memory. */
@@ -398,10 +401,10 @@ public final class MessageCursor extends GroupCursor {
   }
 
   private void list(OpenMessage message) {
-    if (message.state == State.LEASED && open.anyOf(message.leaseId) == null) {
+    if (message.state() == State.LEASED && open.anyOf(message.leaseId) == null) {
       leases.add(message.leaseId, this);
     }
-    if (message.state == State.WAITING) {
+    if (message.state() == State.WAITING) {
       budget.waiting(this, 1);
     }
     open.list(message);
@@ -409,10 +412,10 @@ public final class MessageCursor extends GroupCursor {
 
   private void unlist(OpenMessage message) {
     open.unlist(message);
-    if (message.state == State.WAITING) {
+    if (message.state() == State.WAITING) {
       budget.waiting(this, -1);
     }
-    if (message.state == State.LEASED && open.anyOf(message.leaseId) == null) {
+    if (message.state() == State.LEASED && open.anyOf(message.leaseId) == null) {
       leases.remove(message.leaseId, this);
     }
   }
@@ -518,7 +521,7 @@ public final class MessageCursor extends GroupCursor {
 
   /** Takes back the delivery of a leased message, also from {@code partitionRate}. */
   public void giveBack(OpenMessage message) {
-    if (message.state != State.LEASED) {
+    if (message.state() != State.LEASED) {
       return;
     }
     message.deliveries = Math.max(0, message.deliveries - 1);
@@ -585,8 +588,8 @@ public final class MessageCursor extends GroupCursor {
   /** Completes a deferred message whose row the open commit has yet to write; false for others. */
   private boolean closeUnwritten(long offset) {
     for (var message : unwritten) {
-      if (message.offset == offset && message.state != State.CLOSED) {
-        message.state = State.CLOSED;
+      if (message.offset == offset && message.state() != State.CLOSED) {
+        message.become(State.CLOSED);
         return true;
       }
     }
@@ -664,7 +667,7 @@ public final class MessageCursor extends GroupCursor {
     rows.cursor(toRow(nanoTime));
     for (var message : unwritten) {
       message.dirty = false;
-      if (message.state != State.CLOSED) {
+      if (message.state() != State.CLOSED) {
         (message.stored ? rows.open.changed : rows.open.opened).add(message.toRow(this));
         message.stored = true;
       } else if (message.stored) {
@@ -694,12 +697,12 @@ public final class MessageCursor extends GroupCursor {
   /** Takes a row into memory; its deadline is capped, in case the wall clock has gone back. */
   OpenMessage keep(OpenRow row, long nowMicros) {
     var message = new OpenMessage(row);
-    if (message.state == State.LEASED) {
+    if (message.state() == State.LEASED) {
       long latest = nowMicros + Limits.LEASE_SECONDS_MAX * MICROS;
       message.dueMicros = Math.min(message.dueMicros, latest);
     } else if (message.dueMicros <= nowMicros || message.leaseId != null) {
       // An unleased row that still has a lease id was written when that lease expired.
-      message.state = State.VISIBLE;
+      message.become(State.VISIBLE);
     } else if (row.deferred()) {
       // A transaction needs all of its messages in memory at once.
       defersFromMicros = nowMicros + DeferredMessages.WAIT_MICROS_MIN;

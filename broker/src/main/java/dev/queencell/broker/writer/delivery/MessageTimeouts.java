@@ -103,7 +103,7 @@ public final class MessageTimeouts {
         return;
       }
       deadlines++;
-      if (message.state == State.LEASED) {
+      if (message.state() == State.LEASED) {
         expire(cursor, message);
       } else {
         cursor.show(message);
@@ -239,7 +239,7 @@ public final class MessageTimeouts {
 
   private void giveUp(MessageCursor cursor, OpenMessage message, Segment alone) {
     var options = cursor.options();
-    if (message.state != State.SPENT) {
+    if (message.state() != State.SPENT) {
       return;
     }
     if (options.deadLetters()) {
@@ -261,7 +261,7 @@ public final class MessageTimeouts {
 
   private void defer(MessageCursor cursor, OpenMessage message, Segment alone) {
     long now = commit.nowMicros();
-    if (message.state != State.WAITING
+    if (message.state() != State.WAITING
         || cursor.defersFromMicros > now
         || !MessageCursor.waitsLong(message, now)) {
       return;
@@ -307,7 +307,7 @@ public final class MessageTimeouts {
   }
 
   private void move(MessageCursor cursor, Redrive redrive, OpenMessage message, Segment alone) {
-    if (message.state == State.VISIBLE
+    if (message.state() == State.VISIBLE
         && deadLetters.redrive(cursor, redrive, alone, message.offset)) {
       cursor.close(message);
     }

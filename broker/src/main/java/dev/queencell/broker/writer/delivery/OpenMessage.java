@@ -13,6 +13,8 @@ import java.util.UUID;
  */
 public final class OpenMessage {
   public enum State {
+    /** The message is not open yet. */
+    NEW,
     /** A consumer holds the message until it is due. */
     LEASED,
     /** The message waits until it is due, after a failure or for its own delay. */
@@ -32,7 +34,7 @@ public final class OpenMessage {
   final long createdAtMicros;
 
   long openedAtMicros;
-  public State state = State.VISIBLE;
+  private State state = State.NEW;
   public long dueMicros;
 
   /** The last lease, also after its expiry; null when its consumer has given the message up. */
@@ -83,7 +85,7 @@ public final class OpenMessage {
     this(row.offset(), new TransactionKey(row.keyHigh(), row.keyLow()), row.createdAtMicros());
     boolean hasLease = row.leaseHigh() != 0 || row.leaseLow() != 0;
     openedAtMicros = row.openedAtMicros();
-    state = row.leased() ? State.LEASED : State.WAITING;
+    become(row.leased() ? State.LEASED : State.WAITING);
     dueMicros = row.dueAtMicros();
     leaseId = hasLease || row.leased() ? new UUID(row.leaseHigh(), row.leaseLow()) : null;
     leasedAtMicros = row.leasedAtMicros();
@@ -93,6 +95,34 @@ public final class OpenMessage {
     copyBytes = row.copyBytes();
     deferred = row.deferred();
     stored = true;
+  }
+
+  public State state() {
+    return state;
+  }
+
+  /**
+   * Changes the state. A message that is in an {@link OpenMessages} must be unlisted first.
+   *
+   * @throws IllegalStateException for a change that no rule makes; that ends the term before the
+   *     change is committed
+   */
+  void become(State next) {
+    boolean allowed =
+        switch (state) {
+          case NEW -> next == State.LEASED || next == State.WAITING;
+          case LEASED -> next != State.NEW;
+          case VISIBLE -> next != State.NEW && next != State.SPENT;
+          // An acknowledgement without a lease, or a seek, may still act on these.
+          case WAITING, SPENT ->
+              next == State.VISIBLE || next == State.WAITING || next == State.CLOSED;
+          case CLOSED -> false;
+        };
+    if (!allowed) {
+      throw new IllegalStateException(
+          "offset %d can't go from %s to %s".formatted(offset, state, next));
+    }
+    state = next;
   }
 
   public boolean hasKey(TransactionKey key) {

@@ -74,7 +74,7 @@ public final class OpenMessages {
   /** Enters a message into the sets of its state. */
   void list(OpenMessage message) {
     setOf(message).add(message);
-    if (message.state == OpenMessage.State.LEASED) {
+    if (message.state() == OpenMessage.State.LEASED) {
       leased.add(message);
     }
   }
@@ -82,18 +82,18 @@ public final class OpenMessages {
   /** Takes a message out of the sets of its state, before state, lease or due time change. */
   void unlist(OpenMessage message) {
     setOf(message).remove(message);
-    if (message.state == OpenMessage.State.LEASED) {
+    if (message.state() == OpenMessage.State.LEASED) {
       leased.remove(message);
     }
   }
 
   private Collection<OpenMessage> setOf(OpenMessage message) {
-    return switch (message.state) {
+    return switch (message.state()) {
       case LEASED -> deadlines;
       case WAITING -> waiting;
       case VISIBLE -> visible;
       case SPENT -> spent;
-      case CLOSED -> throw new IllegalStateException("offset " + message.offset + " is closed");
+      case NEW, CLOSED -> throw new IllegalStateException(message.offset + " is not open");
     };
   }
 
@@ -126,7 +126,7 @@ public final class OpenMessages {
 
       @Override
       public boolean hasNext() {
-        return next != null && next.state == OpenMessage.State.VISIBLE;
+        return next != null && next.state() == OpenMessage.State.VISIBLE;
       }
 
       @Override
@@ -172,7 +172,7 @@ public final class OpenMessages {
     return size() == waiting.size()
         ? null
         : all().stream()
-            .filter(one -> one.state != OpenMessage.State.WAITING)
+            .filter(one -> one.state() != OpenMessage.State.WAITING)
             .findFirst()
             .orElse(null);
   }

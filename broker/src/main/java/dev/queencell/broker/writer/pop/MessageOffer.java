@@ -188,7 +188,7 @@ public final class MessageOffer implements PopClaims.Offer {
     var offsets = new ArrayList<Long>();
     var message = first;
     for (int i = 0; i < READ_AHEAD_MESSAGES && message != null; i++) {
-      if (message.state == State.VISIBLE && cursor.partition.cachedAt(message.offset) == null) {
+      if (message.state() == State.VISIBLE && cursor.partition.cachedAt(message.offset) == null) {
         offsets.add(message.offset);
       }
       message = cursor.open.after(message.offset);
@@ -317,10 +317,7 @@ public final class MessageOffer implements PopClaims.Offer {
 
   /** Moves the cursor over the new messages of the offer. */
   private void pass() {
-    for (var message : setAside) {
-      message.state = State.WAITING;
-      cursor.add(message);
-    }
+    setAside.forEach(message -> cursor.add(message, State.WAITING, null, message.dueMicros));
     setAside.clear();
     toDefer.forEach(piece -> cursor.addDeferred(piece.message(), piece.segment()));
     toDefer.clear();
@@ -375,10 +372,7 @@ public final class MessageOffer implements PopClaims.Offer {
     message.popNumber = claims.pop.number;
     message.leaseSize = claims.messages();
     if (isNew) {
-      message.state = State.LEASED;
-      message.leaseId = claims.leaseId;
-      message.dueMicros = due;
-      cursor.add(message);
+      cursor.add(message, State.LEASED, claims.leaseId, due);
     } else {
       cursor.place(message, State.LEASED, claims.leaseId, due);
     }

@@ -119,7 +119,7 @@ public abstract class HandleWork extends WriterWork<List<HandleOutcome>> {
     HandleOutcome act(QueueMinutes history, int index, MessageCursor cursor, OpenMessage message) {
       if (message == null
           || message.leaseId == null
-          || message.state == State.SPENT
+          || message.state() == State.SPENT
           || (cursor.keepsOrder() && !isLast(index, message))) {
         return HandleOutcome.NOT_HELD;
       }
@@ -132,7 +132,7 @@ public abstract class HandleWork extends WriterWork<List<HandleOutcome>> {
       if (due - message.leasedAtMicros >= sinceDeliveryMicrosMax + MessageCursor.MICROS) {
         return HandleOutcome.TOO_LONG;
       }
-      if (seconds > 0 && message.state != State.LEASED && cursor.concurrencyRoom() == 0) {
+      if (seconds > 0 && message.state() != State.LEASED && cursor.concurrencyRoom() == 0) {
         return HandleOutcome.NOT_HELD;
       }
       message.leaseSize = -1;
