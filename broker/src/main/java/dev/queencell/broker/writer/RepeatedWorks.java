@@ -8,10 +8,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Requests that outlive a term which ended because PostgreSQL refused a commit for what was in it.
- * Nothing of that commit is written, so that they may be done anew: those that it carried are
- * repeated one by one, each with a commit of its own, and so the one that is at fault fails alone;
- * those that only waited go on waiting. Pops see to themselves. Thread-safe.
+ * The works of a term that ended because PostgreSQL refused a commit's rows. Nothing of that commit
+ * is stored. Each of its works is repeated in a commit of its own, so the work at fault fails
+ * alone. Works that only waited are queued again; pops wait for the next term by themselves.
+ * Thread-safe.
  */
 final class RepeatedWorks {
   /**
@@ -22,15 +22,10 @@ final class RepeatedWorks {
   private final Set<Work> repeated = new LinkedHashSet<>();
   private final Set<Work> waiting = new LinkedHashSet<>();
 
-  /**
-   * A commit was refused.
-   *
-   * @param inCommit whose work was in it
-   * @param behind who had not had their turn yet
-   */
+  /** Takes the works of a refused commit, and those that were gathered but not yet processed. */
   synchronized void refused(List<Work> inCommit, List<Work> behind) {
     if (inCommit.size() == 1 && inCommit.getFirst().strikes > 0) {
-      // It was alone with itself, and has had its second try.
+      // The work has been refused twice, and this time it was alone in its commit.
       inCommit.getFirst().fail();
     } else {
       for (var work : inCommit) {
@@ -45,7 +40,7 @@ final class RepeatedWorks {
     behind.forEach(this::waits);
   }
 
-  /** A work waited in a term that ends. */
+  /** Keeps an unprocessed work for the next term, or refuses it if it can't be repeated. */
   synchronized void waits(Work work) {
     if (work.again()) {
       waiting.add(work);
@@ -62,7 +57,7 @@ final class RepeatedWorks {
     waiting.clear();
   }
 
-  /** There is no term to go on in. */
+  /** Refuses all kept works, since no term can begin. */
   synchronized void refuse() {
     var all = new ArrayList<>(repeated);
     all.addAll(waiting);

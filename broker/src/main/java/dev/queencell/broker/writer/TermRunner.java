@@ -5,7 +5,7 @@ import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.journal.CommitProbe;
 import dev.queencell.broker.journal.Snapshot;
 import dev.queencell.broker.journal.Storage;
-import dev.queencell.broker.writer.Ownership.Doubt;
+import dev.queencell.broker.writer.WriterThread.Doubt;
 import dev.queencell.broker.writer.inbox.Work;
 import dev.queencell.broker.writer.intake.PushWork;
 import dev.queencell.broker.writer.state.TenantPlans;
@@ -33,7 +33,7 @@ public final class TermRunner {
   private final RepeatedWorks repeated = new RepeatedWorks();
 
   /** Null between terms, so that a term's memory is free before the next one is loaded. */
-  private Ownership current;
+  private WriterThread current;
 
   public TermRunner(Terms terms, EngineConfig config) {
     this.terms = terms;
@@ -57,7 +57,7 @@ public final class TermRunner {
         term.writer.journal().close();
         throw e;
       }
-      current = new Ownership(term, repeated);
+      current = new WriterThread(term, repeated);
       return term;
     }
   }
@@ -96,7 +96,7 @@ public final class TermRunner {
   }
 
   /** The same without a thread, for a caller that steps the writer itself. */
-  Ownership serveStepped() {
+  WriterThread serveStepped() {
     repeated.handOver(current.term);
     admitRequests();
     return current;

@@ -47,7 +47,7 @@ public final class Terms {
   final RepeatedPushes repeatedPushes = new RepeatedPushes();
 
   /** Guarded by this; oldest first. */
-  private final Set<Waiter> waiting = new LinkedHashSet<>();
+  private final Set<Request> waiting = new LinkedHashSet<>();
 
   /** Guarded by this: one place for each waiting request that is not a parked pop. */
   private final Budget<UUID> places =
@@ -65,7 +65,7 @@ public final class Terms {
   private record State(Role role, Term term, String ownerUrl) {}
 
   /** A waiting request. A parked pop has its own timeout, and is not counted in the bound. */
-  private record Waiter(UUID tenant, boolean parked, CompletableFuture<Term> next) {}
+  private record Request(UUID tenant, boolean parked, CompletableFuture<Term> next) {}
 
   public Terms(Clock clock) {
     this.clock = clock;
@@ -81,7 +81,7 @@ public final class Terms {
 
   public void become(Role role, Term term, String ownerUrl) {
     var now = new State(role, term, ownerUrl);
-    List<Waiter> leaving;
+    List<Request> leaving;
     synchronized (this) {
       if (role != Role.LOADING) {
         moving = term == null ? new MovingTenants() : term.moving;
@@ -89,7 +89,7 @@ public final class Terms {
       state = now;
       leaving = role == Role.LOADING ? List.of() : List.copyOf(waiting);
     }
-    leaving.forEach(waiter -> settle(waiter.next, now));
+    leaving.forEach(request -> settle(request.next, now));
   }
 
   public Role role() {
@@ -124,7 +124,7 @@ public final class Terms {
    * @param deadlineNanos when the request has waited for long enough
    */
   CompletableFuture<Term> serving(UUID tenant, long deadlineNanos) {
-    var next = enter(new Waiter(tenant, false, new CompletableFuture<>()));
+    var next = enter(new Request(tenant, false, new CompletableFuture<>()));
     WriterCalls.whenLate(
         clock, next, deadlineNanos, () -> next.completeExceptionally(refusal(WAITED)));
     return next;
@@ -132,39 +132,39 @@ public final class Terms {
 
   /** The same for a pop that ends its wait itself, by completing this. */
   CompletableFuture<Term> servingParked(UUID tenant) {
-    return enter(new Waiter(tenant, true, new CompletableFuture<>()));
+    return enter(new Request(tenant, true, new CompletableFuture<>()));
   }
 
-  private CompletableFuture<Term> enter(Waiter waiter) {
+  private CompletableFuture<Term> enter(Request request) {
     State now;
     synchronized (this) {
       now = state;
       if (now.role() == Role.LOADING && !closed) {
-        if (!tryTakePlace(waiter)) {
+        if (!tryTakePlace(request)) {
           return CompletableFuture.failedFuture(refusal(FULL));
         }
-        waiting.add(waiter);
-        var _ = waiter.next.whenComplete((term, refusal) -> leave(waiter));
-        return waiter.next;
+        waiting.add(request);
+        var _ = request.next.whenComplete((term, refusal) -> leave(request));
+        return request.next;
       }
     }
-    settle(waiter.next, now);
-    return waiter.next;
+    settle(request.next, now);
+    return request.next;
   }
 
   BudgetUse waitingRequests() {
     return places.use();
   }
 
-  private boolean tryTakePlace(Waiter waiter) {
-    return waiter.parked
+  private boolean tryTakePlace(Request request) {
+    return request.parked
         ? waiting.size() < Limits.PARKED_CONSUMERS_MAX
-        : places.tryTake(waiter.tenant, 1);
+        : places.tryTake(request.tenant, 1);
   }
 
-  private synchronized void leave(Waiter waiter) {
-    if (waiting.remove(waiter) && !waiter.parked) {
-      places.giveBack(waiter.tenant, 1);
+  private synchronized void leave(Request request) {
+    if (waiting.remove(request) && !request.parked) {
+      places.giveBack(request.tenant, 1);
     }
   }
 
@@ -192,11 +192,11 @@ public final class Terms {
 
   /** Refuses all waiting and later requests: the broker is stopping. */
   public void close() {
-    List<Waiter> left;
+    List<Request> left;
     synchronized (this) {
       closed = true;
       left = List.copyOf(waiting);
     }
-    left.forEach(waiter -> waiter.next.completeExceptionally(refusal(STOPPING)));
+    left.forEach(request -> request.next.completeExceptionally(refusal(STOPPING)));
   }
 }

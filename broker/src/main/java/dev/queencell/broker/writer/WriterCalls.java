@@ -31,16 +31,12 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Brings a request's thread to the writer and back: runs a function on the writer's thread and
- * waits until what it changed is durable. Between terms it waits for the next one, and what a term
- * ended before doing is done by the next. Every part of the engine that is asked from outside is
- * built on this. Thread-safe.
+ * Runs commands on the writer's thread, and waits until their changes are durable. Between terms a
+ * command waits for the next term, which also repeats a command that the last one did not begin.
+ * All other {@code *Calls} build on this. Thread-safe.
  */
 public final class WriterCalls {
-  /**
-   * An answer that takes longer is given as not done, or as in doubt: a little before published
-   * clients stop waiting, which is after 30 s.
-   */
+  /** A request then ends as not done or in doubt, before published clients give up at 30 s. */
   static final long ANSWER_NANOS_MAX = 28_000_000_000L;
 
   final Clock clock;

@@ -9,7 +9,7 @@ import dev.queencell.broker.writer.state.EngineCounters;
 import java.util.List;
 import java.util.Map;
 
-/** Reads what the writer publishes, of the term that lives now. */
+/** Reads the writer's counters, and the gauges of the term that serves. */
 final class WriterMetering implements Metering {
   /** Settings change with a restart, or by hand: they need not be read for every page. */
   private static final long SERVER_NANOS_MAX = 300_000_000_000L;

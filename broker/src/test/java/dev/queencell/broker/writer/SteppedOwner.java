@@ -12,7 +12,7 @@ final class SteppedOwner {
   final OwnerEngine engine;
 
   private final TermRunner runner;
-  private Ownership ownership;
+  private WriterThread thread;
 
   SteppedOwner(EngineConfig config) {
     var terms = new Terms(config.clock());
@@ -23,8 +23,8 @@ final class SteppedOwner {
   /** Loads a term, settles the commits in doubt, and lets the waiting requests in. */
   Term begin(long epoch, Storage storage) throws SQLException {
     runner.load(epoch, storage);
-    ownership = runner.serveStepped();
-    return ownership.term;
+    thread = runner.serveStepped();
+    return thread.term;
   }
 
   /**
@@ -33,9 +33,9 @@ final class SteppedOwner {
    * @param failure of that step; null when the writer has stopped in order
    */
   void end(SQLException failure) throws InterruptedException {
-    ownership.term.end();
+    thread.term.end();
     if (failure != null) {
-      ownership.failed(failure);
+      thread.failed(failure);
     }
     runner.end();
   }

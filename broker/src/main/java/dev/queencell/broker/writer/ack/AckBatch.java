@@ -14,7 +14,7 @@ import java.util.UUID;
 
 /**
  * Acknowledgements that name the same partition and group. {@link Acknowledgements} has them
- * decided together, first without changing anything, and then applied. Used by the writer's thread.
+ * decided together, first without changing anything, and then applied.
  */
 public final class AckBatch {
   static final String RETRIES_EXHAUSTED = "Retries exhausted";
@@ -116,7 +116,7 @@ public final class AckBatch {
     };
   }
 
-  /** A lease id as a client sent it; what is no UUID is held by nobody. */
+  /** Parses a client's lease id; a text that is no UUID gives an id that no lease has. */
   public static UUID leaseId(String text) {
     try {
       return UUID.fromString(text);

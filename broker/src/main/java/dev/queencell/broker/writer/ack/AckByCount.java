@@ -10,7 +10,7 @@ import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.QueueMinutes;
 import java.util.UUID;
 
-/** Decides and applies a {@link StreamAck}. Used by the writer's thread. */
+/** Decides and applies a {@link StreamAck}. */
 public record AckByCount(QueueDirectory directory, Leases leases, QueueMinutes history) {
 
   /** False when the lease's offsets must be read first, for which the work waits. */

@@ -19,7 +19,7 @@ import java.util.UUID;
 /**
  * Prepares each {@link AckBatch} with the {@link Acks} of its cursor. An id that the cursor does
  * not know is looked for in recent segments, beside the writer; the batch is then prepared anew,
- * against whatever is true by then. Used by the writer's thread.
+ * against whatever is true by then.
  */
 public record Acknowledgements(
     OpenCommit commit,

@@ -12,7 +12,7 @@ import java.util.UUID;
  * The errors of the newest failed acknowledgements, one for each group and partition, so that
  * people can see why a message comes again. Only a failure writes here; nothing is stored in
  * PostgreSQL. Each tenant has its own few places, so a tenant's failures displace no other tenant's
- * errors. Used by the writer's thread.
+ * errors.
  */
 public final class RecentErrors {
   static final int ERRORS_PER_TENANT_MAX = 64;

@@ -25,8 +25,7 @@ import java.util.stream.Stream;
  * <p>A group is <em>dormant</em> after a day without a pop, an acknowledgement or a message; it
  * only adds to one sum. The other groups with a backlog take turns for the places: first by plan
  * and by whether a consumer is there, then by tenant. So neither many tenants of one plan, nor many
- * groups of one tenant, nor many healthy groups hide a consumer that has died. Used by the writer's
- * thread.
+ * groups of one tenant, nor many healthy groups hide a consumer that has died.
  */
 public record BacklogRanking(
     OpenCommit commit, QueueDirectory directory, TenantPlans plans, GroupStates states) {

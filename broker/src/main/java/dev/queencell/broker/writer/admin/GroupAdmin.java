@@ -21,8 +21,7 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * What management does to groups: moves and deletes them, and gets them past a message. Used by the
- * writer's thread.
+ * What management does to groups: moves and deletes them, and gets them past a message.
  *
  * <p>An action on a message or a lease names the offset or lease that the person saw, so a repeated
  * or late request never hits the next message or consumer.

@@ -22,10 +22,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 
-/**
- * Copies groups and their backlogs out of the writer's memory, as values for other threads. Used by
- * the writer's thread.
- */
+/** Copies groups and their backlogs out of the writer's memory, as values for other threads. */
 public record GroupStates(
     WriterClock clock,
     OpenCommit commit,

@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
-/** Sums up what tenants store, for their quotas and bills. Used by the writer's thread. */
+/** Sums up what tenants store, for their quotas and bills. */
 public record Inventories(
     QueueDirectory directory, TenantSums sums, Entries entries, MovingTenants moving) {
   /** An odd number with well mixed bits, so that two changes hardly cancel each other. */

@@ -17,10 +17,7 @@ import java.util.List;
 import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
-/**
- * What management does to queues: creates, configures and empties them. Used by the writer's
- * thread.
- */
+/** What management does to queues: creates, configures and empties them. */
 public record QueueAdmin(
     QueueDirectory directory,
     Encryption encryption,
@@ -63,7 +60,7 @@ public record QueueAdmin(
   public void change(Queue queue, String namespace, String task, QueueOptions options) {
     queue.change(namespace, task, options);
     directory.write(queue);
-    // What the options of before hid may show now.
+    // The new options may release messages that the old ones held back.
     for (var partition : queue.partitions.values()) {
       retention.watchAnew(partition);
       for (var cursor : partition.cursors()) {
@@ -71,7 +68,7 @@ public record QueueAdmin(
         cursor.reconsider();
       }
     }
-    // It may be another namespace's now.
+    // A new namespace or task may match other discovery pops.
     discovery.touch(queue.key.tenant());
   }
 

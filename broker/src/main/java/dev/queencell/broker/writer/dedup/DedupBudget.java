@@ -17,7 +17,7 @@ import java.util.function.ToLongFunction;
  * to half of the budget. Over budget, one that holds more than its claim is halved; if none does,
  * the window that was used longest ago leaves. So a flood into one partition does not drive out the
  * windows of others. It is no {@code Budget}, since windows give memory up instead of being
- * refused. Used by the writer's thread.
+ * refused.
  */
 public final class DedupBudget {
   private static final long LARGE_BYTES = 1_000L * DedupWindow.ENTRY_BYTES;
@@ -51,13 +51,13 @@ public final class DedupBudget {
     return Math.min(share.bytes() / 2, WINDOW_BYTES_MAX) / DedupWindow.ENTRY_BYTES;
   }
 
-  /** Gives a partition without a window one. */
+  /** Takes a partition's new window into the budget. */
   void admit(Partition partition, DedupWindow window) {
     partition.window = window;
     used(partition, 0);
   }
 
-  /** A partition's window, which had so many bytes before, has got keys. */
+  /** Counts a window's growth, and marks the window as the most recently used. */
   void used(Partition partition, long bytesBefore) {
     byUse.addLast(partition);
     resized(partition, bytesBefore);
@@ -90,7 +90,7 @@ public final class DedupBudget {
     crowded.remove(partition);
   }
 
-  /** Comes back under the budget; between commits, so that every key forgotten is in a row. */
+  /** Evicts down to the budget; between commits, so that every forgotten key is in a row. */
   public void trim() {
     long budget = share.bytes();
     expireOne();
@@ -120,7 +120,7 @@ public final class DedupBudget {
     }
   }
 
-  /** Keeps the crowded windows from doubling for which the budget has no room. */
+  /** Evicts old keys from the full windows that the budget does not let double. */
   private void holdCrowded(long budget) {
     long free = budget - bytes;
     for (var partition : crowded) {

@@ -5,7 +5,7 @@ import java.util.function.LongSupplier;
 
 /**
  * Bounds the keys of the windows that are being read whole, which {@link DedupBudget} does not
- * count yet. Reads begin in the order of their arrival. Used by the writer's thread.
+ * count yet. Reads begin in the order of their arrival.
  */
 final class DedupReadQueue {
   private record Waiting(long keys, Runnable begin) {}
@@ -24,7 +24,7 @@ final class DedupReadQueue {
     advance();
   }
 
-  /** A read of so many keys has ended. */
+  /** Frees the room of a read that has ended. */
   void leave(long keys) {
     keysUnderWay -= keys;
     advance();

@@ -26,7 +26,6 @@ import java.util.Set;
  *
  * <p>The broker's own ids stand in no window. They carry their time and a mark (see {@link
  * IdMint}), so that a client's key which bears the mark is looked for in the segments of that time.
- * Used by the writer's thread.
  */
 public final class DedupWindows {
   /** A window's ranges are brought up to date whenever it has forgotten so many offsets. */
@@ -40,15 +39,15 @@ public final class DedupWindows {
   public final DedupBudget budget;
   private final DedupReadQueue wholeReads;
   private final Map<Partition, List<PendingLookup>> waiting = new HashMap<>();
-  private final Map<Work, Needs> needs = new HashMap<>();
-  private final Map<Asked, Verdict> verdicts = new HashMap<>();
+  private final Map<Work, Pins> pins = new HashMap<>();
+  private final Map<PartitionKey, Verdict> verdicts = new HashMap<>();
 
   private record PendingLookup(Runnable then, List<TransactionKey> keys) {}
 
   /** The windows and verdicts that stay for a work. */
-  private record Needs(Set<Partition> windows, Set<Asked> verdicts) {}
+  private record Pins(Set<Partition> windows, Set<PartitionKey> verdicts) {}
 
-  private record Asked(Partition partition, TransactionKey key) {}
+  private record PartitionKey(Partition partition, TransactionKey key) {}
 
   /** What is known of a key that works wait for; appends keep it true. */
   private static final class Verdict {
@@ -91,7 +90,7 @@ public final class DedupWindows {
     return verdict == null ? offset : verdict.offset(since(partition));
   }
 
-  /** A partition gets a key that {@link #find} has just called absent, or the partition is new. */
+  /** Adds a key that {@link #find} has just called absent, or the key of a new partition. */
   public void add(Partition partition, TransactionKey key, long offset, long createdAtMicros) {
     var window = window(partition);
     long bytesBefore = window.bytes();
@@ -113,17 +112,17 @@ public final class DedupWindows {
   }
 
   private Verdict verdict(Partition partition, TransactionKey key) {
-    return partition.windowPins == 0 ? null : verdicts.get(new Asked(partition, key));
+    return partition.windowPins == 0 ? null : verdicts.get(new PartitionKey(partition, key));
   }
 
-  /** Reads towards the verdicts for some keys, which stay until the work's {@link #release}. */
+  /** Reads what the verdicts on some keys need, and pins it until the work's {@link #release}. */
   public void load(Partition partition, List<TransactionKey> keys, Work work, Runnable then) {
-    var own = needs.computeIfAbsent(work, none -> new Needs(new HashSet<>(2), new HashSet<>()));
+    var own = pins.computeIfAbsent(work, none -> new Pins(new HashSet<>(2), new HashSet<>()));
     if (own.windows().add(partition)) {
       partition.windowPins++;
     }
     for (var key : keys) {
-      var asked = new Asked(partition, key);
+      var asked = new PartitionKey(partition, key);
       if (own.verdicts().add(asked)) {
         verdicts.computeIfAbsent(asked, none -> new Verdict()).works++;
       }
@@ -238,7 +237,7 @@ public final class DedupWindows {
 
   /** Unpins the windows and verdicts that stayed for a work. */
   public void release(Work work) {
-    var own = needs.isEmpty() ? null : needs.remove(work);
+    var own = pins.isEmpty() ? null : pins.remove(work);
     if (own != null) {
       own.windows().forEach(partition -> partition.windowPins--);
       for (var asked : own.verdicts()) {

@@ -14,8 +14,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Places the cursors of groups: where a group starts, and where a seek or a purge moves it. Used by
- * the writer's thread.
+ * Places the cursors of groups: where a group starts, and where a seek or a purge moves it.
  *
  * <p>The first queue-wide pop of a group registers it and places its cursor on every partition that
  * exists then; partitions that come later are read from their beginning. The stored record wins
@@ -149,8 +148,8 @@ public record Cursors(
   }
 
   /**
-   * Writes placed cursors, some with each commit, so that others are served between; and at the end
-   * the group. Before that a restart knows nothing of its subscription.
+   * Writes placed cursors, a bounded number with each commit. The group's row comes last, so a
+   * restart before that finds no subscription.
    */
   private void writeSome(Group group, int seeding, Iterator<GroupCursor> placed) {
     boolean goesOn = group.seeding && group.seedings == seeding;

@@ -16,8 +16,7 @@ import dev.queencell.broker.writer.state.QueueMinutes;
 import java.util.List;
 
 /**
- * Files the messages that a group gives up on as dead letters, with the open commit. Used by the
- * writer's thread.
+ * Files the messages that a group gives up on as dead letters, with the open commit.
  *
  * <p>A message that the SQS consumers' group gives up on goes to the dead-letter queue of its
  * queue's redrive policy instead, if that queue takes it. A named group keeps dead letters of its

@@ -26,8 +26,7 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  *
  * <p>Rows are read beside the writer, in the order in which they fall due, behind two places: up to
  * {@link #counted} the due rows are counted, and up to {@link #loaded} none is deferred any more. A
- * message is deferred only until a later time, so none appears in front of these places. Used by
- * the writer's thread.
+ * message is deferred only until a later time, so none appears in front of these places.
  */
 public final class DeferredMessages {
 
@@ -143,7 +142,7 @@ public final class DeferredMessages {
     return LongStream.range(fromRank, toRank).map(offsets::select).boxed().toList();
   }
 
-  /** Takes on a row that is stored, or that the open commit stores. */
+  /** Counts a row as deferred that is stored, or that the open commit stores. */
   void add(OpenRow row, boolean comesAlone) {
     if (comesAlone) {
       alone.addLong(row.offset());

@@ -15,7 +15,7 @@ import java.util.Map;
  * those messages, and the lease tells that transaction from a repetition.
  *
  * <p>A lease is kept in memory until a minute after its deadline, within its tenant's share of a
- * small budget. Used by the writer's thread.
+ * small budget.
  */
 public final class EndedLeases {
   private static final long AFTER_DEADLINE_NANOS = 60_000_000_000L;
@@ -43,8 +43,7 @@ public final class EndedLeases {
     var earlier = byCursor.getOrDefault(cursor, List.of());
     if (!lease.hasTransactions()) {
       // Most consumers without transactions name only a batch's last message, and send nothing
-      // later.
-      // Their leases get one place for each cursor, and a quarter of the budget.
+      // later. Their leases get one place for each cursor, and a quarter of the budget.
       if (!earlier.isEmpty() || budget.freeBytes() < budget.budgetBytes() * 3 / 4) {
         return;
       }

@@ -3,25 +3,23 @@ package dev.queencell.broker.writer.delivery;
 import dev.queencell.broker.store.QueueOptions;
 
 /**
- * The expiry of an unacknowledged lease, whose consumer may have crashed on a poison message. By
- * default an expiry costs no retry. Where a queue has expired leases counted, the message is given
- * up in the end, so that what stands behind it is delivered. Nobody knows which message it was of a
- * lease for several: those come again one by one, and only a lease for a single one is held against
- * it.
+ * The rule for a lease that expires, perhaps because its consumer crashed on a poison message. By
+ * default an expiry costs no retry. A queue that counts expiries gives the message up in the end,
+ * so that later messages are delivered. The messages of a larger lease come again one by one, since
+ * only the expiry of a lease for one message shows which is at fault.
  *
- * <p>What is counted beyond {@code retryLimit} is in memory only: a new owner begins anew. Used by
- * the writer's thread.
+ * <p>The count beyond {@code retryLimit} is in memory only; a new term starts at 0.
  */
 final class LeaseExpiry {
   private LeaseExpiry() {}
 
   /**
-   * The cursor's state after the expiry.
+   * The counts after an expiry.
    *
    * @param retries counted towards {@code retryLimit}
-   * @param unanswered leases in a row that have ended so
-   * @param oneByOne what it was for comes again in leases for one message each
-   * @param givesUp on the message that it was for
+   * @param unanswered leases in a row that have expired
+   * @param oneByOne the lease's messages come again in a lease each
+   * @param givesUp the lease's only message is given up
    */
   record Decision(int retries, int unanswered, boolean oneByOne, boolean givesUp) {}
 

@@ -18,10 +18,11 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * The live leases by id: their ends, renewals and returns. One id may cover cursors of many
- * partitions. A queue whose leases are relaxed has them written only when they have reached an age
- * that most never do: an acknowledgement that comes before saves a row and often a commit, and a
- * crash before frees what was leased. Used by the writer's thread.
+ * Indexes the live leases by id, and expires, renews and releases them. One id may cover cursors of
+ * many partitions.
+ *
+ * <p>A <em>relaxed</em> lease is written only at an age that most leases never reach. An earlier
+ * acknowledgement saves a row and often a commit; an earlier crash frees the messages.
  */
 public final class Leases {
   /** The age at which a relaxed lease is written. */
@@ -107,9 +108,8 @@ public final class Leases {
   }
 
   /**
-   * Takes a message away: as a dead letter, or without a trace where the queue keeps none. Its last
-   * lease holds the partition while the message is read; whoever moves the cursor meanwhile is
-   * right.
+   * Completes a poison message, and files it if the queue keeps dead letters. The expired lease
+   * holds the partition while the message is read; a seek meanwhile cancels this.
    */
   private void giveUp(SpanCursor cursor, Lease lease, DeadLetterFiling.Lookup poison) {
     boolean files = cursor.options().deadLetters();
@@ -186,12 +186,12 @@ public final class Leases {
     return Run.of(segment, skip, Math.max(0, count));
   }
 
-  /** A lease holds messages of a cursor from now on. */
+  /** Indexes a cursor under a lease that holds some of its messages. */
   void add(UUID leaseId, GroupCursor cursor) {
     byId.computeIfAbsent(leaseId, _ -> new ArrayList<>(1)).add(cursor);
   }
 
-  /** A lease holds no message of a cursor any more. */
+  /** Undoes {@link #add}, when the lease holds none of the cursor's messages. */
   void remove(UUID leaseId, GroupCursor cursor) {
     var holders = byId.get(leaseId);
     if (holders.remove(cursor) && holders.isEmpty()) {

@@ -8,7 +8,7 @@ import dev.queencell.broker.writer.state.ColdReader;
 /**
  * Defers the delayed messages at the head of a {@code shared} partition without waiting for a pop.
  * The cursor then stands at its oldest due message, whose age is the group's lag, also when all
- * consumers are dead. Used by the writer's thread.
+ * consumers are dead.
  */
 final class LookAhead {
 

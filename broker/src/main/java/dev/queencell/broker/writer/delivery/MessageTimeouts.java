@@ -19,7 +19,7 @@ import java.util.function.BiConsumer;
  * What happens to open messages without an acknowledgement: leases and waits end, a spent message
  * becomes a dead letter, a straggler's row takes a copy, a message that waits long is deferred, a
  * redrive moves a message to another queue. For the last four the messages are read beside the
- * writer, some at a time, and may be closed by the time they arrive. Used by the writer's thread.
+ * writer, some at a time, and may be closed by the time they arrive.
  *
  * <p>Retention frees only the head of a partition, so one open message would keep all segments
  * behind it. A message that has been open for five minutes is a <em>straggler</em>: its row takes a
@@ -70,7 +70,7 @@ public final class MessageTimeouts {
     return clock.atMicros(micros, ring);
   }
 
-  /** When a cursor's next chore is due; {@link Long#MAX_VALUE} for never. */
+  /** When a cursor's next timeout is due; {@link Long#MAX_VALUE} for never. */
   static long due(MessageCursor cursor) {
     if (cursor.awaitsRead || cursor.open.size() == 0) {
       return Long.MAX_VALUE;
@@ -193,13 +193,13 @@ public final class MessageTimeouts {
     }
     var due = new ArrayList<OpenMessage>();
     cursor.open.spent().stream().limit(ScatteredRead.MESSAGES_MAX).forEach(due::add);
-    BiConsumer<OpenMessage, Segment> chore = (message, alone) -> giveUp(cursor, message, alone);
+    BiConsumer<OpenMessage, Segment> action = (message, alone) -> giveUp(cursor, message, alone);
     if (due.isEmpty() && cursor.defers() && cursor.defersFromMicros <= now) {
-      chore = (message, alone) -> defer(cursor, message, alone);
+      action = (message, alone) -> defer(cursor, message, alone);
       collectLongWaits(cursor, now, due);
     }
     if (due.isEmpty()) {
-      chore = cursor::copy;
+      action = cursor::copy;
       var next = cursor.open.after(cursor.committed);
       while (copyDue(cursor, next) <= now && due.size() < ScatteredRead.MESSAGES_MAX) {
         due.add(next);
@@ -208,15 +208,15 @@ public final class MessageTimeouts {
     }
     if (!due.isEmpty()) {
       cursor.awaitsRead = true;
-      read(cursor, due, chore, () -> cursor.awaitsRead = false);
+      read(cursor, due, action, () -> cursor.awaitsRead = false);
     }
   }
 
-  /** Reads messages, runs the chore on those still open, and closes those that were deleted. */
+  /** Reads messages, runs an action on those still open, and closes those that were deleted. */
   private void read(
       MessageCursor cursor,
       List<OpenMessage> messages,
-      BiConsumer<OpenMessage, Segment> chore,
+      BiConsumer<OpenMessage, Segment> action,
       Runnable then) {
     reader.messages(
         cursor,
@@ -229,7 +229,7 @@ public final class MessageTimeouts {
             if (isOpen && found.get(i).count() == 0) {
               cursor.close(message);
             } else if (isOpen) {
-              chore.accept(message, found.get(i));
+              action.accept(message, found.get(i));
             }
           }
           then.run();

@@ -26,7 +26,7 @@ import java.util.function.Predicate;
  * since each group makes rows of its own, and are written at a pace for each tenant.
  *
  * <p>A cursor without room <em>starves</em>: it leaves its group's turns until its tenant closes a
- * message. Used by the writer's thread.
+ * message.
  */
 public final class OpenBudget {
   private static final int HEAP_PARTS = 8;

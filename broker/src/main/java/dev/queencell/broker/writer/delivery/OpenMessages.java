@@ -16,7 +16,7 @@ import java.util.function.LongPredicate;
 /**
  * The open messages of one cursor, in every order in which they are looked for. A step costs the
  * logarithm of their number, whatever their distance from the cursor, and also when all have the
- * same transaction id. Used by the writer's thread.
+ * same transaction id.
  */
 public final class OpenMessages {
   /** Shared by all cursors without open messages; nothing is ever added to it. */

@@ -57,14 +57,14 @@ public final class Entries {
     for (var row : snapshot.entrySums()) {
       var kind = EntryKey.Kind.of(row.kind());
       count(row.tenant(), kind, new EntrySum(row.entries(), row.bytes()));
-      if (isWorkedOff(kind)) {
-        // A new term knows no instant, so that it looks at once.
+      if (fallsDue(kind)) {
+        // A new term does not know when entries are due, and looks at once.
         schedule(kind).notAfter(row.tenant(), clock.now());
       }
     }
   }
 
-  private static boolean isWorkedOff(EntryKey.Kind kind) {
+  private static boolean fallsDue(EntryKey.Kind kind) {
     return kind == EntryKey.Kind.KV || kind == EntryKey.Kind.TIMER || kind == EntryKey.Kind.SQS;
   }
 
@@ -112,7 +112,7 @@ public final class Entries {
             value);
     write(entry, before == null ? 1 : 0, before == null ? bytes : bytes - before.bytes());
     cache.put(key, entry);
-    if (isWorkedOff(key.kind())) {
+    if (fallsDue(key.kind())) {
       dueInCommit.merge(new Holder(key.tenant(), key.kind()), dueAtMicros, Math::min);
     }
     return entry;
@@ -167,7 +167,7 @@ public final class Entries {
     return schedulesVersions.getOrDefault(tenant, 0L);
   }
 
-  /** All changes are durable. */
+  /** Schedules the entries that the commit has made durable, and trims the cache. */
   public void committed() {
     if (!dueInCommit.isEmpty()) {
       dueInCommit.forEach(

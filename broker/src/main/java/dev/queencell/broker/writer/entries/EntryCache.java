@@ -21,7 +21,7 @@ import java.util.UUID;
  *
  * <p>A work may look at or change only keys that are known here. Unknown keys are read beside the
  * writer, for many works at once; nobody can change such a key meanwhile, so a read never brings an
- * outdated row. Keys leave only between commits. Used by the writer's thread.
+ * outdated row. Keys leave only between commits.
  */
 public final class EntryCache {
 
@@ -118,7 +118,7 @@ public final class EntryCache {
         + (entry == null || entry.value() == null ? 0 : entry.value().length);
   }
 
-  /** All changes are durable: starts the next read, and comes back under the budget. */
+  /** Starts the next read and evicts down to the budget; call this after each commit. */
   void committed() {
     if (pinned.isEmpty() && !waiting.isEmpty()) {
       startRead();

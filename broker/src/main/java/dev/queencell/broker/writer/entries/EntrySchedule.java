@@ -21,20 +21,20 @@ public final class EntrySchedule {
   /**
    * @param leftBehind the tenant has had a turn, and still had due entries after it
    */
-  private record Look(long atMicros, UUID tenant, boolean leftBehind) {}
+  private record Slot(long atMicros, UUID tenant, boolean leftBehind) {}
 
   private static final UUID LAST_TENANT = new UUID(Long.MAX_VALUE, Long.MAX_VALUE);
 
   private final WriterClock clock;
-  private final Map<UUID, Look> byTenant = new HashMap<>();
-  private final NavigableSet<Look> byTime =
-      new TreeSet<>(Comparator.comparingLong(Look::atMicros).thenComparing(Look::tenant));
+  private final Map<UUID, Slot> byTenant = new HashMap<>();
+  private final NavigableSet<Slot> byTime =
+      new TreeSet<>(Comparator.comparingLong(Slot::atMicros).thenComparing(Slot::tenant));
 
   EntrySchedule(WriterClock clock) {
     this.clock = clock;
   }
 
-  /** A durable entry of a tenant may be due at this instant. */
+  /** Brings a tenant's instant forward to that of a durable entry. */
   synchronized void notAfter(UUID tenant, long micros) {
     bringForward(tenant, micros, false);
   }
@@ -52,10 +52,10 @@ public final class EntrySchedule {
     if (before != null) {
       byTime.remove(before);
     }
-    var look = new Look(micros, tenant, leftBehind);
-    byTenant.put(tenant, look);
-    byTime.add(look);
-    if (byTime.first().equals(look)) {
+    var slot = new Slot(micros, tenant, leftBehind);
+    byTenant.put(tenant, slot);
+    byTime.add(slot);
+    if (byTime.first().equals(slot)) {
       notifyAll();
     }
   }
@@ -85,13 +85,13 @@ public final class EntrySchedule {
       long untilDue = Math.min(end, firstMicros()) - now + lateMicros;
       TimeUnit.MICROSECONDS.timedWait(this, Math.min(end - now, untilDue));
     }
-    var due = byTime.headSet(new Look(clock.now(), LAST_TENANT, false), true);
-    var newest = due.reversed().stream().filter(look -> !look.leftBehind).limit(tenantsMax / 2);
+    var due = byTime.headSet(new Slot(clock.now(), LAST_TENANT, false), true);
+    var newest = due.reversed().stream().filter(slot -> !slot.leftBehind).limit(tenantsMax / 2);
     var taken = Stream.concat(newest, due.stream()).distinct().limit(tenantsMax).toList();
-    for (var look : taken) {
-      byTime.remove(look);
-      byTenant.remove(look.tenant);
+    for (var slot : taken) {
+      byTime.remove(slot);
+      byTenant.remove(slot.tenant);
     }
-    return taken.stream().map(Look::tenant).toList();
+    return taken.stream().map(Slot::tenant).toList();
   }
 }

@@ -10,7 +10,7 @@ import dev.queencell.platform.share.Pace;
  *
  * <p>The writer does not wait after a quiet moment, which leaves credit for a run of commits. It
  * also stops waiting when nothing gathers, since every client then waits for an answer before it
- * sends more. The {@link Inbox} ends a wait early for pressing work. Used by the writer's thread.
+ * sends more. The {@link Inbox} ends a wait early for pressing work.
  */
 public final class CommitPace {
   /** The longest idle time that is saved up for later commits. */

@@ -48,10 +48,7 @@ public abstract class Work {
   /** Refuses the request: the work was not done, or its commit is in doubt. */
   public abstract void refuse(EngineUnavailableException why);
 
-  /**
-   * Prepares to be processed anew, in another term's memory, after a commit that did not happen;
-   * false when it can't be.
-   */
+  /** Prepares a repeat in the next term, after a refused commit; false when none is possible. */
   public boolean again() {
     return false;
   }

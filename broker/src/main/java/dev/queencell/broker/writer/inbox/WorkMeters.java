@@ -7,10 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 
-/**
- * How works come in and how they share commits, by kind, since the start of the process: what waits
- * for the writer and for how long, and how much one commit carries. Thread-safe.
- */
+/** Counts by kind how long works wait for the writer, and how many share a commit. Thread-safe. */
 public final class WorkMeters {
   private final Map<WorkKind, Counters> byKind = new EnumMap<>(WorkKind.class);
 
@@ -36,7 +33,7 @@ public final class WorkMeters {
     }
   }
 
-  /** A work waits for the writer from here on. */
+  /** Counts a work that enters the inbox. */
   void arrived(Work work, long nanoTime) {
     work.arrivedNanos = nanoTime;
     byKind.get(work.kind()).arrived.increment();
@@ -74,7 +71,7 @@ public final class WorkMeters {
 
   public Metering.Works read(WorkKind kind) {
     var counters = byKind.get(kind);
-    // Those that left first: what is read later can only be more.
+    // Departures are read before arrivals, so that the difference is never too low.
     long left = counters.admitted.sum() + counters.refused.sum();
     return new Metering.Works(
         Math.max(0, counters.arrived.sum() - left),

@@ -23,7 +23,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * The one way of a new message into a partition, for pushes, transactions, timers, replays and SQS.
- * Used by the writer's thread.
  */
 public record Appends(
     WriterClock clock,

@@ -7,7 +7,7 @@ import dev.queencell.broker.writer.inbox.WorkMeters;
 
 /**
  * Tells whether the cell was full between two readings: its CPU was used up, or its one writer
- * could not keep up, as happens with many CPUs or a busy database. Used by the writer's thread.
+ * could not keep up, as happens with many CPUs or a busy database.
  */
 public final class CellLoad {
   /** The writer is full when pushes wait so long for it, although its commits are large. */

@@ -24,7 +24,7 @@ import java.util.function.Consumer;
  * <p>A queue is watched from the moment that a pop takes a late message; without one, nothing runs
  * here. Five times a second each {@link QueueFlow} gets a new rate. The rate falls only while the
  * queue's consumers fall behind, the {@link CellLoad} is full, and the queue is one of those that
- * fill it. Used by the writer's thread.
+ * fill it.
  */
 public final class Overload {
   /** A pop that takes a message which has been due for longer is late. */

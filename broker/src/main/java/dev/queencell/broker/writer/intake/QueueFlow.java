@@ -13,7 +13,6 @@ import java.util.Map;
  * falls behind in a full cell, the rate follows what the group takes, and keeps a short backlog:
  * that fills the pops' batches, and leaves no CPU idle. At all other times the rate rises, so
  * consumers that are slow by themselves set no rate: their producers keep whatever CPU is left.
- * Used by the writer's thread.
  */
 final class QueueFlow {
   /** The growth of a backlog that counts, in seconds of the group's deliveries and in messages. */

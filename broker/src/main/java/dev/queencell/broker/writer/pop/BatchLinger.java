@@ -6,10 +6,10 @@ import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.WriterClock;
 
 /**
- * Has a waiting pop wait a little longer for a fuller batch, where its queue asks for that with
- * {@code minPopWaitTime}: from the moment there is something for it until the batch is full, the
- * time is over, or the pop's own wait is about to end. The group waits as one, its first pop in
- * front; pops that don't wait, or that want one message, are not held. Used by the writer's thread.
+ * Holds a long poll back for a fuller batch, where its queue has {@code minPopWaitTime}. The hold
+ * begins with the first message, and ends when the batch is full, that time is over, or the pop's
+ * own wait is about to end. A group has one hold, for its first pop. Pops that don't wait, or that
+ * want one message, are not held.
  */
 final class BatchLinger {
   private static final long HOLD_MS_MAX = 60_000;
@@ -48,10 +48,7 @@ final class BatchLinger {
     return true;
   }
 
-  /**
-   * Lets go of a pop whose time is over; true when it was held. A long commit keeps the writer from
-   * serving the pop before its end.
-   */
+  /** Ends the hold of a pop that has timed out during a long commit; true when it was held. */
   boolean lastCall(GroupPops pops, PopWork pop) {
     boolean held = alarm != null && !pops.parked.isEmpty() && pops.parked.getFirst() == pop;
     if (held) {

@@ -5,7 +5,7 @@ import dev.queencell.platform.share.Pace;
 /**
  * Notices a group whose consumers poll without {@code wait} far more often than messages come.
  * Their empty answers would cost more than the messages. While messages flow, such a pop waits
- * briefly for the next ones. Used by the writer's thread.
+ * briefly for the next ones.
  */
 final class EmptyPolls {
   private static final int ANSWERS_PER_SECOND = 500;

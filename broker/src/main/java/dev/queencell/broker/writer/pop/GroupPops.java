@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.SequencedSet;
 import java.util.Set;
 
-/** The pops that are parked in one group. Used by the writer's thread. */
+/** The pops that are parked in one group. */
 public final class GroupPops implements Group.Consumers {
   final Group group;
 

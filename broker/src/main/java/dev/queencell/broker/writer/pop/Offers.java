@@ -10,8 +10,7 @@ import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.GroupCursor;
 
 /**
- * Asks a cursor for its offer to a pop, by the cursor's mode of delivery. Used by the writer's
- * thread.
+ * Asks a cursor for its offer to a pop, by the cursor's mode of delivery.
  *
  * <p>Messages that have been due for longer than their queue's {@code ttl} are stepped over first.
  * They count as completed for the group, durably, so that raising the option later brings none of
@@ -52,7 +51,7 @@ public record Offers(
         break;
       }
     }
-    // A cold head is read like any other, and comes here again.
+    // A segment that is not in memory is fetched by the offer, and checked by the next pass.
     if (offset > start) {
       cursor.completeBelow(offset);
       // Only its segment knows a message's own delay: then each segment is looked at.

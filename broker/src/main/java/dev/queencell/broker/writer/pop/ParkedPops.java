@@ -18,7 +18,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * Begins and ends the waits of pops. Used by the writer's thread.
+ * Begins and ends the waits of pops.
  *
  * <p>A pop whose tenant has no room for one more answer leases nothing until its clients have taken
  * some answers. A long poll then ends empty at its time; any other pop is refused after a while,

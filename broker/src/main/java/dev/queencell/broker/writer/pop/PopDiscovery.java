@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 
 /**
  * The parked discovery pops, which name no queue but a namespace or a task, and the changes that
- * may serve them. Used by the writer's thread.
+ * may serve them.
  */
 public final class PopDiscovery {
 

@@ -21,8 +21,7 @@ import java.util.function.Predicate;
 /**
  * Brings ready partitions and waiting consumers together, once per pass: whoever waits longest gets
  * the partitions that have been ready longest. Among the queues of a discovery pop the higher
- * {@code priority} comes first, and of equal ones that which was served longest ago. Used by the
- * writer's thread.
+ * {@code priority} comes first, and of equal ones that which was served longest ago.
  */
 public final class PopMatch {
   private static final Comparator<Group> BY_RANK =
@@ -134,16 +133,14 @@ public final class PopMatch {
     }
   }
 
-  /**
-   * Thousands of workers may wait for one shared partition: only those are visited who get some.
-   */
+  /** Stops at the first pop that gets nothing, since thousands may wait for one partition. */
   private void servePinned(SequencedSet<PopWork> waiting, GroupCursor cursor, long nanoTime) {
     boolean served = true;
     while (served && !waiting.isEmpty()) {
       served = serves(waiting.getFirst(), cursor, nanoTime);
     }
     if (cursor.isReady()) {
-      // The first one has left, or has no room for an answer.
+      // The first pop has ended, or its tenant has no room for an answer.
       List.copyOf(waiting).forEach(pop -> serves(pop, cursor, nanoTime));
     }
   }

@@ -6,10 +6,9 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * The reads that a pop waits for, so that it is not answered with less than it asked for while
- * there is more: a pop that meets partitions whose next segments are not in memory takes nothing
- * until they are, then all of it at once. Bounded by rounds of reading and by the pop's own time;
- * after that it takes what is there. Used by the writer's thread.
+ * The cold reads that a pop waits for, so that it does not get a small batch while more is stored.
+ * The pop takes nothing until all its segments are in memory. After a bounded number of rounds, or
+ * at its deadline, it takes what is there.
  */
 final class PopReads {
   private static final int ROUNDS_MAX = 64;

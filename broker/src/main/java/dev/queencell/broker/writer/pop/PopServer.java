@@ -10,10 +10,7 @@ import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.QueueMinutes;
 import java.util.ArrayList;
 
-/**
- * Serves a pop: takes the offers that its {@link PopClaims} have collected, and counts them. Used
- * by the writer's thread.
- */
+/** Serves a pop: takes the offers that its {@link PopClaims} have collected, and counts them. */
 public record PopServer(
     OpenCommit commit,
     ColdReader reader,

@@ -31,9 +31,7 @@ public final class PopWork extends Work implements PopTicket {
   public interface Calls {
     Clock clock();
 
-    /**
-     * Ends when there is a term, or there is none for it; cancelled by a pop that waits no more.
-     */
+    /** Completes with the next term, or fails without one. The pop cancels it when it leaves. */
     CompletableFuture<?> nextTerm(PopWork pop);
 
     /** Posts the pop to the term that serves now, or has the pop wait for the next term. */
@@ -101,10 +99,7 @@ public final class PopWork extends Work implements PopTicket {
     this.deadlineNanos = cameNanos + Math.max(0, request.waitMs() * 1_000_000 - ANSWER_EARLY_NANOS);
   }
 
-  /**
-   * Waits on for the next term: there is none now, or the last one has ended. One without a wait of
-   * its own is refused should that take too long.
-   */
+  /** Parks the pop until the next term; only a long poll waits beyond the usual deadline. */
   public void waitForTerm() {
     CompletableFuture<?> next;
     synchronized (this) {
@@ -206,9 +201,7 @@ public final class PopWork extends Work implements PopTicket {
     return state.compareAndSet(State.WAITING, State.TAKEN);
   }
 
-  /**
-   * Gives the right back: there was nothing to serve after all. False when it has left meanwhile.
-   */
+  /** Undoes {@link #take}; false when the pop has ended meanwhile. */
   boolean untake() {
     if (state.updateAndGet(now -> now == State.DONE ? now : State.WAITING) == State.DONE) {
       return false;

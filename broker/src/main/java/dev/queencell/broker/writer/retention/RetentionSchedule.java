@@ -20,14 +20,13 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 
 /**
- * Finds the partitions that are due for retention, by the age of the oldest segment of each. A
- * partition stands here when something of it can become due; nothing is looked for in any other.
- * One whose old segments wait for a slow group stands here again when that group has completed
- * something.
+ * Schedules each partition for retention, by the age of its oldest segment. A partition in which
+ * nothing can expire is not scheduled. One whose old segments wait for a slow group is scheduled
+ * again when that group completes a message.
  *
- * <p>The writer alone decides what goes: {@code Retention} reads for it what the oldest segments
- * are, beside the writer, and deletes afterwards what is dead. The new first offset is durable
- * before the first row goes. Used by the writer's thread.
+ * <p>The writer alone decides which segments go. Retention's thread reads the oldest segments
+ * before, and deletes their rows afterwards. The new first offset is durable before the first row
+ * goes.
  */
 public final class RetentionSchedule {
 
@@ -50,14 +49,10 @@ public final class RetentionSchedule {
 
   private volatile long nextMicros = Long.MAX_VALUE;
 
-  /** Stands for a partition that was taken and has not come back. */
+  /** The alarm of a partition while retention's thread works on it. */
   private static final Alarms.Alarm<Partition> TAKEN = new Alarms.Alarm<>(0, null);
 
-  /**
-   * A partition whose dead rows are to be deleted.
-   *
-   * @param start as it was when they died
-   */
+  /** A partition whose rows below {@code start} have expired, and are to be deleted. */
   public record Dead(Partition partition, Start start) {}
 
   public RetentionSchedule(
@@ -118,7 +113,7 @@ public final class RetentionSchedule {
     }
   }
 
-  /** A group has completed something: old segments may have waited for that. */
+  /** Reschedules a partition whose old segments may have waited for a completed message. */
   public void completed(Partition partition) {
     if (partition.queue.retention.completedSeconds() > 0 && partition.waitsForGroup) {
       watchAnew(partition);
@@ -160,10 +155,7 @@ public final class RetentionSchedule {
         partition.usedAtSeconds * MICROS);
   }
 
-  /**
-   * Takes out partitions of which something is old enough, up to a number. Each must come back, to
-   * {@link #expire} or {@link #leave}.
-   */
+  /** Takes due partitions off the schedule, until {@link #expire} or {@link #leave} gets them. */
   public List<Partition> take(int partitionsMax) {
     var taken = new ArrayList<Partition>();
     long now = commit.nowMicros();
@@ -192,7 +184,7 @@ public final class RetentionSchedule {
     return taken;
   }
 
-  /** Its old segments stay until a group completes them, or until they are too old even so. */
+  /** Keeps old segments until a group completes them, or until they expire by age. */
   private void waitForGroup(Partition partition) {
     partition.due = null;
     partition.waitsForGroup = true;
@@ -202,7 +194,7 @@ public final class RetentionSchedule {
     }
   }
 
-  /** Forgets the partitions of a queue that goes; their time may be days away. */
+  /** Unschedules a deleted queue's partitions, whose alarms may be days away. */
   public void drop(Queue queue) {
     due.removeIf(partition -> partition.queue == queue);
     unused.removeIf(partition -> partition.queue == queue);
@@ -221,7 +213,7 @@ public final class RetentionSchedule {
     return seconds > 0 && createdAtMicros + seconds * MICROS <= now;
   }
 
-  /** Every group has completed everything below; without a group nothing is completed. */
+  /** The offset below which every group has completed every message; 0 without a group. */
   private static long completedBelow(Partition partition) {
     if (partition.queue.options.sqs() != null && partition.cursor(PopRequest.QUEUE_MODE) == null) {
       // An SQS queue keeps its messages for queue mode, also before the first receive.
@@ -234,17 +226,16 @@ public final class RetentionSchedule {
     return below;
   }
 
-  /** Where what is kept of a partition begins. */
+  /** A partition's first kept offset, with the table slots of its rows. */
   public static Start start(Partition partition) {
     return new Start(partition.id, partition.firstOffset, partition.queue.slotMax);
   }
 
   /**
-   * Moves the first offsets of partitions over their oldest segments, as far as these are to go by
-   * what is true now.
+   * Moves the first offsets of partitions past the segments that have expired by now.
    *
-   * @param heads the oldest segments of each, which may not be all
-   * @return all whose dead rows are to be deleted
+   * @param heads some of the oldest segments of each partition
+   * @return the partitions that have rows to delete
    */
   public List<Dead> expire(List<Partition> partitions, Map<Long, List<Head>> heads) {
     long now = commit.nowMicros();
@@ -305,7 +296,7 @@ public final class RetentionSchedule {
     if (gone < heads.size()) {
       partition.oldestAtMicros = heads.get(gone).createdAtMicros();
     } else if (gone > 0) {
-      // The next one, if there is one, is not older; the next look will tell.
+      // A lower bound for the next segment, which the next round corrects.
       partition.oldestAtMicros = heads.getLast().createdAtMicros();
     }
     if (gone == 0) {
@@ -332,7 +323,7 @@ public final class RetentionSchedule {
     watchAnew(partition);
   }
 
-  /** The dead rows of partitions have been deleted. */
+  /** Reschedules partitions whose expired rows have been deleted. */
   public void swept(List<Dead> dead) {
     for (var one : dead) {
       var partition = one.partition();
@@ -344,16 +335,13 @@ public final class RetentionSchedule {
     }
   }
 
-  /** A partition that was taken has nothing to expire for now. */
+  /** Puts a taken partition back on the schedule. */
   public void leave(Partition partition) {
     partition.due = null;
     watch(partition);
   }
 
-  /**
-   * Removes those of the partitions that are still unused and have neither dead letters nor a
-   * stream's state.
-   */
+  /** Removes the partitions that are still unused, and have no dead letters or stream state. */
   public int removeUnused(List<Partition> partitions, Set<Long> stillNeeded) {
     long now = commit.nowMicros();
     int removed = 0;
@@ -374,10 +362,10 @@ public final class RetentionSchedule {
     return removed;
   }
 
-  /** Removes a partition in which nothing is and at which nobody is. */
+  /** Removes an empty, idle partition. */
   private void remove(Partition partition) {
     for (var cursor : partition.cursors()) {
-      // Its place in a ready list may outlive it.
+      // The cursor may stay in its group's ready list, and must offer nothing there.
       cursor.committed = partition.nextOffset - 1;
     }
     directory.remove(partition);

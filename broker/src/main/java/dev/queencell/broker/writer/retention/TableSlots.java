@@ -6,12 +6,12 @@ import java.util.EnumSet;
 import java.util.Map;
 import java.util.Set;
 
-/** Which slot of each ring the writer writes to. Used by the writer's thread. */
+/** Which slot of each ring the writer writes to. */
 public final class TableSlots {
   private final Map<Ring, Short> slots = new EnumMap<>(Ring.class);
   private final Set<Ring> written = EnumSet.noneOf(Ring.class);
 
-  /** The slot for a row that is about to be written; for no ring, the one that keeps. */
+  /** The slot for a new row; without a ring, the slot that is never truncated. */
   public short slot(Ring ring) {
     if (ring == null) {
       return Ring.KEPT;
@@ -20,13 +20,13 @@ public final class TableSlots {
     return slots.get(ring);
   }
 
-  /** From here on a ring is written elsewhere. */
+  /** Directs a ring's new rows to another slot. */
   public void moveOn(Ring ring, short slot) {
     slots.put(ring, slot);
     written.remove(ring);
   }
 
-  /** Whether anything has gone to a ring since it moved on. */
+  /** Whether a row has been written to a ring's current slot. */
   public boolean isWritten(Ring ring) {
     return written.contains(ring);
   }

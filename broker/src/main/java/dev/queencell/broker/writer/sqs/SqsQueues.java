@@ -17,8 +17,7 @@ import java.util.UUID;
 
 /**
  * Creates and changes SQS queues. An entry keeps the name of a deleted queue for {@link
- * SqsCommands#COOL_DOWN_MICROS}, so that no queue of that name is created meanwhile. Used by the
- * writer's thread.
+ * SqsCommands#COOL_DOWN_MICROS}, so that no queue of that name is created meanwhile.
  */
 public record SqsQueues(
     OpenCommit commit, QueueDirectory directory, Entries entries, QueueAdmin admin) {

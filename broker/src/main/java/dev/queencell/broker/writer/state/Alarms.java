@@ -5,7 +5,7 @@ import java.util.function.Predicate;
 
 /**
  * Subjects that become due at an instant, earliest first. All instants are of one clock, which may
- * wrap around. Used by one thread.
+ * wrap around.
  */
 public final class Alarms<T> {
   /** A smaller heap is not worth a sweep for cancelled alarms. */
@@ -15,7 +15,7 @@ public final class Alarms<T> {
       new PriorityQueue<>((a, b) -> Long.compare(a.at - b.at, 0));
   private int sweepSize = SWEEP_MIN;
 
-  /** An entry; cancelling lets go of its subject at once, its place in the heap goes later. */
+  /** A cancelled alarm drops its subject at once, and leaves the heap later. */
   public static final class Alarm<T> {
     public final long at;
     private T subject;

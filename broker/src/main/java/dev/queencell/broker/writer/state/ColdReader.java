@@ -30,10 +30,9 @@ import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 
 /**
- * Reads for the writer what is not in its memory, beside it: the writer goes on, and the result
- * comes back as work of its own. A read begins only after the commit that was open when it was
- * asked for, so that it sees everything the writer's memory knew then: what is not found is truly
- * gone.
+ * Reads what is not in the writer's memory, on a thread of its own; the result comes back as a
+ * work. A read begins only after the commit that was open when it was asked for, so that it sees
+ * everything the writer's memory knew then: what is not found is truly gone.
  *
  * <p>Tenants take turns, and a read is short: longer work asks again. What is read for a pop counts
  * in its tenant's share of the answers until the pop has taken it, and without room nothing is

@@ -54,10 +54,7 @@ public record Encryption(PayloadCipher cipher) {
         null);
   }
 
-  /**
-   * A stored payload that moves to another place of its queue: sealed if that is asked for now and
-   * it is not yet; what can't be sealed for want of a key stays as it is stored.
-   */
+  /** Encrypts a stored payload that moves, if its queue now asks for that and a key is loaded. */
   public Slice moved(Slice payload, QueueOptions options) {
     boolean wanted = options.encryptionEnabled() && cipher.loaded();
     boolean sealed = cipher.open(payload.array(), payload.offset(), payload.length()) != null;

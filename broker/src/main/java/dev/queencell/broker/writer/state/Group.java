@@ -11,10 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 
-/**
- * A consumer group on a queue: which partitions are ready for it, and who waits. Touched by its
- * queue's writer only.
- */
+/** A consumer group on a queue: which partitions are ready for it, and who waits. */
 public final class Group {
   public final Queue queue;
   public final long id;
@@ -36,9 +33,7 @@ public final class Group {
   /** The group gets only the newest message of each partition. */
   public boolean conflation;
 
-  /**
-   * Its cursors have been placed. They have not when they were deleted and its subscription stayed.
-   */
+  /** The group's cursors have been placed; false after a deletion that kept the subscription. */
   public boolean seeded;
 
   /** The group's start offsets are being read or written; nothing is delivered meanwhile. */
@@ -55,7 +50,7 @@ public final class Group {
   /** Numbers the seedings of this term, so that the read of an earlier one is ignored. */
   public int seedings;
 
-  /** Cursors with something to deliver, in order. An entry may have become stale. */
+  /** The cursors with messages to deliver, longest ready first; an entry may be stale. */
   public final ArrayDeque<GroupCursor> ready = new ArrayDeque<>();
 
   /** Cursors whose next segments are being read. */

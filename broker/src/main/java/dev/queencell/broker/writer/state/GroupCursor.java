@@ -15,8 +15,7 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * the other single messages; each has its own offers and acknowledgements.
  *
  * <p>Nothing polls: a push, an acknowledgement, an expired lease or a finished read {@linkplain
- * #markReady marks} the cursor, and the next match hands its messages out. Touched by the writer's
- * thread only.
+ * #markReady marks} the cursor, and the next match hands its messages out.
  */
 public abstract class GroupCursor {
   public final Group group;
@@ -267,7 +266,7 @@ public abstract class GroupCursor {
 
   public abstract Head head();
 
-  /** What the status of each message follows from. */
+  /** A snapshot from which browsing derives the status of each message. */
   public abstract ReadPosition position();
 
   // Consumers.
@@ -290,16 +289,16 @@ public abstract class GroupCursor {
   /** Whether a person may make a message a dead letter. */
   public abstract boolean mayGiveUp(long offset);
 
-  /** What has been counted towards {@code retryLimit} for such a message. */
+  /** The failures of a message that count towards {@code retryLimit}. */
   public abstract int failuresOf(long offset);
 
   /** Ends all leases and counts, and starts behind an offset; see {@code Cursors.move}. */
   public abstract void reset(long newCommitted, Seek seek);
 
-  /** Follows a load, new options, or a partition whose start has moved; takes the next turn. */
+  /** Recomputes readiness and alarms after a load, new options, or an expiry of segments. */
   public abstract void reconsider();
 
-  /** Lets go of leases and alarms, and writes nothing: the group or the queue is deleted. */
+  /** Ends leases and alarms without writing a row, since the group or the queue is deleted. */
   public abstract void discard();
 
   // Rows.
@@ -309,6 +308,6 @@ public abstract class GroupCursor {
   /** Adds the rows of what has changed, under the current revision. */
   public abstract void write(Commit rows, long nanoTime);
 
-  /** Takes on what the stored row says beside offset and revision. */
+  /** Restores the lease and the counts of a stored row. */
   public abstract void load(CursorRow row);
 }

@@ -20,7 +20,7 @@ public final class MovingTenants {
 
   private final Map<Former, PartitionId> partitions = new ConcurrentHashMap<>();
 
-  /** Reads both, before the term serves. */
+  /** Loads the moving tenants and the former ids, before the term serves. */
   public void load(Snapshot snapshot) throws SQLException {
     snapshot.movingTenants().forEach(row -> shut(row.tenant(), row.gone()));
     for (var row : snapshot.formerPartitions()) {

@@ -15,8 +15,8 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
- * The commit that is being filled: its rows, the time of its messages, what of the memory is to be
- * written with it, and who is answered once it is durable. Used by the writer's thread.
+ * The commit that is being filled: its rows, its time, the changed cursors and partitions, and the
+ * works that it answers.
  */
 public final class OpenCommit {
   private static final int CHECKPOINT_ROWS_MAX = 10_000;

@@ -11,7 +11,7 @@ import java.util.UUID;
 
 /**
  * The messages that one partition gets in the commit being filled; consecutive pushes become one
- * segment. Used by one thread.
+ * segment.
  */
 public final class OpenSegment {
   final long base;

@@ -15,7 +15,7 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
  * A partition in memory: its watermarks, the segments of it that are cached, and the cursors of the
- * groups that read it. Touched by its queue's writer only.
+ * groups that read it.
  */
 public final class Partition {
   private static final GroupCursor[] NO_CURSORS = {};
@@ -65,10 +65,7 @@ public final class Partition {
   /** When a group last took or completed something, seconds since the epoch; 0 for unknown. */
   public int usedAtSeconds;
 
-  /**
-   * Sealed segments that it keeps, 2,147,483,647 for more than that, and their size as they are
-   * stored.
-   */
+  /** The stored segments, saturating at the largest integer, and their packed size. */
   public int segmentCount;
 
   public long retainedBytes;
@@ -83,10 +80,7 @@ public final class Partition {
 
   private GroupCursor[] cursors = NO_CURSORS;
 
-  /**
-   * Cached segments by offset. Not always contiguous: groups far apart read in different places. A
-   * list of its own only while there are some: most partitions of many have none.
-   */
+  /** Cached segments by offset, with gaps. Most partitions have none, and share the empty list. */
   private List<Segment> cached = Collections.emptyList();
 
   public Partition(Queue queue, long id, String name, long createdAtMicros, Contents contents) {

@@ -6,9 +6,8 @@ import dev.queencell.broker.store.Rows.CellMinuteRow;
 import java.util.function.IntSupplier;
 
 /**
- * Takes one sample of what the process uses for a minute in which the writer writes anyway: an idle
- * cell has no samples, and needs none. Used by the writer's thread; {@link #minute()} is for
- * everybody.
+ * Samples the process's CPU, memory and sessions, once in each minute in which the writer stores
+ * counts. So an idle cell writes nothing. Any thread may call {@link #minute()}.
  */
 public final class ProcessSampler {
   private static final double MICROS_PER_SECOND = 1e6;

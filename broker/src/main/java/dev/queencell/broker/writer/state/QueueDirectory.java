@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 
 /**
  * The queues, with their partitions and groups, by name and number. What does not exist is created
- * here, in memory and in the open commit at once. Used by the writer's thread.
+ * here, in memory and in the open commit at once.
  */
 public final class QueueDirectory {
   private static final QueueOptions IMPLICIT =

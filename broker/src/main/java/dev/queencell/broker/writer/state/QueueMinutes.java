@@ -17,10 +17,10 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * What happens to the queues, counted per queue and minute as it is decided: an array's element per
- * event, no lock, no row looked at twice. The first event of a minute sets an alarm; when the
- * minute is over, the counts of all queues that had any are written, 500 with a commit. So an idle
- * writer writes nothing, and the minute of thousands of queues holds up no request for long.
+ * Counts each queue's events by minute, in an array and without a lock. The first event of a minute
+ * sets an alarm; when the minute is over, the counts of all queues that had any are written, 500
+ * with a commit. So an idle writer writes nothing, and the minute of thousands of queues holds up
+ * no request for long.
  *
  * <p>A queue's minute with nothing but empty pops is shown in the metrics and never stored, so a
  * consumer that only waits takes no disk.
@@ -64,7 +64,7 @@ public final class QueueMinutes {
     queue.meters.pushMessages.add(messages);
   }
 
-  /** A pop was served from a partition; the lag is the age of the oldest message of it. */
+  /** Counts a pop from one partition; the lag is the age of its oldest message. */
   public void popped(Queue queue, int messages, long lagMicros) {
     var counts = counts(queue);
     long lagMillis = Math.max(0, lagMicros) / 1_000;
@@ -124,7 +124,7 @@ public final class QueueMinutes {
     return queue.minuteCounts;
   }
 
-  /** Puts what was counted into the open commit, begins anew, and tells of how many queues. */
+  /** Writes all counts with the open commit; returns the number of their queues. */
   public int flush() {
     int queues = close();
     write(closed.size());
@@ -149,12 +149,12 @@ public final class QueueMinutes {
     }
   }
 
-  /** Ends the counting of a minute; tells of how many queues. */
+  /** Closes the current minute; returns the number of queues with a row to write. */
   private int close() {
     if (touched.isEmpty()) {
       return 0;
     }
-    // A flush on demand splits a minute: its parts are one for whoever reads the last minute.
+    // A flush on demand splits a minute; the metrics show the sum of its parts.
     var written = new LinkedHashMap<>(last.minute() == minute ? last.queues() : Map.of());
     for (var queue : touched) {
       var part = unwritten(queue);
@@ -188,7 +188,7 @@ public final class QueueMinutes {
     }
   }
 
-  /** What is counted but not written, of some queues. */
+  /** The counts of some queues that no commit has written yet. */
   public Unwritten snapshot(Predicate<Queue> wanted) {
     var counted = new ArrayList<Counted>();
     closed.forEach(
@@ -217,7 +217,7 @@ public final class QueueMinutes {
     return counts;
   }
 
-  /** A queue is going: nothing of it may be written any more. */
+  /** Drops a deleted queue's counts, which must not be written. */
   void drop(Queue queue) {
     touched.remove(queue);
     closed.remove(queue);

@@ -1,14 +1,13 @@
 package dev.queencell.broker.writer.state;
 
 /**
- * How many messages a queue holds that some group has yet to complete, for {@code maxSize}: behind
- * the slowest cursor of each partition, or all that are kept where no group reads. Pushes count up;
- * what acknowledgements and retention take away is seen when the count has reached the limit and is
- * taken anew, which the writer spends no more than a small part of its time on. So the count is
- * never too low, and a moment too high at most. Used by the writer's thread.
+ * Enforces {@code maxSize}: counts the messages behind each partition's slowest cursor, or all
+ * stored ones where no group reads. Pushes raise the count, and nothing lowers it. At the limit the
+ * writer recounts, in a small part of its time. So the count is never too low, and too high only
+ * briefly.
  */
 public final class QueueSize {
-  /** A count is taken anew after so many times what the last one took. */
+  /** The pause between two recounts, in multiples of the last one's duration. */
   private static final long REST_FACTOR = 20;
 
   private final Queue queue;
@@ -37,7 +36,7 @@ public final class QueueSize {
     return atMost < limit;
   }
 
-  /** A message was taken. */
+  /** Counts an appended message. */
   public void grew() {
     if (atMost != Long.MAX_VALUE) {
       atMost++;

@@ -10,7 +10,7 @@ import java.util.function.LongSupplier;
 
 /**
  * Keeps recent segments unpacked under one byte budget, so that a pop of recent messages needs no
- * SQL. First in, first out: what was written or read longest ago leaves first. Used by one thread.
+ * SQL. First in, first out: what was written or read longest ago leaves first.
  *
  * <p>A segment that all groups complete soon leaves early. It would otherwise grow old in the heap,
  * where only a long collection frees it. So does a large segment of a queue without a group: each
@@ -20,10 +20,9 @@ import java.util.function.LongSupplier;
  * {@code Budget}: a tenant that is alone may fill the cache, since segments can be taken from it at
  * any time.
  *
- * <p>It makes room for partitions. They and what is kept share twice the budget, so that a heap
- * which is large enough for either is not filled by a million partitions that each have a recent
- * segment. Pushes that wait unread take their heap from the budget itself. An eighth of the budget
- * stays.
+ * <p>Partitions and cached segments share twice the budget, so that a million partitions with a
+ * recent segment each do not fill the heap. Pushes that wait unread take their heap from the budget
+ * itself. An eighth of the budget stays.
  */
 public final class TailCache {
   /** Heap of a segment beside its frames, with the list that a partition needs for its first. */
@@ -87,7 +86,7 @@ public final class TailCache {
     young.add(new Entry(partition, segment));
     bytes += cost(segment);
     youngBytes += cost(segment);
-    // The newest always stays, whatever its size: somebody is about to read it.
+    // The newest segment stays whatever its size, since a pop is about to read it.
     while (youngBytes > budgetBytes / SHARE_YOUNG && young.size() > 1) {
       var aged = young.remove();
       youngBytes -= cost(aged.segment());
@@ -129,7 +128,7 @@ public final class TailCache {
     return Math.max(Math.min(left, budgetBytes) - lent, budgetBytes / SHARE_KEPT);
   }
 
-  /** Forgets what is kept of a queue that goes, and with it the queue's partitions. */
+  /** Evicts a deleted queue's segments, which would keep its partitions in the heap. */
   public void drop(Queue queue) {
     old.stream()
         .filter(entry -> entry.partition().queue == queue)

@@ -16,7 +16,7 @@ public final class TenantMeters {
   /** Tenants with counters of their own, at about 300 bytes each. */
   static final int TENANTS_MAX = 100_000;
 
-  /** How the others are called together. */
+  /** The label of the tenants that share one set of counters. */
   static final String OTHER = "other";
 
   private final Map<UUID, Counters> own = new ConcurrentHashMap<>();

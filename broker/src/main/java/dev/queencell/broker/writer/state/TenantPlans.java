@@ -11,8 +11,7 @@ import java.util.UUID;
 /**
  * What the tenants' plans say about new queues and partitions. Requests name the terms, and the
  * last one counts. The default retention is also stored with the tenant's next queue or timer,
- * since a timer may make its queue after a restart and before any request. Used by the writer's
- * thread.
+ * since a timer may make its queue after a restart and before any request.
  */
 public final class TenantPlans {
   private static final Statements SQL = Statements.beside(TenantPlans.class);

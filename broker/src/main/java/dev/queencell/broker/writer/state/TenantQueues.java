@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
-/** Queues by tenant and name, each tenant's oldest first. Used by the writer's thread. */
+/** Queues by tenant and name, each tenant's oldest first. */
 final class TenantQueues {
   private final Map<UUID, Map<String, Queue>> byTenant = new HashMap<>();
 

@@ -16,12 +16,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One uninterrupted ownership of the database: runs the writer of a term that was loaded, and ends
- * it in order or with the first failure. Nothing outlives it but a commit whose outcome is in
- * doubt, and the works that the next one repeats. Thread-safe.
+ * Runs the writer of a loaded term, and ends it in order or at its first failure. Only a commit in
+ * doubt and the {@link RepeatedWorks} outlive the term. Thread-safe.
  */
-final class Ownership {
-  private static final Logger LOG = LoggerFactory.getLogger(Ownership.class);
+final class WriterThread {
+  private static final Logger LOG = LoggerFactory.getLogger(WriterThread.class);
   private static final long JOIN_MS = 3_000;
 
   final Term term;
@@ -47,14 +46,14 @@ final class Ownership {
       }
     }
 
-    /** Tells the works of a kind that nobody knows the outcome. */
+    /** Refuses the works of one class as in doubt. */
     void refuse(Class<? extends Work> kind) {
       var why = EngineUnavailableException.inDoubt("the database went away during the commit");
       answers.stream().filter(kind::isInstance).forEach(work -> work.refuse(why));
     }
   }
 
-  Ownership(Term term, RepeatedWorks repeated) {
+  WriterThread(Term term, RepeatedWorks repeated) {
     this.term = term;
     this.repeated = repeated;
   }
@@ -71,7 +70,7 @@ final class Ownership {
     }
   }
 
-  /** The writer's thread ends with a failure; the term ends with it. */
+  /** Ends the term after a failure of the writer, and sorts the works of its last pass. */
   void failed(Exception cause) {
     if (!term.isOver()) {
       LOG.warn("the writer of epoch {} failed, reloading: {}", term.epoch, text(cause));
@@ -113,10 +112,7 @@ final class Ownership {
     }
   }
 
-  /**
-   * Keeps a pop until the writer has ended, since it may be both gathered and parked; false for the
-   * rest.
-   */
+  /** Keeps a pop until the term's end, since it may also be parked; false for other works. */
   private boolean isLeftPop(Work work) {
     if (work instanceof PopWork pop) {
       leftPops.add(pop);
@@ -133,10 +129,8 @@ final class Ownership {
   }
 
   /**
-   * Ends the term: the writer finishes the commit it is at; everybody else is left to the next
-   * term, in their order when it ends for a commit that PostgreSQL refused.
-   *
-   * @return the commit in doubt
+   * Ends the term after the writer's current commit, and returns that commit if it is in doubt. All
+   * other works go to the next term; after a refused commit they keep their order.
    */
   Optional<Doubt> end() throws InterruptedException {
     var writer = term.writer;
