@@ -34,9 +34,7 @@ public record DeadLetterCalls(Term term) {
 
   /** Removes rows of one queue; returns how many. */
   public int remove(UUID tenant, List<Row> rows) {
-    return rows.isEmpty()
-        ? 0
-        : WriterCalls.joined(term.ask(tenant, writer -> remove(writer.directory, rows)));
+    return rows.isEmpty() ? 0 : term.call(tenant, writer -> remove(writer.directory, rows));
   }
 
   private int remove(QueueDirectory directory, List<Row> rows) {
@@ -93,7 +91,7 @@ public record DeadLetterCalls(Term term) {
    */
   public void awaitQueuedWork(UUID tenant) {
     if (term.moving.refusal(tenant) == null) {
-      WriterCalls.joined(term.ask(tenant, _ -> true));
+      term.call(tenant, _ -> true);
     }
   }
 

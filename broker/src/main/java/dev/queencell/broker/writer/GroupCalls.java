@@ -46,18 +46,13 @@ public record GroupCalls(WriterCalls calls) {
    * @param all lists every group
    */
   public static ListedBacklogs listedBacklogs(Term term, boolean all) {
-    return WriterCalls.joined(term.ask(null, writer -> writer.backlogs.list(all)));
+    return term.call(null, writer -> writer.backlogs.list(all));
   }
 
   /** Notes the codes of some tenants' plans, which label their backlogs. */
   public void notePlans(Map<UUID, String> codes) {
     if (!codes.isEmpty()) {
-      calls.onWriter(
-          null,
-          writer -> {
-            codes.forEach(writer.plans::noteCode);
-            return null;
-          });
+      calls.tell(null, writer -> codes.forEach(writer.plans::noteCode));
     }
   }
 
@@ -66,11 +61,10 @@ public record GroupCalls(WriterCalls calls) {
    * short steps, and serves requests between them.
    */
   public static void forEachBacklog(Term term, Consumer<QueueBacklog> consumer) {
-    var queues =
-        WriterCalls.joined(term.ask(null, writer -> List.copyOf(writer.directory.queues())));
+    var queues = term.call(null, writer -> List.copyOf(writer.directory.queues()));
     for (int done = 0; done < queues.size(); ) {
       var rest = queues.subList(done, queues.size());
-      var step = WriterCalls.joined(term.ask(null, writer -> writer.groupStates.step(rest)));
+      var step = term.call(null, writer -> writer.groupStates.step(rest));
       step.forEach(consumer);
       done += step.size();
     }

@@ -105,14 +105,13 @@ public record HistoryCalls(WriterCalls calls) {
 
   /** The queues of all tenants that have a backlog. The writer walks over every partition. */
   public static List<Pending> backlogs(Term term) {
-    return WriterCalls.joined(
-        term.ask(
-            null,
-            writer ->
-                writer.directory.queues().stream()
-                    .map(queue -> new Pending(queue.id, QueueViews.of(queue).pending()))
-                    .filter(queue -> queue.messages() > 0)
-                    .toList()));
+    return term.call(
+        null,
+        writer ->
+            writer.directory.queues().stream()
+                .map(queue -> new Pending(queue.id, QueueViews.of(queue).pending()))
+                .filter(queue -> queue.messages() > 0)
+                .toList());
   }
 
   /**
@@ -130,19 +129,18 @@ public record HistoryCalls(WriterCalls calls) {
     if (term.disk.refuses(tenant)) {
       throw EngineUnavailableException.diskFull();
     }
-    return WriterCalls.joined(
-        term.ask(
-            tenant,
-            writer ->
-                owned && !queue.partitionsById.containsKey(place.partition())
-                    ? Optional.empty()
-                    : Optional.of(
-                        write(
-                            writer.commit,
-                            term.queues.sums,
-                            tenant,
-                            trace,
-                            queue == null ? 0 : queue.id))));
+    return term.call(
+        tenant,
+        writer ->
+            owned && !queue.partitionsById.containsKey(place.partition())
+                ? Optional.empty()
+                : Optional.of(
+                    write(
+                        writer.commit,
+                        term.queues.sums,
+                        tenant,
+                        trace,
+                        queue == null ? 0 : queue.id)));
   }
 
   private static UUID write(

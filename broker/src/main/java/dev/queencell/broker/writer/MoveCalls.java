@@ -13,7 +13,8 @@ public record MoveCalls(Term term) {
    * @param gone whether the tenant is gone for good
    */
   public void shut(UUID tenant, boolean gone) {
-    onWriter(
+    term.call(
+        null,
         writer -> {
           writer.shut(tenant, gone);
           return null;
@@ -32,7 +33,8 @@ public record MoveCalls(Term term) {
 
   /** Deletes one of a tenant's queues; false when none is left. */
   public boolean deleteQueue(UUID tenant) {
-    return onWriter(
+    return term.call(
+        null,
         writer -> {
           var queue = writer.directory.poppedOf(tenant).stream().findAny().orElse(null);
           if (queue != null && queue.awaited) {
@@ -45,7 +47,7 @@ public record MoveCalls(Term term) {
 
   /** The time that the writer gives to messages now. */
   public long clockMicros() {
-    return onWriter(writer -> writer.commit.nowMicros());
+    return term.call(null, writer -> writer.commit.nowMicros());
   }
 
   /**
@@ -55,10 +57,7 @@ public record MoveCalls(Term term) {
    * @return the numbers before the free ones
    */
   public HighestIds reserveIds(long queues, long partitions, long groups, long partitionFloor) {
-    return onWriter(writer -> writer.directory.reserve(queues, partitions, groups, partitionFloor));
-  }
-
-  private <T> T onWriter(WriterTask.Body<T> body) {
-    return WriterCalls.joined(term.ask(null, body));
+    return term.call(
+        null, writer -> writer.directory.reserve(queues, partitions, groups, partitionFloor));
   }
 }

@@ -72,12 +72,7 @@ public record QueueCalls(WriterCalls calls) {
 
   /** Removes what the broker knows of a deleted tenant's plan. */
   public void forgetPlan(UUID tenant) {
-    calls.onWriter(
-        tenant,
-        writer -> {
-          writer.plans.forget(tenant, writer.commit);
-          return null;
-        });
+    calls.tell(tenant, writer -> writer.plans.forget(tenant, writer.commit));
   }
 
   /**
@@ -154,8 +149,7 @@ public record QueueCalls(WriterCalls calls) {
    * For each tenant a number that changes with its queues, partitions, holdings or scheduled runs.
    */
   public static long[] fingerprints(Term term, List<UUID> tenants) {
-    return WriterCalls.joined(
-        term.ask(
-            null, writer -> tenants.stream().mapToLong(writer.inventories::fingerprint).toArray()));
+    return term.call(
+        null, writer -> tenants.stream().mapToLong(writer.inventories::fingerprint).toArray());
   }
 }

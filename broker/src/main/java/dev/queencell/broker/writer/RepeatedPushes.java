@@ -162,9 +162,9 @@ final class RepeatedPushes implements PushWork.Tries {
       QueueDirectory directory, long now, UUID tenant, Set<Target> targets) {
     var tails = new HashMap<Target, Tail>();
     for (var target : targets) {
-      var queue = directory.find(tenant, target.queue);
-      var partition = queue == null ? null : queue.partitions.get(target.partition);
+      var partition = directory.find(tenant, target.queue, target.partition);
       if (partition != null) {
+        var queue = partition.queue;
         boolean isWhole =
             partition.firstOffset == 0
                 || (keepsLongEnough(queue.retention.allSeconds())

@@ -42,7 +42,8 @@ public final class RetentionCalls {
   /** Begins a round with partitions that have a segment old enough to go. */
   public List<Start> takeDue(int partitionsMax) {
     var due =
-        onWriter(
+        term.call(
+            null,
             writer -> {
               var partitions = writer.retention.take(partitionsMax);
               return new Due(
@@ -60,7 +61,7 @@ public final class RetentionCalls {
    */
   public List<Start> expire(Map<Long, List<Head>> heads) {
     var partitions = taken;
-    dead = onWriter(writer -> writer.retention.expire(partitions, heads));
+    dead = term.call(null, writer -> writer.retention.expire(partitions, heads));
     return dead.stream().map(RetentionSchedule.Dead::start).toList();
   }
 
@@ -85,7 +86,7 @@ public final class RetentionCalls {
    */
   public int removeUnused(Set<Long> stillNeeded) {
     var partitions = endRound();
-    return onWriter(writer -> writer.retention.removeUnused(partitions, stillNeeded));
+    return term.call(null, writer -> writer.retention.removeUnused(partitions, stillNeeded));
   }
 
   /** Ends a round whose reads or deletions failed; its partitions become due again. */
@@ -146,19 +147,16 @@ public final class RetentionCalls {
 
   /** Whether the current slot of a ring has rows. */
   public boolean isSlotWritten(Ring ring) {
-    return onWriter(writer -> writer.slots.isWritten(ring));
+    return term.call(null, writer -> writer.slots.isWritten(ring));
   }
 
   /** Has a ring written to another slot. No row of the former slot is newer than the result. */
   public long turnSlot(Ring ring, short next) {
-    return onWriter(
+    return term.call(
+        null,
         writer -> {
           writer.slots.moveOn(ring, next);
           return writer.commit.nowMicros();
         });
-  }
-
-  private <T> T onWriter(WriterTask.Body<T> body) {
-    return WriterCalls.joined(term.ask(null, body));
   }
 }

@@ -1,6 +1,5 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.engine.EngineStats;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.TenantTotals;
 import dev.queencell.broker.host.Clock;
@@ -45,9 +44,10 @@ public final class Term {
   public final Clock clock;
   final Disk disk;
   final EngineCounters counters;
-  final QueueIndex queues = new QueueIndex();
+  final QueueIndex queues;
+  final TenantPlans plans;
   final Writer writer;
-  final MovingTenants moving = new MovingTenants();
+  final MovingTenants moving;
 
   /** Lets one caller at a time remove a tenant's dead letters. */
   final Turns deadLetterTurns = Turns.oneForEachTenant();
@@ -90,7 +90,10 @@ public final class Term {
     this.host = config.host();
     this.counters = counters;
 
-    this.writer = new Writer(this, storage, journal, ids, plans, config);
+    this.plans = plans;
+    this.writer = new Writer(this, storage, journal, ids, config);
+    this.queues = writer.queues;
+    this.moving = writer.moving;
   }
 
   /** Gives the writer work; refused at once when the term is over. */
@@ -124,6 +127,16 @@ public final class Term {
           action.accept(writer);
           return null;
         });
+  }
+
+  /** Like {@link #ask}, and waits for the value. */
+  <T> T call(UUID tenant, WriterTask.Body<T> body) {
+    return WriterCalls.joined(ask(tenant, body));
+  }
+
+  /** Runs a task on the writer's thread, in the broker's own turn. */
+  void later(Runnable task) {
+    var _ = tell(null, _ -> task.run());
   }
 
   /** A session that may write for as long as this term owns the database. */
@@ -178,7 +191,7 @@ public final class Term {
 
   /** Identifies the commit that the writer waits for now; 0 for none. */
   public long commitUnderWay() {
-    return writer.journal().commitUnderWay();
+    return writer.journal.commitUnderWay();
   }
 
   /** Pops that wait for room for their answer. */
@@ -204,10 +217,5 @@ public final class Term {
   /** Partitions in memory, as of the writer's last pass. */
   public long partitionCount() {
     return writer.partitionCount;
-  }
-
-  EngineStats stats(EngineCounters counted) {
-    return counted.snapshot(
-        queues.all().size(), writer.partitionCount, writer.cacheBytes, writer.inbox.bytes());
   }
 }

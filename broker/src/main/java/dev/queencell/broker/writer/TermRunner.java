@@ -54,7 +54,7 @@ public final class TermRunner {
         term.writer.load(snapshot);
         settleDoubts(snapshot);
       } catch (SQLException | RuntimeException e) {
-        term.writer.journal().close();
+        term.writer.journal.close();
         throw e;
       }
       current = new WriterThread(term, repeated);
@@ -83,7 +83,7 @@ public final class TermRunner {
 
   /** Gives up a loaded term that has not served. */
   public void abandon() {
-    current.term.writer.journal().close();
+    current.term.writer.journal.close();
     current = null;
   }
 
@@ -158,7 +158,7 @@ public final class TermRunner {
     Thread.ofPlatform().daemon().name("warm-up-writer").start(writing);
     terms.become(Role.OWNER, term, config.ownUrl());
     return () -> {
-      try (var _ = term.writer.journal();
+      try (var _ = term.writer.journal;
           AutoCloseable _ = term.writer.reader::close) {
         term.writer.stop();
         writing.get();

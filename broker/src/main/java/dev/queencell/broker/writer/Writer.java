@@ -82,7 +82,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -108,20 +107,22 @@ final class Writer implements WriterWork.Processor {
   private static final long WAIT_NANOS_MAX = 3_600_000_000_000L;
 
   // The parts at which the commands of the *Calls classes enter.
+  final Journal journal;
   final Inbox inbox;
   final WriterClock clock;
   final OpenCommit commit;
   final Encryption encryption;
-  final QueueIndex queues;
   final TenantPlans plans;
-  final MovingTenants moving;
+  final QueueIndex queues = new QueueIndex();
+
+  final MovingTenants moving = new MovingTenants();
   final QueueMinutes history;
   final QueueDirectory directory;
   final ColdReader reader;
   final Entries entries;
   final AppendWatch appendWatch = new AppendWatch();
   final TableSlots slots = new TableSlots();
-  final Overload overload;
+
   final EndedLeases ended;
   final Leases leases;
   final OpenBudget budget;
@@ -135,12 +136,12 @@ final class Writer implements WriterWork.Processor {
   final BacklogRanking backlogs;
   final Inventories inventories;
 
-  private final Journal journal;
   private final Disk disk;
   private final CommitPace pace;
   private final TailCache cache;
   private final DedupWindows dedup;
   private final Appends appends;
+  private final Overload overload;
   private final PopDiscovery discovery = new PopDiscovery();
   private final PopMatch match;
   private final Acknowledgements acks;
@@ -164,32 +165,22 @@ final class Writer implements WriterWork.Processor {
   volatile long cacheBytes;
   volatile long partitionCount;
 
-  Writer(
-      Term term,
-      Storage storage,
-      Journal journal,
-      HighestIds ids,
-      TenantPlans plans,
-      EngineConfig config) {
+  Writer(Term term, Storage storage, Journal journal, HighestIds ids, EngineConfig config) {
     this.journal = journal;
-    this.plans = plans;
     var shares = config.shares();
     var host = config.host();
     long heapBytes = Runtime.getRuntime().maxMemory();
-    Executor later =
-        task -> {
-          var _ = term.tell(null, _ -> task.run());
-        };
+
     counters = term.counters;
-    queues = term.queues;
-    moving = term.moving;
+    plans = term.plans;
+
     disk = term.disk;
     answers = shares.answers;
     answering = config.answering();
     clock = new WriterClock(term.clock, ids.createdAtMicros());
     pace = new CommitPace(config.pace(), clock.nanoTime());
     inbox = new Inbox(term.clock, counters.works, shares.pace::active);
-    commit = new OpenCommit(later, new IdMint(host.randomSeed()));
+    commit = new OpenCommit(term::later, new IdMint(host.randomSeed()));
     encryption = new Encryption(config.cipher());
     history = new QueueMinutes(clock, commit, counters, term.sampler);
     var touched = new LinkedHashSet<GroupPops>();
@@ -201,18 +192,15 @@ final class Writer implements WriterWork.Processor {
     Callable<Storage.Reader> opener = () -> storage.reader(term.epoch);
     reader =
         new ColdReader(
-            opener, host.newReadExecutor(), term::readFailed, later, cache, counters, shares);
+            opener, host.newReadExecutor(), term::readFailed, term::later, cache, counters, shares);
 
-    dedup =
-        new DedupWindows(
-            commit, reader, new CacheBudget(config.dedupBytes(), heapBytes, partitions));
+    var dedupBudget = new CacheBudget(config.dedupBytes(), heapBytes, partitions);
+    dedup = new DedupWindows(commit, reader, dedupBudget);
     var entryBudget = new CacheBudget(config.entryCacheBytes(), heapBytes, partitions);
     entries = new Entries(term.epoch, commit, clock, new EntryCache(reader, entryBudget));
     appends = new Appends(clock, commit, encryption, directory, dedup, history, disk);
     var load = new CellLoad(host.newCpuGauge(), counters.works);
-    overload =
-        new Overload(
-            term.clock, clock, shares.pushHolds, load, answering, config.pace().pushHoldMs());
+    overload = new Overload(term.clock, clock, shares.pushHolds, load, answering, config.pace());
 
     var deadLetters = new DeadLetterFiling(commit, encryption, directory, reader, history, appends);
     var errors = new RecentErrors(commit, history);
@@ -225,16 +213,8 @@ final class Writer implements WriterWork.Processor {
     var offers = new Offers(reader, leases, budget, timeouts);
     var server =
         new PopServer(commit, reader, offers, parked, answers, history, counters, overload);
-    match =
-        new PopMatch(
-            touched,
-            config.pace().pollHoldMs(),
-            clock,
-            directory,
-            cursors,
-            discovery,
-            parked,
-            server);
+    int holdMs = config.pace().pollHoldMs();
+    match = new PopMatch(touched, holdMs, clock, directory, cursors, discovery, parked, server);
     acks =
         new Acknowledgements(
             commit, directory, reader, leases, ended, history, errors, deadLetters, answers);
@@ -566,27 +546,24 @@ final class Writer implements WriterWork.Processor {
     }
   }
 
-  /** The works that wait for a read or for messages; after its thread has ended. */
-  List<Work> waiting() {
-    var waiting = new ArrayList<Work>(held);
+  /**
+   * Closes reader and inbox after the thread has ended, and returns every work that still waits.
+   */
+  List<Work> close() {
+    reader.close();
+    overload.end();
+    var waiting = new ArrayList<Work>(repeated);
+    waiting.addAll(held);
     for (var pop : parkedPops()) {
       parked.leave(pop);
       waiting.add(pop);
     }
+    waiting.addAll(inbox.close());
     return waiting;
   }
 
   /** Queues an earlier term's work for a commit of its own; call before the thread starts. */
   void repeat(Work work) {
     repeated.add(work);
-  }
-
-  /** The repeated works that have not had their turn; after the thread has ended. */
-  List<Work> notRepeated() {
-    return List.copyOf(repeated);
-  }
-
-  Journal journal() {
-    return journal;
   }
 }

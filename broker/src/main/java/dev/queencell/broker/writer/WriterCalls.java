@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -91,7 +92,12 @@ public final class WriterCalls {
   /** As {@link Engine#stats}. */
   public EngineStats stats() {
     var now = terms.now();
-    return now == null ? terms.counters.snapshot(0, 0, 0, 0) : now.stats(terms.counters);
+    if (now == null) {
+      return terms.counters.snapshot(0, 0, 0, 0);
+    }
+    var writer = now.writer;
+    return terms.counters.snapshot(
+        now.queues.all().size(), writer.partitionCount, writer.cacheBytes, writer.inbox.bytes());
   }
 
   public Shares shares() {
@@ -106,11 +112,7 @@ public final class WriterCalls {
 
   /** Runs a statement in the shared commit, on rows that the writer does not keep in memory. */
   public void store(UUID tenant, Statements statements, String name, Object... parameters) {
-    joined(
-        start(
-            tenant,
-            term ->
-                term.tell(tenant, writer -> writer.commit.change(statements, name, parameters))));
+    tell(tenant, writer -> writer.commit.change(statements, name, parameters));
   }
 
   /** Refuses a tenant that moves or has moved. Does not block. */
@@ -200,6 +202,11 @@ public final class WriterCalls {
   /** Runs a function on the writer's thread, in a tenant's turn. */
   <T> T onWriter(UUID tenant, WriterTask.Body<T> body) {
     return joined(start(tenant, term -> term.ask(tenant, body)));
+  }
+
+  /** The same without a value. */
+  void tell(UUID tenant, Consumer<Writer> action) {
+    joined(start(tenant, term -> term.tell(tenant, action)));
   }
 
   /** The same for a function that may wait for reads. */

@@ -34,10 +34,4 @@ final class WriterTask<T> extends WriterWork<T> {
   public boolean again() {
     return super.again() && !tenant.equals(HOUSE);
   }
-
-  @Override
-  public void fail() {
-    future.completeExceptionally(
-        new IllegalStateException("the database has refused the commit of a change"));
-  }
 }

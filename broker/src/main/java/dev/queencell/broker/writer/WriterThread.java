@@ -138,14 +138,9 @@ final class WriterThread {
     writer.stop();
     thread.join(JOIN_MS);
     // A writer that still waits for its commit waits for a server that does not answer.
-    writer.journal().close();
+    writer.journal.close();
     thread.join(JOIN_MS);
-    writer.reader.close();
-    writer.overload.end();
-    var left = new ArrayList<>(writer.notRepeated());
-    left.addAll(writer.waiting());
-    left.addAll(writer.inbox.close());
-    for (var work : left) {
+    for (var work : writer.close()) {
       if (!refusal) {
         leave(work);
       } else if (!isLeftPop(work)) {

@@ -125,10 +125,4 @@ public final class DeferredSweep extends WriterWork<DeferredSweep.Swept> {
     cursor.settle();
     return copies;
   }
-
-  @Override
-  public void fail() {
-    future.completeExceptionally(
-        new IllegalStateException("the database has refused the commit of a seek or a purge"));
-  }
 }

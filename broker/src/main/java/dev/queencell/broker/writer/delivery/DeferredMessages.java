@@ -5,13 +5,14 @@ import dev.queencell.broker.store.DeferredRows;
 import dev.queencell.broker.store.DeferredRows.DueKey;
 import dev.queencell.broker.store.Rows.OpenKey;
 import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.store.SqlFunction;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.OpenCommit;
-import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
@@ -88,14 +89,6 @@ public final class DeferredMessages {
     boolean isCurrent(OpenRow row) {
       return contains(row.offset()) && !added.contains(row.offset());
     }
-  }
-
-  private interface Query {
-    List<OpenRow> read(DeferredRows rows) throws SQLException;
-  }
-
-  private interface Found {
-    void accept(Read read, List<OpenRow> rows);
   }
 
   DeferredMessages(MessageCursor cursor, OpenCommit commit, ColdReader reader) {
@@ -278,18 +271,20 @@ public final class DeferredMessages {
     readCurrent(rows -> rows.byOffsets(wanted), then);
   }
 
-  private void readCurrent(Query query, Consumer<List<OpenRow>> then) {
+  private void readCurrent(
+      SqlFunction<DeferredRows, List<OpenRow>> query, Consumer<List<OpenRow>> then) {
     read(query, (read, rows) -> then.accept(rows.stream().filter(read::isCurrent).toList()));
   }
 
-  private void read(Query query, Found found) {
+  private void read(
+      SqlFunction<DeferredRows, List<OpenRow>> query, BiConsumer<Read, List<OpenRow>> found) {
     var read = new Read();
     reads.add(read);
     long partitionId = cursor.partition.id;
     long groupId = cursor.group.id;
     reader.ask(
         cursor.tenant(),
-        stored -> query.read(stored.deferred(partitionId, groupId)),
+        stored -> query.apply(stored.deferred(partitionId, groupId)),
         rows -> {
           reads.remove(read);
           found.accept(read, rows);

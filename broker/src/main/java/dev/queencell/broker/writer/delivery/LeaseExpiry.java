@@ -9,38 +9,30 @@ import dev.queencell.broker.store.QueueOptions;
  * only the expiry of a lease for one message shows which is at fault.
  *
  * <p>The count beyond {@code retryLimit} is in memory only; a new term starts at 0.
+ *
+ * @param retries counted towards {@code retryLimit}
+ * @param unanswered leases in a row that have expired
+ * @param oneByOne the lease's messages come again in a lease each
+ * @param givesUp the lease's only message is given up
  */
-final class LeaseExpiry {
-  private LeaseExpiry() {}
+record LeaseExpiry(int retries, int unanswered, boolean oneByOne, boolean givesUp) {
 
   /**
-   * The counts after an expiry.
-   *
-   * @param retries counted towards {@code retryLimit}
-   * @param unanswered leases in a row that have expired
-   * @param oneByOne the lease's messages come again in a lease each
-   * @param givesUp the lease's only message is given up
+   * The counts after the expiry of a lease, which was for a {@code single} message or for several.
    */
-  record Decision(int retries, int unanswered, boolean oneByOne, boolean givesUp) {}
-
-  /**
-   * Decides; pure.
-   *
-   * @param single the lease was for one message
-   */
-  static Decision decide(QueueOptions options, boolean single, int retries, int unanswered) {
+  static LeaseExpiry decide(QueueOptions options, boolean single, int retries, int unanswered) {
     if (options.countsDeliveries()) {
       boolean spent = retries >= options.retryLimit();
       return single
-          ? new Decision(spent ? retries : retries + 1, 0, false, spent)
-          : new Decision(retries, 0, true, false);
+          ? new LeaseExpiry(spent ? retries : retries + 1, 0, false, spent)
+          : new LeaseExpiry(retries, 0, true, false);
     }
     int most = options.unansweredMax();
     if (most == 0) {
-      return new Decision(retries, 0, false, false);
+      return new LeaseExpiry(retries, 0, false, false);
     }
     int now = Math.min(unanswered + 1, most);
-    return new Decision(retries, now, !single && now >= most - 1, single && now == most);
+    return new LeaseExpiry(retries, now, !single && now >= most - 1, single && now == most);
   }
 
   /** The error of a dead letter that its expired leases have made. */

@@ -195,7 +195,7 @@ public final class MessageCursor extends GroupCursor {
 
   @Override
   public int waitingCount() {
-    return open.waitingCount() + deferredCount() - dueDeferredCount();
+    return open.waiting().size() + deferredCount() - dueDeferredCount();
   }
 
   @Override

@@ -105,10 +105,6 @@ public final class OpenMessages {
     return leased.size();
   }
 
-  int waitingCount() {
-    return waiting.size();
-  }
-
   /** All messages by offset; a view. */
   public Collection<OpenMessage> all() {
     return byOffset.values();

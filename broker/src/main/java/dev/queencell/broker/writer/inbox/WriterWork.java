@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer.inbox;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.engine.WorkKind;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
@@ -72,5 +73,16 @@ public abstract class WriterWork<T> extends Work {
   public boolean again() {
     processor = null;
     return true;
+  }
+
+  /** Refused rows of management are the broker's fault, so its caller gets no refusal to retry. */
+  @Override
+  public void fail() {
+    if (kind() == WorkKind.MAINT) {
+      future.completeExceptionally(
+          new IllegalStateException("the database has refused the commit"));
+    } else {
+      super.fail();
+    }
   }
 }

@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer.intake;
 
+import dev.queencell.broker.engine.PaceConfig;
 import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.share.PushHolds;
 import dev.queencell.broker.store.Segment;
@@ -73,13 +74,13 @@ public final class Overload {
       PushHolds holds,
       CellLoad load,
       Consumer<Runnable> answering,
-      int holdMsMax) {
+      PaceConfig pace) {
     this.clock = clock;
     this.alarms = alarms;
     this.holds = holds;
     this.load = load;
     this.answering = answering;
-    this.holdNanosMax = holdMsMax * 1_000_000L;
+    this.holdNanosMax = pace.pushHoldMs() * 1_000_000L;
   }
 
   /** Counts a new segment of a queue. */

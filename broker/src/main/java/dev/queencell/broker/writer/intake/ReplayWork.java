@@ -113,11 +113,6 @@ public final class ReplayWork extends WriterWork<Step> {
   }
 
   @Override
-  public void fail() {
-    future.completeExceptionally(new IllegalStateException("the database has refused the commit"));
-  }
-
-  @Override
   public boolean again() {
     return false;
   }

@@ -10,7 +10,6 @@ import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.broker.writer.inbox.Work;
 import dev.queencell.broker.writer.state.Alarms;
 import dev.queencell.broker.writer.state.Group;
-import dev.queencell.platform.HttpProblem;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -134,8 +133,8 @@ public final class PopWork extends Work implements PopTicket {
   private void endWithoutTerm(Throwable why) {
     if (waits) {
       endEmpty();
-    } else if (state.compareAndSet(State.WAITING, State.DONE)) {
-      future.completeExceptionally(why);
+    } else {
+      reject(why);
     }
   }
 
@@ -238,7 +237,7 @@ public final class PopWork extends Work implements PopTicket {
   }
 
   /** Ends a waiting pop with a refusal for its client. */
-  void reject(HttpProblem refusal) {
+  void reject(Throwable refusal) {
     if (state.compareAndSet(State.WAITING, State.DONE)) {
       future.completeExceptionally(refusal);
     }

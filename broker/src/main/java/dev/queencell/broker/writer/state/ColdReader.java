@@ -8,6 +8,7 @@ import dev.queencell.broker.share.Turns;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader;
+import dev.queencell.broker.store.SqlFunction;
 import dev.queencell.broker.store.StoredSegments;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -91,14 +92,6 @@ public final class ColdReader {
   }
 
   private record WantedId(long offset, Consumer<UUID> then) {}
-
-  public interface Question<T> {
-    T read(Storage.Reader stored) throws SQLException;
-  }
-
-  public interface Reading<T> {
-    T read(StoredSegments reader) throws SQLException;
-  }
 
   /**
    * Brings the segments from an offset on into the cache, adds them to what was fetched for the
@@ -199,19 +192,9 @@ public final class ColdReader {
   }
 
   /** Runs a read on the reader's thread, and hands its result to the writer's thread. */
-  public <T> void ask(UUID tenant, Question<T> question, Consumer<T> then) {
-    afterCommit.add(() -> turns.ask(tenant, turn -> begin(turn, () -> run(question, then))));
-  }
-
-  private void begin(Turns.Turn turn, Runnable read) {
-    executor.execute(
-        () -> {
-          try {
-            read.run();
-          } finally {
-            turn.end();
-          }
-        });
+  public <T> void ask(UUID tenant, SqlFunction<Storage.Reader, T> question, Consumer<T> then) {
+    afterCommit.add(
+        () -> turns.ask(tenant, turn -> executor.execute(() -> run(question, then, turn))));
   }
 
   /**
@@ -308,8 +291,8 @@ public final class ColdReader {
         then);
   }
 
-  public <T> void read(UUID tenant, Reading<T> reading, Consumer<T> then) {
-    ask(tenant, stored -> reading.read(stored.segments()), then);
+  public <T> void read(UUID tenant, SqlFunction<StoredSegments, T> reading, Consumer<T> then) {
+    ask(tenant, stored -> reading.apply(stored.segments()), then);
   }
 
   /** Starts the reads that the pass asked for, now that its commit is durable. */
@@ -322,16 +305,18 @@ public final class ColdReader {
     afterCommit.clear();
   }
 
-  private <T> void run(Question<T> question, Consumer<T> then) {
+  private <T> void run(SqlFunction<Storage.Reader, T> question, Consumer<T> then, Turns.Turn turn) {
     try {
       if (session == null) {
         session = opener.call();
       }
       counters.coldReads.increment();
-      var value = question.read(session);
+      var value = question.apply(session);
       later.execute(() -> then.accept(value));
     } catch (Exception e) {
       failed.accept(e);
+    } finally {
+      turn.end();
     }
   }
 

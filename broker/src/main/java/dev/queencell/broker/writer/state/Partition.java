@@ -142,13 +142,19 @@ public final class Partition {
     return retainedBytes + rowBytes + (long) (keyBytes * keptShare);
   }
 
-  /** The part of {@link #storedBytes} that every group has completed, by the number of messages. */
-  public long completedBytes() {
-    long stored = nextOffset - firstOffset;
-    long pending = cursors.length == 0 ? stored : 0;
+  /** The messages behind the slowest cursor; all stored ones where no group reads. */
+  long pending() {
+    long pending = cursors.length == 0 ? nextOffset - firstOffset : 0;
     for (var cursor : cursors) {
       pending = Math.max(pending, cursor.pending());
     }
+    return pending;
+  }
+
+  /** The part of {@link #storedBytes} that every group has completed, by the number of messages. */
+  public long completedBytes() {
+    long stored = nextOffset - firstOffset;
+    long pending = pending();
     return pending >= stored ? 0 : Math.round(storedBytes() * (1 - (double) pending / stored));
   }
 

@@ -28,7 +28,7 @@ public final class QueueSize {
     if (atMost >= limit) {
       long now = clock.nanoTime();
       if (atMost == Long.MAX_VALUE || now - nextCountNanos >= 0) {
-        atMost = count();
+        atMost = queue.partitions.values().stream().mapToLong(Partition::pending).sum();
         long end = clock.nanoTime();
         nextCountNanos = end + REST_FACTOR * (end - now);
       }
@@ -41,18 +41,5 @@ public final class QueueSize {
     if (atMost != Long.MAX_VALUE) {
       atMost++;
     }
-  }
-
-  private long count() {
-    long messages = 0;
-    for (var partition : queue.partitions.values()) {
-      var cursors = partition.cursors();
-      long most = cursors.length == 0 ? partition.nextOffset - partition.firstOffset : 0;
-      for (var cursor : cursors) {
-        most = Math.max(most, cursor.pending());
-      }
-      messages += most;
-    }
-    return messages;
   }
 }

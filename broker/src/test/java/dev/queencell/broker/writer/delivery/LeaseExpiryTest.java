@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.store.QueueOptions;
-import dev.queencell.broker.writer.delivery.LeaseExpiry.Decision;
 import dev.queencell.platform.Json;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.node.ObjectNode;
@@ -58,10 +57,10 @@ class LeaseExpiryTest {
   @Test
   void aLeaseForSeveralAccusesNobodyAndHasThemComeOneByOne() {
     var deliveries = options("{\"retryLimit\":2,\"retryLimitCounts\":\"deliveries\"}");
-    assertEquals(new Decision(2, 0, true, false), LeaseExpiry.decide(deliveries, false, 2, 0));
+    assertEquals(new LeaseExpiry(2, 0, true, false), LeaseExpiry.decide(deliveries, false, 2, 0));
     var wide = options("{\"retryLimit\":2}");
-    assertEquals(new Decision(0, 4, false, false), LeaseExpiry.decide(wide, false, 0, 3));
-    assertEquals(new Decision(0, 5, true, false), LeaseExpiry.decide(wide, false, 0, 4));
-    assertEquals(new Decision(0, 6, true, false), LeaseExpiry.decide(wide, false, 0, 6));
+    assertEquals(new LeaseExpiry(0, 4, false, false), LeaseExpiry.decide(wide, false, 0, 3));
+    assertEquals(new LeaseExpiry(0, 5, true, false), LeaseExpiry.decide(wide, false, 0, 4));
+    assertEquals(new LeaseExpiry(0, 6, true, false), LeaseExpiry.decide(wide, false, 0, 6));
   }
 }
