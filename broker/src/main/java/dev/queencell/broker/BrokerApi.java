@@ -96,7 +96,7 @@ public final class BrokerApi implements AutoCloseable {
   }
 
   /**
-   * Starts serving on a port that is open already; whoever has asked there is answered.
+   * Starts serving on a port that is bound already, with the connections that wait there.
    *
    * @param calls the way to the writer, for what is not asked of the engine
    */
@@ -256,7 +256,7 @@ public final class BrokerApi implements AutoCloseable {
     return server.requestsOnThreads();
   }
 
-  /** What is registered. */
+  /** The registered routes. */
   List<HttpServer.Route> routes() {
     return server.routes();
   }

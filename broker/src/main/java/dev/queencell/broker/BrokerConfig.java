@@ -226,8 +226,8 @@ record BrokerConfig(
   }
 
   /**
-   * The usual place where it is there for us, else a temporary one. Each broker has its own below
-   * it, told by its URL, so that brokers on one machine do not meet.
+   * The spool's directory: below the usual home if that is writable, else below the temporary
+   * directory. It is named after the broker's URL, so that brokers on one machine don't share it.
    */
   private static Path defaultSpool(String ownUrl) {
     boolean usable = Files.isDirectory(SPOOL_HOME) && Files.isWritable(SPOOL_HOME);

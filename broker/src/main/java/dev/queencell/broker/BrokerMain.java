@@ -86,7 +86,7 @@ public final class BrokerMain implements AutoCloseable {
   }
 
   private void open(BrokerConfig config) {
-    // First of all: whoever asks from here on waits for an answer, and is not refused.
+    // The port is bound first, so that clients wait for the start and are not refused.
     var socket = started(Listener.bind(config.api().bindAddr(), config.api().port()));
     var cell = config.engine();
     var access = started(new AccessControl(config.auth()));
@@ -129,9 +129,8 @@ public final class BrokerMain implements AutoCloseable {
   }
 
   /**
-   * Refuses new requests, spools nothing any more, settles what is under way, gives the ownership
-   * up, then stops listening, and last makes durable what was on its way to the spool. Each step
-   * has its own deadline.
+   * Stops in this order: refuses new requests, stops spooling, finishes the running commits, gives
+   * the ownership up, stops listening, and flushes the spool. Each step has its own deadline.
    */
   @Override
   public void close() {

@@ -7,7 +7,7 @@ import dev.queencell.broker.spool.OwnerClient;
 import dev.queencell.broker.spool.Pushes;
 
 /**
- * The parts that stand between a request and the engine. Closed by whoever made it, not by the API.
+ * The parts that stand between a request and the engine. Their creator closes them, not the API.
  *
  * @param access who may call what
  * @param maintenance what is paused

@@ -1,6 +1,7 @@
 /**
- * The broker as a process: its settings, its start and its stop.
+ * The broker as a process: its settings, its start, its warm-up and its stop, and the command that
+ * checks a restored database.
  *
- * <p>Puts the engine and the HTTP API together; neither of them knows this package.
+ * <p>Wires the engine, the routes and their metrics together; no other package knows this one.
  */
 package dev.queencell.broker;

@@ -10,8 +10,8 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Lets a request in or not: first the level of its path, then, unless that is public, its token.
- * Switched off it lets everybody in. Thread-safe; blocks only to fetch published keys.
+ * Authorizes requests: finds the level of the path, and verifies the token unless that level is
+ * public. Admits every request while disabled. Thread-safe; blocks only to fetch published keys.
  */
 public final class AccessControl implements AutoCloseable {
   private static final String BEARER = "bearer ";

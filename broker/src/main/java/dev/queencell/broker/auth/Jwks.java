@@ -20,11 +20,10 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Public keys that somebody publishes (RFC 7517), kept by their ids. Fetched at the first need and
- * again when they are old, by one caller while the others go on with the keys that are there; an id
- * that is unknown has them fetched once more, but never more often than every few seconds, so that
- * nobody can have this broker knock at the publisher's door at will. A fetch that fails keeps what
- * is there. Thread-safe.
+ * A cached JSON Web Key Set (RFC 7517). The set is fetched at its first use and again when it is
+ * old, by one caller while the others use the cached keys. An unknown key id causes another fetch,
+ * but at most one in a few seconds, so that no client can make this broker flood the publisher. A
+ * failed fetch keeps the cached keys. Thread-safe.
  */
 final class Jwks implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Jwks.class);
@@ -101,7 +100,10 @@ final class Jwks implements AutoCloseable {
     return null;
   }
 
-  /** Fetches unless that was just tried; who needs the answer waits for another's fetch too. */
+  /**
+   * Fetches the keys, unless that was just tried. With {@code waits}, also waits for another
+   * caller's fetch.
+   */
   private void fetch(boolean waits) {
     if (waits) {
       fetching.lock();

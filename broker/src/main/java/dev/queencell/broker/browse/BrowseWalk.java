@@ -38,7 +38,7 @@ final class BrowseWalk {
   private final long fromMicros;
   private final Map<Long, PartitionState> partitions = new HashMap<>();
 
-  /** For each partition, the known part of the way back in it. */
+  /** For each partition, the segments that were read and not returned yet, newest first. */
   private final PriorityQueue<Deque<SegmentHead>> strands =
       new PriorityQueue<>(Comparator.comparing(Deque::getFirst, NEWEST_FIRST));
 

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * A message and its fate, which follows from its offset alone. Its documents carry the payload,
+ * A message and its status, which follows from its offset alone. Its documents carry the payload,
  * opened where it is sealed.
  */
 record BrowsedMessage(PartitionState partition, Readers readers, long offset, boolean dead) {

@@ -19,9 +19,9 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * One request to list messages without taking them, newest first. What it tells of their fate is
- * true at the moment of asking. Its work is bounded by the limits here, whatever is stored: a page
- * that ends at a limit says so.
+ * One request to list messages without taking them, newest first. Each status is that of the moment
+ * of the request. Its work is bounded by the limits here, whatever is stored: a page that ends at a
+ * limit says so.
  *
  * <p>Browses beside the writer, which tells which partitions there are and how far their readers
  * are; each segment is a read of its own, so that other tenants' reads come between. Only a {@link
@@ -113,7 +113,7 @@ final class MessageBrowser {
     return search.readBytes();
   }
 
-  /** Picks the messages of the page by their fate and their payload. */
+  /** Picks the messages of the page by their status and their payload. */
   private final class Selection {
     private int seen;
 

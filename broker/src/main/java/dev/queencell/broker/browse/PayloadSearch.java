@@ -78,7 +78,7 @@ final class PayloadSearch {
     return text != null || key != null;
   }
 
-  /** Returns the time that it took. */
+  /** Searches one segment; returns the nanoseconds that the search took. */
   private long search(Connection session, SegmentHead head) throws SQLException {
     long startNanos = System.nanoTime();
     searched = head;

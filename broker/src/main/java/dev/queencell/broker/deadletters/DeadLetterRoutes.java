@@ -180,7 +180,7 @@ public record DeadLetterRoutes(
         .orElseGet(() -> notFound(Document.of("result", "gone").put("dlqId", text), NO_ROW));
   }
 
-  /** Half of a destination, trimmed; null when it is not given. */
+  /** The queue or the partition of a destination, trimmed; null when it is not given. */
   private static String half(ObjectNode destination, String field) {
     var name = ApiRequest.text(destination, field);
     if (name != null && name.isBlank()) {

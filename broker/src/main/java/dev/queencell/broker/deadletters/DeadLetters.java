@@ -97,7 +97,7 @@ public record DeadLetters(WriterCalls calls) {
    */
   public record Letters(List<RowsById.Key> keys, boolean complete) {}
 
-  /** As long as the column {@code signature} gets. */
+  /** The greatest length of the column {@code signature}. */
   private static final int SIGNATURE_CHARS_MAX = 300;
 
   private static final int PURGE_ROWS = 1_000;
@@ -188,10 +188,10 @@ public record DeadLetters(WriterCalls calls) {
   }
 
   /**
-   * Appends the dead letter's message to a tail, under an id of its own, and removes the row: both
-   * or neither.
+   * Appends the dead letter's message to a partition, under an id of its own, and removes the row:
+   * both or neither.
    *
-   * @param queue null: where it came from; so is the partition
+   * @param queue null for the letter's own queue; likewise the partition
    * @return the answer, also of a failure; empty when there is no such row
    */
   Optional<Document> replay(UUID tenant, UUID id, String queue, String partition) {

@@ -101,7 +101,7 @@ record ReplayJobs(WriterCalls calls) {
     return calls.read(SQL, tx -> tx.list("replay_jobs_of_tenant", ReplayJob::of, tenant, queue));
   }
 
-  /** The running jobs of all tenants, behind every start that is under way. */
+  /** The running jobs of all tenants, read after every start that is under way has ended. */
   List<ReplayJob> running(DeadLetterCalls writer) {
     writer.awaitTurns();
     var jobs = calls.read(SQL, tx -> tx.list("replay_jobs_running", ReplayJob::of));

@@ -71,7 +71,7 @@ public final class ReplayRunner implements AutoCloseable {
     this.wake = thread.whileBusy("replay dead letters", ROUND_MS, IDLE_MS, this::round);
   }
 
-  /** A job may have been started. */
+  /** Wakes the thread, because a job may have been started. */
   void wake() {
     started.set(true);
     wake.run();

@@ -4,11 +4,11 @@ package dev.queencell.broker.engine;
  * What an acknowledgement did.
  *
  * @param error null on success, else the text that clients of Queen MQ expect
- * @param leaseReleased this call ended the lease of the pair
+ * @param leaseReleased this call ended the lease of its group on its partition
  * @param deadLettered its message became a dead letter
  * @param noop completed before, nothing changed
- * @param conflated positions that a conflating lease completed without delivering them; -1 where
- *     that says nothing
+ * @param conflated positions that a conflating lease completed without delivering them; -1 for any
+ *     other lease
  */
 public record AckOutcome(
     boolean success,

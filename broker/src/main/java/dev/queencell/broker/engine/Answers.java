@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
-/** Waits for what the engine has started. */
+/** Blocks for the future of an engine's call, and unwraps its refusal. */
 public final class Answers {
   private Answers() {}
 

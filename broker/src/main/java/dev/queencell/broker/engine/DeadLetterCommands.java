@@ -18,7 +18,7 @@ public interface DeadLetterCommands {
    * @param partitionId of the partition that the letter came from
    * @param traceId null for none
    * @param wasEncrypted the payload was stored encrypted; the item has it opened
-   * @param siblings the job's later letters of the same message, as of other groups
+   * @param siblings the job's later letters of the same message, which other groups have filed
    */
   record Letter(
       ReplayJob.Mark mark,

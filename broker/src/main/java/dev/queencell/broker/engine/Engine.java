@@ -12,9 +12,9 @@ import java.util.concurrent.CompletableFuture;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * What a broker is asked about messages and queues; other subjects have their commands in the
- * package {@code writer}. Thread-safe; calls block the calling (virtual) thread until the answer is
- * durable. Names are checked by the caller (see {@link Limits}); identity is always (tenant, name).
+ * A broker's calls on messages and queues; other subjects have their commands in the package {@code
+ * writer}. Thread-safe; calls block the calling (virtual) thread until the answer is durable. Names
+ * are checked by the caller (see {@link Limits}); identity is always (tenant, name).
  *
  * <p>Every method throws {@link EngineUnavailableException} while this broker is not the owner of
  * its database or the database does not answer; nothing has happened then, except where a method
@@ -40,24 +40,24 @@ public interface Engine extends AutoCloseable {
   /** Where the owner serves, as far as this broker knows; null when nobody owns the database. */
   String ownerUrl();
 
-  /** Asks the database with a real round trip. */
+  /** Whether the database answers a round trip now. */
   boolean databaseAnswers();
 
   /** The primary as this broker saw it last. */
   PrimaryStatus primary();
 
   /**
-   * Announces that the caller asks for several things at once. They may wait for the end of the
-   * burst, so that one commit carries them; it must come soon.
+   * Begins a burst of calls. The writer may wait for the burst's end, so that one commit carries
+   * them all; the caller must end it soon.
    *
    * @return ends the burst
    */
   Runnable burst();
 
   /**
-   * Appends. One outcome per item, in order; items of one (queue, partition) share their fate.
-   * Queues and partitions are created as needed. An item whose commit failed is {@code FAILED}; so
-   * is, after a deadline, one whose commit is in doubt.
+   * Appends messages. One outcome per item, in order; items of one (queue, partition) share their
+   * fate. Queues and partitions are created as needed. An item whose commit failed is {@code
+   * FAILED}; so is, after a deadline, one whose commit is in doubt.
    */
   default List<PushOutcome> push(UUID tenant, List<PushItem> items) {
     return Answers.await(startPush(tenant, items));
@@ -72,12 +72,12 @@ public interface Engine extends AutoCloseable {
   /** Starts a pop; the ticket's future has the answer. */
   PopTicket pop(PopRequest request);
 
-  /** Acknowledges; one outcome per item, in order. */
+  /** Acknowledges messages; one outcome per item, in order. */
   default List<AckOutcome> ack(UUID tenant, String group, List<AckItem> items) {
     return Answers.await(startAck(tenant, group, items));
   }
 
-  /** Starts to acknowledge; for the answer see {@link #startPush}. */
+  /** Starts an acknowledgement; for the answer see {@link #startPush}. */
   CompletableFuture<List<AckOutcome>> startAck(UUID tenant, String group, List<AckItem> items);
 
   /** Extends every live lease that {@code leaseId} holds for this tenant. */

@@ -6,7 +6,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
 
-/** What the writer tells of the traffic and the present contents of queues. */
+/** The writer's reports on the traffic and the present contents of queues. */
 public interface History {
   /**
    * Counts that are not written yet.
@@ -21,7 +21,7 @@ public interface History {
     }
   }
 
-  /** A queue as it is called now. */
+  /** A queue's present name, namespace and task. */
   record Named(UUID tenant, String name, String namespace, String task) {}
 
   /** A copy of one queue's counts in a minute since the epoch. */
@@ -39,7 +39,7 @@ public interface History {
   record Pending(long queueId, long messages) {}
 
   /**
-   * How alive the partitions of a queue are.
+   * How recently the partitions of a queue were written.
    *
    * @param live1h partitions that were written within the last hour
    * @param oldestWriteAt the earliest of the partitions' last writes; null without any write

@@ -7,8 +7,8 @@ import java.util.UUID;
 /**
  * Mints UUIDv7 (RFC 9562): milliseconds, a counter, random bits, and a mark in the last 16 bits
  * that follows from all the others. By the mark the broker knows an id that it may have minted
- * itself, without keeping any; one in 32,768 of other ids bears it too, so that it decides nothing
- * but where to look. Used by one thread; different mints never collide in practice, their
+ * itself, without keeping any; one in 32,768 foreign ids has the mark too, so the mark only decides
+ * where a key is looked up. Used by one thread; different mints never collide in practice, their
  * generators are seeded apart.
  */
 public final class IdMint {

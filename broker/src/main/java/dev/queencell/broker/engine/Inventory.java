@@ -8,7 +8,7 @@ import java.util.UUID;
 /**
  * What a tenant stores, for the proxy's limits.
  *
- * @param queues null for a tenant that moves or has moved: its inventory is another cell's to tell
+ * @param queues null for a tenant that moves or has moved: another cell reports its inventory
  * @param otherBytes stored beside the messages: dead letters, traces and entries
  * @param holdings all stored bytes by what holds them; null without {@code queues}
  */

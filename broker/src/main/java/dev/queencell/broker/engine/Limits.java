@@ -28,7 +28,7 @@ public final class Limits {
   public static final int CONFLATED_PARTITIONS_MAX = 64;
   public static final int LAGGING_PLACES_MAX = 10_000;
 
-  /** Entries that one removal takes. */
+  /** The most entries that one commit removes. */
   public static final int ENTRY_REMOVALS_MAX = 256;
 
   private Limits() {}

@@ -31,22 +31,22 @@ public interface Metering {
   /**
    * Sessions to the database.
    *
-   * @param idle open and waiting for somebody who reads
+   * @param idle read sessions that are open and unused
    */
   record Sessions(int open, int idle) {}
 
-  /** What serves: its version, and the settings that decide how it performs. */
+  /** PostgreSQL's version, and the settings that decide how it performs. */
   record Server(String version, Map<String, String> settings) {}
 
   /**
-   * How works of one kind came in and shared commits, since the start of the process.
+   * The counters of one kind of the writer's work, since the start of the process.
    *
    * @param waiting for the writer, now
-   * @param admitted taken up by the writer
-   * @param waitNanos what those waited in all
-   * @param commits that carried at least one
-   * @param requests that were carried
-   * @param messages of those
+   * @param admitted requests that the writer has taken from its inbox
+   * @param waitNanos the total wait of the admitted requests
+   * @param commits that carried at least one request of the kind
+   * @param requests that these commits carried
+   * @param messages of these requests
    */
   record Works(
       long waiting, long admitted, long waitNanos, long commits, long requests, long messages) {}
@@ -74,7 +74,7 @@ public interface Metering {
    */
   Autopilot autopilot(boolean applied);
 
-  /** Counters per tenant, of those beyond the limit under one name. */
+  /** Counters by tenant; the tenants beyond the bound share one entry. */
   Map<String, TenantCounts> tenants();
 
   /** Queues to which something happened in the newest minute that is over. */

@@ -17,12 +17,12 @@ import java.util.UUID;
  * @param partitions partitions to claim at most; 0 or less: no cap
  * @param waitMs how long to park when there is nothing; 0 answers at once
  * @param leaseSeconds 0 or less: the queue's own
- * @param fromNew whether a group that is new here starts behind what is there
+ * @param fromNew whether a new group starts after the stored messages
  * @param from the instant a new group starts at, or null
- * @param width who says how many partitions
+ * @param width who chooses the number of partitions
  * @param conflation whether a group that is new here takes only the newest message of a partition
- * @param leaseId what its lease is to be called; null: the writer mints an id. Asking again by the
- *     same id gives back what was leased for an answer that got lost
+ * @param leaseId the id of the lease; null: the writer mints one. A pop that is repeated with the
+ *     same id returns the messages of its lost answer
  * @param groupsMax the pop makes no group beyond so many of its tenant
  * @param caller who will hold the lease
  */

@@ -42,7 +42,7 @@ public record PopResult(UUID leaseId, List<Claim> claims, Policy policy, int wid
   public record Repeated(PopResult result, boolean leaseIdFree) {}
 
   /**
-   * The stored policy of the groups that were asked, and their lack of room.
+   * The conflation policy of the pop's groups, and whether a limit held messages back.
    *
    * @param conflation one of them takes only the newest message of a partition
    * @param conflict one of them has another policy than the pop asked for

@@ -10,26 +10,24 @@ public interface PopTicket {
   CompletableFuture<PopResult> result();
 
   /**
-   * Ends a wait that has lasted long enough with a result without messages; unless messages have
-   * been taken for it: then the result is about to come, and the client must get it, since what a
-   * pop itself acknowledges comes no second time. Safe to call at any time.
+   * Ends the wait with an empty result. If messages have been taken for the pop already, their
+   * result follows instead, and the client must get it: auto-acknowledged messages are not
+   * delivered again. Safe to call at any time.
    */
   void endWait();
 
   /**
-   * Gives the place up: the client went away. Messages that were leased for it meanwhile become
+   * Cancels the pop, because its client has gone. Messages that were leased for it meanwhile become
    * available again at once. Safe to call at any time, also after the result.
    */
   void cancel();
 
   /**
    * Says whether a pop without a wait may be held briefly for the next messages. Only a caller that
-   * watches the client allows it. Taking it back ends a hold without messages.
+   * watches the client allows it. A later false ends a hold with an empty result.
    */
   default void allowHold(boolean allowed) {}
 
-  /**
-   * Lets go of the result's segments, once its messages have been copied. Its lease stays known.
-   */
+  /** Releases the result's segments, once its messages have been copied. Its lease stays known. */
   default void copied() {}
 }

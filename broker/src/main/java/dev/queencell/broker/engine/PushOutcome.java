@@ -11,7 +11,7 @@ import java.util.UUID;
  * @param failure why a failed item failed; null for any other item
  */
 public record PushOutcome(Status status, UUID messageId, Slice transactionId, Failure failure) {
-  /** Original of a duplicate whose id can no longer be read. */
+  /** The message id of a duplicate whose original can no longer be read. */
   public static final UUID UNKNOWN_ID = new UUID(0, 0);
 
   public static final Failure NOT_COMMITTED =
@@ -40,7 +40,7 @@ public record PushOutcome(Status status, UUID messageId, Slice transactionId, Fa
   /**
    * Why an item failed.
    *
-   * @param code for programs; null where an owner of an earlier release told none
+   * @param code for programs; null when an owner of an earlier release sent none
    * @param text for people; null where there is none
    */
   public record Failure(Cause cause, String code, String text) {

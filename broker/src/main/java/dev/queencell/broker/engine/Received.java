@@ -13,7 +13,7 @@ import java.util.function.UnaryOperator;
  * @param deliveries so far, with this one
  * @param createdAtMicros the time of its segment
  * @param index its place in the segment; 0 when the message was read alone
- * @param frame stands on the message as it is stored
+ * @param frame a reader that is positioned on the stored message
  * @param payload as its producer sent it
  * @param headers as its producer sent them; null for none
  */

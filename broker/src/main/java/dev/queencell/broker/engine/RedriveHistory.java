@@ -8,12 +8,12 @@ import java.util.regex.Pattern;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The past of an SQS message across redrives, and the copies that move it to another queue.
+ * The history of an SQS message across redrives, and the copies that move it to another queue.
  *
- * <p>A message in a dead-letter queue carries its past in the headers of its frame: the queue that
- * it came from, its receives there, and its times. So the writer moves a message without looking
- * into its payload, and native consumers see that past too. A native push may set these headers to
- * anything, so what can't be read counts as absent.
+ * <p>A message in a dead-letter queue carries its history in the headers of its frame: the queue
+ * that it came from, its receives there, and its times. So the writer moves a message without
+ * looking into its payload, and native consumers see that history too. A native push may set these
+ * headers to anything, so what can't be read counts as absent.
  */
 public final class RedriveHistory {
   private static final String SOURCE = "sqs-source-queue";
@@ -28,7 +28,7 @@ public final class RedriveHistory {
   private final Received received;
   private final ObjectNode headers;
 
-  /** The past of a message that is in the named queue now. */
+  /** The history of a message that is in the named queue now. */
   public RedriveHistory(String queueName, Received received) {
     this.queueName = queueName;
     this.received = received;

@@ -1,6 +1,6 @@
 package dev.queencell.broker.engine;
 
-/** What the writer and retention's thread tell each other about partitions. */
+/** The values about partitions that the writer and retention's thread exchange. */
 public interface RetentionCommands {
   /**
    * A stored segment without its messages.

@@ -2,7 +2,10 @@ package dev.queencell.broker.engine;
 
 import java.util.UUID;
 
-/** The queues that a query asks about. Null fits all; a null tenant means the whole cell. */
+/**
+ * The queues that a query asks about. A null name matches every queue; a null tenant means the
+ * whole cell.
+ */
 public record Scope(UUID tenant, String queue, String namespace, String task) {
   public static Scope of(UUID tenant) {
     return new Scope(tenant, null, null, null);

@@ -6,7 +6,7 @@ import dev.queencell.platform.Json;
 import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
-/** The requests and outcomes of what only the SQS front asks of the writer. */
+/** The requests and outcomes of the writer's commands for the SQS front. */
 public interface SqsCommands {
   /** How long a deduplication id is remembered after its first send. */
   long DEDUPLICATION_MICROS = 300_000_000L;

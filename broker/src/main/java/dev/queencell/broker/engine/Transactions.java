@@ -12,7 +12,7 @@ public interface Transactions {
   /** Text of a transaction whose rows PostgreSQL does not take. */
   String REFUSED = "the database has refused the commit; transaction rolled back";
 
-  /** One thing that a transaction does. */
+  /** One operation of a transaction. */
   sealed interface Operation {}
 
   /**
@@ -31,7 +31,7 @@ public interface Transactions {
   record Ack(String group, AckItem item) implements Operation {}
 
   /**
-   * What is to be done.
+   * The operations of one transaction.
    *
    * @param operations at most {@link Limits#TRANSACTION_OPERATIONS_MAX}
    * @param requiredLeases lease ids as the client sent them: acknowledgements without an id of
@@ -39,14 +39,14 @@ public interface Transactions {
    */
   record Request(UUID tenant, List<Operation> operations, List<String> requiredLeases) {}
 
-  /** Why nothing happened. */
+  /** Why a transaction was rolled back. */
   enum Reason {
     DUPLICATE,
     ACK_REJECTED,
     DB_ERROR,
     /** Pushes to one of its queues are paused. */
     QUEUE_PAUSED,
-    /** A rider has refused, and knows why. */
+    /** A rider has refused the transaction; the rider holds the reason. */
     RIDER
   }
 
@@ -68,9 +68,9 @@ public interface Transactions {
       long offset) {}
 
   /**
-   * All or nothing.
+   * The outcome of a whole transaction.
    *
-   * @param reason null when it happened
+   * @param reason null when the transaction has committed
    * @param error text for people beside a reason
    * @param failedIndex the operation that was the reason; -1 for none of them
    * @param results one per operation, in order; beside a reason empty, or the operation that was

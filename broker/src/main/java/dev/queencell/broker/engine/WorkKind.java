@@ -1,6 +1,6 @@
 package dev.queencell.broker.engine;
 
-/** What a work is counted as. */
+/** The kinds by which the metrics count the writer's work. */
 public enum WorkKind {
   /** Pushes and transactions. */
   PUSH,

@@ -27,7 +27,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A thread that works off the due entries of one kind: fires timers, or prunes expired keys. It
+ * A thread that processes the due entries of one kind: fires timers, or prunes expired keys. It
  * sleeps until the next entry is due, reads some due rows of each tenant that has any, and gives
  * each tenant's rows to the writer as a rider. A tenant with more due rows then stands behind the
  * others, and is paced like other long work. The thread's reads wait for no tenant's. Entries that
@@ -53,7 +53,7 @@ public final class DueEntries implements AutoCloseable {
   private final Function<List<Entry>, Rider> riderOf;
   private final Thread thread;
 
-  /** Since when the tenants' entries are due that a step has left behind. */
+  /** For each tenant that a step has not finished, since when its oldest entry is due. */
   private final Map<UUID, Long> overdue = new ConcurrentHashMap<>();
 
   private volatile boolean closed;
@@ -106,7 +106,7 @@ public final class DueEntries implements AutoCloseable {
     return kind == EntryKey.Kind.TIMER ? 0 : PRUNE_LATE_MICROS;
   }
 
-  /** Works off some due entries of each tenant, and names when to look at the tenant again. */
+  /** Processes some due entries of each tenant, and schedules the tenant's next step. */
   private void step(Term term, List<UUID> tenants) {
     if (tenants.isEmpty()) {
       return;

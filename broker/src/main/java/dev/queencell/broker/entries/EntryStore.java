@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 import tools.jackson.databind.util.RawValue;
 
 /**
- * The way of a request to the entries: changes go through the writer, ranges are read beside it.
+ * Reads and changes entries for requests: changes go through the writer, ranges are read beside it.
  * Thread-safe.
  */
 public final class EntryStore {
@@ -77,7 +77,8 @@ public final class EntryStore {
   }
 
   /**
-   * Reads for a request whose changes are durable: a 429 would tell its client to send it again.
+   * Runs a read after a request's changes are durable. A 429 becomes a 503 of unknown outcome,
+   * since a 429 would tell the client to repeat the changes.
    */
   public static <T> T afterChanges(Supplier<T> reading) {
     try {

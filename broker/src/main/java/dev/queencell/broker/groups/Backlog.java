@@ -11,7 +11,7 @@ import java.util.List;
  *     sums of the groups that a bounded page leaves out
  */
 record Backlog(List<String> labels, long messages, GroupView group) {
-  /** False for a group whose backlog is beyond those that are looked up. */
+  /** Whether the backlog's age is known; it is looked up only for a bounded number of groups. */
   boolean hasAge() {
     return messages == 0 || !group.cursors.isEmpty();
   }

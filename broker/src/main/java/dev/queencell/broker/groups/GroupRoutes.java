@@ -16,7 +16,8 @@ import java.util.Locale;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * {@code /api/v1/consumer-groups}: who reads what, how far behind, and moving and removing them.
+ * {@code /api/v1/consumer-groups}: lists groups with their lag, moves their cursors, and deletes
+ * them.
  */
 public record GroupRoutes(Groups groups, GroupCalls commands, Maintenance maintenance) {
   private static final String ALL = "/api/v1/consumer-groups";
@@ -26,7 +27,7 @@ public record GroupRoutes(Groups groups, GroupCalls commands, Maintenance mainte
 
   public void register(ApiRoutes routes) {
     routes.get(ALL, this::list);
-    // Before the route whose parameter would take its last word for a group.
+    // Stands before the next route, which would read "lagging" as a group's name.
     routes.get(ALL + "/lagging", this::lagging);
     routes.get(ONE, this::detail);
     routes.delete(ONE, request -> delete(request, null));
@@ -77,7 +78,7 @@ public record GroupRoutes(Groups groups, GroupCalls commands, Maintenance mainte
   /** Seeks on the whole queue, or on one partition, where a body without a target means the end. */
   private Document seek(ApiRequest request, String partition) {
     var tenant = request.tenant();
-    // A seek creates the group, so that its name must be one.
+    // A seek creates the group, so the name must be valid.
     var group = Names.checked(request.path("group"), "group");
     var queue = request.queueName();
     var time = seekTime(request.utf8Json(), partition != null);

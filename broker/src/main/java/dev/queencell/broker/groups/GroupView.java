@@ -94,7 +94,7 @@ public final class GroupView {
     return alarming().map(cursor -> cursor.alarm().word());
   }
 
-  /** The facts of the row that belong to one cursor. */
+  /** The fields of the group's row that describe one cursor. */
   private Document facts(CursorView cursor) {
     return Document.of("reason", cursor.reason().word())
         .put("lastError", failed(cursor).map(CursorView::lastError))

@@ -30,7 +30,7 @@ public final class Analytics implements AutoCloseable {
   /** The writer writes a queue's counts once a minute, so a repetition is rare. */
   private static final int ATTEMPTS_MAX = 4;
 
-  /** Intervals of one answer; of more, the newest. */
+  /** The most intervals in one answer; the newest are kept. */
   private static final int INTERVALS_MAX = 100_000;
 
   final WriterCalls calls;

@@ -16,11 +16,11 @@ import java.util.List;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The cell itself: what the broker uses, what it did, what PostgreSQL tells. There is one broker
- * that serves, so that a question for another machine or worker finds nothing.
+ * The routes about the cell: the broker's CPU, memory and traffic, and PostgreSQL's statistics. One
+ * broker serves, so a query for another host or worker finds nothing.
  */
 public record CellRoutes(Analytics analytics) {
-  /** A number over an interval. */
+  /** The statistics of a gauge over an interval. */
   record Spread(double avg, double min, double max, double last) {}
 
   public void register(ApiRoutes routes) {

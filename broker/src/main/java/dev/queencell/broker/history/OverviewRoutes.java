@@ -17,8 +17,8 @@ import java.util.function.BiFunction;
 import java.util.stream.DoubleStream;
 
 /**
- * The state of everything a tenant has. The tenant of requests that name none is the cell's
- * operator here: it is shown the sums of the whole cell, where an answer has such sums.
+ * The routes that sum up all queues of a tenant. The tenant of requests that name none is the
+ * cell's operator here: it is shown the sums of the whole cell, where an answer has such sums.
  */
 public record OverviewRoutes(Engine engine, Analytics analytics) {
   private static final int RATE_MINUTES = 5;

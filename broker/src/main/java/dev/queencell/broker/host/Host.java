@@ -3,7 +3,7 @@ package dev.queencell.broker.host;
 import java.util.concurrent.ExecutorService;
 
 /**
- * What makes two runs of a writer differ: time, threads, chance and the load of the CPU. A
+ * The sources of a writer's nondeterminism: time, threads, chance and the load of the CPU. A
  * simulation supplies them all, and so repeats a run exactly.
  */
 public interface Host {

@@ -26,7 +26,10 @@ final class KernelCpuGauge implements CpuGauge {
   /** On a machine that others keep busy, a broker that takes fewer CPUs is not what fills it. */
   private static final double BROKER_CPUS_MIN = 0.2;
 
-  /** Nor is a busy machine a bound for a thread that waits for a CPU less than this of its time. */
+  /**
+   * A busy machine does not count as full while the thread waits for a CPU for less than this share
+   * of its time.
+   */
   private static final double WAIT_SHARE_FULL = 0.2;
 
   /** The columns of {@code /proc/stat} up to stolen time; two of them are idle time. */

@@ -5,7 +5,7 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** What this process takes of the machine, as the kernel and the JVM tell. Thread-safe. */
+/** The memory and CPU time of this process, as the kernel and the JVM report them. Thread-safe. */
 public final class ProcessUse {
   private static final Path MEMORY = Path.of("/proc/self/statm");
   private static final Path STATUS = Path.of("/proc/self/stat");

@@ -38,8 +38,8 @@ public final class Commit {
   public final List<GroupRow> groups = new ArrayList<>();
   public final List<ReplayJob> replayJobs = new ArrayList<>();
 
-  // Rows to remove, which were there before this commit. The partitions are empty; the rows under
-  // a queue or a group are nobody's afterwards.
+  // Rows to remove, which were there before this commit. The partitions are empty; retention later
+  // deletes the rows under a queue or a group.
   public final List<UUID> deadLettersGone = new ArrayList<>();
   public final List<Long> deletedQueues = new ArrayList<>();
   public final List<Long> deletedGroups = new ArrayList<>();

@@ -4,15 +4,15 @@ import java.sql.SQLException;
 
 /**
  * Finds out whether a commit happened whose session was lost before it answered. A transaction is
- * all or nothing, so that one row of it tells; the fence sees to it that the row, if it will ever
- * be there, is there by the time the next epoch asks.
+ * atomic, so one of its rows decides. The fence ensures that the transaction has ended before the
+ * next epoch looks.
  */
 public final class CommitProbe {
   private CommitProbe() {}
 
   /**
    * True when the commit is in the database. One that wrote neither entry, message, cursor nor
-   * trace counts as not: what it may have written can be written again.
+   * trace counts as failed, since its rows can safely be written again.
    */
   public static boolean happened(Snapshot snapshot, Commit commit) throws SQLException {
     if (!commit.entries.isEmpty()) {

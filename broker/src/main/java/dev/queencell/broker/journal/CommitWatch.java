@@ -1,14 +1,14 @@
 package dev.queencell.broker.journal;
 
 /**
- * Sees the writer's commits go by, on the writer's thread: for tests that end the process at a
- * named point of a commit's way.
+ * Observes the writer's commits, on the writer's thread, for tests that end the process just before
+ * or after a commit.
  */
 public interface CommitWatch {
-  /** Looks at nothing. */
+  /** Observes nothing. */
   CommitWatch NONE = new CommitWatch() {};
 
-  /** All is decided, and nothing has been sent. */
+  /** The commit is complete, and has not been sent to the database. */
   default void beforeSend(Commit commit) {}
 
   /** The commit is durable, and nobody has been answered. */

@@ -17,7 +17,7 @@ public final class EntryRows {
   /** The keys that had no row before this commit. */
   final Set<EntryKey> fresh = new HashSet<>();
 
-  /** By an address without a key. */
+  /** The growth of each space, under an {@link EntryKey} whose key is empty. */
   final Map<EntryKey, Growth> spaces = new LinkedHashMap<>();
 
   long epoch;

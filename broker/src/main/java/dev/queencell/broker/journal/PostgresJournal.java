@@ -20,7 +20,7 @@ import java.util.Map;
  *
  * <p>The hot path is a single round trip: segments, entries, transaction keys and cursors go as one
  * compound statement, which PostgreSQL runs as one implicit transaction and commits at its end.
- * Every combination of parts is prepared once. Large gatherings go by binary COPY in an explicit
+ * Every combination of parts is prepared once. Large commits go by binary COPY in an explicit
  * transaction, as does everything rare.
  */
 final class PostgresJournal implements Journal {
@@ -33,8 +33,8 @@ final class PostgresJournal implements Journal {
 
   /**
    * Cursors are locked in the order of the sorted arrays, which only a nested loop over the primary
-   * key does; a plan made once for any number of rows is the plan wanted. A row's newest version
-   * comes first in a backward scan of its index, while a sort would read all versions.
+   * key does; one generic plan serves any number of rows. A row's newest version comes first in a
+   * backward scan of its index, while a sort would read all versions.
    */
   private static final String SESSION_SETTINGS =
       "SET enable_hashjoin = off; SET enable_mergejoin = off; SET enable_seqscan = off;"

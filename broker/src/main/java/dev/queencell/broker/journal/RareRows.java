@@ -11,7 +11,7 @@ import dev.queencell.platform.sql.Tx;
 import java.sql.SQLException;
 
 /**
- * Writes the rows that are few and far between: queues, groups, dead letters, traces, counts, the
+ * Writes the rows outside the hot path: queues, groups, dead letters, traces, counts, the
  * checkpoint mark.
  */
 final class RareRows {

@@ -16,7 +16,7 @@ public final class BodyScan extends JsonScan {
     }
   }
 
-  /** Stands before a value that {@link #raw} has checked. */
+  /** Scans a value that {@link #raw} has checked. */
   public BodyScan(Slice value) {
     super(value.array(), value.offset());
   }

@@ -31,7 +31,7 @@ final class KvRules {
   private KvRules() {}
 
   /**
-   * Decides.
+   * Decides whether the operation applies, and which value it writes.
    *
    * @param live null when the key is absent
    * @param open gives a stored value as its client sent it

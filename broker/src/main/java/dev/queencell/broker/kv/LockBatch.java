@@ -25,7 +25,7 @@ import tools.jackson.databind.node.ObjectNode;
  * callers never race for one.
  */
 final class LockBatch implements Rider {
-  /** Of a key in the namespace of locks: one call reads many of these. */
+  /** The largest value in the namespace of locks; it is small, since one call reads many values. */
   static final int VALUE_BYTES_MAX = 2_048;
 
   private static final Pattern SLOT = Pattern.compile("[^#]+#([0-9]{1,4})");
@@ -93,7 +93,7 @@ final class LockBatch implements Rider {
 
   private int storedSlot(LockOperation operation, long pageBytesMax) {
     var range = Range.of(key(operation, ""), "").dueAfter(nowMicros);
-    // Only the owner stands in the value.
+    // The value is read only to compare the owner.
     var page = store.page(range, LockOperation.SLOTS_MAX, operation.owner() != null, pageBytesMax);
     var own = own(permits(page.entries().stream()), operation);
     return own == null ? 0 : own.slot();

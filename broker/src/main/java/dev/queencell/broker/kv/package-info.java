@@ -1,5 +1,5 @@
 /**
- * Key-value state: its routes, its operations and their rules. Keeps nothing itself; the keys are
- * entries of the writer.
+ * Key-value state, and the locks and semaphores on it: their routes, operations and rules. Keeps
+ * nothing itself; the keys are entries of the writer.
  */
 package dev.queencell.broker.kv;

@@ -12,9 +12,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The pause switches as this broker knows them: its own changes at once, those of another broker
- * within {@link #REREAD_MS}. While the database is away what was known last holds. Until it is
- * known for the first time pushes count as paused: they are kept on disk then, where nothing is
- * lost whatever the switch says. Thread-safe.
+ * within {@link #REREAD_MS}. While the database is away, the last known state holds. Until the
+ * first read pushes count as paused, so they go to the spool, which is safe in either state.
+ * Thread-safe.
  */
 public final class Maintenance implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Maintenance.class);
@@ -111,7 +111,9 @@ public final class Maintenance implements AutoCloseable {
     }
   }
 
-  /** Has something run when pops become paused, at once if they are; see {@link #forget}. */
+  /**
+   * Runs a listener when pops become paused, and at once if they are paused; see {@link #forget}.
+   */
   public void onPopPause(Runnable listener) {
     popPauseListeners.add(listener);
     if (popPaused()) {
@@ -119,7 +121,7 @@ public final class Maintenance implements AutoCloseable {
     }
   }
 
-  /** Ends what {@link #onPopPause} began. */
+  /** Removes a listener of {@link #onPopPause}. */
   public void forget(Runnable listener) {
     popPauseListeners.remove(listener);
   }

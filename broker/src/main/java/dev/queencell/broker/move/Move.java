@@ -115,7 +115,7 @@ final class Move implements AutoCloseable {
     copy().write(out);
   }
 
-  /** Stores the tenant, and ends the term: the next one loads the tenant. */
+  /** Stores the tenant, and ends the term, so that the next term loads the tenant. */
   Map<String, Long> store(InputStream in) throws SQLException, IOException {
     require(is(EXPECTED));
     var rows = copy().read(in);

@@ -104,8 +104,9 @@ public record ConfigureRoute(Engine engine) {
   }
 
   /**
-   * Where the queue belongs: the top level wins when it says something. Null keeps what is stored,
-   * an empty text resets it. Taken out of {@code options}, since it is no option of the store.
+   * The queue's namespace or task; a value at the top level wins over one among the options. Null
+   * keeps what is stored, an empty text resets it. Taken out of {@code options}, since it is no
+   * option of the store.
    */
   private static String place(ObjectNode request, ObjectNode options, String key) {
     var name = request.path(key).stringValue("");

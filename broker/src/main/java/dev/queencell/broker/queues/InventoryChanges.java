@@ -12,10 +12,10 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Gatherers;
 
 /**
- * Whose queues, partitions or stored bytes have changed. Each question compares a fingerprint of
- * every tenant with that of the question before, so pushes pay nothing for it and no way of
- * changing can be forgotten. The fingerprints come from counts in memory, 500 tenants in each turn
- * of the writer.
+ * Finds the tenants whose queues, partitions or stored bytes have changed. Each call compares a
+ * fingerprint of every tenant with that of the previous call, so pushes pay nothing for it and no
+ * way of changing can be forgotten. The fingerprints come from counts in memory, 500 tenants in
+ * each turn of the writer.
  *
  * <p>Thread-safe. Any number of proxies may ask, each with its own cursor.
  */
@@ -23,7 +23,7 @@ final class InventoryChanges {
   /**
    * The tenants that have changed since a cursor.
    *
-   * @param next the cursor for the next question
+   * @param next the cursor for the next call
    * @param reset the cursor is not of this term: any tenant may have changed, and none is listed
    */
   record Changes(String next, boolean reset, List<UUID> tenants) {}
@@ -33,7 +33,10 @@ final class InventoryChanges {
 
   private static final int STEP_TENANTS = 500;
 
-  /** Tenants that have nothing any more; beyond so many, all cursors are reset to forget them. */
+  /**
+   * With more tenants than this that no longer store anything, all cursors are reset and those
+   * tenants are dropped.
+   */
   private static final int EMPTIED_MAX = 10_000;
 
   private final WriterCalls calls;

@@ -21,8 +21,8 @@ import java.util.UUID;
 
 /**
  * {@code /internal/api/inventory}: the queues and stored bytes of many tenants in one call, and
- * whose have changed. A proxy asks, in no tenant's name. The same call tells which tenants'
- * schedules are blocked, and returns their runs for billing. Thread-safe.
+ * which tenants' have changed. A proxy calls it without naming a tenant. The same call tells which
+ * tenants' schedules are blocked, and returns their runs for billing. Thread-safe.
  */
 public final class InventoryRoutes {
   private static final String PATH = "/internal/api/inventory";
@@ -71,7 +71,7 @@ public final class InventoryRoutes {
     return new Document().rows("tenants", found, one -> document(one, runs.get(one.tenant())));
   }
 
-  /** Only of tenants with queues, which bounds what the broker keeps. */
+  /** Notes the plans' codes, only for tenants with queues, which bounds the broker's memory. */
   private void notePlans(List<Inventory> found, List<String> plans) {
     var codes = new HashMap<UUID, String>();
     for (int i = 0; i < Math.min(found.size(), plans.size()); i++) {

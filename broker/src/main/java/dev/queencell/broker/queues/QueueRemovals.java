@@ -106,7 +106,10 @@ public record QueueRemovals(
         || (name.contains("/") && exists(tenant, name.replace('/', '\\')));
   }
 
-  /** In this order: a name is remembered before its queue goes, so one of the two finds it. */
+  /**
+   * Checks the queue first: a name is stored before its queue is deleted, so one of the two checks
+   * finds it.
+   */
   private boolean existsOrExisted(UUID tenant, String name) {
     return exists(tenant, name)
         || (Names.textProblemOf(name) == null && deletedNames.mayHold(tenant, name));

@@ -13,8 +13,8 @@ import java.util.function.Function;
 import java.util.function.ToLongFunction;
 
 /**
- * {@code /api/v1/resources/queues} and {@code /api/v1/status/queues}: what there is, and how much
- * waits in it.
+ * {@code /api/v1/resources/queues} and {@code /api/v1/status/queues}: lists queues, and shows their
+ * backlogs.
  *
  * @param stateBytes the stored bytes of a tenant's keys, timers and streams
  */

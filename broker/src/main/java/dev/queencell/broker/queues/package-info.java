@@ -1,2 +1,5 @@
-/** The routes of queues: creates them, changes their options, shows and deletes them. */
+/**
+ * Creates, configures, shows, purges and deletes queues, and gives proxies the inventory of what
+ * each tenant stores.
+ */
 package dev.queencell.broker.queues;

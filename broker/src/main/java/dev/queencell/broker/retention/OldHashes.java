@@ -20,7 +20,7 @@ final class OldHashes {
   /** Keys outlive their window by so long, in case the window is lengthened again. */
   private static final long GRACE_MICROS = Duration.ofDays(7).toNanos() / 1_000;
 
-  /** A partition, and before which time its keys are old; null where none is. */
+  /** A partition, and the time before which its keys have expired; null when none has. */
   private record Partition(long id, Long beforeMicros) {}
 
   private long afterId;

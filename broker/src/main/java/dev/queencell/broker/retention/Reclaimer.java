@@ -11,10 +11,9 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Deletes what queues, groups and partitions that are gone have left behind, in steps of a bounded
- * number of rows. What is left to do is what the database still lists, so that a restart resumes by
- * looking; only how far the partitions of a queue have been walked is remembered here. Used by
- * retention's thread.
+ * Deletes the rows of deleted queues, groups and partitions, in steps of a bounded number of rows.
+ * The database lists the remaining work, so a restart resumes it; memory holds only the position
+ * among a queue's partitions. Used by retention's thread.
  */
 public final class Reclaimer {
   private static final Statements SQL = Statements.beside(Reclaimer.class);
@@ -49,19 +48,19 @@ public final class Reclaimer {
 
   private record Named(long id, String name) {}
 
-  /** How far the partitions of a queue have been walked for one that is gone. */
+  /** The position among a queue's partitions, for one deleted queue or group. */
   private static final class Walk {
     private long id;
     private String name = "";
 
-    /** The next partitions; the first ones when the walk was for another until now. */
+    /** The next partitions; starts anew for another deleted queue or group. */
     List<Named> next(Tx tx, long goneId, long queueId) throws SQLException {
       name = id == goneId ? name : "";
       id = goneId;
       return tx.list("reclaim_walk", Named.class, queueId, name, PARTITIONS_MAX);
     }
 
-    /** Goes on behind some partitions; false when these were the last. */
+    /** Moves the position past some partitions; false when these were the last. */
     boolean goesOn(List<Named> partitions) {
       boolean more = partitions.size() == PARTITIONS_MAX;
       name = more ? partitions.getLast().name() : "";

@@ -16,12 +16,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes away what nobody is to keep, beside the writer: reads for it what has become too old,
- * deletes what it has given up, empties slots of the rings, and cleans up after partitions that are
- * gone. One thread and one session of its own, inside the fence like a journal's, so that a deposed
- * owner deletes nothing; every statement is bounded, so that it never holds anybody up.
+ * Deletes expired rows beside the writer: reads the oldest segments for the writer's decision,
+ * deletes the segments that the writer has expired, truncates table slots, and deletes the rows of
+ * deleted partitions. It has one thread and one fenced session, so a deposed owner deletes nothing.
+ * Every statement is bounded, so none holds a request up.
  *
- * <p>It deletes only what is dead by what is durable: rows below the first offset that the writer
+ * <p>It deletes only rows that a commit has made dead: rows below the first offset that the writer
  * has committed, rows of partitions that are gone. So a crash at any moment leaves at worst dead
  * rows, and those are found again.
  */
@@ -33,7 +33,7 @@ public final class Retention implements Runnable {
 
   private static final long CLEANUP_INTERVAL_NANOS = 60_000_000_000L;
 
-  /** What is gone is worked on for so long before retention looks for other work. */
+  /** One kind of clean-up runs for so long before retention turns to the next. */
   private static final long RECLAIM_NANOS = 1_000_000_000L;
 
   private static final long JOIN_MS = 3_000;
@@ -55,7 +55,9 @@ public final class Retention implements Runnable {
   private final HistoryPruner pruner;
   private final Thread thread = Thread.ofPlatform().name("retention").unstarted(this);
 
-  /** Written by this thread once it runs; closed by others, which ends what it is at. */
+  /**
+   * Replaced only by retention's thread. Another thread aborts the session to end its statement.
+   */
   private volatile Connection connection;
 
   private long nextCleanupNanos;
@@ -169,7 +171,7 @@ public final class Retention implements Runnable {
       try {
         left = inSteps(() -> reclaimer.step(session));
       } finally {
-        // Somebody may have said meanwhile that there is more.
+        // The flag is only ever set here, since the writer may have set it again meanwhile.
         if (left) {
           writer.orphanedRowsRemain();
         }
@@ -183,7 +185,7 @@ public final class Retention implements Runnable {
     }
   }
 
-  /** Takes away what is due of some partitions; false when there were none. */
+  /** Deletes the expired segments of some partitions; false when there were none. */
   private boolean expire(RetentionStore store) throws SQLException {
     var due = writer.takeDue(PARTITIONS_MAX);
     if (due.isEmpty()) {
@@ -219,8 +221,9 @@ public final class Retention implements Runnable {
   }
 
   /**
-   * Works on what is gone and rests for as long, so that those who are served come first; false
-   * when nothing is left. A rest lasts a second at most, also after a leap of the clock.
+   * Takes steps of a clean-up, and rests after each for as long as it took, so that requests come
+   * first; false when nothing is left. A rest lasts a second at most, also after a leap of the
+   * clock.
    */
   private boolean inSteps(Step step) throws SQLException, InterruptedException {
     var clock = term.clock;

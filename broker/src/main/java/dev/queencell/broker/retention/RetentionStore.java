@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What retention reads and deletes of partitions that are there: their oldest segments, and dead
- * rows. All by primary key and in bounded numbers. Not thread-safe: one per session.
+ * Retention's statements: reads the oldest segments of partitions, and deletes dead rows. All by
+ * primary key and in bounded numbers. Not thread-safe: one per session.
  */
 public final class RetentionStore {
   private static final Statements SQL = Statements.beside(RetentionStore.class);

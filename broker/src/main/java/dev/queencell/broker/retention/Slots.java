@@ -20,11 +20,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Turns the rings: has the writer write to the next slot when the current one has had its period,
- * and empties those in which nothing is wanted any more. A slot is emptied only when the database
- * says of every partition in it that it is gone or begins behind it; a slot of transaction keys,
- * when it is older than any window that its ring is for. What must outlive its slot is moved on,
- * some rows at a time.
+ * Rotates the rings: moves the writer to the next slot when the current slot's period is over, and
+ * truncates the slots without live rows. A slot of segments is truncated only when each of its
+ * partitions is deleted or has its first offset after the slot's rows; a slot of transaction keys,
+ * when it is older than any window that its ring is for. Rows that outlive their slot move to slot
+ * 0, some at a time.
  *
  * <p>TRUNCATE takes rows from under older snapshots, and a dump takes its snapshot before its
  * locks. A dead slot therefore waits for every snapshot in which its rows may still be wanted.
@@ -54,7 +54,10 @@ final class Slots {
     }
   }
 
-  /** A slot that waits for its end; what is wanted of it begins at a partition, not before. */
+  /**
+   * A slot that waits for its truncation. Partitions below {@code wantedFrom} have no live rows in
+   * it.
+   */
   private static final class Closed {
     final short number;
     long newestMicros;
@@ -88,7 +91,7 @@ final class Slots {
     var table = ring.kind.table;
     for (var slot : tx.list("slots/load", Slot.class, table, ring.firstSlot, ring.lastSlot)) {
       if (slot.closedAtMicros() != null) {
-        // Of one whose turn was cut short it is only known that nobody writes to it any more.
+        // A slot whose rotation was cut short has no closing time, but it is no longer written.
         long newest = Math.min(slot.closedAtMicros(), term.nowMicros());
         if (newest != slot.closedAtMicros()) {
           tx.change("slots/close", newest, ring.kind.table, slot.number());
@@ -125,7 +128,7 @@ final class Slots {
     open.put(ring, new Slot(number, now, null));
   }
 
-  /** Does what is due; most often nothing. */
+  /** Truncates and rotates the slots that are due. */
   void tend(Connection connection) throws SQLException {
     var tx = new Tx(connection, SQL);
     long now = term.nowMicros();
@@ -142,7 +145,7 @@ final class Slots {
       return;
     }
     var before = open.get(ring);
-    // Until the writer has moved on, nobody knows how new what is in it may be.
+    // The time of the slot's newest row is unknown until the writer has left the slot.
     var waiting = new Closed(before.number(), Long.MAX_VALUE);
     closed.get(ring).add(waiting);
     tx.change("slots/close", Long.MAX_VALUE, ring.kind.table, before.number());
@@ -173,7 +176,7 @@ final class Slots {
     return tx.holds("slots/older_snapshot", slot.deadSinceXid);
   }
 
-  /** Whether nothing in a slot is wanted; moves on what has outlived it. */
+  /** Whether a slot has no live rows. Moves the live rows of an overdue slot to slot 0. */
   private boolean isDead(Tx tx, Ring ring, Closed slot, long age) throws SQLException {
     // Moving a row takes its size once more, until the slot is truncated.
     boolean overdue =
@@ -183,7 +186,7 @@ final class Slots {
       var holdings = scan(tx, slot.number, slot.wantedFrom, SCAN_PARTITIONS_MAX);
       for (var holding : holdings) {
         if (holding.isWanted()) {
-          // What is before it stays dead.
+          // The rows of earlier partitions stay dead, so the next scan starts here.
           slot.wantedFrom = holding.partitionId();
           moved += overdue ? move(tx, slot.number, holding, batchSize - moved) : 0;
           if (!overdue || moved >= batchSize || stays(tx, slot, holding)) {
@@ -203,7 +206,10 @@ final class Slots {
         .anyMatch(now -> now.partitionId() == holding.partitionId() && now.isWanted());
   }
 
-  /** Where the next partitions with rows in a slot of segments start; a gone one starts nowhere. */
+  /**
+   * The first offsets of the next partitions with segments in a slot; {@link Long#MAX_VALUE} for a
+   * deleted partition.
+   */
   static List<Start> starts(Connection session, short slot, long from) throws SQLException {
     return scan(new Tx(session, SQL), slot, from, SCAN_PARTITIONS_MAX).stream()
         .map(

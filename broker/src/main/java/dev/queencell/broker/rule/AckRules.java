@@ -4,9 +4,10 @@ import dev.queencell.broker.engine.AckStatus;
 import java.util.List;
 
 /**
- * The rule of one group of acknowledgements (same partition, same lease): the lowest explicit
- * signal wins, silent gaps below the highest completed offset complete, what is above a signal
- * comes again. Each is answered by what follows for its message. Pure.
+ * The rule of one group of acknowledgements (same partition, same lease): the lowest offset with a
+ * status other than completed, the <em>signal</em>, wins. Below it, messages that the call does not
+ * name are completed up to the highest completed offset; above it, messages are redelivered. Each
+ * acknowledgement is answered with the outcome for its message. Pure.
  */
 public final class AckRules {
   /** In place of an offset: not found, beyond the leased span, at or below the cursor. */
@@ -75,13 +76,13 @@ public final class AckRules {
   /** Whether an acknowledgement was carried out, and if not, why. */
   public enum Verdict {
     DONE,
-    /** Completed at or below the cursor: nothing to do. */
+    /** Completes a message that is completed already. */
     DONE_BEFORE,
     /** In a transaction: an earlier transaction has acknowledged the same delivery. */
     REPEATED,
-    /** A failure of what is completed. */
+    /** Reports a failure of a message that is completed already. */
     TOO_LATE,
-    /** Its message comes again, since one before it failed. */
+    /** Its message is redelivered, since an earlier message failed. */
     BEHIND_FAILURE,
     /** The same call names its message as failed. */
     CONTRADICTED,
@@ -119,7 +120,7 @@ public final class AckRules {
   }
 
   /**
-   * Decides.
+   * Decides the cursor after a group of acknowledgements.
    *
    * @param offsets in the ackable span; negative ones don't take part
    */

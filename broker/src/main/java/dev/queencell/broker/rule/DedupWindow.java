@@ -4,7 +4,7 @@ import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.engine.TransactionKey;
 
 /**
- * What memory knows of the transaction keys that a partition got within its deduplication window:
+ * The in-memory part of the transaction keys that a partition got within its deduplication window:
  * the recent keys one by one, and a summary of those that were forgotten for lack of room. It never
  * guesses: what it does not know is {@link #UNREAD}. Used by one thread at a time.
  */
@@ -102,7 +102,7 @@ public final class DedupWindow {
     return recent.size() > keysKept();
   }
 
-  /** Forgets the oldest keys, so that new ones take their places. */
+  /** Evicts the oldest keys, to make room for new ones. */
   public void makeRoom() {
     forgetAllBut(keysKept());
   }

@@ -8,8 +8,8 @@ import java.nio.ByteBuffer;
  * begins with a time, so a new one lies beyond the bounds of older ones. The bounds are those of
  * the keys' own bits: a client's wrong clock costs reads and changes no verdict.
  *
- * <p>Strays, the keys without a time or with one far ahead, have a bound of their own, so that they
- * don't widen the bounds of the others. Used by one thread at a time.
+ * <p>Outliers, the keys without a time or with one far ahead, have a bound of their own, so that
+ * they don't widen the bounds of the others. Used by one thread at a time.
  */
 public final class KeySummary {
   static final int STORED_BYTES = 5 * Long.BYTES;
@@ -21,7 +21,7 @@ public final class KeySummary {
   private long highestMs = Long.MIN_VALUE;
   private long lowestStrayMs = Long.MAX_VALUE;
 
-  /** When the newest key was pushed, and when the newest stray. */
+  /** When the newest key was pushed, and when the newest outlier. */
   private long newestAtMicros = Long.MIN_VALUE;
 
   private long strayAtMicros = Long.MIN_VALUE;

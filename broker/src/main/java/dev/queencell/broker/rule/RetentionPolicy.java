@@ -7,7 +7,8 @@ import dev.queencell.broker.store.Ring;
  * How long a queue keeps its messages, from its options. Zero means for ever.
  *
  * @param ageSeconds whole segments older than this go, consumed or not
- * @param waitSeconds the same, by an option that no switch turns off
+ * @param waitSeconds the same by {@code maxWaitTimeSeconds}, which {@code retentionEnabled} does
+ *     not turn off
  * @param completedSeconds whole segments older than this go that every group has completed
  * @param hashSeconds a transaction key stays for this long
  */

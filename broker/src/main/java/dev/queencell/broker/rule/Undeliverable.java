@@ -8,8 +8,8 @@ import tools.jackson.databind.node.ObjectNode;
 /**
  * Options that together let nothing ever be delivered: messages would be gone, or too old, before
  * they may be seen. A long {@code windowBuffer} is no such option, since enough waiting messages
- * end a window at once. What a queue has from before is left alone until one of the two options is
- * sent again. Pure.
+ * end a window at once. A stored conflict is accepted until a call sends one of its two options
+ * again. Pure.
  */
 final class Undeliverable {
   private Undeliverable() {}

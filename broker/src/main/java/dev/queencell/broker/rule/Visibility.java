@@ -5,10 +5,10 @@ import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Segment;
 
 /**
- * What a queue's options let be seen of its partitions at one moment: nothing that has been due for
- * longer than {@code ttl}, nothing that is younger than {@code delayedProcessing} or than its own
- * delay. A partition is served from its head, so that a message which is not to be seen yet hides
- * all behind it.
+ * Which messages a queue's options allow to be delivered at one moment: none that has been due for
+ * longer than {@code ttl}, and none that is younger than {@code delayedProcessing} or than its own
+ * delay. A partition is served from its head, so a message that is not due holds back all later
+ * ones.
  *
  * @param nowMicros the moment, by the clock that gives messages their time
  * @param ttlMicros what has been due for longer is never delivered; 0 for any age

@@ -24,10 +24,10 @@ final class Batch {
     int attempts;
 
     /**
-     * A record on its way.
+     * Makes an entry that is not settled yet.
      *
      * @param record null when its body can't be read
-     * @param name tells where it came from
+     * @param name of its file under {@code failed/}: the spool file and the position
      */
     Entry(byte[] body, SpoolRecord record, String name) {
       this.body = body;

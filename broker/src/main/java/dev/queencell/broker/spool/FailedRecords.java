@@ -9,8 +9,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Records that can't be stored whatever is tried, kept under {@code failed/} for somebody to look
- * at: never lost without a trace, never in the way. Used by one thread, read by others.
+ * The records that can never be stored. They are kept under {@code failed/} for an operator, so
+ * they are neither lost nor hold up the replay. Used by one thread, read by others.
  */
 final class FailedRecords {
   private static final String DIRECTORY = "failed";

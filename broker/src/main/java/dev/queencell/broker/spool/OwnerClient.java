@@ -26,9 +26,10 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Speaks to the broker that owns the database. Spooled messages go to its internal route {@value
- * #PATH}: records as they stand in a spool file, with tenant, ids and producer, payloads opened.
- * That route is for administrators; where tokens are asked for, this client needs one. Thread-safe.
+ * The HTTP client for the broker that owns the database. Spooled messages go to its internal route
+ * {@value #PATH}: records as they stand in a spool file, with tenant, ids and producer, payloads
+ * opened. That route is for administrators; where tokens are asked for, this client needs one.
+ * Thread-safe.
  */
 public final class OwnerClient implements AutoCloseable {
   public static final String PATH = "/internal/api/spool";
@@ -44,8 +45,6 @@ public final class OwnerClient implements AutoCloseable {
   private final BlockingClient client = new BlockingClient(Duration.ofSeconds(5));
 
   /**
-   * A client.
-   *
    * @param token sent as bearer token; null sends none
    */
   public OwnerClient(String token) {
@@ -107,7 +106,7 @@ public final class OwnerClient implements AutoCloseable {
     }
   }
 
-  /** Asks the owner something; see {@link BlockingClient#start}. */
+  /** Sends a request to the owner; see {@link BlockingClient#start}. */
   public CompletableFuture<HttpResponse<InputStream>> ask(HttpRequest request) {
     return client.start(request);
   }

@@ -9,8 +9,8 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * How many spooled records each partition has waiting, in a table of fixed size: partitions that
- * share a place are taken for one, which may send a push to the spool that need not have gone there
- * and never the other way round. Thread-safe.
+ * share a hash bucket count as one. That may spool a push needlessly, but never lets a push
+ * overtake a spooled one. Thread-safe.
  */
 final class PendingPartitions {
   private static final int PLACES = 1 << 16;

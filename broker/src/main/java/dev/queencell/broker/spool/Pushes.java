@@ -36,9 +36,8 @@ import java.util.function.BooleanSupplier;
  * already, as long as the queue's deduplication window reaches back to it. Without one it is
  * answered as failed; only its producer knows whether it can be sent again.
  *
- * <p>A standby sends producers to the owner and spools nothing; what it has spooled before goes to
- * the owner, and a push to a partition of which something is still on its way waits a moment for
- * that. Thread-safe.
+ * <p>A standby sends producers to the owner and spools nothing. Its earlier records go to the
+ * owner, and a push to one of their partitions waits a moment for them. Thread-safe.
  */
 public final class Pushes implements AutoCloseable {
   private static final long REPLAY_WAIT_MS = 2_000;
@@ -62,8 +61,8 @@ public final class Pushes implements AutoCloseable {
   /**
    * The outcomes of a push.
    *
-   * @param pauseRefused whether the disk refused some of it while pushes are paused: then there is
-   *     no other place for it, and the operator's order can't be carried out
+   * @param pauseRefused whether the disk refused some of it while pushes are paused: the items can
+   *     be stored nowhere then
    */
   public record Result(List<PushOutcome> outcomes, boolean pauseRefused) {}
 
@@ -89,9 +88,9 @@ public final class Pushes implements AutoCloseable {
   }
 
   /**
-   * Stores or spools; one outcome per item.
+   * Stores or spools items; one outcome per item.
    *
-   * @throws EngineUnavailableException when it can do neither, see there
+   * @throws EngineUnavailableException when the items can be neither stored nor spooled
    */
   private Result push(UUID tenant, List<PushItem> items) {
     if (stopping) {

@@ -15,9 +15,9 @@ import org.slf4j.LoggerFactory;
  * Stores spooled records, oldest first, a batch at a time: the next batch begins when every record
  * of the one before is stored, known to be stored already, or set aside. One thread.
  *
- * <p>A passing failure (no owner, no database, a commit in doubt) is retried without end. A record
- * that fails for a reason of its own is tried a few times and then kept under {@code failed/}, so
- * that one bad record never holds up the others.
+ * <p>A temporary failure (no owner, no database, a commit in doubt) is retried without end. A
+ * record that fails for a reason of its own is tried a few times and then kept under {@code
+ * failed/}, so that one bad record never holds up the others.
  */
 final class Replay implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(Replay.class);
@@ -38,9 +38,9 @@ final class Replay implements Runnable {
     boolean open();
 
     /**
-     * Stores; one outcome per item.
+     * Stores items; one outcome per item.
      *
-     * @throws EngineUnavailableException when it can't for now
+     * @throws EngineUnavailableException when the destination is unavailable
      */
     List<PushOutcome> push(UUID tenant, List<PushItem> items);
   }
@@ -97,7 +97,7 @@ final class Replay implements Runnable {
     }
   }
 
-  /** Tries once what is left of a batch; true when nothing of it failed. */
+  /** Tries a batch's unsettled records once; true when all are settled. */
   private boolean round(Batch batch) throws IOException {
     for (var group : batch.unsettled().entrySet()) {
       push(group.getKey(), group.getValue());

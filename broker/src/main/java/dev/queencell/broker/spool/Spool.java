@@ -20,9 +20,9 @@ import org.slf4j.LoggerFactory;
  * Makes pushes durable on this broker's disk until the database can take them, within one bound for
  * all files.
  *
- * <p>One thread writes. While it waits for the disk everything that comes gathers, and one flush
- * makes all of it durable: an append returns after that flush, never before. The replay takes files
- * away only between two flushes. Thread-safe.
+ * <p>One thread writes. Appends queue up while it waits for the disk, and one flush makes them all
+ * durable: an append returns after that flush, never before. The replay takes files away only
+ * between two flushes. Thread-safe.
  */
 public final class Spool implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Spool.class);
@@ -139,7 +139,10 @@ public final class Spool implements AutoCloseable {
     }
   }
 
-  /** Gives up a spoiled file. Its partitions can't be read any more, so all are counted anew. */
+  /**
+   * Moves a corrupt file to {@code failed/}. Its partitions can't be read any more, so all are
+   * counted anew.
+   */
   void setAside(SpoolFile file) throws IOException {
     flushing.lock();
     try {

@@ -14,8 +14,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The files of a spool, appended to at the one end and replayed from the other. A file whose write
- * failed is cut back and left; the next append begins another. At the start what a crash tore off
- * at the end of the last file is cut: nobody was told that it was kept.
+ * failed is cut back and left; the next append begins another. At the start a torn write at the end
+ * of the last file is truncated, since no push was answered for it.
  *
  * <p>The directory belongs to one broker at a time, by a lock on a file in it. One thread at a time
  * changes the files.

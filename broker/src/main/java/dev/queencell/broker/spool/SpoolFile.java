@@ -81,7 +81,7 @@ final class SpoolFile {
     return at;
   }
 
-  /** Bytes behind the last good record: what a crash tore, or what a disk has spoiled. */
+  /** The bytes after the last good record: a torn write, or corruption. */
   long tornBytes() throws IOException {
     return channel.size() - durableBytes;
   }

@@ -15,8 +15,8 @@ import org.flywaydb.core.api.MigrationState;
 import org.flywaydb.core.api.exception.FlywayValidateException;
 
 /**
- * Where the cell's messages are. Opens plain sessions, a few per broker and each for one duty, so
- * that there is no pool. Thread-safe.
+ * The PostgreSQL database of the cell's messages. Opens plain sessions, a few per broker and each
+ * for one duty, so that there is no pool. Thread-safe.
  */
 public final class Database {
   /** A session that gives no sign for this long is taken for dead. */
@@ -94,8 +94,8 @@ public final class Database {
   }
 
   /**
-   * Brings the schema up to date, once; several brokers may do it at once, PostgreSQL lets one
-   * through.
+   * Migrates the schema, once. Several brokers may try at the same time; a lock in PostgreSQL
+   * serializes them.
    */
   public void migrate() {
     if (migrated) {
@@ -128,8 +128,8 @@ public final class Database {
   }
 
   /**
-   * Whether an error of this state came from what the rows hold, or from who else was writing; the
-   * session is alive, and nothing was written.
+   * Whether an error came from the rows' values or from a concurrent writer; the session is alive,
+   * and nothing was written.
    */
   public static boolean rowsRefused(SQLException e) {
     var state = e.getSQLState();

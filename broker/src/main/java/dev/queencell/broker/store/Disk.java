@@ -101,14 +101,15 @@ public final class Disk implements AutoCloseable {
     return true;
   }
 
-  /** Fills the reserve. That there is room for it ends a "disk full" of PostgreSQL. */
+  /** Fills the reserve. Success ends a "disk full" of PostgreSQL. */
   public void fillReserve() throws SQLException {
     synchronized (reserve) {
       try {
         reserve.fill();
         exhausted = false;
       } catch (SQLException e) {
-        // A role that may hold no reserve has only the next commit to find out.
+        // A role that may not create the reserve learns from its next commit whether the disk is
+        // full.
         exhausted = exhausted && !INSUFFICIENT_PRIVILEGE.equals(e.getSQLState());
         throw e;
       }
@@ -122,7 +123,7 @@ public final class Disk implements AutoCloseable {
 
   /**
    * Where space is scarce, has PostgreSQL reuse its WAL files once the new WAL takes a quarter of
-   * that space. A failure stops nobody.
+   * that space. A failure is only logged.
    */
   public void limitWal() {
     if (!exhausted && (level.sizeBytes() == 0 || level.freeBytes() >= SCARCE_BYTES)) {

@@ -12,13 +12,13 @@ import java.util.List;
 /**
  * Reads a partition's stored transaction keys: those of whole commits, to be kept in memory, and
  * for windows that are too large for that, single keys by an index that is made from the commits'
- * in steps. What each statement touches follows what was asked for. Not thread-safe: one per
+ * in steps. Each statement reads only the rows that were asked for. Not thread-safe: one per
  * session.
  */
 public final class KeyReader implements StoredKeys {
   private static final Statements SQL = Statements.beside(KeyReader.class);
 
-  /** A step of the index: so many rows at most, and no more behind so many bytes. */
+  /** One step of indexing reads at most so many rows, and stops after so many bytes. */
   private static final int INDEX_ROWS_MAX = 5_000;
 
   private static final long INDEX_BYTES_MAX = 16L * 5_000;

@@ -33,7 +33,7 @@ public enum QueueCount {
   /** Deliveries from a partition that ended in a failed acknowledgement or an expired lease. */
   FAILURES;
 
-  /** How many there are. */
+  /** The number of counts. */
   public static final int SIZE = values().length;
 
   /** Whether spans are folded by their larger value, not by their sum. */
@@ -41,7 +41,7 @@ public enum QueueCount {
     return this == LAG_MILLIS_MAX || this == PARTITION_COUNT || this == PARKED;
   }
 
-  /** Its place among the columns. */
+  /** The index of the count's column. */
   @SuppressWarnings("EnumOrdinal") // The order is the table's, and counting must not cost a map.
   int column() {
     return ordinal();

@@ -16,12 +16,12 @@ public final class QueueCounts {
     values[count.column()] += more;
   }
 
-  /** Keeps the larger of what there is and a value. */
+  /** Raises a count to a value, if the value is larger. */
   public void raise(QueueCount count, long value) {
     values[count.column()] = Math.max(values[count.column()], value);
   }
 
-  /** Takes the counts of another span in: sums, and the maxima of what is no sum. */
+  /** Adds the counts of another interval; of a gauge, the maximum is kept. */
   public void fold(QueueCounts more) {
     for (var count : QueueCount.values()) {
       if (count.isMaximum()) {
@@ -48,7 +48,7 @@ public final class QueueCounts {
     return copy;
   }
 
-  /** Writes all of them into an array, in the order of the columns. */
+  /** Writes all counts into an array, in the order of the columns. */
   public void write(long[] into, int at) {
     System.arraycopy(values, 0, into, at, values.length);
   }

@@ -19,7 +19,7 @@ import dev.queencell.platform.Json;
  *     0 for none
  * @param partitionsMax the plan's cap, once the queue has outgrown it; else 0
  * @param pauser who began the newest of the pauses; null without a pause, and when it is unknown
- * @param sqs what an SQS queue has beside; null for a native queue
+ * @param sqs the further options of an SQS queue; null for a native queue
  */
 public record QueueOptions(
     @Option(byDefault = "300", unit = "s") int leaseTime,

@@ -10,7 +10,7 @@ import java.util.Deque;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A few sessions for reads that people ask for: they run on the request's own thread, beside the
+ * A few sessions for the reads of requests: they run on the request's own thread, beside the
  * writer, and tenants take turns at them, so that they can neither hold the writer up nor take
  * PostgreSQL away from it. Every read has a time limit. Sessions are opened when they are first
  * needed and kept. Thread-safe.
@@ -74,7 +74,7 @@ public final class ReadSessions implements AutoCloseable {
           if (!Database.sessionLost(e)) {
             throw e;
           }
-          // It was lost while it was idle, or PostgreSQL is away: a new one will tell.
+          // The session was lost while idle, or PostgreSQL is away; a new session shows which.
         }
       }
       var session = database.open("read", SILENCE_SECONDS_MAX);

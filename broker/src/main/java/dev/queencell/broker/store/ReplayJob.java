@@ -25,7 +25,7 @@ public record ReplayJob(
   public static final int ENDED_KEPT = 50;
 
   /**
-   * The client's order.
+   * The client's request: which dead letters, where to, and how fast.
    *
    * @param group null for all; so are signature and before
    * @param toQueue null: the letters go back to their queue
@@ -53,7 +53,7 @@ public record ReplayJob(
     }
   }
 
-  /** The place of a dead letter in the order of filing. */
+  /** The sort key of a dead letter: the order of filing. */
   public record Mark(OffsetDateTime failedAt, UUID id) {
     /** Before every letter. */
     public static final Mark START =
@@ -87,7 +87,7 @@ public record ReplayJob(
   }
 
   /**
-   * How far a job has come.
+   * The progress of a job.
    *
    * @param skipped letters that somebody else removed, or whose id the destination has already
    * @param error null unless the job has failed

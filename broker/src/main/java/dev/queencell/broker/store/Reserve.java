@@ -26,7 +26,7 @@ public final class Reserve {
     return held ? BYTES : 0;
   }
 
-  /** Takes the space unless it is held. */
+  /** Fills the reserve, unless it is held. */
   synchronized void fill() throws SQLException {
     if (!held) {
       session.call(tx -> tx.onTables(BYTES / PAGE_BYTES).change("disk/reserve_fill"));
@@ -46,7 +46,7 @@ public final class Reserve {
     }
   }
 
-  /** Gives the space up. */
+  /** Frees the reserve's space. */
   public synchronized void release() {
     try {
       if (held) {

@@ -4,12 +4,13 @@ import java.util.List;
 
 /**
  * Slots of a table that are written in turn, one for a period each, and truncated when nothing in
- * them is wanted any more: rows that live about equally long share a ring, so that they go together
- * and for nothing, where deleting them would write each to the log once more. The number of slots
- * is fixed: without a free one the current slot is written for longer.
+ * them is wanted any more: rows that live about equally long share a ring, so that one TRUNCATE
+ * removes them, where a DELETE would write each row to the WAL once more. The number of slots is
+ * fixed: without a free one the current slot is written for longer.
  *
- * <p>The column {@code bucket} holds a row's slot. Slot 0 belongs to no ring. It keeps what stays,
- * and what lives too short or too unequally to wait for its slot; single rows are deleted from it.
+ * <p>The column {@code bucket} holds a row's slot. Slot 0 belongs to no ring. It holds the rows
+ * that are kept for ever, and those whose lives are too short or too unequal for a ring; single
+ * rows are deleted from it.
  */
 public enum Ring {
   SEGMENTS_HOUR(Kind.SEGMENTS, 1, 6, 900),
@@ -22,7 +23,7 @@ public enum Ring {
   /** The slot of rows that belong to no ring. */
   public static final short KEPT = 0;
 
-  /** Dead segments may wait for their slot for this many times of their life, not longer. */
+  /** Dead segments wait for their slot's truncation at most so many times their own lifetime. */
   private static final int WASTE_MAX = 2;
 
   /** Partitioned tables. */
@@ -36,7 +37,7 @@ public enum Ring {
       this.table = table;
     }
 
-    /** What goes together. */
+    /** The tables whose slots are truncated together. */
     public List<String> tables() {
       return this == HASHES ? List.of(table, "transaction_keys") : List.of(table);
     }

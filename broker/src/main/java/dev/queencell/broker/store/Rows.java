@@ -16,7 +16,7 @@ public final class Rows {
    * @param optionsJson the options as the schema keeps them
    * @param slotMax the highest slot that segments of it may be in, see {@link Ring}
    * @param hashSlotMax the same for its transaction keys
-   * @param awaited it is only popped from: there is no such queue yet
+   * @param awaited consumers wait for the queue, which no push has created yet
    */
   public record QueueRow(
       long id,

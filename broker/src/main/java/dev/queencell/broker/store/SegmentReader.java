@@ -24,7 +24,7 @@ public final class SegmentReader implements StoredSegments {
   }
 
   /**
-   * Where rows of a partition may be.
+   * A partition, and the table slots that may hold its rows.
    *
    * @param slotMax the highest slot that its queue has ever written
    */
@@ -95,7 +95,10 @@ public final class SegmentReader implements StoredSegments {
     private long unpacked;
     private long packed;
 
-    /** Where the last statement stopped if it had that much to give. */
+    /**
+     * The packed bytes up to which the last statement asked; fewer bytes mean that no rows are
+     * left.
+     */
     private long packedEnd;
 
     Found(int segmentsMax, long bytesMax) {

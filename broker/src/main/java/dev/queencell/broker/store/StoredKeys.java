@@ -10,7 +10,10 @@ public interface StoredKeys {
     void key(long high, long low, long offset, long createdAtMicros);
   }
 
-  /** Below {@code nextOffset} keys are in the index, the newest of them of an instant. */
+  /**
+   * The index holds the keys below {@code nextOffset}; the newest of them came at {@code
+   * newestAtMicros}.
+   */
   record Mark(long nextOffset, long newestAtMicros) {}
 
   /** Up to where a partition's keys since an instant are in the index. */
@@ -31,8 +34,8 @@ public interface StoredKeys {
   long firstSince(long from, long to, long sinceMicros) throws SQLException;
 
   /**
-   * Takes the next keys from an offset on into the index: a step, in a transaction of its own. Keys
-   * that were skipped before it are older than {@code sinceMicros}.
+   * Indexes the next keys from an offset on, as one step in a transaction of its own. Keys that
+   * were skipped before it are older than {@code sinceMicros}.
    */
   void index(long from, long sinceMicros) throws SQLException;
 

@@ -36,7 +36,7 @@ public record WaterMarks(long firstBytes, long secondBytes) {
   }
 
   /**
-   * The tenants that are refused between the marks. With half of that way left, these are the
+   * The tenants that are refused between the marks. Halfway between the marks, these are the
    * tenants that store at least half as much as the largest holder.
    */
   public Set<UUID> largestHolders(long freeBytes, Map<UUID, Long> storedBytes) {

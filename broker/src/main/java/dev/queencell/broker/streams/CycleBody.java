@@ -75,8 +75,8 @@ record CycleBody(
   }
 
   /**
-   * A value is ripe at its {@code windowEnd}, which is read here since the stored value may be
-   * sealed.
+   * The value's {@code windowEnd}, which {@code ripe_at_or_before} selects by. It is read here,
+   * since the stored value may be sealed.
    */
   private static long ripeAtMicros(Slice value) {
     var scan = new BodyScan(value);

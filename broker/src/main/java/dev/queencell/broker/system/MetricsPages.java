@@ -125,7 +125,7 @@ public final class MetricsPages {
     return page;
   }
 
-  /** The sessions that are open, and what they lead to; nobody waits for one but those who read. */
+  /** The open sessions, and PostgreSQL's version and settings. */
   private ObjectNode database() {
     var sessions = engine.metering().sessions();
     var database =
@@ -174,7 +174,7 @@ public final class MetricsPages {
     gauge("queen.parked.long.polls", "Pops that wait now", EngineStats::parkedConsumers);
   }
 
-  /** There is one broker that serves: what the process did is what the cell did. */
+  /** The cell's counters are those of this process, since only one broker serves. */
   private void clusterMeters() {
     cluster("queen.cluster.push.requests", EngineStats::pushRequests);
     cluster("queen.cluster.push.messages", EngineStats::pushMessages);
@@ -264,7 +264,7 @@ public final class MetricsPages {
         "queencell.database.disk.refusals", "Requests refused for a full disk", disk.refusals::sum);
   }
 
-  /** What waits for the writer, and how works share commits; what autopilot chooses. */
+  /** The meters of the writer's inbox, of the requests in each commit, and of autopilot. */
   private void workMeters() {
     var metering = engine.metering();
     for (var kind : WorkKind.values()) {

@@ -29,7 +29,7 @@ public final class QueueSeries {
 
   private static final String OTHER = "other";
 
-  /** From then on a minute says nothing of now: nothing has happened since. */
+  /** An older minute is not shown, since the queues have been idle after it. */
   private static final long AGE_SECONDS_MAX = 120;
 
   private static final Map<QueueCount, String> GAUGES =
@@ -106,7 +106,7 @@ public final class QueueSeries {
     }
   }
 
-  /** The deepest have series of their own; the others are one. */
+  /** The queues with most dead letters have series of their own; the others share one. */
   private void writeDepths(List<QueueDepth> depths, int max, StringBuilder page) {
     depth = depths.stream().mapToLong(QueueDepth::deadLetters).sum();
     var series = new SeriesText(page).gauge("queen_dlq_depth_by_queue", "Dead letters of a queue");

@@ -32,7 +32,7 @@ public record StatusRoutes(
     routes.get("/metrics/prometheus", this::prometheus);
   }
 
-  /** Healthy is who can serve or stand by: a broker that is still loading is neither. */
+  /** A broker is healthy when it can serve or stand by, and not while it loads. */
   private void health(Context ctx) throws IOException {
     var tenant = ctx.header("x-queen-tenant");
     boolean connected = databaseAnswers(tenant == null ? null : Uuids.parse(tenant));

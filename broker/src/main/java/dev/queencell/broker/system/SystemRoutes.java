@@ -124,8 +124,8 @@ public record SystemRoutes(Engine engine, Pushes pushes, Maintenance maintenance
   }
 
   /**
-   * A hint between brokers that poll the database. Here the commit that stores a message wakes who
-   * waits for it, so that there is nothing left to wake: the call is checked and agreed to.
+   * Queen MQ's brokers poll the database, and wake each other by this call. Here a commit wakes the
+   * waiting pops itself, so the call is only validated.
    */
   private static Document notifyPops(ApiRequest request) {
     request.tenant();

@@ -38,7 +38,7 @@ final class TenantSeries {
   /** The tenants with series, as of the last page. */
   private Map<String, TenantCounts> shown = Map.of();
 
-  /** By counter: what lies between the sum of the tenants without series and {@code other}. */
+  /** By counter: the difference between {@code other} and the sum of the tenants without series. */
   private final Map<String, Long> offsets = new HashMap<>();
 
   /** Writes the series of every tenant. */
@@ -57,7 +57,7 @@ final class TenantSeries {
               shown.keySet().stream()
                   .mapToLong(one -> count.applyAsLong(tenants.getOrDefault(one, shown.get(one))))
                   .sum();
-          // A tenant that gains or loses its series takes its past along; the first page has none.
+          // The offset keeps "other" steady when a tenant gains or loses its series.
           long offset = offsets.merge(name, shown.isEmpty() ? 0 : chosenSum - beforeSum, Long::sum);
           var series = write(name, chosen, page);
           if (chosen.size() < tenants.size()) {

@@ -119,7 +119,7 @@ record PendingTimer(
     return own;
   }
 
-  /** Adds what is promised of the next message, and a schedule's own fields. */
+  /** Adds the time and the ids of the next message, and a schedule's own fields. */
   ObjectNode describe(ObjectNode document) {
     document
         .put("deliverAt", Times.text(deliverAtMicros))

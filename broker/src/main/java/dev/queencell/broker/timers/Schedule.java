@@ -9,8 +9,8 @@ import java.util.stream.LongStream;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * What makes a timer set itself again: its rule, its next run, and what became of its earlier runs.
- * Stored as JSON inside the {@link PendingTimer}.
+ * The recurrence of a timer: its rule, its next run, and what became of its earlier runs. Stored as
+ * JSON inside the {@link PendingTimer}.
  *
  * @param plannedSeconds the instant of the next run without jitter, or {@link Cron#NEVER}
  * @param runs how many messages the schedule has made
