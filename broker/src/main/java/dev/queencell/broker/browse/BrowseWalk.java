@@ -39,7 +39,7 @@ final class BrowseWalk {
   private final Map<Long, PartitionState> partitions = new HashMap<>();
 
   /** For each partition, the segments that were read and not returned yet, newest first. */
-  private final PriorityQueue<Deque<SegmentHead>> strands =
+  private final PriorityQueue<Deque<SegmentHead>> runs =
       new PriorityQueue<>(Comparator.comparing(Deque::getFirst, NEWEST_FIRST));
 
   BrowseWalk(WriterCalls calls, List<PartitionState> walked, Window window) {
@@ -64,7 +64,7 @@ final class BrowseWalk {
     addStragglers(walked, toMicros);
   }
 
-  /** Adds the open messages whose segments are gone, as one strand for all partitions. */
+  /** Adds the open messages whose segments are gone, as one run for all partitions. */
   private void addStragglers(List<PartitionState> walked, long toMicros) {
     var trimmed =
         walked.stream()
@@ -96,27 +96,27 @@ final class BrowseWalk {
   /** The next segments; none at the end. */
   List<SegmentHead> next(int segmentsMax) {
     var heads = new ArrayList<SegmentHead>();
-    while (heads.size() < segmentsMax && !strands.isEmpty()) {
-      var strand = strands.remove();
-      var head = strand.removeFirst();
-      if (strand.isEmpty() && head.base() > head.partition().firstOffset()) {
+    while (heads.size() < segmentsMax && !runs.isEmpty()) {
+      var run = runs.remove();
+      var head = run.removeFirst();
+      if (run.isEmpty() && head.base() > head.partition().firstOffset()) {
         long id = head.partition().id();
-        strand.addAll(
+        run.addAll(
             calls.read(
                 SQL, tx -> tx.list("read_heads_back", this::head, id, head.base(), STEP_SEGMENTS)));
       }
-      if (!strand.isEmpty()) {
-        add(strand);
+      if (!run.isEmpty()) {
+        add(run);
       }
       heads.add(head);
     }
     return heads;
   }
 
-  private void add(Deque<SegmentHead> strand) {
-    var head = strand.getFirst();
+  private void add(Deque<SegmentHead> run) {
+    var head = run.getFirst();
     if (head.createdAtMicros() >= fromMicros && head.end() > head.first()) {
-      strands.add(strand);
+      runs.add(run);
     }
   }
 

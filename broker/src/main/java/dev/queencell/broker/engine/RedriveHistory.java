@@ -20,7 +20,7 @@ public final class RedriveHistory {
   private static final String RECEIVES = "sqs-receives";
   private static final String SENT_MS = "sqs-sent-ms";
   private static final String FIRST_RECEIVE_MS = "sqs-first-receive-ms";
-  private static final List<String> PAST = List.of(SOURCE, RECEIVES, SENT_MS, FIRST_RECEIVE_MS);
+  private static final List<String> HISTORY = List.of(SOURCE, RECEIVES, SENT_MS, FIRST_RECEIVE_MS);
   private static final Pattern WHOLE_NUMBER = Pattern.compile("[0-9]{1,18}");
   private static final int MICROS_PER_MS = 1_000;
 
@@ -56,20 +56,20 @@ public final class RedriveHistory {
 
   /** The same message in a dead-letter queue. */
   public PushItem redriven(String target) {
-    var past = headers.deepCopy().put(SOURCE, queueName);
-    past.put(RECEIVES, Long.toString(receives()));
+    var history = headers.deepCopy().put(SOURCE, queueName);
+    history.put(RECEIVES, Long.toString(receives()));
     if (receives() > 0) {
-      past.put(FIRST_RECEIVE_MS, Long.toString(firstReceiveMs()));
+      history.put(FIRST_RECEIVE_MS, Long.toString(firstReceiveMs()));
     }
     if (!isFifo()) {
-      past.put(SENT_MS, Long.toString(sentMs()));
+      history.put(SENT_MS, Long.toString(sentMs()));
     }
-    return item(target, received.frame().id(), past);
+    return item(target, received.frame().id(), history);
   }
 
   /** A move task's copy of the message: the same content, without the redrive's headers. */
   public PushItem renewed(String destination) {
-    return item(destination, null, headers.deepCopy().without(PAST));
+    return item(destination, null, headers.deepCopy().without(HISTORY));
   }
 
   private long number(String header, long absent) {

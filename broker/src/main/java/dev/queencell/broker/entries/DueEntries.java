@@ -114,7 +114,7 @@ public final class DueEntries implements AutoCloseable {
 
     try {
       long beginNanos = System.nanoTime();
-      var resting = paused.getAsBoolean() ? Set.copyOf(tenants) : workOff(term, tenants);
+      var resting = paused.getAsBoolean() ? Set.copyOf(tenants) : process(term, tenants);
       long eachNanos = (System.nanoTime() - beginNanos) / tenants.size();
       var found =
           calls.readAtOnce(
@@ -148,7 +148,7 @@ public final class DueEntries implements AutoCloseable {
   }
 
   /** Returns the tenants whose rider has failed. */
-  private Set<UUID> workOff(Term term, List<UUID> tenants) {
+  private Set<UUID> process(Term term, List<UUID> tenants) {
     long now = term.nowMicros();
     int rows = Limits.ENTRY_REMOVALS_MAX / tenants.size();
     long bytes = STEP_BYTES / tenants.size();

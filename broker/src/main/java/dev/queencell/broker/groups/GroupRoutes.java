@@ -84,8 +84,8 @@ public record GroupRoutes(Groups groups, GroupCalls commands, Maintenance mainte
     var time = seekTime(request.utf8Json(), partition != null);
     var from = time == null ? null : Times.checked(time, "timestamp");
     int groupsMax = PlanHeaders.limit(request.ctx::header, PlanHeaders.GROUPS_MAX);
-    var place = new GroupCommands.CursorKey(tenant, group, queue, partition);
-    int moved = commands.seek(place, from, groupsMax);
+    var cursor = new GroupCommands.CursorKey(tenant, group, queue, partition);
+    int moved = commands.seek(cursor, from, groupsMax);
 
     var names = Document.of("consumerGroup", group).put("queueName", queue);
     var target = Document.of("seekToEnd", from == null).put("targetTimestamp", time);

@@ -21,38 +21,38 @@ public record InterventionRoutes(GroupCalls groups) {
   }
 
   private Document deadLetter(ApiRequest request) {
-    var place = place(request);
+    var cursor = cursor(request);
     var offset = request.json().path("offset");
     if (!offset.isIntegralNumber() || !offset.canConvertToLong() || offset.longValue() < 0) {
       throw HttpProblem.badRequest(
           "bad body: offset takes the offset of the first message that the group has not completed");
     }
-    var outcome = groups.deadLetter(place, offset.longValue(), CAUSE);
-    return answer(place, outcome).put("offset", offset.longValue());
+    var outcome = groups.deadLetter(cursor, offset.longValue(), CAUSE);
+    return answer(cursor, outcome).put("offset", offset.longValue());
   }
 
   private Document endLease(ApiRequest request) {
-    var place = place(request);
+    var cursor = cursor(request);
     var text = ApiRequest.text(request.json(), "leaseId");
     var leaseId = text == null ? null : Uuids.parse(text);
     if (text != null && leaseId == null) {
       throw HttpProblem.badRequest("bad body: leaseId takes a UUID, the workerId of the partition");
     }
-    return answer(place, groups.endLease(place, leaseId));
+    return answer(cursor, groups.endLease(cursor, leaseId));
   }
 
-  private static CursorKey place(ApiRequest request) {
+  private static CursorKey cursor(ApiRequest request) {
     return new CursorKey(
         request.tenant(), request.path("group"), request.queueName(), request.path("partition"));
   }
 
-  private static Document answer(CursorKey place, Outcome outcome) {
+  private static Document answer(CursorKey cursor, Outcome outcome) {
     return switch (outcome) {
       case DONE ->
           Document.success()
-              .put("consumerGroup", place.group())
-              .put("queueName", place.queue())
-              .put("partitionName", place.partition());
+              .put("consumerGroup", cursor.group())
+              .put("queueName", cursor.queue())
+              .put("partitionName", cursor.partition());
       case NO_CURSOR ->
           throw new HttpProblem(404, "the group does not read such a partition", "not_found");
       case NOT_FIRST ->

@@ -46,8 +46,8 @@ public record ConfigureRoute(Engine engine) {
     if (refusal != null) {
       return refusal;
     }
-    var namespace = place(request, options, "namespace");
-    var task = place(request, options, "task");
+    var namespace = label(request, options, "namespace");
+    var task = label(request, options, "task");
     var ignored = ignoredOptions(request, options);
     if (options.has("paused")) {
       ObjectNode pauser = Json.mapper().valueToTree(caller.shown());
@@ -108,7 +108,7 @@ public record ConfigureRoute(Engine engine) {
    * keeps what is stored, an empty text resets it. Taken out of {@code options}, since it is no
    * option of the store.
    */
-  private static String place(ObjectNode request, ObjectNode options, String key) {
+  private static String label(ObjectNode request, ObjectNode options, String key) {
     var name = request.path(key).stringValue("");
     if (name.isEmpty()) {
       name = options.path(key).isNull() ? "" : ApiRequest.text(options, key);

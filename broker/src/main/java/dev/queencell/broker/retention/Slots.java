@@ -48,20 +48,20 @@ final class Slots {
   private record Slot(short number, long openedAtMicros, Long closedAtMicros) {}
 
   /** A partition with rows in a slot, the last from {@code lastBase}; no first offset once gone. */
-  private record Holding(long partitionId, long lastBase, Long firstOffset) {
-    boolean isWanted() {
+  private record SlotRows(long partitionId, long lastBase, Long firstOffset) {
+    boolean isLive() {
       return firstOffset != null && lastBase >= firstOffset;
     }
   }
 
   /**
-   * A slot that waits for its truncation. Partitions below {@code wantedFrom} have no live rows in
+   * A slot that waits for its truncation. Partitions below {@code liveFrom} have no live rows in
    * it.
    */
   private static final class Closed {
     final short number;
     long newestMicros;
-    long wantedFrom = Long.MIN_VALUE;
+    long liveFrom = Long.MIN_VALUE;
 
     /** The first transaction that had not ended when the slot was found dead; 0 before. */
     long deadSinceXid;
@@ -135,12 +135,12 @@ final class Slots {
     for (var ring : Ring.values()) {
       empty(tx, ring, now);
       if (now - open.get(ring).openedAtMicros() >= ring.periodSeconds * MICROS) {
-        turn(tx, ring);
+        rotate(tx, ring);
       }
     }
   }
 
-  private void turn(Tx tx, Ring ring) throws SQLException {
+  private void rotate(Tx tx, Ring ring) throws SQLException {
     if (free(ring) == 0 || !writer.isSlotWritten(ring)) {
       return;
     }
@@ -183,27 +183,27 @@ final class Slots {
         age > (ring.longestLifeSeconds() + ring.periodSeconds) * MICROS && !term.isDiskShort();
     int moved = 0;
     while (true) {
-      var holdings = scan(tx, slot.number, slot.wantedFrom, SCAN_PARTITIONS_MAX);
-      for (var holding : holdings) {
-        if (holding.isWanted()) {
+      var found = scan(tx, slot.number, slot.liveFrom, SCAN_PARTITIONS_MAX);
+      for (var partition : found) {
+        if (partition.isLive()) {
           // The rows of earlier partitions stay dead, so the next scan starts here.
-          slot.wantedFrom = holding.partitionId();
-          moved += overdue ? move(tx, slot.number, holding, batchSize - moved) : 0;
-          if (!overdue || moved >= batchSize || stays(tx, slot, holding)) {
+          slot.liveFrom = partition.partitionId();
+          moved += overdue ? move(tx, slot.number, partition, batchSize - moved) : 0;
+          if (!overdue || moved >= batchSize || stays(tx, slot, partition)) {
             return false;
           }
         }
       }
-      if (holdings.size() < SCAN_PARTITIONS_MAX) {
+      if (found.size() < SCAN_PARTITIONS_MAX) {
         return true;
       }
-      slot.wantedFrom = holdings.getLast().partitionId() + 1;
+      slot.liveFrom = found.getLast().partitionId() + 1;
     }
   }
 
-  private static boolean stays(Tx tx, Closed slot, Holding holding) throws SQLException {
-    return scan(tx, slot.number, holding.partitionId(), 1).stream()
-        .anyMatch(now -> now.partitionId() == holding.partitionId() && now.isWanted());
+  private static boolean stays(Tx tx, Closed slot, SlotRows partition) throws SQLException {
+    return scan(tx, slot.number, partition.partitionId(), 1).stream()
+        .anyMatch(now -> now.partitionId() == partition.partitionId() && now.isLive());
   }
 
   /**
@@ -220,12 +220,12 @@ final class Slots {
   }
 
   /** Partitions that have rows in a slot of segments, in order from one on, up to a number. */
-  private static List<Holding> scan(Tx tx, short slot, long from, int max) throws SQLException {
-    return tx.list("slots/scan", Holding.class, slot, from, slot, max, slot);
+  private static List<SlotRows> scan(Tx tx, short slot, long from, int max) throws SQLException {
+    return tx.list("slots/scan", SlotRows.class, slot, from, slot, max, slot);
   }
 
   /** Moves rows that are to be kept to slot 0, up to a number; returns how many. */
-  private static int move(Tx tx, short slot, Holding kept, int rowsMax) throws SQLException {
+  private static int move(Tx tx, short slot, SlotRows kept, int rowsMax) throws SQLException {
     return tx.change("slots/move", slot, kept.partitionId(), kept.firstOffset(), rowsMax, slot);
   }
 

@@ -13,7 +13,7 @@ public final class DedupWindow {
   public static final long UNREAD = -2;
 
   /** Heap of the room for one key, whatever the length of its transaction id. */
-  public static final int ENTRY_BYTES = RecentKeys.PLACE_BYTES;
+  public static final int ENTRY_BYTES = RecentKeys.SLOT_BYTES;
 
   /** Heap of a window's objects and of its place among all windows; see {@code DedupMemoryIT}. */
   private static final int OVERHEAD_BYTES = 160;

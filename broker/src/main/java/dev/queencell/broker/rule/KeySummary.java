@@ -19,12 +19,12 @@ public final class KeySummary {
 
   private long lowestMs = Long.MAX_VALUE;
   private long highestMs = Long.MIN_VALUE;
-  private long lowestStrayMs = Long.MAX_VALUE;
+  private long lowestOutlierMs = Long.MAX_VALUE;
 
   /** When the newest key was pushed, and when the newest outlier. */
   private long newestAtMicros = Long.MIN_VALUE;
 
-  private long strayAtMicros = Long.MIN_VALUE;
+  private long outlierAtMicros = Long.MIN_VALUE;
 
   /** Whether a key begins like a UUIDv7. */
   public static boolean hasTime(TransactionKey key) {
@@ -40,8 +40,8 @@ public final class KeySummary {
     long ms = timeMs(high);
     newestAtMicros = Math.max(newestAtMicros, createdAtMicros);
     if (ms > createdAtMicros / 1_000 + AHEAD_MS_MAX) {
-      lowestStrayMs = Math.min(lowestStrayMs, ms);
-      strayAtMicros = Math.max(strayAtMicros, createdAtMicros);
+      lowestOutlierMs = Math.min(lowestOutlierMs, ms);
+      outlierAtMicros = Math.max(outlierAtMicros, createdAtMicros);
     } else {
       lowestMs = Math.min(lowestMs, ms);
       highestMs = Math.max(highestMs, ms);
@@ -51,16 +51,16 @@ public final class KeySummary {
   void addAll(KeySummary other) {
     lowestMs = Math.min(lowestMs, other.lowestMs);
     highestMs = Math.max(highestMs, other.highestMs);
-    lowestStrayMs = Math.min(lowestStrayMs, other.lowestStrayMs);
+    lowestOutlierMs = Math.min(lowestOutlierMs, other.lowestOutlierMs);
     newestAtMicros = Math.max(newestAtMicros, other.newestAtMicros);
-    strayAtMicros = Math.max(strayAtMicros, other.strayAtMicros);
+    outlierAtMicros = Math.max(outlierAtMicros, other.outlierAtMicros);
   }
 
   /** False when the key is certainly not among those pushed since an instant. */
   public boolean mayHold(TransactionKey key, long sinceMicros) {
     long ms = timeMs(key.high());
     return (reaches(sinceMicros) && lowestMs <= ms && ms <= highestMs)
-        || (strayAtMicros >= sinceMicros && lowestStrayMs <= ms);
+        || (outlierAtMicros >= sinceMicros && lowestOutlierMs <= ms);
   }
 
   /** Whether any key was pushed since an instant. */
@@ -69,17 +69,17 @@ public final class KeySummary {
   }
 
   void write(ByteBuffer out) {
-    out.putLong(lowestMs).putLong(highestMs).putLong(lowestStrayMs);
-    out.putLong(newestAtMicros).putLong(strayAtMicros);
+    out.putLong(lowestMs).putLong(highestMs).putLong(lowestOutlierMs);
+    out.putLong(newestAtMicros).putLong(outlierAtMicros);
   }
 
   static KeySummary read(ByteBuffer in) {
     var summary = new KeySummary();
     summary.lowestMs = in.getLong();
     summary.highestMs = in.getLong();
-    summary.lowestStrayMs = in.getLong();
+    summary.lowestOutlierMs = in.getLong();
     summary.newestAtMicros = in.getLong();
-    summary.strayAtMicros = in.getLong();
+    summary.outlierAtMicros = in.getLong();
     return summary;
   }
 }

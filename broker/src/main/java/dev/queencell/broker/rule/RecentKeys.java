@@ -13,8 +13,8 @@ import java.security.SecureRandom;
  * one thread.
  */
 final class RecentKeys {
-  /** Heap of a place in the ring. */
-  static final int PLACE_BYTES = 4 * Long.BYTES + 2 * Integer.BYTES;
+  /** Heap of a slot in the ring. */
+  static final int SLOT_BYTES = 4 * Long.BYTES + 2 * Integer.BYTES;
 
   /** Capacities are 2 below a power of two: with its header an array then fills regions of G1. */
   private static final int CAPACITY_MIN = 2;
@@ -22,13 +22,13 @@ final class RecentKeys {
   /** Seeded, because clients choose the keys. */
   private static final Hasher64 HASH = Hashing.komihash5_0(new SecureRandom().nextLong());
 
-  /** For each place: the two halves of a key, its offset and its time. */
-  private long[] places = new long[4 * CAPACITY_MIN];
+  /** For each slot: the two halves of a key, its offset and its time. */
+  private long[] slots = new long[4 * CAPACITY_MIN];
 
-  /** For each place the number of the next key in its chain; behind them the chains' heads. */
+  /** For each slot the number of the next key in its chain; behind them the chains' heads. */
   private int[] links = new int[2 * CAPACITY_MIN];
 
-  private int oldestPlace;
+  private int oldestSlot;
   private int oldestNumber;
   private int size;
 
@@ -45,26 +45,26 @@ final class RecentKeys {
     int newer = size;
     int rank = links[head(high, low)] - oldestNumber;
     while (rank >= 0 && rank < newer) {
-      int place = place(rank);
-      if (places[4 * place] == high && places[4 * place + 1] == low) {
+      int slot = slot(rank);
+      if (slots[4 * slot] == high && slots[4 * slot + 1] == low) {
         return rank;
       }
       newer = rank;
-      rank = links[place] - oldestNumber;
+      rank = links[slot] - oldestNumber;
     }
     return -1;
   }
 
   long high(int rank) {
-    return places[4 * place(rank)];
+    return slots[4 * slot(rank)];
   }
 
   long offset(int rank) {
-    return places[4 * place(rank) + 2];
+    return slots[4 * slot(rank) + 2];
   }
 
   long createdAtMicros(int rank) {
-    return places[4 * place(rank) + 3];
+    return slots[4 * slot(rank) + 3];
   }
 
   /** Adds the newest key; a full ring doubles. */
@@ -72,18 +72,18 @@ final class RecentKeys {
     if (size == capacity()) {
       resize(2 * capacity() + 2);
     }
-    int place = place(size);
-    places[4 * place] = high;
-    places[4 * place + 1] = low;
-    places[4 * place + 2] = offset;
-    places[4 * place + 3] = createdAtMicros;
+    int slot = slot(size);
+    slots[4 * slot] = high;
+    slots[4 * slot + 1] = low;
+    slots[4 * slot + 2] = offset;
+    slots[4 * slot + 3] = createdAtMicros;
     int head = head(high, low);
-    links[place] = links[head];
+    links[slot] = links[head];
     links[head] = oldestNumber + size++;
   }
 
   void removeOldest() {
-    oldestPlace = place(1);
+    oldestSlot = slot(1);
     oldestNumber++;
     size--;
   }
@@ -100,12 +100,12 @@ final class RecentKeys {
   }
 
   private void resize(int capacity) {
-    var before = places;
-    int at = 4 * oldestPlace;
+    var before = slots;
+    int at = 4 * oldestSlot;
     int keys = size;
-    places = new long[4 * capacity];
+    slots = new long[4 * capacity];
     links = new int[2 * capacity];
-    oldestPlace = 0;
+    oldestSlot = 0;
     size = 0;
     while (size < keys) {
       add(before[at], before[at + 1], before[at + 2], before[at + 3]);
@@ -113,9 +113,9 @@ final class RecentKeys {
     }
   }
 
-  private int place(int rank) {
-    int place = oldestPlace + rank;
-    return place < capacity() ? place : place - capacity();
+  private int slot(int rank) {
+    int slot = oldestSlot + rank;
+    return slot < capacity() ? slot : slot - capacity();
   }
 
   private int head(long high, long low) {

@@ -89,7 +89,8 @@ final class Batch {
   /** Takes the records out of the spool, once all of them are stored or set aside. */
   void finish() throws IOException {
     file.mark(endBytes);
-    spool.pending.remove(entries.stream().mapToInt(one -> SpoolRecord.placeOf(one.body)).toArray());
+    spool.pending.remove(
+        entries.stream().mapToInt(one -> SpoolRecord.bucketOf(one.body)).toArray());
     if (file.isReplayed()) {
       // Removes the file.
       spool.oldest();

@@ -13,16 +13,16 @@ import java.util.concurrent.atomic.AtomicLong;
  * overtake a spooled one. Thread-safe.
  */
 final class PendingPartitions {
-  private static final int PLACES = 1 << 16;
+  private static final int BUCKETS = 1 << 16;
 
   private final AtomicLong records = new AtomicLong();
-  private int[] counts = new int[PLACES];
+  private int[] counts = new int[BUCKETS];
   private boolean waitsEnded;
 
-  /** The place of a partition. */
+  /** The bucket of a partition. */
   static int of(UUID tenant, String queue, String partition) {
     int hash = (tenant.hashCode() * 31 + queue.hashCode()) * 31 + partition.hashCode();
-    return (hash ^ (hash >>> 16)) & (PLACES - 1);
+    return (hash ^ (hash >>> 16)) & (BUCKETS - 1);
   }
 
   static int[] of(UUID tenant, List<PushItem> items) {
@@ -34,17 +34,17 @@ final class PendingPartitions {
     return records.get();
   }
 
-  synchronized void add(int... places) {
-    records.addAndGet(places.length);
-    for (int place : places) {
-      counts[place]++;
+  synchronized void add(int... buckets) {
+    records.addAndGet(buckets.length);
+    for (int bucket : buckets) {
+      counts[bucket]++;
     }
   }
 
-  synchronized void remove(int[] places) {
-    records.addAndGet(-places.length);
-    for (int place : places) {
-      counts[place]--;
+  synchronized void remove(int[] buckets) {
+    records.addAndGet(-buckets.length);
+    for (int bucket : buckets) {
+      counts[bucket]--;
     }
     notifyAll();
   }
@@ -72,14 +72,15 @@ final class PendingPartitions {
   }
 
   /**
-   * Waits until none of some places has a record; returns the indexes of those that still have one.
+   * Waits until none of some buckets has a record; returns the indexes of those that still have
+   * one.
    */
-  synchronized BitSet awaitReplayed(int[] places, long waitMs) {
+  synchronized BitSet awaitReplayed(int[] buckets, long waitMs) {
     long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(waitMs);
     var still = new BitSet();
     while (true) {
-      for (int i = 0; i < places.length; i++) {
-        still.set(i, counts[places[i]] > 0);
+      for (int i = 0; i < buckets.length; i++) {
+        still.set(i, counts[buckets[i]] > 0);
       }
       long leftNanos = deadline - System.nanoTime();
       if (still.isEmpty() || waitsEnded || leftNanos <= 0) {

@@ -46,7 +46,7 @@ public final class Spool implements AutoCloseable {
 
   /** One request's records on their way to the disk. */
   private record Append(
-      List<byte[]> records, int[] places, long bytes, CompletableFuture<Boolean> durable) {}
+      List<byte[]> records, int[] buckets, long bytes, CompletableFuture<Boolean> durable) {}
 
   /** The contents and the health of the spool. */
   public record Status(
@@ -82,7 +82,7 @@ public final class Spool implements AutoCloseable {
   boolean append(UUID tenant, List<PushItem> items) {
     var records = items.stream().map(item -> new SpoolRecord(tenant, item).encode(cipher)).toList();
     long size = records.stream().mapToLong(record -> record.length).sum();
-    var places = PendingPartitions.of(tenant, items);
+    var buckets = PendingPartitions.of(tenant, items);
     var durable = new CompletableFuture<Boolean>();
     synchronized (this) {
       if (writer.isShutdown()
@@ -91,8 +91,8 @@ public final class Spool implements AutoCloseable {
       }
       directory.bytes.addAndGet(size);
       // Counted before it is durable, so that a later push to the partition can't overtake it.
-      pending.add(places);
-      queue.add(new Append(records, places, size, durable));
+      pending.add(buckets);
+      queue.add(new Append(records, buckets, size, durable));
       writer.execute(this::flush);
     }
     return durable.join();
@@ -109,7 +109,7 @@ public final class Spool implements AutoCloseable {
       for (var append : appends) {
         if (!healthy) {
           directory.bytes.addAndGet(-append.bytes);
-          pending.remove(append.places);
+          pending.remove(append.buckets);
         }
         append.durable.complete(healthy);
       }
@@ -149,7 +149,7 @@ public final class Spool implements AutoCloseable {
       directory.setAside(file);
       var counted = directory.count();
       synchronized (this) {
-        queue.forEach(append -> counted.add(append.places));
+        queue.forEach(append -> counted.add(append.buckets));
         pending.replaceBy(counted);
       }
     } finally {

@@ -75,7 +75,7 @@ final class SpoolFile {
   long count(PendingPartitions into) throws IOException {
     long at = replayedBytes;
     for (var body = body(at); body != null && at < durableBytes; body = body(at)) {
-      into.add(SpoolRecord.placeOf(body));
+      into.add(SpoolRecord.bucketOf(body));
       at += SpoolRecord.HEADER_BYTES + body.length;
     }
     return at;

@@ -123,8 +123,8 @@ record SpoolRecord(UUID tenant, PushItem item) {
     }
   }
 
-  /** The place of a record's partition among {@link PendingPartitions}, without its payload. */
-  static int placeOf(byte[] body) {
+  /** The bucket of a record's partition among {@link PendingPartitions}, without its payload. */
+  static int bucketOf(byte[] body) {
     var bytes = ByteBuffer.wrap(body);
     bytes.get();
     var tenant = uuid(bytes);
