@@ -1,5 +1,6 @@
 package dev.queencell.broker;
 
+import dev.queencell.api.route.NamedPaths;
 import dev.queencell.api.warmup.WarmUp;
 import dev.queencell.broker.auth.AccessControl;
 import dev.queencell.broker.browse.BrowseRoutes;
@@ -157,7 +158,8 @@ public final class BrokerApi implements AutoCloseable {
         };
     var threadless = gated(messages, config, gates.access(), sqs);
     var listener = new Listener(socket, null, config.probes());
-    var server = HttpServer.start(listener, config.stopTimeoutMs(), all, threadless);
+    var server =
+        HttpServer.start(listener, config.stopTimeoutMs(), all, threadless, NamedPaths::whole);
     new ShareMeters(meters, calls).register(bodies, server);
     Routing.requireRows(server.routes());
 

@@ -1,5 +1,6 @@
 package dev.queencell.broker;
 
+import dev.queencell.api.route.NamedPaths;
 import dev.queencell.api.warmup.SampleTraffic;
 import dev.queencell.api.warmup.WarmUp;
 import dev.queencell.broker.crypto.PayloadCipher;
@@ -91,7 +92,8 @@ record BrokerRehearsal(BrokerConfig config, Gates gates) implements WarmUp.Rehea
                 Listener.on(SampleTraffic.HOST, 0),
                 0,
                 management,
-                new HttpServer.Async(async, async, client))) {
+                new HttpServer.Async(async, async, client),
+                NamedPaths::whole)) {
       var tenant = "x-queen-tenant: " + UUID.randomUUID() + "\r\n";
       return new SampleTraffic(client, server.port(), tenant).run(goesOn);
     }

@@ -1,6 +1,7 @@
 package dev.queencell.proxy;
 
 import com.github.benmanes.caffeine.cache.Ticker;
+import dev.queencell.api.route.NamedPaths;
 import dev.queencell.api.warmup.SampleTraffic;
 import dev.queencell.api.warmup.WarmUp;
 import dev.queencell.http.link.AsyncClient;
@@ -44,7 +45,8 @@ record ProxyRehearsal(ProxyConfig config) implements WarmUp.Rehearsal {
                 Listener.on(SampleTraffic.HOST, 0),
                 0,
                 sample::register,
-                new HttpServer.Async(sample, sample, client));
+                new HttpServer.Async(sample, sample, client),
+                NamedPaths::whole);
         var folder = SpoolFolder.scratch();
         var meter =
             new Meter(

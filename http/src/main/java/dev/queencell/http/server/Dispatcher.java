@@ -11,6 +11,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BinaryOperator;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
@@ -53,13 +54,17 @@ final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
   /** The {@code x-queen-done} value of a refusal during shutdown; null leaves the header out. */
   private final Done undone;
 
+  /** Encodes the slashes inside the names of a path. */
+  final BinaryOperator<String> names;
+
   private final Executor virtualThreads;
   private final AtomicInteger underWay = new AtomicInteger();
   private final Set<LinkServer> links = ConcurrentHashMap.newKeySet();
   final LongAdder requestsOnThreads = new LongAdder();
   private volatile boolean stopping;
 
-  Dispatcher(HttpServer.Async async, Executor virtualThreads) {
+  Dispatcher(HttpServer.Async async, Executor virtualThreads, BinaryOperator<String> names) {
+    this.names = names;
     // A server that calls others is the edge; only proxies are told whether a request was done.
     this.undone = async.client() == null ? Done.NO : null;
     this.overHttp = async.routes();
@@ -75,7 +80,7 @@ final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
 
   @Override
   public boolean handle(Request asSent, Response response, Callback callback) {
-    var request = RequestPath.plain(asSent);
+    var request = RequestPath.plain(asSent, names);
     var path = request.getHttpURI().getPath();
     if (overLinks != null
         && LinkServer.isAskedFor(request.getMethod(), path, request.getHeaders())) {

@@ -27,6 +27,7 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BinaryOperator;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.zip.ZipException;
@@ -114,9 +115,23 @@ public final class HttpServer implements AutoCloseable {
    */
   public static HttpServer start(
       Listener listener, long stopTimeoutMs, Consumer<RoutesConfig> routes, Async async) {
+    return start(listener, stopTimeoutMs, routes, async, (_, path) -> path);
+  }
+
+  /**
+   * The same for a service whose paths hold names with slashes.
+   *
+   * @param names takes a method and a path, and returns the path with those slashes encoded
+   */
+  public static HttpServer start(
+      Listener listener,
+      long stopTimeoutMs,
+      Consumer<RoutesConfig> routes,
+      Async async,
+      BinaryOperator<String> names) {
     var virtualThreads =
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("http-", 0).factory());
-    var dispatcher = new Dispatcher(async, virtualThreads);
+    var dispatcher = new Dispatcher(async, virtualThreads, names);
     var javalin =
         Javalin.create(
             config -> {

@@ -1,6 +1,7 @@
 package dev.queencell.http.server;
 
 import java.nio.ByteBuffer;
+import java.util.function.BinaryOperator;
 import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpField;
 import org.eclipse.jetty.http.HttpFields;
@@ -23,6 +24,7 @@ final class RequestHead implements HttpParser.RequestHandler {
   private static final int USUAL_FIELDS = 8;
 
   private final HttpParser parser;
+  private final BinaryOperator<String> names;
 
   String method;
 
@@ -47,7 +49,8 @@ final class RequestHead implements HttpParser.RequestHandler {
   /** The bytes of the head that the parser has seen. */
   private int parsedBytes;
 
-  RequestHead(HttpConfiguration http) {
+  RequestHead(HttpConfiguration http, BinaryOperator<String> names) {
+    this.names = names;
     parser = parser(this, http);
   }
 
@@ -115,12 +118,12 @@ final class RequestHead implements HttpParser.RequestHandler {
     int queryAt = target.indexOf('?');
     if (isSimple(target, queryAt < 0 ? target.length() : queryAt)) {
       sentPath = queryAt < 0 ? target : target.substring(0, queryAt);
-      path = NamedPaths.whole(method, sentPath);
+      path = names.apply(method, sentPath);
       query = queryAt < 0 ? null : target.substring(queryAt + 1);
     } else {
       var uri = HttpURI.build(method, target);
       sentPath = uri.getPath();
-      path = RequestPath.plain(method, sentPath);
+      path = RequestPath.plain(method, sentPath, names);
       query = uri.getQuery();
     }
   }

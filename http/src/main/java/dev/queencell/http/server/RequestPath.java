@@ -2,15 +2,16 @@ package dev.queencell.http.server;
 
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
+import java.util.function.BinaryOperator;
 import org.eclipse.jetty.http.HttpURI;
 import org.eclipse.jetty.server.Request;
 
 /**
  * The path of a request in its one plain spelling: what is no plain character of a path is
- * percent-encoded, and so is a slash inside a name, see {@link NamedPaths}. Clients write names
- * into paths in many ways: encoded, as URLs of browsers leave them ({@code | ^ [ ] ;} as they are),
- * or simply as they are. Whoever reads a path behind this sees segments that stand for one name
- * each.
+ * percent-encoded, and so is a slash inside a name, which the service's function {@code names}
+ * finds. Clients write names into paths in many ways: encoded, as URLs of browsers leave them
+ * ({@code | ^ [ ] ;} as they are), or simply as they are. Whoever reads a path behind this sees
+ * segments that stand for one name each.
  *
  * <p>This is why the server takes every path that can be told apart at all, instead of Jetty's
  * choice of those that are safe to map to files; nothing here maps a path to a file.
@@ -22,21 +23,21 @@ final class RequestPath {
   private RequestPath() {}
 
   /** The request with its path in the plain spelling; itself where that is so. */
-  static Request plain(Request request) {
+  static Request plain(Request request, BinaryOperator<String> names) {
     var uri = request.getHttpURI();
     var path = uri.getPath();
     if (path == null || path.isEmpty() || path.charAt(0) != '/') {
       return request;
     }
-    var plain = plain(request.getMethod(), path);
+    var plain = plain(request.getMethod(), path, names);
     return plain.equals(path)
         ? request
         : new Respelled(request, HttpURI.build(uri, plain, null, uri.getQuery()));
   }
 
   /** The plain spelling of a path whose escapes are whole; the same text where that is it. */
-  static String plain(String method, String path) {
-    return NamedPaths.whole(method, isPlain(path) ? path : encode(path));
+  static String plain(String method, String path, BinaryOperator<String> names) {
+    return names.apply(method, isPlain(path) ? path : encode(path));
   }
 
   private static boolean isPlain(String path) {

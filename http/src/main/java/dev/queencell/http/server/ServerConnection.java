@@ -90,7 +90,7 @@ final class ServerConnection extends AbstractConnection {
     this.dispatcher = dispatcher;
     this.http = http;
     this.jetty = jetty;
-    this.head = new RequestHead(http);
+    this.head = new RequestHead(http, dispatcher.names);
     this.input = new Input(endPoint, selector.readBuffer());
     this.peer =
         socket.getRemoteSocketAddress() instanceof InetSocketAddress at ? at.getAddress() : null;

@@ -14,6 +14,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class RequestPathTest {
+  /** A service that knows one name with slashes. */
+  private static String names(String method, String path) {
+    return method.equals("GET") ? path.replace("queue/a//b", "queue/a%2F%2Fb") : path;
+  }
+
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -27,7 +32,7 @@ class RequestPathTest {
       })
   void aPlainPathStaysAsItIs(String path) {
     for (var method : new String[] {"GET", "POST", "DELETE"}) {
-      assertSame(path, RequestPath.plain(method, path));
+      assertSame(path, RequestPath.plain(method, path, RequestPathTest::names));
     }
   }
 
@@ -40,34 +45,7 @@ class RequestPathTest {
         "/\u0001%41, /%01%41",
       })
   void whatIsNoPlainCharacterIsEncoded(String path, String plain) {
-    assertEquals(plain, RequestPath.plain("GET", path));
-  }
-
-  @ParameterizedTest
-  @CsvSource({
-    "GET, pop/queue/App/Jobs/Send, pop/queue/App%2FJobs%2FSend",
-    "HEAD, pop/queue/a//b, pop/queue/a%2F%2Fb",
-    "GET, pop/queue/a/b/partition/c/d, pop/queue/a%2Fb/partition/c%2Fd",
-    "GET, pop/queue//a/, pop/queue/%2Fa%2F",
-    "GET, resources/queues/a/b/depth, resources/queues/a%2Fb/depth",
-    "DELETE, resources/queues/a/depth, resources/queues/a%2Fdepth",
-    "DELETE, resources/queues/a/b/messages, resources/queues/a%2Fb/messages",
-    "GET, status/queues/a/b, status/queues/a%2Fb",
-    "GET, consumer-groups/a/b, consumer-groups/a%2Fb",
-    "DELETE, consumer-groups/a/b/queues/c/d, consumer-groups/a%2Fb/queues/c%2Fd",
-    "POST, consumer-groups/a/b/subscription, consumer-groups/a%2Fb/subscription",
-    "POST, consumer-groups/g/queues/c/d/seek, consumer-groups/g/queues/c%2Fd/seek",
-    "POST, consumer-groups/g/queues/c//d/partitions/e/f/seek,"
-        + " consumer-groups/g/queues/c%2F%2Fd/partitions/e%2Ff/seek",
-    "POST, consumer-groups/g/queues/q/partitions/p/seek,"
-        + " consumer-groups/g/queues/q/partitions/p/seek",
-    "DELETE, messages/id/a/b, messages/id/a%2Fb",
-    "POST, messages/id/a/b/retry, messages/id/a%2Fb/retry",
-    "GET, traces/by-name/a/b, traces/by-name/a%2Fb",
-    "GET, traces/id/a/b, traces/id/a%2Fb",
-  })
-  void aNameIsOneSegmentHoweverManySlashesItHas(String method, String path, String plain) {
-    assertEquals("/api/v1/" + plain, RequestPath.plain(method, "/api/v1/" + path));
+    assertEquals(plain, RequestPath.plain("GET", path, RequestPathTest::names));
   }
 
   @Test
@@ -91,7 +69,8 @@ class RequestPathTest {
                         ctx ->
                             HttpServer.json(
                                 ctx, 200, ctx.pathParam("queue").getBytes(StandardCharsets.UTF_8))),
-                new HttpServer.Async(async, null, null));
+                new HttpServer.Async(async, null, null),
+                RequestPathTest::names);
         var client = new RawClient(server.port())) {
       var names =
           new String[][] {

@@ -1,5 +1,6 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.api.route.NamedPaths;
 import dev.queencell.console.ConsolePage;
 import dev.queencell.http.selector.AsyncRoutes;
 import dev.queencell.http.selector.ClientProbes;
@@ -63,7 +64,8 @@ public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
                 .withIdleTimeoutMs(edge.policy.idleTimeoutMs()),
             STOP_TIMEOUT_MS,
             routes -> routes.before(this::serveOwn),
-            new HttpServer.Async(this, null, edge.brokers));
+            new HttpServer.Async(this, null, edge.brokers),
+            NamedPaths::whole);
   }
 
   public int port() {

@@ -1,4 +1,4 @@
-package dev.queencell.http.server;
+package dev.queencell.api.route;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -6,10 +6,10 @@ import java.util.List;
 /**
  * The paths of the messages' API that hold names of queues, partitions, groups, ids and traces.
  * Client libraries write those with their slashes as they are: {@code /api/v1/pop/queue/orders/eu}.
- * What stands where a name does is one, however many slashes it has; where two readings are
+ * The text in a name's position is one name, however many slashes it has; where two readings are
  * possible, the one with the shorter names counts, and an encoded slash settles it.
  */
-final class NamedPaths {
+public final class NamedPaths {
   private static final String ROOT = "/api/v1/";
 
   /** A path with fewer slashes holds no name that contains a slash. */
@@ -42,7 +42,7 @@ final class NamedPaths {
   private NamedPaths() {}
 
   /** The path with the slashes inside its names encoded; the same text where there are none. */
-  static String whole(String method, String path) {
+  public static String whole(String method, String path) {
     if (!path.startsWith(ROOT) || slashes(path) < SLASHES_MIN) {
       return path;
     }
