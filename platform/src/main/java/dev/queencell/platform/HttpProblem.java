@@ -31,7 +31,7 @@ public final class HttpProblem extends RuntimeException {
   /** Tells refusals of one code apart; null for none. */
   private final String reason;
 
-  /** Null: it does not say. */
+  /** Null when the refusal does not tell whether the request was done. */
   private final Done done;
 
   /** What had become of a request when it was refused for now, as {@value #DONE_HEADER} says it. */

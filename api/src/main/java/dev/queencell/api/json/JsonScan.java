@@ -56,7 +56,7 @@ public class JsonScan {
     return HttpProblem.badRequest("bad body: " + text);
   }
 
-  /** The kind of the value that comes next. What is no value at all passes for a number here. */
+  /** The kind of the value that comes next. Malformed text counts as a number here. */
   public Kind kind() {
     return switch (grammar.byteAt(at)) {
       case '{' -> Kind.OBJECT;
@@ -113,7 +113,7 @@ public class JsonScan {
     return name;
   }
 
-  /** A place to come back to: in front of a value. */
+  /** The position before the next value, for {@link #back}. */
   public int mark() {
     return at;
   }

@@ -19,7 +19,7 @@ import tools.jackson.core.JsonToken;
  * nothing.
  */
 public record KnownInputs(List<String> parameters, List<String> fields) {
-  /** Of a call that takes its path alone. */
+  /** The inputs of a call that takes only its path. */
   public static final KnownInputs NONE = of();
 
   private static final int ECHOED_CHARS_MAX = 80;

@@ -67,7 +67,7 @@ public final class NamedPaths {
   }
 
   /**
-   * Where names stand.
+   * The shape of a path with names.
    *
    * @param before the first name, behind the root
    * @param behind each name
@@ -77,7 +77,7 @@ public final class NamedPaths {
       this(method, before, List.of(behind));
     }
 
-    /** The names in a path that starts like this; null when it does not go on like this. */
+    /** The names in a path with this template's beginning; null when the rest does not match. */
     List<String> names(String path) {
       var names = new ArrayList<String>(behind.size());
       int from = ROOT.length() + before.length();

@@ -12,9 +12,9 @@ public enum RouteClass {
   READ,
   GATED_WRITE,
   GATED_READ,
-  /** The whole cell's business: for nobody who comes with a key. */
+  /** Concerns the whole cell, so no key may call it. */
   OPERATOR,
-  /** For nobody. */
+  /** No caller may call it through the proxy. */
   BLOCKED;
 
   private final String label = name().toLowerCase(Locale.ROOT);

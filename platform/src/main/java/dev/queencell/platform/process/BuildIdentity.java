@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Properties;
 
 /**
- * What exactly is running: without it a measured number is a memory.
+ * The exact build of the running process, so that a measurement can be traced to its code.
  *
  * @param version the Maven version
  * @param commit the git commit it was built from, with {@code -dirty}

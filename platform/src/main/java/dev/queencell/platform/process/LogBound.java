@@ -26,7 +26,9 @@ public record LogBound(List<Path> files, long bytesMax) {
   private static final long MIB = 1L << 20;
   private static final long BYTES_MAX = 32 * MIB;
 
-  /** Watches the files that the environment names until the process ends; none is none. */
+  /**
+   * Watches the files that the environment names until the process ends; does nothing without any.
+   */
   public static void keep(Settings settings) {
     var files = settings.text("QUEENCELL_LOG_FILES", "");
     var bound =

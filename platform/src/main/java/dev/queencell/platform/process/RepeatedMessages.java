@@ -21,7 +21,9 @@ public final class RepeatedMessages extends ConsoleAppender<ILoggingEvent> {
   private static final long PAUSE_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
   private static final long PAUSE_NANOS_MAX = TimeUnit.MINUTES.toNanos(10);
 
-  /** Texts that are made up of values are many; they are forgotten together. */
+  /**
+   * Bounds the remembered texts, since texts with values in them are many. All are then dropped.
+   */
   private static final int TEXTS_MAX = 1_000;
 
   private final LongSupplier nanoTime;
@@ -33,7 +35,7 @@ public final class RepeatedMessages extends ConsoleAppender<ILoggingEvent> {
 
   private record Repeats(long shownNanos, long pauseNanos, long leftOut) {}
 
-  /** As logback makes it. */
+  /** The constructor that logback calls. */
   public RepeatedMessages() {
     this(System::nanoTime);
   }

@@ -6,7 +6,8 @@ import java.util.function.ToLongFunction;
 import tools.jackson.databind.JsonNode;
 
 /**
- * What harms a PostgreSQL server by growing old. Each number is the largest of its kind, or 0.
+ * The ages that harm a PostgreSQL server as they grow. Each number is the largest of its kind, or
+ * 0.
  *
  * @param snapshotSeconds how long a transaction has been open, or a replica has held its snapshot
  * @param snapshotTransactions how many transactions have begun since such a snapshot was taken
