@@ -29,11 +29,11 @@ public final class TenantShares {
   private static final int PARTS = 4;
 
   private final Budget<UUID> budget;
-  private final FairQueue<UUID, Waiter> waiting = new FairQueue<>(Waiter::tenant);
+  private final FairQueue<UUID, RoomRequest> waiting = new FairQueue<>(RoomRequest::tenant);
   private final String refusal;
   private long refusals;
 
-  private record Waiter(Share share, long bytesMin, long bytesMax, CountDownLatch granted) {
+  private record RoomRequest(Share share, long bytesMin, long bytesMax, CountDownLatch granted) {
     UUID tenant() {
       return share.tenant;
     }
@@ -109,7 +109,7 @@ public final class TenantShares {
 
   /** The same with a wait for room, behind the tenant's earlier requests; empty after the wait. */
   public Optional<Share> await(UUID tenant, long bytesMin, long bytesMax, long waitMsMax) {
-    var waiter = new Waiter(new Share(tenant), bytesMin, bytesMax, new CountDownLatch(1));
+    var waiter = new RoomRequest(new Share(tenant), bytesMin, bytesMax, new CountDownLatch(1));
     synchronized (this) {
       waiting.add(waiter);
       grant();
@@ -121,7 +121,7 @@ public final class TenantShares {
     return leave(waiter);
   }
 
-  private synchronized Optional<Share> leave(Waiter waiter) {
+  private synchronized Optional<Share> leave(RoomRequest waiter) {
     if (waiter.granted.getCount() == 0) {
       return Optional.of(waiter.share);
     }
@@ -141,7 +141,7 @@ public final class TenantShares {
   }
 
   /** Tenants that hold nothing come first; while one of them waits, no other tenant gets more. */
-  private Waiter pollWaiter() {
+  private RoomRequest pollWaiter() {
     if (waiting.isEmpty()) {
       return null;
     }
@@ -152,7 +152,7 @@ public final class TenantShares {
                 && budget.allows(waiter.tenant(), waiter.bytesMin));
   }
 
-  private boolean isNewcomer(Waiter waiter) {
+  private boolean isNewcomer(RoomRequest waiter) {
     return budget.held(waiter.tenant()) == 0;
   }
 

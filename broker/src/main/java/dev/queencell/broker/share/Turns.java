@@ -25,11 +25,11 @@ public final class Turns {
   private final int placesOfOneMax;
   private final WorkPace pace;
   private final Budget<UUID> places;
-  private final FairQueue<UUID, Waiter> waiting = new FairQueue<>(Waiter::tenant);
+  private final FairQueue<UUID, TurnRequest> waiting = new FairQueue<>(TurnRequest::tenant);
   private boolean isRetryScheduled;
   private long refusals;
 
-  private record Waiter(UUID tenant, Consumer<Turn> then) {}
+  private record TurnRequest(UUID tenant, Consumer<Turn> then) {}
 
   /**
    * @param placesOfOneMax the most places that one tenant holds at a time
@@ -76,7 +76,7 @@ public final class Turns {
    */
   public synchronized void ask(UUID tenant, Consumer<Turn> then) {
     pace.active(tenant);
-    waiting.add(new Waiter(tenant, then));
+    waiting.add(new TurnRequest(tenant, then));
     dispatch();
   }
 
@@ -102,7 +102,7 @@ public final class Turns {
     ask(tenant, then);
     Interrupts.await(() -> came.await(waitMsMax, TimeUnit.MILLISECONDS));
     synchronized (this) {
-      if (waiting.remove(new Waiter(tenant, then))) {
+      if (waiting.remove(new TurnRequest(tenant, then))) {
         refusals++;
       }
       return Optional.ofNullable(given.poll());
@@ -126,7 +126,7 @@ public final class Turns {
   }
 
   /** The request of the least loaded heavy tenant; null when no heavy tenant may begin now. */
-  private Waiter pollHeavy() {
+  private TurnRequest pollHeavy() {
     if (places.free() == 1 && places.capacity() > 1) {
       return null;
     }
