@@ -102,7 +102,7 @@ public abstract sealed class Exchange implements Executor permits SelectorExchan
   public final <T> void then(
       CompletableFuture<T> future, Consumer<T> step, Consumer<RuntimeException> failed) {
     if (!future.isDone()) {
-      var _ = future.whenComplete((_, _) -> execute(() -> then(future, step, failed)));
+      var _ = future.whenCompleteAsync((_, _) -> then(future, step, failed), this);
       return;
     }
     try {
@@ -111,6 +111,9 @@ public abstract sealed class Exchange implements Executor permits SelectorExchan
       failed.accept(e.getCause() instanceof RuntimeException cause ? cause : e);
     } catch (RuntimeException e) {
       failed.accept(e);
+    } catch (Error e) {
+      // The future would swallow it, and the request would never end.
+      failed.accept(new CompletionException(e));
     }
   }
 

@@ -70,7 +70,7 @@ public class LongPoll<T> {
     if (result.isDone()) {
       onResult();
     } else {
-      var _ = result.whenComplete((_, _) -> exchange.execute(this::onResult));
+      var _ = result.whenCompleteAsync((_, _) -> onResult(), exchange);
     }
   }
 

@@ -21,7 +21,6 @@ public final class SelectorExchange extends Exchange {
   private final AsyncExchange request;
   private final BodyBudget bodies;
   private final Refusals refusals;
-  private int budgetRetries;
 
   public SelectorExchange(AsyncExchange request, BodyBudget bodies, Refusals refusals) {
     this.request = request;
@@ -55,9 +54,13 @@ public final class SelectorExchange extends Exchange {
     }
   }
 
-  /** A request that has begun can't move to a thread, so it retries until it gets its share. */
   @Override
   public void readBody(Consumer<byte[]> step, Consumer<RuntimeException> failed) {
+    readBody(step, failed, BodyBudget.WAIT_MS_MAX);
+  }
+
+  /** A request that has begun can't move to a thread, so it retries until it gets its share. */
+  private void readBody(Consumer<byte[]> step, Consumer<RuntimeException> failed, long waitMs) {
     if (share != null || tryReserveBody()) {
       request.readBody(
           (int) request.bodyBytes(),
@@ -69,9 +72,9 @@ public final class SelectorExchange extends Exchange {
             }
           },
           () -> failed.accept(HttpServer.brokenBody()));
-    } else if (budgetRetries++ < BodyBudget.WAIT_MS_MAX / BUDGET_RETRY_MS) {
+    } else if (waitMs > 0) {
       CompletableFuture.delayedExecutor(BUDGET_RETRY_MS, TimeUnit.MILLISECONDS, this)
-          .execute(() -> readBody(step, failed));
+          .execute(() -> readBody(step, failed, waitMs - BUDGET_RETRY_MS));
     } else {
       failed.accept(BodyBudget.usedUp());
     }

@@ -15,6 +15,7 @@ import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Numbers;
 import java.util.Locale;
 import java.util.UUID;
+import java.util.function.UnaryOperator;
 
 /**
  * The path and the query parameters of a pop, with their defaults.
@@ -80,6 +81,7 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopAnswer.
         new PopAnswer.Chosen(
             mode == Mode.ON && query.text("batch") == null ? config.autopilot().batch() : 0,
             mode == Mode.ON && longPoll && query.text("timeout") == null ? timeoutMs : 0);
+    UnaryOperator<String> header = exchange::header;
     var request =
         new PopRequest(
             tenant,
@@ -98,15 +100,15 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopAnswer.
             query.text("partitions") == null ? width(mode) : PopRequest.Width.SENT,
             conflation,
             exchange.leaseId(),
-            PlanHeaders.limit(exchange::header, PlanHeaders.GROUPS_MAX),
+            PlanHeaders.limit(header, PlanHeaders.GROUPS_MAX),
             exchange.caller(),
-            terms(exchange));
+            terms(header));
     return new PopQuery(request, longPoll, timeoutMs, chosen);
   }
 
-  private static MessageTerms terms(Exchange exchange) {
-    var bytesMax = exchange.header(PlanHeaders.RETAINED_BYTES_MAX);
-    return MessageTerms.ordinary(PlanHeaders.limit(exchange::header, PlanHeaders.OPEN_MESSAGES_MAX))
+  private static MessageTerms terms(UnaryOperator<String> header) {
+    var bytesMax = header.apply(PlanHeaders.RETAINED_BYTES_MAX);
+    return MessageTerms.ordinary(PlanHeaders.limit(header, PlanHeaders.OPEN_MESSAGES_MAX))
         .deferring(
             bytesMax == null
                 ? Long.MAX_VALUE
