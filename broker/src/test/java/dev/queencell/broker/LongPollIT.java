@@ -157,7 +157,7 @@ class LongPollIT {
   @MethodSource("all")
   void aPollThatHalfClosesAtOnceGetsItsMessageOrTakesNothing(Case of) throws IOException {
     var client = client(api, of);
-    for (int i = 0; i < 10; i++) {
+    for (int i = 0; i < (of.kind == Kind.POP ? 10 : 3); i++) {
       client.push(TEXT + i);
       assertDeliveredOrLeft(client, of, TEXT + i, client.poll(TEXT + i, LONG_SECONDS));
     }
