@@ -106,7 +106,7 @@ final class Writer implements WriterWork.Processor {
   private static final long CHECKPOINT_INTERVAL_NANOS = 5_000_000_000L;
   private static final long WAIT_NANOS_MAX = 3_600_000_000_000L;
 
-  // The parts at which the commands of the *Calls classes enter.
+  // The parts at which commands enter; only classes of this package see them.
   final Journal journal;
   final Inbox inbox;
   final WriterClock clock;
@@ -114,7 +114,6 @@ final class Writer implements WriterWork.Processor {
   final Encryption encryption;
   final TenantPlans plans;
   final QueueIndex queues = new QueueIndex();
-
   final MovingTenants moving = new MovingTenants();
   final QueueMinutes history;
   final QueueDirectory directory;
@@ -122,7 +121,6 @@ final class Writer implements WriterWork.Processor {
   final Entries entries;
   final AppendWatch appendWatch = new AppendWatch();
   final TableSlots slots = new TableSlots();
-
   final EndedLeases ended;
   final Leases leases;
   final OpenBudget budget;

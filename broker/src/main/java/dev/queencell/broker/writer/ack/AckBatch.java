@@ -19,22 +19,23 @@ import java.util.UUID;
 public final class AckBatch {
   static final String RETRIES_EXHAUSTED = "Retries exhausted";
 
-  /** How far the preparation has come. */
+  /** How far {@link Acknowledgements#prepare} has come. */
   public enum Step {
     READY,
     REFUSED,
     /** An id is in no lease, and must be looked for in the segments. */
     SEARCH,
-    /** Something is being read; the work that asked is processed anew when it is there. */
+    /** A read is under way, after which the work is processed again. */
     READING
   }
 
   /**
-   * Which lease must be held.
+   * Which lease acknowledgements must hold.
    *
-   * @param id that of the acknowledgements; null when they name none
-   * @param accepted without an id of their own: one of these must be the holder's; empty for any
-   * @param holderCounts without an id of their own: whoever holds the span limits what they reach
+   * @param id the lease that they name; null for none
+   * @param accepted for those that name none: the holder's lease must be one of these; empty for
+   *     any
+   * @param holderCounts for those that name none: they reach no further than the holder's span
    */
   public record LeaseRule(UUID id, Set<UUID> accepted, boolean holderCounts) {
     static final LeaseRule NONE = new LeaseRule(null, Set.of(), false);
@@ -64,13 +65,13 @@ public final class AckBatch {
 
   final FailedBatches failedBatches;
 
-  /** The acknowledgements are part of a transaction; set before the first preparation. */
+  /** The acknowledgements are part of a transaction. */
   public boolean inTransaction;
 
-  /** Why all of it was refused; after such a preparation. */
+  /** Why the whole batch is {@link Step#REFUSED}. */
   public String refusal;
 
-  /** The decision; after a preparation that was ready. */
+  /** The decision on a batch that is {@link Step#READY}. */
   public Acks acks;
 
   final PartitionId partitionId;
@@ -86,7 +87,6 @@ public final class AckBatch {
       LeaseRule unnamed,
       List<AckItem> items,
       FailedBatches failedBatches) {
-
     this.failedBatches = failedBatches;
     this.partitionId = partitionId;
     this.groupName = groupName;

@@ -19,7 +19,6 @@ import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Seek;
-import dev.queencell.broker.writer.state.Suspension;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;

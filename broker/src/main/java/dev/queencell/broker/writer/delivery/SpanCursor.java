@@ -7,7 +7,6 @@ import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Seek;
-import dev.queencell.broker.writer.state.Suspension;
 import java.util.UUID;
 
 /**

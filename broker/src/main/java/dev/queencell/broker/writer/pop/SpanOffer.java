@@ -8,7 +8,7 @@ import dev.queencell.broker.writer.delivery.Leases;
 import dev.queencell.broker.writer.delivery.SpanCursor;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.GroupCursor;
-import dev.queencell.broker.writer.state.Suspension;
+import dev.queencell.broker.writer.state.GroupCursor.Suspension;
 import java.util.ArrayList;
 import java.util.List;
 
