@@ -35,7 +35,6 @@ import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.http.Routing;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.kv.KvRoutes;
-import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.message.MessageRoutes;
 import dev.queencell.broker.message.PopRoute;
 import dev.queencell.broker.message.Pops;
@@ -114,7 +113,6 @@ public final class BrokerApi implements AutoCloseable {
     var counters = new HttpCounters();
     var analytics = new Analytics(calls);
     var store = new EntryStore(calls, gates.cipher());
-
     var pruning = DueEntries.pruning(calls, gates.maintenance());
     var sqsPruning = DueEntries.sqsPruning(calls);
     var replays = new ReplayRunner(calls, gates.maintenance());
@@ -123,7 +121,6 @@ public final class BrokerApi implements AutoCloseable {
         new MetricsPages(
             engine, build, bodies, counters, gates.pushes(), gates.maintenance(), backlogs);
     var meters = metrics.meters;
-
     var forward = new OwnerForward(engine, gates.owner()::ask, bodies, counters);
     var refusals = new Refusals(engine, forward, counters);
     var pops = new Pops(engine, gates.maintenance(), counters);
@@ -148,10 +145,8 @@ public final class BrokerApi implements AutoCloseable {
           ephemeral.register(api);
           management(api, calls, gates, store, replays, analytics);
           new StatusRoutes(engine, config, build, metrics, warmUp).register(routes);
-          var system = new SystemRoutes(engine, gates.pushes(), gates.maintenance());
-          system.register(api);
-          system.registerSwitch(api, Switches.Kind.FETCH, Json::object);
-          system.registerSwitch(api, Switches.Kind.EPHEMERAL, ephemeral::status);
+          new SystemRoutes(engine, gates.pushes(), gates.maintenance(), ephemeral::status)
+              .register(api);
           new MoveRoutes(calls, tenancy, gates.cipher(), ephemeral::moved).register(routes);
           new ApiDocument().register(routes);
           refusals.register(routes);

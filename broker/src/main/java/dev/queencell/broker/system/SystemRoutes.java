@@ -8,12 +8,18 @@ import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.spool.Pushes;
 import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Json;
 import java.util.Locale;
 import java.util.function.Supplier;
 import tools.jackson.databind.node.ObjectNode;
 
-/** The routes for operators and other brokers: pauses, the spool, shared state. */
-public record SystemRoutes(Engine engine, Pushes pushes, Maintenance maintenance) {
+/**
+ * The routes for operators and other brokers: pauses, the spool, shared state.
+ *
+ * @param ephemeralStatus gives the further fields beside the switch of ephemeral queues
+ */
+public record SystemRoutes(
+    Engine engine, Pushes pushes, Maintenance maintenance, Supplier<ObjectNode> ephemeralStatus) {
   private static final String SYSTEM = "/api/v1/system/";
   private static final double BYTES_PER_MIB = 1024.0 * 1024.0;
   private static final String PUSH_ON =
@@ -38,6 +44,8 @@ public record SystemRoutes(Engine engine, Pushes pushes, Maintenance maintenance
     var noPeers = Document.of("enabled", false).put("reason", "no_peers");
     routes.get("/internal/api/shared-state/stats", _ -> noPeers);
     routes.get("/internal/api/inter-instance/stats", _ -> noPeers);
+    registerSwitch(routes, Switches.Kind.FETCH, Json::object);
+    registerSwitch(routes, Switches.Kind.EPHEMERAL, ephemeralStatus);
   }
 
   /**
@@ -45,7 +53,7 @@ public record SystemRoutes(Engine engine, Pushes pushes, Maintenance maintenance
    *
    * @param status gives the other fields of the answer
    */
-  public void registerSwitch(ApiRoutes routes, Switches.Kind kind, Supplier<ObjectNode> status) {
+  private void registerSwitch(ApiRoutes routes, Switches.Kind kind, Supplier<ObjectNode> status) {
     var family = kind.name().toLowerCase(Locale.ROOT);
     Supplier<?> state = () -> status.get().put(family + "Enabled", !maintenance.paused(kind));
     routes.get(SYSTEM + family, _ -> state.get());
