@@ -4,8 +4,8 @@
 
 # Tests wait for much of their time. While the CPUs idle, further jobs start, up to JOBS_MAX. A job takes about 1 GiB.
 JOBS_AT_ONCE=${QUEENCELL_TEST_JOBS:-$(($(nproc) < 5 ? $(nproc) + 1 : 6))}
-JOBS_MAX=${QUEENCELL_TEST_JOBS:-$(($(nproc) < 3 ? 3 * $(nproc) + 1 : 8))}
-IDLE_WINDOW_S=2
+JOBS_MAX=${QUEENCELL_TEST_JOBS:-$(($(nproc) < 3 ? 2 * $(nproc) + 2 : 6))}
+IDLE_WINDOW_S=3
 IDLE_PERCENT_MIN=10
 # What the temporary files of all running jobs may take.
 TEMPORARY_GIB=6
