@@ -15,8 +15,6 @@ declare -A JOBS_OF_MODULE=([broker]=2)
 # A changed service has most of a narrowed run's tests.
 JOBS_OF_CHANGED_SERVICE=3
 
-# A service writes its class archive when it stops, so a short file with a whole cell starts before all other jobs.
-LEAVES_ARCHIVES=tests/scripts/queue.bats
 WAITS_LONGEST=tests/scripts/sqs.bats
 
 # This test restarts a broker under load, within its clients' time-out: it needs the whole machine.
@@ -69,16 +67,16 @@ printf 'Building, then %d to %d jobs at once; the logs are in %s\n' "$JOBS_AT_ON
 start_build_job package
 if [[ -n ${QUEENCELL_TEST_SETUP:-} ]]; then start_job setup "$QUEENCELL_TEST_SETUP"; fi
 require_jobs
-# Makes the JDK of the scripts' tests, whose jars and class archives the Java tests use too.
-(ROOT=$PWD && source tests/scripts/quick-java.bash)
 
-start_reached_scripts "$LEAVES_ARCHIVES"
+# The checks use the CPUs while the tests wait for the seed's home and class archives.
+if reaches_services; then start_job seed tests/scripts/seed-home.sh "$TEST_RUN_FOLDER/seed"; fi
 if is_reached error-prone; then start_job error-prone tests/lint/error-prone.sh "${CHANGED_JAVA[@]}"; fi
 if is_reached spotless; then start_spotless_job "${CHANGED_JAVA[@]}"; fi
+await_job seed
 for module in "${SLOW_MODULES[@]}"; do start_module_jobs "$module"; done
 start_reached_scripts "$WAITS_LONGEST"
 for file in "${SLOW_SCRIPT_TESTS[@]}"; do
-  if [[ $file != @("$LEAVES_ARCHIVES"|"$WAITS_LONGEST") ]]; then start_reached_scripts "$file"; fi
+  if [[ $file != "$WAITS_LONGEST" ]]; then start_reached_scripts "$file"; fi
 done
 for module in $(modules_but "${SLOW_MODULES[@]}"); do start_module_jobs "$module"; done
 if is_reached lint; then start_job lint tests/lint.sh; fi

@@ -5,21 +5,35 @@
 CHECKS=(lint languages spotless error-prone)
 SERVICES=(broker proxy state-db)
 
-# Tests that start a service of another module, by pattern, and the services that are their subject. A change in any other
-# service leaves them out. A test that no pattern matches runs after a change in every service that it can start.
+# The costly tests, by pattern, and their subjects: a service, one of its packages, or its .sql files. A change in a service
+# leaves out those whose subject it does not touch. Following the classes would leave out none, since each starts a whole
+# service. A test that no pattern matches runs after a change in every service that it can start.
 declare -A SUBJECTS=(
-  ['@(client|loader|proxy)/@(|junit/|spring-boot-starter/)src/*']=''
+  ['broker/*/@(CrashMatrix|PostgresCrash|IdleCell)IT.java']='broker/writer broker/journal'
+  ['broker/*/@(PartitionMemory|DedupMemory|DedupLoad)IT.java']='broker/writer broker/engine'
+  ['broker/*/@(BrokerProcess|BrokerStop)IT.java']='broker/owner broker/spool broker/http'
+  ['broker/*/FailoverIT.java']='broker/owner broker/journal broker/store'
+  ['broker/*/MigrationsIT.java']='broker/store broker/journal broker/sql'
+  ['broker/*/DiskFullIT.java']='broker/store broker/retention broker/owner'
+  ['broker/*/SpoolIT.java']='broker/spool broker/message'
+  ['broker/*/@(SilentClient|JsonTorture)IT.java']='broker/http broker/message broker/json'
+  ['broker/*/@(ReplayCrash|QueueScript)IT.java']='broker/deadletters broker/queues broker/groups broker/browse'
+  ['broker/*/StateKillIT.java']='broker/kv broker/timers broker/entries'
+  ['broker/*/FetchTakeOverIT.java']='broker/fetch broker/owner'
+  ['proxy/src/*']=proxy
+  ['@(client|loader)/@(|junit/|spring-boot-starter/)src/*']=''
   ['*/endtoend/@(CellCrash|Console*|NewMachine)IT.java']=''
-  ['*/endtoend/TwoBrokersIT.java']=broker
+  ['*/endtoend/TwoBrokersIT.java']=broker/owner
   ['*/endtoend/@(OwnerSearch|StateOutage)IT.java']=proxy
-  ['*/endtoend/@(MeteredTotals|Move|Provision|Year)IT.java']=state-db
-  ['*/@(endtoend/NewerDatabase|growth/StatementCost|growth/TableBounds)IT.java']='broker state-db'
+  ['*/endtoend/@(MeteredTotals|Provision|Year)IT.java']=state-db
+  ['*/endtoend/MoveIT.java']='state-db/move state-db/broker state-db/sql broker/move'
+  ['*/@(endtoend/NewerDatabase|growth/StatementCost|growth/TableBounds)IT.java']='broker/store broker/sql state-db'
   ['*/@(backup|capacity|cell|chaos|clients|ladder|on-systemd|package|report|runpt|series|soak|sqs|up).bats']=''
-  ['*/@(tenant|upgrade).bats']=state-db
+  ['*/upgrade.bats']=state-db
 )
 
-# The reached tests, the changed services, and the tests that SUBJECTS has spared.
-declare -A REACHED=() CHANGED_SERVICES=() SPARED=()
+# The reached tests, the changed services, the subjects that the change touches, and the tests that SUBJECTS has spared.
+declare -A REACHED=() CHANGED_SERVICES=() TOUCHED=() SPARED=()
 # The Java files that the checks read; none stands for all.
 CHANGED_JAVA=()
 
@@ -29,6 +43,9 @@ reach() {
 }
 
 is_reached() { [[ -n ${REACHED[$1]:-} ]]; }
+
+# reaches_services: whether a reached test may start a service.
+reaches_services() { [[ " ${!REACHED[*]} " == *'IT.java '* ]] || grep -qxF -f <(printf '%s\n' "${!REACHED[@]}") <(printf '%s\n' "${SLOW_SCRIPT_TESTS[@]}"); }
 
 # tests_of MODULE…: the sources of their test classes, from the top folder.
 tests_of() {
@@ -58,12 +75,30 @@ dependents() {
   printf '%s\n' "${found[@]}"
 }
 
-# is_spared TEST SERVICE: whether SUBJECTS knows the test, and gives it another subject.
+# touch_subjects SERVICE PATH: a file outside of the service's packages, such as its main class or pom, touches them all.
+touch_subjects() {
+  TOUCHED[$1]=1
+  if [[ $2 == *.sql ]]; then TOUCHED["$1/sql"]=1; fi
+  if [[ $2 =~ /dev/queencell/[a-z]+/([a-z]+)/ ]]; then TOUCHED["$1/${BASH_REMATCH[1]}"]=1; else TOUCHED["$1/all"]=1; fi
+}
+
+# is_touched SUBJECT: a package that was renamed or removed counts as touched, until SUBJECTS follows.
+is_touched() {
+  local service=${1%/*}
+  if [[ -n ${TOUCHED[$1]:-}${TOUCHED["$service/all"]:-} ]]; then return 0; fi
+  [[ -n ${TOUCHED[$service]:-} && $1 != */sql ]] && ! compgen -G "$service/src/main/java/dev/queencell/*/${1#*/}" >/dev/null
+}
+
+# is_spared TEST: whether SUBJECTS knows the test, and the change touches none of its subjects.
 is_spared() {
-  local pattern
+  local pattern subject
   for pattern in "${!SUBJECTS[@]}"; do
     # shellcheck disable=SC2053 # a pattern is meant
-    if [[ $1 == $pattern && $1 != "$2"/* && " ${SUBJECTS[$pattern]} " != *" $2 "* ]]; then return 0; fi
+    if [[ $1 != $pattern ]]; then continue; fi
+    for subject in ${SUBJECTS[$pattern]}; do
+      if is_touched "$subject"; then return 1; fi
+    done
+    return 0
   done
   return 1
 }
@@ -75,7 +110,15 @@ reach_users() {
   mapfile -t modules < <(dependents "$1")
   if [[ " ${SERVICES[*]} " == *" $1 "* ]]; then CHANGED_SERVICES[$1]=1; fi
   for test in $(tests_of "${modules[@]}") "${SLOW_SCRIPT_TESTS[@]}"; do
-    if [[ -n ${CHANGED_SERVICES[$1]:-} ]] && is_spared "$test" "$1"; then SPARED[$test]=1; else reach "$test"; fi
+    if [[ -n ${CHANGED_SERVICES[$1]:-} ]] && is_spared "$test"; then SPARED[$test]=1; else reach "$test"; fi
+  done
+}
+
+# reach_test_class MODULE PATH: that class, those that name it, and the module's quick tests, which hold the rules for tests.
+reach_test_class() {
+  local test name=${2##*/}
+  for test in $(tests_of "$1"); do
+    if [[ $test == *Test.java ]] || grep -qw -- "${name%.java}" "$test"; then reach "$test"; fi
   done
 }
 
@@ -106,8 +149,9 @@ reach_changes() {
     esac
     module=$(module_of "$path")
     case $module:$path in
+      ?*:"$module"/src/test/*Test.java | ?*:"$module"/src/test/*IT.java) reach_test_class "$module" "$path" ;;
       ?*:"$module"/src/test/*) tested[$module]=1 ;;
-      ?*:*) used[$module]=1 ;;
+      ?*:*) used[$module]=1 && touch_subjects "$module" "$path" ;;
       :*.md | :docs/*) ;;
       :tests/scripts/*.bats) reach "$path" ;;
       :tools/* | :tests/scripts/* | :packaging/* | :loader.sh | :reset-cell-db.sh | :runpt.sh | :vm-cell.sh) reach "${SLOW_SCRIPT_TESTS[@]}" "${QUICK_SCRIPT_TESTS[@]}" ;;
@@ -135,14 +179,19 @@ reach_since() {
   reach_changes "${paths[@]}"
 }
 
-# tell_reach: names what runs and what is left out; test classes are counted for each module.
+# tell_reach: names what runs and what is left out; test classes are counted for each module, but those that a
+# changed service leaves out of its own are named.
 tell_reach() {
   local test fate
   for test in "${TESTS[@]}"; do
     fate='Left out, since the change does not reach them'
-    if [[ -n ${SPARED[$test]:-} ]]; then fate='Left out, since the changed service is not their subject'; fi
+    if [[ -n ${SPARED[$test]:-} ]]; then fate='Left out, since the change does not touch their subject'; fi
     if is_reached "$test"; then fate='To run'; fi
-    if [[ $test == *.java ]]; then printf '%s|%s|class\n' "$fate" "${test%%/src/*}"; else printf '%s|%s\n' "$fate" "${test##*/}"; fi
+    if [[ $test == *.java ]] && { is_reached "$test" || [[ -z ${CHANGED_SERVICES[${test%%/src/*}]:-} ]]; }; then
+      printf '%s|%s|class\n' "$fate" "${test%%/src/*}"
+    else
+      printf '%s|%s\n' "$fate" "$(basename -- "$test" .java)"
+    fi
   done | LC_ALL=C sort | uniq -c | awk -F '|' '
     {count = $1 + 0; sub(/^ *[0-9]+ /, "", $1)}
     {printf "%s%s%s", ($1 == fate ? ", " : (NR > 1 ? "\n" : "") $1 ": "), $2, ($3 ? " (" count ")" : ""); fate = $1}

@@ -45,8 +45,8 @@ page() {
     bash -euc "${commands/vm-cell.sh up/vm-cell.sh up --no-build --cap none}" 3>&-)
 }
 
-# restores HEADING FILE: the backup under that heading is refused while FILE is cut short, and restored when whole.
-restores() {
+# back_up HEADING FILE: makes the backup under that heading, and sees it refused while FILE is cut short.
+back_up() {
   if [[ $(pg_verifybackup --version) != *') 18.'* ]]; then skip 'needs the programs of PostgreSQL 18'; fi
   acme configure -d "{\"queue\":\"q$BATS_TEST_NUMBER\",\"options\":{\"dedupWindowSeconds\":3600,\"encryptionEnabled\":true}}"
   push read && push unread
@@ -59,7 +59,10 @@ restores() {
   exits 1
   has "can't be restored"
   cp "$FOLDER/whole" "$BACKUP/$2"
-  run page Restore
+}
+
+# is_restored: the last `run` has made a cell with the data from the time of the backup.
+is_restored() {
   exits 0
   has 'copy the backup: conf/broker.local.env'
   has 'stored messages, 0 dead letters'
@@ -72,19 +75,14 @@ restores() {
   [[ $(take 10) == 'unread later' ]]
 }
 
-@test "a dump is restored into a new cell" {
-  restores Dump statepg.dump
-}
-
 @test "a base backup is restored into a new cell" {
-  restores 'Base backup' pg/global/pg_control
+  back_up 'Base backup' pg/global/pg_control
+  run page Restore
+  is_restored
 }
 
-@test "a restore without the schema or the key is refused, and one that was cut off is finished by the next up" {
-  if [[ $(pg_verifybackup --version) != *') 18.'* ]]; then skip 'needs the programs of PostgreSQL 18'; fi
-  acme configure -d "{\"queue\":\"q$BATS_TEST_NUMBER\",\"options\":{\"encryptionEnabled\":true}}"
-  push sealed
-  page 'Begin a backup' Dump
+@test "a dump without the schema or the key is refused, and a restore that was cut off is finished by the next up" {
+  back_up Dump statepg.dump
   mv "$BACKUP/pg.dump" "$FOLDER/whole" && cp "$BACKUP/statepg.dump" "$BACKUP/pg.dump"
   run page Restore
   exits 1
@@ -104,9 +102,8 @@ restores() {
   rm "$FAKES/pg_restore"
   eventually 30 flock -n "$OWN_HOME/.lock" true
   run own up
-  exits 0
   has 'is unfinished, and begins again'
-  [[ $(CELL_HOME=$OWN_HOME take 10) == sealed ]]
+  is_restored
 }
 
 @test "status and the proxy's log tell the end of the certificate" {

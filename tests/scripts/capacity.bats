@@ -10,6 +10,7 @@ setup_file() {
   BATS_TEST_TMPDIR=$BATS_FILE_TMPDIR open_folder
   need_jars_built
   export FOLDER OWN_HOME=$FOLDER/cell
+  copy_home "$OWN_HOME"
   own up --cap none --cell-cpus 1 --cell-mem 2 --enforce 1 --port-base "$(free_port_base)"
 }
 

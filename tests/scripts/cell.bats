@@ -221,10 +221,18 @@ teardown() {
 
 @test "a process that fails again and again waits longer each time, and status tells how long and how it ended" {
   local -a waits=()
-  # Each look at it kills it anew, until it is met while it waits.
+  # Each look at it kills it anew, until it is met while it waits. A supervisor is frozen meanwhile, since status takes
+  # longer than a short wait.
   met_waiting() {
+    local supervisor=''
     kill -KILL "$(pid_of proxy 2>/dev/null)" 2>/dev/null || true
+    if [[ $(setting QUEENCELL_CAP) != systemd ]]; then
+      [[ -s $CELL_HOME/run/proxy.wait && $(<"$CELL_HOME/run/proxy.wait") != "${waits[0]:-}" ]] || return 1
+      read -r supervisor _ <"$CELL_HOME/run/proxy.supervisor"
+      kill -STOP "$supervisor"
+    fi
     told=$(kit status --json | sed -n '/"name" : "proxy"/,/}/p')
+    if [[ -n $supervisor ]]; then kill -CONT "$supervisor"; fi
     if [[ $told == *'"state" : "restarting"'* && $told =~ \"waitMs\"\ :\ ([1-9][0-9]*) ]]; then waits+=("${BASH_REMATCH[1]}"); fi
     ((${#waits[@]} > 1 && waits[-1] > waits[0]))
   }
@@ -289,11 +297,14 @@ teardown() {
   has "http://127.0.0.1:$((BASE + 3))"
 }
 
-@test "reset drops the broker's schema, restarts the broker and leaves everything else alone" {
+@test "reset drops the broker's schema, restarts the broker and leaves everything else alone; a dead point's lock does not count" {
   kit psql <<<"CREATE TABLE public.customers (x int); COMMENT ON SCHEMA queen IS 'before';" >/dev/null
   kit psql statepg <<<'CREATE TABLE kept (x int);' >/dev/null
   broker=$(pid_of broker) proxy=$(pid_of proxy)
+  # The number of a point that was killed, gone to another program.
+  echo $$ >"$CELL_HOME/run/point.lock"
   run "$ROOT/reset-cell-db.sh" --home "$CELL_HOME" 3>&-
+  rm -f "$CELL_HOME/run/point.lock"
   exits 0
   grep -qE '^reset in [0-9]+\.[0-9] s$' <<<"$output"
   [[ $(pid_of broker) != "$broker" && $(pid_of proxy) == "$proxy" ]]
@@ -317,15 +328,6 @@ teardown() {
   kit psql <<<'DROP VIEW public.report;' >/dev/null
 }
 
-@test "reset --with-proxy restarts the proxy too, and waits until both have warmed up" {
-  proxy=$(pid_of proxy)
-  QUEENCELL_WARM_UP_MS=3000 run "$ROOT/reset-cell-db.sh" --home "$CELL_HOME" --with-proxy 3>&-
-  exits 0
-  for unit in broker proxy; do grep -qE 'warm-up: [0-9]+ rounds' "$CELL_HOME/log/$unit.log"; done
-  [[ $(pid_of proxy) != "$proxy" ]]
-  eventually 30 all_well
-}
-
 # begin_point: something that looks like a running runpt.sh to this cell.
 begin_point() {
   bash -c 'while :; do sleep 0.1; done' runpt.sh 3>&- &
@@ -333,19 +335,19 @@ begin_point() {
   echo "$point" >"$CELL_HOME/run/point.lock"
 }
 
-@test "reset refuses while a measured point runs, unless forced; a dead one's lock does not count" {
+@test "reset refuses while a measured point runs, unless forced; --with-proxy restarts the proxy too, and waits until both have warmed up" {
+  proxy=$(pid_of proxy)
   begin_point
   run "$ROOT/reset-cell-db.sh" --home "$CELL_HOME" 3>&-
   exits 1
   has "a measured point is running (process $point)"
-  run "$ROOT/reset-cell-db.sh" --home "$CELL_HOME" --force 3>&-
-  exits 0
+  QUEENCELL_WARM_UP_MS=1000 run "$ROOT/reset-cell-db.sh" --home "$CELL_HOME" --force --with-proxy 3>&-
   kill "$point"
-  # The number of a point that was killed, gone to another program.
-  echo $$ >"$CELL_HOME/run/point.lock"
-  run "$ROOT/reset-cell-db.sh" --home "$CELL_HOME" 3>&-
-  exits 0
   rm -f "$CELL_HOME/run/point.lock"
+  exits 0
+  for unit in broker proxy; do grep -qE 'warm-up: [0-9]+ rounds' "$CELL_HOME/log/$unit.log"; done
+  [[ $(pid_of proxy) != "$proxy" ]]
+  eventually 30 all_well
 }
 
 @test "down and a changing up refuse while a measured point runs, unless forced" {

@@ -12,6 +12,15 @@ need_jars_built() {
   done
 }
 
+# copy_home FOLDER: gives a new home the migrated databases of this run's seed, and the secrets that open them. The
+# home remembers no settings, and its first `up` runs neither initdb nor a migration.
+copy_home() {
+  local seed=${TEST_RUN_FOLDER:-$BATS_RUN_TMPDIR}/seed
+  TEST_RUN_FOLDER=${seed%/*} "$ROOT/tests/scripts/seed-home.sh" "$seed" >&2 3>&-
+  mkdir -p -- "$1"
+  cp -a -- "$seed"/{pg,statepg,secrets,.lock} "$1/"
+}
+
 # kit COMMAND…: on the shared cell. No descriptor of bats goes along.
 kit() {
   local command=$1

@@ -17,11 +17,12 @@ setup_file() {
   need_jars_built
   BATS_TEST_TMPDIR=$BATS_FILE_TMPDIR open_folder
   export CELL_HOME=$FOLDER/home QUEENCELL_AOT=0
-  local version
+  local version environment
   for version in "${CLIENT_VERSIONS[@]}"; do
-    "${QUEENCELL_PYTHON:-python3}" -m venv "$BATS_FILE_TMPDIR/queen-$version"
-    "$BATS_FILE_TMPDIR/queen-$version/bin/pip" --disable-pip-version-check -q install --no-compile "queen-mq==$version"
+    environment=$(installed with_pip "queen-mq==$version")
+    echo "$environment/bin/python" >"$BATS_FILE_TMPDIR/python-$version"
   done
+  copy_home "$CELL_HOME"
   # The library's streams send no Host header of their own: at this address the key selects the cluster.
   mkdir -p -- "$CELL_HOME/conf"
   echo 'QUEEN_PROXY_SHARED_HOSTS=127.0.0.1' >"$CELL_HOME/conf/proxy.local.env"
@@ -41,7 +42,7 @@ CLIENTS=()
 api_key() { sed -n 's/^ *"apiKey" : "\([^"]*\)".*/\1/p' "$CELL_HOME/tenants.json"; }
 
 # python VERSION: the interpreter that has that version of the library.
-python() { printf '%s/queen-%s/bin/python' "$BATS_FILE_TMPDIR" "$1"; }
+python() { cat -- "$BATS_FILE_TMPDIR/python-$1"; }
 
 # mark: remembers how far each partition has got; went_on: whether each has got further since, on all clients.
 mark() {

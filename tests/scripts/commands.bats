@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# tools/queue.sh and the files of docs/monitoring on a whole cell. Needs the jars
+# tools/queue.sh, the files of docs/monitoring and tools/tenant.sh on one whole cell. Needs the jars
 # (`mvn -DskipTests package`); never builds them. QueueScriptIT has the commands that need only a broker.
 
 load kit
@@ -12,6 +12,7 @@ setup_file() {
   need_jars_built
   BATS_TEST_TMPDIR=$BATS_FILE_TMPDIR open_folder
   export FOLDER CELL_HOME="$FOLDER/a cell" KEY_FILE=$BATS_FILE_TMPDIR/key QUEENCELL_AOT=0
+  copy_home "$CELL_HOME"
   mkdir -p "$CELL_HOME/conf"
   echo QUEEN_PROXY_RECONCILE_MS=1000 >"$CELL_HOME/conf/proxy.local.env"
   kit up --port-base "$(free_port_base)" --cap none --enforce 1 >&2
@@ -52,7 +53,7 @@ metrics() {
   curl -fsS "$(setting QUEENCELL_BROKER_URL)/metrics/prometheus" "http://127.0.0.1:$(setting QUEENCELL_PORT_PROXY_ADMIN)/metrics/prometheus"
 }
 
-@test "a bad command line, a missing queue and a missing key each say what is wrong" {
+@test "queue.sh: a bad command line, a missing queue and a missing key each say what is wrong" {
   run queue
   exits 2
   run queue list --key-file "$KEY_FILE"
@@ -133,4 +134,112 @@ has_series() { grep -qE "^$1" <<<"$(metrics)"; }
   eventually 90 has_series 'queencell_db_transaction_id_age\{database="state"\} [1-9]'
   run kit status
   [[ $(grep -c '^  transaction ids: [1-9]' <<<"$output") == 2 ]]
+}
+
+# at_proxy METHOD PATH KEY [BODY]: one call as a tenant; prints the whole answer.
+at_proxy() {
+  local body=${4:-}
+  exec 5<>"/dev/tcp/127.0.0.1/$(setting QUEENCELL_PORT_PROXY)"
+  printf '%s %s HTTP/1.1\r\nHost: %s.localhost\r\nConnection: close\r\nAuthorization: Bearer %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s' \
+    "$1" "$2" "${SLUG:-beta}" "$3" "${#body}" "$body" >&5
+  cat <&5
+  exec 5<&-
+}
+
+order() { at_proxy POST /api/v1/push "$1" '{"items":[{"queue":"orders","partition":"p","payload":{"n":1}}]}'; }
+answers() { [[ $(order "$1" | head -n 1) == *" $2 "* ]]; }
+
+@test "tenant.sh: help, a bad command line and a home without a cell each say what to do" {
+  run tenant -h
+  exits 0
+  has 'tools/tenant.sh create acme'
+  run tenant
+  exits 2
+  run tenant nonsense
+  exits 2
+  has "no command 'nonsense'"
+  run "$ROOT/tools/tenant.sh" --home "$FOLDER/none" list
+  exits 1
+  has 'no cell in'
+}
+
+@test "a tenant is made with a key that works, is seen in tables and JSON, and no secret is on the command line" {
+  run tenant create beta --plan dev
+  exits 0
+  key=$(sed -n 's/^key   *//p' <<<"$output")
+  [[ $key =~ ^qk_bench_[A-Za-z0-9_-]{43}$ ]]
+  printf '%s' "$key" >"$BATS_FILE_TMPDIR/beta-key"
+  run order "$key"
+  has ' 201 '
+  run tenant list
+  grep -qE '^beta +active +beta' <<<"$output"
+  run tenant show beta --json
+  has '"plan_code" : "dev"'
+}
+
+@test "suspension and resumption take effect at the proxy in under two seconds" {
+  key=$(<"$BATS_FILE_TMPDIR/beta-key")
+  tenant suspend beta
+  eventually 2 answers "$key" 403
+  tenant resume beta
+  eventually 2 answers "$key" 201
+}
+
+@test "a rotated key and its successor both work, and a revoked one stops in under two seconds" {
+  key=$(<"$BATS_FILE_TMPDIR/beta-key")
+  id=$(tenant keys beta --json | sed -n 's/.*"id" : "\(.*\)".*/\1/p' | head -n 1)
+  run tenant rotate "$id" --overlap 600
+  exits 0
+  next=$(sed -n 's/^key   *//p' <<<"$output")
+  run order "$next"
+  has ' 201 '
+  run order "$key"
+  has ' 201 '
+  tenant revoke "$id"
+  eventually 2 answers "$key" 401
+  run order "$next"
+  has ' 201 '
+  printf '%s' "$next" >"$BATS_FILE_TMPDIR/beta-key"
+}
+
+@test "limits, members, usage and the audit trail are at hand" {
+  run tenant override beta max_queues=3 max_payload_bytes=unlimited
+  exits 0
+  has '"max_queues":3'
+  run tenant usage beta
+  exits 0
+  has 'plan dev'
+  run tenant audit beta
+  has 'api_key_rotated'
+  has 'limit_overrides_set'
+  run tenant plan beta gold
+  exits 1
+  has "there is no plan 'gold'"
+}
+
+@test "no key is in any log, file of the home or dump of the tenant state" {
+  key=$(<"$BATS_FILE_TMPDIR/beta-key")
+  run grep -rlaF -- "$key" "$CELL_HOME/log" "$CELL_HOME/conf" "$CELL_HOME/run" "$CELL_HOME/pg" "$CELL_HOME/statepg"
+  [[ -z $output ]]
+}
+
+@test "a deleted tenant is gone with its messages, and another with the same names keeps its own" {
+  key=$(<"$BATS_FILE_TMPDIR/beta-key")
+  other=$(tenant create other --plan dev | sed -n 's/^key   *//p')
+  SLUG=other run order "$other"
+  has ' 201 '
+  run tenant delete beta
+  exits 2
+  has 'say --yes'
+  run tenant delete beta --yes
+  exits 0
+  has 'beta is gone, with 1 cluster'
+  eventually 2 answers "$key" 421
+  run tenant show beta
+  exits 1
+  run tenant audit beta
+  has 'cluster_purged'
+  has '"queues_deleted":1'
+  SLUG=other run at_proxy GET '/api/v1/pop/queue/orders?batch=10' "$other"
+  has '"messages":[{'
 }

@@ -70,6 +70,21 @@ kit_shell() {
     '"$1" "$ROOT"
 }
 
+# installed INSTALLER PACKAGE…: prints the folder in the user's cache, or in QUEENCELL_SQS_CLIENTS, that
+# `INSTALLER FOLDER PACKAGE…` has filled in this run or an earlier one. A new version of a package gets a new folder.
+installed() {
+  local folder=${QUEENCELL_SQS_CLIENTS:-${XDG_CACHE_HOME:-$HOME/.cache}/queencell/clients}
+  folder+=/$(tr -cs 'a-zA-Z0-9.\n' - <<<"$* $("${QUEENCELL_PYTHON:-python3}" --version)")
+  mkdir -p -- "${folder%/*}"
+  (
+    flock 9
+    [[ -e $folder/installed ]] || { rm -rf -- "$folder" && "$1" "$folder" "${@:2}" && : >"$folder/installed"; }
+  ) 9>"$folder.lock" >&2 && printf '%s' "$folder"
+}
+
+with_pip() { "${QUEENCELL_PYTHON:-python3}" -m venv "$1" && "$1/bin/pip" --disable-pip-version-check -q install --no-compile "${@:2}"; }
+with_npm() { npm install --prefix "$1" --silent --no-audit --no-fund --ignore-scripts "${@:2}"; }
+
 # fake NAME: puts a program on PATH that writes its arguments, one a line and a blank line at the
 # end of each call, to $FAKES/NAME.calls, and then runs the text on standard input.
 fake() {

@@ -30,8 +30,26 @@ runs() {
 @test "a service reaches its own tests and unknown ones, and the rest is named" {
   file broker/src/main/java/New.java
   runs 'broker (1), error-prone, spotless, tests/end-to-end (1), unknown.bats'
-  has 'not their subject: chaos.bats, proxy (2)'
+  has 'touch their subject: chaos.bats, proxy (2)'
   has 'does not reach them: jdk.bats, languages, lint, measure (1)'
+}
+
+@test "a costly test of a service runs when the change touches its subject, or when the subject is gone" {
+  main=broker/src/main/java/dev/queencell/broker tests=broker/src/test/java
+  for package in spool message kv; do file "$main/$package/Old.java"; done
+  file "$tests/SpoolIT.java" 'class SpoolIT'
+  commit
+  file "$main/kv/Old.java"
+  runs 'broker (1), error-prone, spotless, tests/end-to-end (1), unknown.bats'
+  has 'touch their subject: SpoolIT, chaos.bats'
+  for path in "$main/spool/Old.java" "$main/BrokerMain.java" "$tests/SpoolIT.java"; do
+    commit
+    file "$main/kv/Old.java" && file "$path"
+    runs 'broker (2), error-prone, spotless, tests/end-to-end (1), unknown.bats'
+  done
+  git mv "$main"/{spool,renamed} && commit
+  file "$main/kv/Old.java"
+  runs 'broker (2), error-prone, spotless, tests/end-to-end (1), unknown.bats'
 }
 
 @test "a library reaches the modules that depend on it, however far" {

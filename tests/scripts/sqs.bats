@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Published clients of Amazon SQS through the proxy of one cell, with the examples of docs/sqs.md. The clients come
-# from their registries; QUEENCELL_SQS_CLIENTS names a folder that keeps them between runs. The plan `free` lets
+# from their registries, and are kept between runs (`installed` in kit.bash). The plan `free` lets
 # Celery's 1,000 tasks take about four minutes, so that worker starts first, and the other tests run beside it.
 # QUEENCELL_SQS_TASKS sets another number of hundreds of tasks, such as 200.
 
@@ -15,12 +15,12 @@ setup_file() {
   load cells
   need_jars_built
   BATS_TEST_TMPDIR=$BATS_FILE_TMPDIR open_folder
-  export CELL_HOME=$FOLDER/home CLIENTS=${QUEENCELL_SQS_CLIENTS:-$BATS_FILE_TMPDIR/clients} FILES=$BATS_TEST_DIRNAME/sqs
+  export CELL_HOME=$FOLDER/home CELERY FILES=$BATS_TEST_DIRNAME/sqs
   # No client may find an account, an endpoint or a metadata service of AWS.
   unset "${!AWS_@}"
   export AWS_EC2_METADATA_DISABLED=true AWS_CONFIG_FILE=/dev/null AWS_SHARED_CREDENTIALS_FILE=/dev/null
-  export PATH=$CLIENTS/cli/bin:$PATH
-  install_python celery boto3==1.45.8 'celery[sqs]==5.7.0'
+  CELERY=$(installed with_pip boto3==1.45.8 'celery[sqs]==5.7.0')
+  copy_home "$CELL_HOME"
   QUEENCELL_AOT=0 kit up --port-base "$(free_port_base)" --cell-cpus 1 --cell-mem 2 --enforce 1
   ADDRESS=127.0.0.1:$(setting QUEENCELL_PORT_PROXY)
   export ADDRESS SQS_ENDPOINT=http://$ADDRESS
@@ -37,14 +37,6 @@ setup() { cd "$BATS_TEST_TMPDIR" || return; }
 teardown() {
   local group
   for group in ${CLIENT:-} ${RELAY:-}; do kill -s KILL -- "-$group" 2>/dev/null || true; done
-}
-
-# install_python NAME PACKAGE…: an environment each, since the CLI and boto3 need different versions of botocore.
-install_python() {
-  if [[ -e $CLIENTS/$1/installed ]]; then return 0; fi
-  "${QUEENCELL_PYTHON:-python3}" -m venv "$CLIENTS/$1"
-  "$CLIENTS/$1/bin/pip" --disable-pip-version-check -q install --no-compile "${@:2}"
-  touch "$CLIENTS/$1/installed"
 }
 
 tenant() { "$ROOT/tools/tenant.sh" --home "$CELL_HOME" "$@"; }
@@ -88,9 +80,9 @@ start_tasks_and_kill_the_broker() {
   example python >tasks.py
   cp "$FILES/numbered_tasks.py" .
   : >"done"
-  "$CLIENTS/celery/bin/python" numbered_tasks.py "$TASKS"
+  "$CELERY/bin/python" numbered_tasks.py "$TASKS"
   tenant plan busy free
-  start_client worker.log "$CLIENTS/celery/bin/celery" -A numbered_tasks worker --concurrency 2
+  start_client worker.log "$CELERY/bin/celery" -A numbered_tasks worker --concurrency 2
   echo "$CLIENT" >worker.pid
   eventually 60 tasks_done 30 || { tail -n 40 worker.log >&2 && return 1; }
   broker=$(pid_of broker)
@@ -100,7 +92,8 @@ start_tasks_and_kill_the_broker() {
 }
 
 @test "the AWS CLI works with the lines that tenant.sh prints, and with those of the page" {
-  install_python cli awscli==1.45.11
+  # The CLI and boto3 need different versions of botocore.
+  PATH=$(installed with_pip awscli==1.45.11)/bin:$PATH
   become of-cli
   example bash >page.sh
   # Without this option the CLI would call AWS, whatever the environment says.
@@ -115,7 +108,7 @@ start_tasks_and_kill_the_broker() {
 
 @test "boto3 works with standard, FIFO and dead-letter queues, and raises the errors of SQS" {
   become of-boto
-  "$CLIENTS/celery/bin/python" "$FILES/boto3_calls.py"
+  "$CELERY/bin/python" "$FILES/boto3_calls.py"
 }
 
 @test "the page's Celery task is done, also after the port was closed for a moment" {
@@ -124,36 +117,33 @@ start_tasks_and_kill_the_broker() {
   become of-celery
   start_relay "$port"
   ADDRESS=127.0.0.1:$port example python >tasks.py
-  "$CLIENTS/celery/bin/celery" -A tasks call tasks.add --args '[2, 3]'
-  start_client worker.log "$CLIENTS/celery/bin/celery" -A tasks worker --loglevel info --concurrency 1
+  "$CELERY/bin/celery" -A tasks call tasks.add --args '[2, 3]'
+  start_client worker.log "$CELERY/bin/celery" -A tasks worker --loglevel info --concurrency 1
   logs worker.log 'tasks.add.* succeeded in .*: 5$'
   kill -s KILL "$RELAY"
   logs worker.log 'Connection to broker lost'
   start_relay "$port"
-  "$CLIENTS/celery/bin/celery" -A tasks call tasks.add --args '[3, 4]'
+  "$CELERY/bin/celery" -A tasks call tasks.add --args '[3, 4]'
   logs worker.log 'tasks.add.* succeeded in .*: 7$'
 }
 
 @test "the JavaScript SDK sends, and sqs-consumer handles every message, a failed one again" {
-  if [[ ! -d $CLIENTS/js/node_modules/sqs-consumer ]]; then
-    npm install --prefix "$CLIENTS/js" --silent --no-audit --no-fund --ignore-scripts @aws-sdk/client-sqs@3.1193.0 sqs-consumer@14.2.8
-  fi
+  packages=$(installed with_npm @aws-sdk/client-sqs@3.1193.0 sqs-consumer@14.2.8)
   become of-js
-  cp "$FILES/consumer.mjs" "$CLIENTS/js"
-  timeout 120 node "$CLIENTS/js/consumer.mjs"
+  ln -s "$packages/node_modules" .
+  cp "$FILES/consumer.mjs" .
+  timeout 120 node consumer.mjs
 }
 
 @test "the page's Spring listener gets its message" {
   local jdk
   jdk=$(setting QUEENCELL_JDK)
-  if [[ ! -s $CLIENTS/spring.classpath ]]; then
-    mvn -B -q -f "$FILES/spring.xml" dependency:build-classpath -Dmdep.outputFile="$CLIENTS/spring.classpath"
-  fi
+  mvn -B -q -f "$FILES/spring.xml" dependency:build-classpath -Dmdep.outputFile="$PWD/spring.classpath"
   become of-spring
   example properties >application.properties
   example java >Shop.java
-  "$jdk/bin/javac" -parameters --release 21 -d classes -cp "$(<"$CLIENTS/spring.classpath")" Shop.java
-  start_client shop.log "$jdk/bin/java" -XX:TieredStopAtLevel=1 -cp "classes:$(<"$CLIENTS/spring.classpath")" shop.Shop
+  "$jdk/bin/javac" -J-XX:TieredStopAtLevel=1 -parameters --release 21 -d classes -cp "$(<spring.classpath)" Shop.java
+  start_client shop.log "$jdk/bin/java" -XX:TieredStopAtLevel=1 -cp "classes:$(<spring.classpath)" shop.Shop
   logs shop.log 'received Order\[number=7\]'
 }
 

@@ -29,6 +29,7 @@ teardown() {
 
 @test "a training run that is broken off leaves neither process nor half a cache" {
   OWN_HOME=$FOLDER/training
+  copy_home "$OWN_HOME"
   "$ROOT/vm-cell.sh" up --no-build --home "$OWN_HOME" --port-base "$BASE" --cell-cpus 1 --cell-mem 1 >"$BATS_TEST_TMPDIR/out" 2>&1 3>&- &
   up=$!
   eventually 180 grep -q 'ready on' "$OWN_HOME/log/state.training.log" 2>/dev/null
@@ -58,8 +59,9 @@ teardown() {
   nothing_runs "$OWN_HOME"
 }
 
-@test "a service that fails ends the up with its step, its own words and where to look, nothing left" {
+@test "a service that fails ends the up with its step, its own words and where to look; of the next two ups at once, one goes on" {
   OWN_HOME=$FOLDER/failing
+  copy_home "$OWN_HOME"
   mkdir -p "$OWN_HOME/conf"
   echo 'QUEENCELL_STATE_PORT=none' >"$OWN_HOME/conf/state.local.env"
   run own up --port-base "$BASE" --cell-cpus 1 --cell-mem 1
@@ -78,30 +80,7 @@ teardown() {
   exits 0
   # What was wrong is mended, and the same home comes up.
   rm "$OWN_HOME/conf/state.local.env"
-  run own up --port-base "$BASE" --cell-cpus 1 --cell-mem 1
-  exits 0
-  run own down --purge
-  exits 0
-}
-
-@test "an interrupted up leaves nothing half up" {
-  OWN_HOME=$FOLDER/interrupted
-  # The script itself, not a function around it, is to be interrupted.
-  QUEENCELL_AOT=0 "$ROOT/vm-cell.sh" up --no-build --home "$OWN_HOME" --port-base "$BASE" --cell-cpus 1 --cell-mem 1 >"$BATS_TEST_TMPDIR/out" 2>&1 3>&- &
-  up=$!
-  eventually 180 test -s "$OWN_HOME/run/state.pid"
-  kill -TERM "$up"
-  status=0
-  wait "$up" || status=$?
-  [[ $status == 130 ]]
-  grep -q 'stopped what this call had started' "$BATS_TEST_TMPDIR/out"
-  nothing_runs "$OWN_HOME"
-  run own status
-  exits 4
-}
-
-@test "two ups at once on one home: one goes on, the other says who is at it" {
-  OWN_HOME=$FOLDER/twice
+  : >"$OWN_HOME/.lock"
   own up --port-base "$BASE" --cell-cpus 1 --cell-mem 1 >"$BATS_TEST_TMPDIR/out" 2>&1 &
   up=$!
   eventually 180 test -s "$OWN_HOME/.lock"
@@ -117,6 +96,23 @@ teardown() {
   QUEENCELL_HOME=$OWN_HOME run "$ROOT/vm-cell.sh" down --purge
   exits 0
   [[ ! -e $OWN_HOME ]]
+}
+
+@test "an interrupted up leaves nothing half up" {
+  OWN_HOME=$FOLDER/interrupted
+  copy_home "$OWN_HOME"
+  # The script itself, not a function around it, is to be interrupted.
+  QUEENCELL_AOT=0 "$ROOT/vm-cell.sh" up --no-build --home "$OWN_HOME" --port-base "$BASE" --cell-cpus 1 --cell-mem 1 >"$BATS_TEST_TMPDIR/out" 2>&1 3>&- &
+  up=$!
+  eventually 180 test -s "$OWN_HOME/run/state.pid"
+  kill -TERM "$up"
+  status=0
+  wait "$up" || status=$?
+  [[ $status == 130 ]]
+  grep -q 'stopped what this call had started' "$BATS_TEST_TMPDIR/out"
+  nothing_runs "$OWN_HOME"
+  run own status
+  exits 4
 }
 
 @test "--pg system finds a PostgreSQL of this machine, PGSS=1 preloads its statistics, --cap none is loud" {

@@ -28,6 +28,7 @@ teardown() { own down --purge >/dev/null 2>&1 || true; }
 
 @test "a failed upgrade can be undone, a good one keeps the messages and fails no push, and the former release then refuses" {
   base=$(free_port_base)
+  copy_home "$OWN_HOME"
   own up --port-base "$base" --cell-cpus 1 --cell-mem 1
   curl -fsS "127.0.0.1:$((base + 3))/api/v1/push" -d '{"items":[{"queue":"q","payload":"from before"}]}'
   own down

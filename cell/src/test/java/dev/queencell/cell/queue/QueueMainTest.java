@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.node.JsonNodeFactory;
 
-/** What needs no server. {@code tests/scripts/queue.bats} runs the commands on a cell. */
+/** What needs no server. {@code tests/scripts/commands.bats} runs the commands on a cell. */
 class QueueMainTest {
   private final StringWriter err = new StringWriter();
 

@@ -1,0 +1,28 @@
+#!/usr/bin/env bash
+# seed-home.sh FOLDER: makes the home that the bats files copy (copy_home in cells.bash), unless it is there. Its cell
+# serves one tenant and stops, which also leaves the services' class archives for all later tests (quick-java.sh).
+# shellcheck source=/dev/null # each is checked on its own
+set -euo pipefail
+ROOT=$(cd -- "${0%/*}/../.." && pwd -P)
+source "$ROOT/tests/scripts/cells.bash"
+source "$ROOT/tests/scripts/quick-java.bash"
+CELL_HOME=$1
+
+exec 7>"$CELL_HOME.lock"
+flock 7
+if [[ -e $CELL_HOME/seeded ]]; then exit 0; fi
+
+tenant() { "$ROOT/tools/tenant.sh" --home "$CELL_HOME" "$@"; }
+call() { curl -fsS --noproxy '*' -H 'Host: seed.localhost' -H "Authorization: Bearer $key" "$(setting QUEENCELL_PROXY_URL)/api/v1/$1" "${@:2}"; }
+
+trap 'kit down --purge' EXIT
+QUEENCELL_AOT=0 QUEENCELL_WARM_UP_MS=0 kit up --port-base "$(free_port_base)" --cap none --enforce 1
+key=$(tenant create seed --plan bench | sed -n 's/^key   *//p')
+call configure -d '{"queue":"q","options":{"leaseTime":60}}'
+call push -d '{"items":[{"queue":"q","payload":1},{"queue":"q","payload":2}]}'
+call ack -d "$(call pop/queue/q | jq '.messages[0] | {transactionId, partitionId, status: "completed"}')"
+call resources/queues
+tenant delete seed --yes
+kit down
+trap - EXIT
+: >"$CELL_HOME/seeded"
