@@ -50,9 +50,15 @@ public final class SelectorConnector extends ServerConnector {
 
   /**
    * How many accepted connections may wait for their selector. A selector opens all that wait in
-   * one turn, so a flood of new connections would hold up the requests on the open ones.
+   * one turn, so a flood of new connections would hold up the requests on the open ones. Far fewer
+   * would slow the opening down: each batch waits for two threads to be scheduled.
    */
-  private static final int OPENING_MAX = 16;
+  private static final int OPENING_MAX = 256;
+
+  /**
+   * The same for clients that have waited through the start: cold code should answer some first.
+   */
+  private static final int EARLY_OPENING_MAX = 16;
 
   private static final long OPENING_POLL_NANOS = 200_000;
 
@@ -123,7 +129,8 @@ public final class SelectorConnector extends ServerConnector {
   public void accept(int acceptorId) throws IOException {
     long start = System.nanoTime();
     long waitNanosMax = accepted.isEmpty() ? OPENING_WAIT_NANOS_MAX : EARLY_WAIT_NANOS_MAX;
-    while (opening.get() >= OPENING_MAX && System.nanoTime() - start < waitNanosMax) {
+    int openingMax = accepted.isEmpty() ? OPENING_MAX : EARLY_OPENING_MAX;
+    while (opening.get() >= openingMax && System.nanoTime() - start < waitNanosMax) {
       LockSupport.parkNanos(OPENING_POLL_NANOS);
     }
     if (!accepted.isEmpty()) {

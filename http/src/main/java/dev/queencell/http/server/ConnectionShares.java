@@ -248,8 +248,9 @@ public final class ConnectionShares implements Connection.Listener {
     boolean isIdle =
         connection.getMessagesIn() <= connection.getMessagesOut() && idleMs >= IDLE_MS_MIN;
     Rank rank;
-    if (connection.getBytesIn() == 0 && hasUnreadBytes(socket)) {
-      // Its first request has come and waits to be read: the connection only looks idle.
+    if (((ServerConnection) connection).awaitsTurn()
+        || (connection.getBytesIn() == 0 && hasUnreadBytes(socket))) {
+      // Its first request has come and waits: the connection only looks idle.
       rank = Rank.KEPT;
     } else if (isIdle && socket.isOutputShutdown()) {
       rank = Rank.ENDED;

@@ -3,9 +3,11 @@ package dev.queencell.http.server;
 import dev.queencell.http.link.LinkServer;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.AsyncRoutes;
+import dev.queencell.http.selector.SelectorThread;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.HttpProblem.Done;
 import dev.queencell.platform.process.BudgetUse;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -60,6 +62,7 @@ final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
   private final Executor virtualThreads;
   private final AtomicInteger underWay = new AtomicInteger();
   private final Set<LinkServer> links = ConcurrentHashMap.newKeySet();
+  private final Map<SelectorThread, FirstRequests> firstRequests = new ConcurrentHashMap<>();
   final LongAdder requestsOnThreads = new LongAdder();
   private volatile boolean stopping;
 
@@ -113,6 +116,10 @@ final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
   /** Begins a request on the selector's thread; false when it is left to Jetty, untouched. */
   boolean beginDirect(DirectExchange exchange) {
     return overHttp != null && begin(overHttp, exchange, Long.MAX_VALUE);
+  }
+
+  FirstRequests firstRequests(SelectorThread selector) {
+    return firstRequests.computeIfAbsent(selector, _ -> new FirstRequests(selector::later));
   }
 
   boolean takesLink() {

@@ -69,6 +69,9 @@ final class RequestHead implements HttpParser.RequestHandler {
    * @return true when the head is whole, or malformed
    */
   boolean parse(ByteBuffer unread) {
+    if (isOver) {
+      return true;
+    }
     int start = unread.position();
     int end = unread.limit();
     parser.parseNext(unread.position(start + parsedBytes));

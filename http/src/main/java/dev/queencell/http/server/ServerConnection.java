@@ -9,6 +9,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.io.AbstractConnection;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
@@ -69,6 +70,8 @@ final class ServerConnection extends AbstractConnection {
 
   private State state = State.HEAD;
   private long bytesAtLastAnswer;
+  private boolean hasHadTurn;
+  private volatile boolean awaitsTurn;
   private DirectExchange exchange;
   private volatile JettyBridge bridge;
   private volatile long requests;
@@ -183,6 +186,7 @@ final class ServerConnection extends AbstractConnection {
 
   private boolean wantsBytes() {
     return !input.hasEnded()
+        && !awaitsTurn
         && state != State.JETTY_READS
         // Each read would begin the time-out of a stalled answer anew.
         && !(state == State.DIRECT && exchange.isWriting())
@@ -204,11 +208,30 @@ final class ServerConnection extends AbstractConnection {
     if (!isOver && !input.hasEnded()) {
       return;
     }
+    if (!hasHadTurn) {
+      awaitsTurn = true;
+      var authorization = head.fields == null ? null : head.fields.get(HttpHeader.AUTHORIZATION);
+      dispatcher.firstRequests(selector).add(authorization, peer, this::takeTurn);
+      return;
+    }
     requests = getMessagesIn() + 1;
     if (!isOver || !head.isOrdinary() || !(head.upgrades ? upgrade() : begin())) {
       beginBridge();
     }
     head.reset();
+  }
+
+  private void takeTurn() {
+    hasHadTurn = true;
+    awaitsTurn = false;
+    if (socket.isOpen()) {
+      advance(false);
+    }
+  }
+
+  /** Whether the first request waits among the {@link FirstRequests}. Any thread may ask. */
+  boolean awaitsTurn() {
+    return awaitsTurn;
   }
 
   private boolean begin() {
@@ -321,7 +344,7 @@ final class ServerConnection extends AbstractConnection {
     long progress = progress();
     selector.later(
         () -> {
-          if (progress == progress()) {
+          if (progress == progress() && !awaitsTurn) {
             onIdle();
           }
         });

@@ -1,0 +1,96 @@
+package dev.queencell.http.server;
+
+import dev.queencell.platform.share.FairQueue;
+import java.net.InetAddress;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The first requests of one selector's new connections, served in turns by sender. The kernel's
+ * accept queue is first come, first served, and serving a request costs several times as much as
+ * opening its connection. Without turns a new connection would wait until a whole flood before it
+ * is served; with them it waits only until the flood is opened.
+ *
+ * <p>While connections keep coming, a backlog is served with pauses: the flood's requests would use
+ * up the cell's CPU cap, which the opening needs. A pause also waits for the virtual threads that
+ * are ready to run. After a start, the keys of the first requests are thus looked up before their
+ * senders' other requests take a thread each for the same answer.
+ *
+ * <p>Holds at most one request for each connection. Confined to the selector's thread.
+ */
+final class FirstRequests {
+  /** After a round of so many requests the sockets have their turn. */
+  private static final int ROUND_MAX = 16;
+
+  /** A round ends when one sender has had so many turns. */
+  private static final int SENDER_TURNS_MAX = 8;
+
+  private static final long PAUSE_MS = 1;
+
+  /** Without a new connection for so long, a backlog is served without pauses. */
+  private static final long CALM_NANOS = 20_000_000;
+
+  private record Waiting(Object sender, Runnable serve) {}
+
+  private final FairQueue<Object, Waiting> waiting = new FairQueue<>(Waiting::sender);
+  private final Executor soon;
+  private final Executor afterPause;
+  private boolean isRoundDue;
+  private long addedAtNanos;
+
+  FirstRequests(Executor selector) {
+    Executor behindThreads = round -> Thread.startVirtualThread(() -> selector.execute(round));
+    this(
+        selector,
+        CompletableFuture.delayedExecutor(PAUSE_MS, TimeUnit.MILLISECONDS, behindThreads));
+  }
+
+  FirstRequests(Executor selector, Executor selectorAfterPause) {
+    this.soon = selector;
+    this.afterPause = selectorAfterPause;
+  }
+
+  /**
+   * Queues a request. Its sender is its unchecked credential, since many tenants may share an
+   * address, and else its address.
+   *
+   * @param authorization null for none
+   * @param peer null when it is not known
+   */
+  void add(String authorization, InetAddress peer, Runnable serve) {
+    var sender = authorization == null ? Objects.requireNonNullElse(peer, "") : key(authorization);
+    waiting.add(new Waiting(sender, serve));
+    addedAtNanos = System.nanoTime();
+    if (!isRoundDue) {
+      isRoundDue = true;
+      soon.execute(this::serveRound);
+    }
+  }
+
+  /** In a signature of SQS, only the part before the first slash is the same in each request. */
+  private static String key(String authorization) {
+    int slash = authorization.indexOf('/');
+    return slash < 0 ? authorization : authorization.substring(0, slash);
+  }
+
+  private void serveRound() {
+    var first = waiting.peek().sender;
+    int turns = 0;
+    try {
+      for (int served = 0; served < ROUND_MAX && !waiting.isEmpty(); served++) {
+        if (waiting.peek().sender.equals(first) && ++turns > SENDER_TURNS_MAX) {
+          break;
+        }
+        waiting.poll(_ -> true).serve.run();
+      }
+    } finally {
+      isRoundDue = !waiting.isEmpty();
+      if (isRoundDue) {
+        (System.nanoTime() - addedAtNanos < CALM_NANOS ? afterPause : soon)
+            .execute(this::serveRound);
+      }
+    }
+  }
+}
