@@ -22,11 +22,13 @@ import java.util.ArrayDeque;
 
 /**
  * Starts a broker, or says in one line why it can't. It is ready when it owns its database, or
- * stands by because another broker does; until then it listens, keeps pushes in its spool, and
- * everything else waits.
+ * stands by because another broker does; until then requests wait. If the database is away or the
+ * load takes long, pushes go to the spool.
  */
 public final class BrokerMain implements AutoCloseable {
   private static final long READY_POLL_MS = 10;
+
+  private static final long SHORT_LOAD_MS = 5_000;
 
   /** Less than what service managers usually grant, and the kit in particular. */
   private static final long STOP_MS_MAX = 13_000;
@@ -100,9 +102,25 @@ public final class BrokerMain implements AutoCloseable {
     var gates = new Gates(access, maintenance, pushes, cell.cipher(), owner);
     warmUp = started(new WarmUp(config.warmUpMs()));
     rehearsal = new BrokerRehearsal(config, gates);
+    awaitShortLoad();
     api =
         BrokerApi.start(
             socket, config.api(), engine, engine.calls(), gates, BuildIdentity.read(), warmUp);
+  }
+
+  /**
+   * Leaves clients in the accept queue while the load may end soon. Spooling their pushes would
+   * take the CPU from the load, and the replay would hold up the pushes after it.
+   */
+  private void awaitShortLoad() {
+    for (long ms = 0;
+        ms < SHORT_LOAD_MS && engine.role() == Engine.Role.LOADING;
+        ms += READY_POLL_MS) {
+      engine.requireKnownSchema();
+      if (engine.primary().unreachable() != null || !Interrupts.sleep(READY_POLL_MS)) {
+        return;
+      }
+    }
   }
 
   private <T extends AutoCloseable> T started(T part) {
