@@ -20,7 +20,11 @@ import java.util.concurrent.TimeoutException;
  * ends a call with {@link InterruptedIOException}, and the thread stays marked. Thread-safe.
  */
 public final class BlockingClient implements AutoCloseable {
-  private final HttpClient client;
+  private final HttpClient.Builder settings;
+
+  // Guarded by the monitor.
+  private HttpClient client;
+  private boolean isClosed;
 
   /** A client that follows no redirect. */
   public BlockingClient(Duration connectTimeout) {
@@ -29,7 +33,18 @@ public final class BlockingClient implements AutoCloseable {
 
   public BlockingClient(Duration connectTimeout, HttpClient.Redirect redirects) {
     var builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1);
-    client = builder.connectTimeout(connectTimeout).followRedirects(redirects).build();
+    settings = builder.connectTimeout(connectTimeout).followRedirects(redirects);
+  }
+
+  /** Built at the first call: that reads the trust store, and many processes never call. */
+  private synchronized HttpClient client() {
+    if (client == null) {
+      client = settings.build();
+    }
+    if (isClosed) {
+      client.shutdownNow();
+    }
+    return client;
   }
 
   /** Begins a request, with a bearer token unless the token is null. */
@@ -42,7 +57,7 @@ public final class BlockingClient implements AutoCloseable {
   public HttpResponse<byte[]> fetch(HttpRequest.Builder builder, int bytesMax) throws IOException {
     var request = builder.build();
     var whole = BodyHandlers.limiting(BodyHandlers.ofByteArray(), bytesMax);
-    return await(request, client.sendAsync(request, whole));
+    return await(request, client().sendAsync(request, whole));
   }
 
   /** Waits for the head of an answer; the caller closes the body. */
@@ -52,7 +67,7 @@ public final class BlockingClient implements AutoCloseable {
 
   /** Sends a request, and leaves the wait for the head to the caller. */
   public CompletableFuture<HttpResponse<InputStream>> start(HttpRequest request) {
-    return client.sendAsync(request, BodyHandlers.ofInputStream());
+    return client().sendAsync(request, BodyHandlers.ofInputStream());
   }
 
   private static <T> T await(HttpRequest request, CompletableFuture<T> answer) throws IOException {
@@ -72,7 +87,10 @@ public final class BlockingClient implements AutoCloseable {
 
   /** Breaks off all calls. */
   @Override
-  public void close() {
-    client.shutdownNow();
+  public synchronized void close() {
+    isClosed = true;
+    if (client != null) {
+      client.shutdownNow();
+    }
   }
 }
