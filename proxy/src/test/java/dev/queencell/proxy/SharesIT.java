@@ -96,6 +96,28 @@ class SharesIT extends EdgeFixture {
   }
 
   @Test
+  void refusedConnectionsFarBeyondThePlanAreNeitherHeldNorKept() throws IOException {
+    state.overrides(tenant, "{\"max_connections\": 1}");
+    for (int i = 0; i < 2; i++) {
+      send(connect(), "GET /api/v1/pop/queue/q?wait=true&timeout=90000", "");
+    }
+    Await.until("two connections are busy", () -> gauge("parked_pops") == 2);
+    state.overrides(tenant, "{\"max_connections\": 1, \"max_req_per_sec\": 0, \"req_burst\": 0}");
+
+    for (int i = 0; i < 40; i++) {
+      assertRefused(429, "rate_limited", pop(connect()));
+    }
+    assertEquals(0, gauge("connections_closed"), "no sweep had to make room");
+
+    // Each of these weighs as much as 62 small refusals.
+    var large = "Content-Length: 8000000\r\nExpect: 100-continue\r\n";
+    for (int i = 0; i < 8; i++) {
+      assertEquals(4, answer(send(connect(), "POST /api/v1/push", large)).status() / 100);
+    }
+    assertEquals(0, gauge("refusals_held"));
+  }
+
+  @Test
   void anIdleConnectionEndsAfterTheTimeThatIsSet() throws IOException {
     restart(Map.of("QUEENCELL_PROXY_IDLE_TIMEOUT_MS", "1000"));
     var idle = connect();

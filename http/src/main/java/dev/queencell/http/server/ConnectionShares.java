@@ -1,5 +1,6 @@
 package dev.queencell.http.server;
 
+import dev.queencell.platform.share.Pace;
 import java.io.IOException;
 import java.nio.channels.SocketChannel;
 import java.util.ArrayList;
@@ -29,6 +30,10 @@ import org.slf4j.LoggerFactory;
  * only then the largest holder loses connections with a request under way. A {@code Budget} would
  * refuse a taker, but a connection's tenant is known only after it was accepted.
  *
+ * <p>Beyond twice a tenant's limit a connection is surplus, and ends with its refusal at once.
+ * Thousands that stayed for a second or two would outlive a garbage collection, which stops all
+ * tenants while it copies them, and fill the old generation until a full collection is due.
+ *
  * <p>A request on a connection that keeps its tenant costs one look into a map. Thread-safe.
  */
 public final class ConnectionShares implements Connection.Listener {
@@ -46,10 +51,19 @@ public final class ConnectionShares implements Connection.Listener {
   /** Unknown clients may keep this part. */
   private static final int UNKNOWN_PARTS = 4;
 
+  /**
+   * So many of a tenant's connections count as surplus, at once and then each second. The rest are
+   * those of clients that come back after each refusal, which only a late answer slows down.
+   */
+  private static final int SURPLUS_BURST = 5_000;
+
+  private static final int SURPLUS_PER_SECOND = 50;
+
   /** Whose connections count together. Guarded by the monitor of the shares. */
   private static final class Holder {
     final String name;
     final Set<Connection> connections = new HashSet<>();
+    final Pace surplus = new Pace(SURPLUS_PER_SECOND, SURPLUS_BURST, System.nanoTime());
     volatile long limit;
     volatile int count;
 
@@ -126,7 +140,12 @@ public final class ConnectionShares implements Connection.Listener {
     if (holder.limit != limit || !holder.name.equals(tenant)) {
       holder = move(connection, tenant, limit);
     }
-    return holder == null || !holder.isOver();
+    if (holder == null || !holder.isOver()) {
+      return true;
+    }
+    connection.isSurplus =
+        holder.count - limit > limit && holder.surplus.tryTake(1, System.nanoTime());
+    return false;
   }
 
   private synchronized Holder move(Connection connection, String tenant, long limit) {

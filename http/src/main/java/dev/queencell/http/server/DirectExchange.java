@@ -326,7 +326,7 @@ final class DirectExchange extends HttpExchange {
       isOver = true;
       var unserved = reader;
       reader = null;
-      connection.endExchange(answer.closesConnection());
+      connection.endExchange(answer.closesConnection(), bodyBytesLeft == 0);
       if (unserved != null) {
         unserved.onBroken.run();
       }

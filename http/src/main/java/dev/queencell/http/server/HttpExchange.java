@@ -160,6 +160,11 @@ public abstract class HttpExchange implements AsyncExchange {
     return connection.peer;
   }
 
+  /** True when {@link ConnectionShares} wants the connection gone: a refusal must not wait. */
+  public final boolean isSurplus() {
+    return connection.isSurplus;
+  }
+
   /** True when the connection has TLS. */
   public final boolean isSecure() {
     return connection.isSecure();

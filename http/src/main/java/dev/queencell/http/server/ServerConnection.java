@@ -59,6 +59,9 @@ final class ServerConnection extends AbstractConnection {
   /** See {@link HttpExchange#remember}. */
   volatile Object remembered;
 
+  /** See {@link HttpExchange#isSurplus}. */
+  volatile boolean isSurplus;
+
   private final ClientEndPoint socket;
   private final Dispatcher dispatcher;
   private final HttpConfiguration http;
@@ -70,6 +73,7 @@ final class ServerConnection extends AbstractConnection {
 
   private State state = State.HEAD;
   private long bytesAtLastAnswer;
+  private boolean bridgesNoBody;
   private boolean hasHadTurn;
   private volatile boolean awaitsTurn;
   private DirectExchange exchange;
@@ -265,6 +269,7 @@ final class ServerConnection extends AbstractConnection {
 
   private void beginBridge() {
     state = State.JETTY_READS;
+    bridgesNoBody = head.isOrdinary() && head.bodyBytes() == 0;
     var begun = new JettyBridge(this, input.handOver(), http, getExecutor());
     begun.setConnection(jetty.apply(begun));
     bridge = begun;
@@ -287,22 +292,25 @@ final class ServerConnection extends AbstractConnection {
       takeInputBack(ended);
       bridge = null;
       ended.getConnection().onClose(null);
-      endRequest(ended.isOutputShutdown());
+      endRequest(ended.isOutputShutdown(), bridgesNoBody);
     }
   }
 
   /** The answer of {@link #exchange} is out, or has failed. */
-  void endExchange(boolean closes) {
+  void endExchange(boolean closes, boolean isBodyRead) {
     exchange = null;
     dispatcher.ended();
-    endRequest(closes);
+    endRequest(closes, isBodyRead);
   }
 
-  private void endRequest(boolean closes) {
+  private void endRequest(boolean closes, boolean isBodyRead) {
     answers = requests;
     bytesAtLastAnswer = input.bytesRead();
     restoreIdleTimeout();
-    if (closes) {
+    // With unread bytes, a close would reset the connection and could take the answer with it.
+    if (closes && isSurplus && isBodyRead && input.isEmpty()) {
+      close();
+    } else if (closes) {
       getEndPoint().shutdownOutput();
     }
     state = closes || !socket.isOpen() ? State.CLOSING : State.HEAD;

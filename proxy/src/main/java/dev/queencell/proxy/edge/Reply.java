@@ -127,7 +127,8 @@ public final class Reply {
     if (counted != null && clusterId != null) {
       edge.meter.add(UUID.fromString(clusterId), counted, 1, 0, 0, 0);
     }
-    long pauseMs = Status.isClientError(problem.status()) ? refusalPauseMs() : 0;
+    boolean mayPause = Status.isClientError(problem.status()) && !http.isSurplus();
+    long pauseMs = mayPause ? refusalPauseMs() : 0;
     if (pauseMs == 0) {
       exchange.wire.sendRefusal(exchange, problem);
     } else {
