@@ -241,11 +241,6 @@ final class LinkExchange implements AsyncExchange {
     return disconnect.watch(callback);
   }
 
-  @Override
-  public ClientWatch checkDisconnect(Runnable callback) {
-    return watch(callback);
-  }
-
   /** Reports the client's half-close to the watch. */
   void clientEnded() {
     disconnect.report();

@@ -89,9 +89,6 @@ public interface AsyncExchange extends Executor {
    */
   ClientWatch watch(Runnable onGone);
 
-  /** The same as {@link #watch}, for waits that are usually short. */
-  ClientWatch checkDisconnect(Runnable onGone);
-
   /** Records whose token the request came with, before a route begins it. */
   void authenticatedAs(String subject);
 

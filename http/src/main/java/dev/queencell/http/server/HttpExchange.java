@@ -2,7 +2,6 @@ package dev.queencell.http.server;
 
 import dev.queencell.http.Headers;
 import dev.queencell.http.selector.AsyncExchange;
-import dev.queencell.http.selector.ClientWatch;
 import dev.queencell.http.selector.SelectorThread;
 import dev.queencell.platform.HttpProblem;
 import java.io.InputStream;
@@ -186,11 +185,6 @@ public abstract class HttpExchange implements AsyncExchange {
   /** True when reading the body has failed because the client was silent. */
   public final boolean hasBodyTimedOut() {
     return bodyTimedOut;
-  }
-
-  @Override
-  public final ClientWatch checkDisconnect(Runnable onGone) {
-    return watch(onGone);
   }
 
   /** Adds another answer's fields to this answer, see {@link Headers#forward}. */

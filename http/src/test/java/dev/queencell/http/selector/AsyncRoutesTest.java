@@ -91,7 +91,7 @@ class AsyncRoutesTest {
     switch (exchange.path()) {
       case "/later" -> begun.add(exchange);
       case "/glance" -> {
-        exchange.checkDisconnect(gone::countDown);
+        exchange.watch(gone::countDown);
         begun.add(exchange);
       }
       case "/now" -> exchange.send(new HttpProblem(418, exchange.query(), null));
