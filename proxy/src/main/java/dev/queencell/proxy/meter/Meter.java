@@ -60,7 +60,9 @@ public final class Meter implements AutoCloseable {
   /** Files without a free slot, oldest first. Their rows count on until the interval ends. */
   private final Deque<UsageFile> full = new ArrayDeque<>();
 
-  private final Map<UsageFile.Key, UsageFile> fullByKey = new HashMap<>();
+  /** The rows of all open files. */
+  private final Map<UsageFile.Key, UsageFile.Row> rows = new HashMap<>();
+
   private boolean closed;
 
   /**
@@ -97,18 +99,19 @@ public final class Meter implements AutoCloseable {
       long bytesOut) {
     var key = new UsageFile.Key(clusterId, clock.millis() / MINUTE_MS, usageClass);
     synchronized (this) {
-      var file = fullByKey.getOrDefault(key, current);
-      if (!file.add(key, requests, messages, bytesIn, bytesOut)) {
-        if (spool.isFull()) {
+      var row = rows.get(key);
+      if (row == null) {
+        if (current.isFull() && spool.isFull()) {
           lost.addAndGet(messages);
           return;
         }
-        file = beginAnother();
-        file.add(key, requests, messages, bytesIn, bytesOut);
+        row = (current.isFull() ? beginAnother() : current).newRow(key);
+        rows.put(key, row);
       }
+      row.add(requests, messages, bytesIn, bytesOut);
       if (closed) {
         // A straggler of a stop: what it did is for the next process to send.
-        file.force();
+        row.file().force();
       }
     }
   }
@@ -117,11 +120,10 @@ public final class Meter implements AutoCloseable {
   private UsageFile beginAnother() {
     if (!current.isEmpty()) {
       full.addLast(current);
-      current.keys().forEach(key -> fullByKey.put(key, current));
     }
     if (full.size() > FULL_FILES_MAX) {
       var oldest = full.removeFirst();
-      oldest.keys().forEach(fullByKey::remove);
+      rows.values().removeIf(row -> row.file().equals(oldest));
       spool.seal(oldest);
     }
     current = spool.next();
@@ -217,7 +219,7 @@ public final class Meter implements AutoCloseable {
     }
     var ended = openFiles();
     full.clear();
-    fullByKey.clear();
+    rows.clear();
     current = next;
     return ended;
   }

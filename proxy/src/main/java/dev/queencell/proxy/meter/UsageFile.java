@@ -16,10 +16,7 @@ import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -80,7 +77,7 @@ final class UsageFile {
   private final Path path;
   private final UUID batchId = UUID.randomUUID();
   private final int rowsMax;
-  private final Map<Key, Integer> slots = new HashMap<>();
+  private int rowCount;
 
   private UsageFile(MemorySegment longs, Path path, int rowsMax) {
     this.longs = longs;
@@ -143,34 +140,31 @@ final class UsageFile {
     }
   }
 
-  /** Adds; false when the file has no slot left for it. */
-  boolean add(Key key, long requests, long messages, long bytesIn, long bytesOut) {
-    var slot = slots.get(key);
-    if (slot == null) {
-      if (slots.size() == rowsMax) {
-        return false;
-      }
-      slot = slots.size();
-      slots.put(key, slot);
-      long base = base(slot);
-      setUuid(base + CLUSTER, key.clusterId());
-      longs.setAtIndex(LONG, base + MINUTE, key.minute());
-      longs.setAtIndex(LONG, base, key.usageClass().code());
+  /** The counters of one key. */
+  record Row(UsageFile file, long base) {
+    void add(long requests, long messages, long bytesIn, long bytesOut) {
+      file.increase(base + MESSAGES, messages);
+      file.increase(base + REQUESTS, requests);
+      file.increase(base + BYTES_IN, bytesIn);
+      file.increase(base + BYTES_OUT, bytesOut);
     }
-    long base = base(slot);
-    increase(base + MESSAGES, messages);
-    increase(base + REQUESTS, requests);
-    increase(base + BYTES_IN, bytesIn);
-    increase(base + BYTES_OUT, bytesOut);
-    return true;
   }
 
-  Set<Key> keys() {
-    return slots.keySet();
+  /** Takes the next slot for a key. Only while the file is not full. */
+  Row newRow(Key key) {
+    long base = base(rowCount++);
+    setUuid(base + CLUSTER, key.clusterId());
+    longs.setAtIndex(LONG, base + MINUTE, key.minute());
+    longs.setAtIndex(LONG, base, key.usageClass().code());
+    return new Row(this, base);
+  }
+
+  boolean isFull() {
+    return rowCount == rowsMax;
   }
 
   boolean isEmpty() {
-    return slots.isEmpty();
+    return rowCount == 0;
   }
 
   UsageBatch batch() {
