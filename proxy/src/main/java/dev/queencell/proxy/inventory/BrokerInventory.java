@@ -53,7 +53,7 @@ public final class BrokerInventory implements Inventory {
   record Changes(String next, boolean reset, Set<String> tenants) {}
 
   /** Clusters of one call: few enough that it does not use up a period of the cell's CPU cap. */
-  static final int BATCH_MAX = 200;
+  static final int BATCH_MAX = 100;
 
   private static final Logger LOG = LoggerFactory.getLogger(BrokerInventory.class);
 
