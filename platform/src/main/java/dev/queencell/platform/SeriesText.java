@@ -22,7 +22,7 @@ public final class SeriesText {
   /**
    * Has a registry write its series on a platform thread. On a virtual thread the JDK's {@code
    * BufferedWriter} starts small and grows by the length of each write, and Prometheus' client
-   * writes single characters: one page would allocate 60 MB.
+   * writes single characters: one page would allocate tens of megabytes.
    */
   public static String scraped(Supplier<String> registry) {
     return CompletableFuture.supplyAsync(registry).join();
