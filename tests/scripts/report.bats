@@ -93,7 +93,7 @@ take() { cp -- "$POINTS/$1"[.-]* "$BATS_TEST_TMPDIR/my points/"; }
 }
 
 @test "--png draws a picture of each figure where a browser is installed" {
-  if ! command -v chromium >/dev/null && ! command -v google-chrome >/dev/null; then
+  if ! command -v chromium-headless-shell chromium google-chrome >/dev/null; then
     skip 'no Chromium is installed'
   fi
   take br-2000

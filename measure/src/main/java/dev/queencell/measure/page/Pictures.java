@@ -23,9 +23,14 @@ import java.util.regex.Pattern;
  * downloaded, and the browser's profile lives as long as the call.
  */
 public final class Pictures {
-  /** Names of the program, the likeliest first. */
+  /** Names of the program. The shell without a user interface is first: it takes far less CPU. */
   public static final List<String> PROGRAMS =
-      List.of("chromium", "chromium-browser", "google-chrome", "google-chrome-stable");
+      List.of(
+          "chromium-headless-shell",
+          "chromium",
+          "chromium-browser",
+          "google-chrome",
+          "google-chrome-stable");
 
   private static final int DEADLINE_SECONDS = 120;
   private static final Pattern ANSWER = Pattern.compile("<pre id=\"pictures\"[^>]*>([^<]*)</pre>");
