@@ -140,7 +140,7 @@ class FailoverIT {
     assertNextProcessRefuses("is a former primary");
     Files.delete(folder.resolve("identity"));
     openAsNextProcess();
-    try (var stranger = PostgresServer.disposable()) {
+    try (var stranger = PostgresServer.stranger()) {
       ServerPair.addOwner(stranger, servers.first().password());
       settings.put("PG_HOST", address(stranger));
       assertNextProcessRefuses("holds another database");

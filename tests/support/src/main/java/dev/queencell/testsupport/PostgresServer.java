@@ -15,7 +15,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import javax.sql.DataSource;
 import org.postgresql.ds.PGSimpleDataSource;
@@ -34,6 +33,7 @@ public final class PostgresServer implements AutoCloseable {
   /** The name of the role that owns everything. */
   public static final String USER = "queencell";
 
+  private static final String PRIMARY = "primary_conninfo";
   private static final String LOG = "postgres.log";
   private static final String HOST = "127.0.0.1";
   private static final Duration START_DEADLINE = Duration.ofSeconds(60);
@@ -56,6 +56,8 @@ public final class PostgresServer implements AutoCloseable {
           "wal_level", "minimal",
           "max_wal_senders", "0");
 
+  private static BlankData blank;
+
   private final Path folder;
   private final PostgresCluster cluster;
   private final String password;
@@ -65,9 +67,9 @@ public final class PostgresServer implements AutoCloseable {
   private Process postmaster;
 
   /**
-   * @param primary a stopped server whose standby this one becomes; null for new data
+   * @param original a data directory in which no server runs; this server gets a copy
    */
-  private PostgresServer(Map<String, String> settings, boolean sync, PostgresServer primary)
+  private PostgresServer(Map<String, String> settings, Path original, String password)
       throws IOException {
     var user = ServiceUser.resolve();
     this.settings = new TreeMap<>(BASE_SETTINGS);
@@ -75,19 +77,14 @@ public final class PostgresServer implements AutoCloseable {
     this.settings.put("port", Integer.toString(port));
     this.folder = Files.createTempDirectory("queencell-pg-");
     user.own(folder);
-    this.password =
-        primary == null ? UUID.randomUUID().toString().replace("-", "") : primary.password;
+    this.password = password;
     this.cluster = new PostgresCluster(PostgresBinaries.install(), user, folder.resolve("data"));
     var cleanUp = Resource.text(PostgresServer.class, "clean-up.sh");
     this.guard = OrphanGuard.start(user, cleanUp, List.of(folder.toString()));
     try {
-      if (primary == null) {
-        // Tests log in thousands of times, and a random password needs no slow hash.
-        var flush = sync ? "--sync-method=fsync" : "--no-sync";
-        cluster.initialise(USER, password, List.of(), flush, "--set=scram_iterations=1");
-      } else {
-        var copy = List.of("cp", "-a", primary.cluster.data().toString(), folder.toString());
-        Command.run(user.wrap(copy), "", START_DEADLINE);
+      var copy = List.of("cp", "-a", original.toString(), folder.toString());
+      Command.run(user.wrap(copy), "", START_DEADLINE);
+      if (settings.containsKey(PRIMARY)) {
         user.own(Files.createFile(cluster.data().resolve("standby.signal")));
       }
       cluster.configure(this.settings);
@@ -107,7 +104,13 @@ public final class PostgresServer implements AutoCloseable {
   public static PostgresServer disposable(Map<String, String> settings) {
     var all = new TreeMap<>(DISPOSABLE_SETTINGS);
     all.putAll(settings);
-    return create(all, false, null);
+    return create(all, blank().data(), blank().password());
+  }
+
+  /** A disposable server whose system identifier differs from that of every other one. */
+  public static PostgresServer stranger() {
+    var own = BlankData.create();
+    return create(DISPOSABLE_SETTINGS, own.data(), own.password());
   }
 
   /** Starts a server that loses nothing it has confirmed, as in production. */
@@ -117,28 +120,33 @@ public final class PostgresServer implements AutoCloseable {
 
   /** The same with further settings, which win over the usual ones. */
   public static PostgresServer durable(Map<String, String> settings) {
-    return create(settings, true, null);
+    return create(settings, blank().data(), blank().password());
   }
 
   /** Starts a standby that streams from this server, which stops while its data is copied. */
   public PostgresServer standby() {
     var all = new TreeMap<>(settings);
-    all.put(
-        "primary_conninfo",
-        "host=%s port=%d user=%s password=%s".formatted(HOST, port, USER, password));
+    all.put(PRIMARY, "host=%s port=%d user=%s password=%s".formatted(HOST, port, USER, password));
     all.put("wal_retrieve_retry_interval", "200ms");
     stop();
     try {
-      return create(all, false, this);
+      return create(all, cluster.data(), password);
     } finally {
       start();
     }
   }
 
+  private static synchronized BlankData blank() {
+    if (blank == null) {
+      blank = BlankData.create();
+    }
+    return blank;
+  }
+
   private static PostgresServer create(
-      Map<String, String> settings, boolean sync, PostgresServer primary) {
+      Map<String, String> settings, Path original, String password) {
     try {
-      return new PostgresServer(settings, sync, primary);
+      return new PostgresServer(settings, original, password);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
