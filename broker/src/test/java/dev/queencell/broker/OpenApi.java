@@ -1,6 +1,7 @@
 package dev.queencell.broker;
 
 import com.networknt.schema.InputFormat;
+import com.networknt.schema.Schema;
 import com.networknt.schema.SchemaRegistry;
 import com.networknt.schema.SpecificationVersion;
 import dev.queencell.platform.Json;
@@ -9,11 +10,15 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /** The API's own document, and what it says of an answer. */
 final class OpenApi {
+  /** Compiling a schema takes far longer than the request whose answer it checks. */
+  private static final Map<JsonNode, Schema> COMPILED = new ConcurrentHashMap<>();
+
   private final JsonNode document;
 
   OpenApi(ApiFixture api) {
@@ -48,18 +53,22 @@ final class OpenApi {
     if (!response.has("content")) {
       return answer.body().isEmpty() ? List.of() : List.of("a body where none is documented");
     }
-    ObjectNode schema = Json.object();
-    schema.put("$ref", "#/components/schemas/Answer");
-    var components = (ObjectNode) document.get("components").deepCopy();
-    ((ObjectNode) components.get("schemas"))
-        .set("Answer", closed(response.at("/content/application~1json/schema").deepCopy()));
-    schema.set("components", components);
-    return SchemaRegistry.withDefaultDialect(SpecificationVersion.DRAFT_2020_12)
-        .getSchema(schema.toString())
+    return COMPILED
+        .computeIfAbsent(response.at("/content/application~1json/schema"), this::compile)
         .validate(answer.body(), InputFormat.JSON)
         .stream()
         .map(problem -> problem.getInstanceLocation() + ": " + problem.getMessage())
         .toList();
+  }
+
+  private Schema compile(JsonNode ofAnswer) {
+    ObjectNode schema = Json.object();
+    schema.put("$ref", "#/components/schemas/Answer");
+    var components = (ObjectNode) document.get("components").deepCopy();
+    ((ObjectNode) components.get("schemas")).set("Answer", closed(ofAnswer.deepCopy()));
+    schema.set("components", components);
+    return SchemaRegistry.withDefaultDialect(SpecificationVersion.DRAFT_2020_12)
+        .getSchema(schema.toString());
   }
 
   /** The outermost object may have no key that is not documented. */
