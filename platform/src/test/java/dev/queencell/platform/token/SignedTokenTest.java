@@ -38,7 +38,12 @@ class SignedTokenTest {
   @ValueSource(strings = {"RS256", "RS384", "RS512", "EdDSA"})
   void aPairSignsAndVerifies(String algorithm) throws GeneralSecurityException {
     var kind = algorithm.equals("EdDSA") ? "Ed25519" : "RSA";
-    var pair = KeyPairGenerator.getInstance(kind).generateKeyPair();
+    var generator = KeyPairGenerator.getInstance(kind);
+    if (kind.equals("RSA")) {
+      // The default, 3,072 bits, takes seconds.
+      generator.initialize(2048);
+    }
+    var pair = generator.generateKeyPair();
     var token =
         SignedToken.read(SignedToken.sign(algorithm, pair.getPrivate(), CLAIMS)).orElseThrow();
     assertEquals(Optional.of(CLAIMS), token.claims(pair.getPublic()));

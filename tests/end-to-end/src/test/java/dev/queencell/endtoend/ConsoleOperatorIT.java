@@ -5,20 +5,20 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import com.microsoft.playwright.options.AriaRole;
+import dev.queencell.measure.ReportMain;
+import dev.queencell.measure.summary.SummaryCommand;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.Ports;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import picocli.CommandLine;
 import tools.jackson.databind.JsonNode;
 
 /** Cell, tenants and measured points, as an operator sees them. */
 class ConsoleOperatorIT extends ConsoleFixture {
-  private static final Duration RUN_DEADLINE = Duration.ofMinutes(3);
   private static final String SWITCHES = "/cells/bench/broker/system/";
 
   @Test
@@ -232,23 +232,27 @@ class ConsoleOperatorIT extends ConsoleFixture {
     sees("No measured points yet");
     var out = cell.folder.resolve("points/first try").toString();
     for (var rate : List.of("10", "20")) {
-      run(
-          "loader.LoaderMain",
-          "-mode",
-          "openloop",
-          "-url",
-          cell.processes.brokerUrl(),
-          "-rate",
-          rate,
-          "-duration",
-          "1",
-          "-out",
-          out,
-          "-run-id",
-          "rate-" + rate);
-      run("measure.MeasureMain", "summary", "--out", out, "--run-id", "rate-" + rate);
+      var url = cell.processes.brokerUrl();
+      var runId = "rate-" + rate;
+      var load =
+          new RunningLoad(
+              "-mode",
+              "openloop",
+              "-url",
+              url,
+              "-rate",
+              rate,
+              "-duration",
+              "1",
+              "-out",
+              out,
+              "-run-id",
+              runId);
+      assertEquals(0, load.exitCode(), load::output);
+      assertEquals(
+          0, new CommandLine(new SummaryCommand()).execute("--out", out, "--run-id", runId));
     }
-    run("measure.ReportMain", out);
+    assertEquals(0, new CommandLine(new ReportMain()).execute(out));
 
     press("Refresh");
     assertThat(row("rate-").first()).containsText("rate-20");
@@ -272,13 +276,5 @@ class ConsoleOperatorIT extends ConsoleFixture {
 
   private JsonNode read(String path) {
     return cell.control("GET", path, Map.of());
-  }
-
-  private static void run(String main, String... arguments) {
-    var launch = JavaProcess.ofClass("dev.queencell." + main);
-    List.of(arguments).forEach(launch::argument);
-    try (var process = launch.start()) {
-      assertEquals(0, process.exitCode(RUN_DEADLINE), () -> main + ": " + process.output());
-    }
   }
 }

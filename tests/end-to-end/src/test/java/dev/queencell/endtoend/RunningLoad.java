@@ -35,6 +35,11 @@ final class RunningLoad implements AutoCloseable {
   /** Ends the pushes, lets the consumers drain the queues, and returns the exit code. */
   int finish() {
     interruption.endLoad();
+    return exitCode();
+  }
+
+  /** Waits for the run's own end. */
+  int exitCode() {
     Await.until("the loader has ended", DEADLINE, run::isDone);
     if (run.state() == FutureTask.State.FAILED) {
       throw new AssertionError(output(), run.exceptionNow());
