@@ -17,7 +17,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -167,13 +166,7 @@ class BrokerProcessIT {
   }
 
   private static long count(TestDatabase database, String from) {
-    try (var session = database.connect();
-        var rows = session.createStatement().executeQuery("SELECT count(*) FROM " + from)) {
-      rows.next();
-      return rows.getLong(1);
-    } catch (SQLException e) {
-      throw new AssertionError(e);
-    }
+    return database.number("SELECT count(*) FROM " + from);
   }
 
   private static JavaProcess start(int port) {

@@ -68,12 +68,10 @@ class DiskFullIT {
     api.close();
   }
 
-  private static long sql(String statement) {
+  private static void sql(String statement) {
     try (var session = DATABASE.connect();
         var sql = session.createStatement()) {
-      return sql.execute(statement) && sql.getResultSet().next()
-          ? sql.getResultSet().getLong(1)
-          : 0;
+      sql.execute(statement);
     } catch (SQLException e) {
       throw new IllegalStateException(e);
     }
@@ -81,7 +79,7 @@ class DiskFullIT {
 
   /** Watches a disk on which so many bytes are free beside the reserve, and looks once. */
   private DiskWatch leaveFree(long bytes) {
-    long used = sql("SELECT pg_database_size(current_database())");
+    long used = DATABASE.number("SELECT pg_database_size(current_database())");
     long size = used + Reserve.BYTES - engine.disk().reserve.heldBytes() + bytes;
     var watch = new DiskWatch(engine, new DiskWatch.Extent(null, size));
     watch.look();
@@ -120,7 +118,7 @@ class DiskFullIT {
   void theFirstMarkStopsTheLargestHolderAndTheSecondStopsEverybody() {
     push(large, 8, 200_000);
     neighbour.post("push", PUSH);
-    long epoch = sql(EPOCH);
+    long epoch = DATABASE.number(EPOCH);
     leaveFree(100 * MIB);
     assertEquals(Reserve.BYTES, engine.disk().reserve.heldBytes());
     large.post("push", PUSH);
@@ -134,7 +132,7 @@ class DiskFullIT {
 
     var watch = leaveFree(MIB);
     assertEquals(0, engine.disk().reserve.heldBytes());
-    assertTrue(sql("SELECT pg_database_size(current_database())") < Reserve.BYTES);
+    assertTrue(DATABASE.number("SELECT pg_database_size(current_database())") < Reserve.BYTES);
     watch.look();
     assertTrue(engine.disk().level().freeBytes() < 2 * MIB);
     assertEquals(
@@ -143,7 +141,7 @@ class DiskFullIT {
     leaveFree(100 * MIB);
     large.post("push", PUSH);
     assertEquals(Reserve.BYTES, engine.disk().reserve.heldBytes());
-    assertEquals(epoch, sql(EPOCH));
+    assertEquals(epoch, DATABASE.number(EPOCH));
   }
 
   @Test
@@ -219,12 +217,13 @@ class DiskFullIT {
     if (reordered) {
       reverseRowsButNotTheirValues();
     }
-    long before = sql(SEGMENT_BYTES);
+    long before = DATABASE.number(SEGMENT_BYTES);
     var watch = leaveFree(9 * MIB);
     assertEquals(REFUSED, large.refusal("push", PUSH));
 
     large.delete("resources/queues/q");
-    Await.value("the files shrink", () -> sql(SEGMENT_BYTES), bytes -> bytes < before * 0.45);
+    Await.value(
+        "the files shrink", () -> DATABASE.number(SEGMENT_BYTES), bytes -> bytes < before * 0.45);
     watch.look();
     assertEquals(0, engine.disk().marksPassed());
     kept.addAll(push(neighbour, 1, 40));
@@ -243,7 +242,8 @@ class DiskFullIT {
     host.skip(engine, Duration.ofMinutes(2));
 
     large.delete("resources/queues/q");
-    Await.until("the rows are gone", () -> sql("SELECT count(*) FROM queen.segments") == 0);
+    Await.until(
+        "the rows are gone", () -> DATABASE.number("SELECT count(*) FROM queen.segments") == 0);
   }
 
   /** An update that leaves its page gives a row a new place, and leaves its value where it is. */
@@ -264,7 +264,7 @@ class DiskFullIT {
   void theDiskFullOfPostgresIsPaidFromTheReserveAndEndsNoTerm() {
     var watch = new DiskWatch(engine, new DiskWatch.Extent(null, 0));
     watch.look();
-    long epoch = sql(EPOCH);
+    long epoch = DATABASE.number(EPOCH);
     sql(
         """
         CREATE FUNCTION no_space() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
@@ -285,6 +285,6 @@ class DiskFullIT {
           return engine.disk().marksPassed() == 0;
         });
     neighbour.post("push", PUSH);
-    assertEquals(epoch, sql(EPOCH));
+    assertEquals(epoch, DATABASE.number(EPOCH));
   }
 }

@@ -73,13 +73,8 @@ abstract class ControlPlaneFixture {
         .toList();
   }
 
-  static long count(String sql) throws SQLException {
-    try (var connection = DATABASE.connect();
-        var statement = connection.createStatement();
-        var result = statement.executeQuery(sql)) {
-      result.next();
-      return result.getLong(1);
-    }
+  static long count(String sql) {
+    return DATABASE.number(sql);
   }
 
   static void execute(String sql) throws SQLException {

@@ -11,7 +11,6 @@ import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Ports;
 import dev.queencell.testsupport.TestDatabase;
 import jakarta.mail.internet.MimeMessage;
-import java.sql.SQLException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -55,12 +54,12 @@ class MailIT {
       state.usage(UUID.randomUUID(), List.of(RunningState.row(acme, minute, "push", 9)));
       Await.until(
           "the list is dropped, and the admin's mail is attempted",
-          () -> count(state, MAILS + " AND attempts > 0") == 1 && count(state, MAILS) == 1);
+          () -> state.count(MAILS + " AND attempts > 0") == 1 && state.count(MAILS) == 1);
       assertEquals(1, state.client().get("/api/cp/outbox").body().get("messages").size());
 
       server.start();
       state.execute("UPDATE queen_proxy.outbox SET mail_at = now() WHERE recipient IS NOT NULL");
-      Await.until("the mail is sent", () -> count(state, MAILS) == 0);
+      Await.until("the mail is sent", () -> state.count(MAILS) == 0);
       var mails = server.getReceivedMessages();
       assertEquals(1, mails.length);
       assertEquals("ann@acme.test", mails[0].getHeader("To", ","));
@@ -89,7 +88,7 @@ class MailIT {
           state.edge(
               "POST", "/api/edge/front/auth/forgot", Json.object().put("email", "who@acme.test")));
     }
-    Await.until("the links are sent", () -> count(state, MAILS) == 0);
+    Await.until("the links are sent", () -> state.count(MAILS) == 0);
     var mails = server.getReceivedMessages();
     assertEquals(3, mails.length);
     for (int i = 0; i < 2; i++) {
@@ -154,7 +153,7 @@ class MailIT {
 
   private static MimeMessage[] allMailed(RunningState state, GreenMail server) {
     var due = "SELECT count(*) FROM queen_proxy.outbox WHERE mail_at IS NOT NULL";
-    Await.until("the notices are sent", () -> count(state, due) == 0);
+    Await.until("the notices are sent", () -> state.count(due) == 0);
     return server.getReceivedMessages();
   }
 
@@ -163,13 +162,5 @@ class MailIT {
         "{\"tenant_slug\": \"%s\", \"email\": \"%s\", \"role\": \"%s\"}"
             .formatted(slug, email, role);
     return state.client().post("/api/cp/provision", body).text("cluster_id");
-  }
-
-  private static long count(RunningState state, String sql) {
-    try {
-      return state.count(sql);
-    } catch (SQLException e) {
-      throw new AssertionError(e);
-    }
   }
 }

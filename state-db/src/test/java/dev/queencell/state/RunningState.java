@@ -151,13 +151,8 @@ final class RunningState implements AutoCloseable {
     return list;
   }
 
-  long count(String sql) throws SQLException {
-    try (var connection = database.connect();
-        var statement = connection.createStatement();
-        var result = statement.executeQuery(sql)) {
-      result.next();
-      return result.getLong(1);
-    }
+  long count(String sql) {
+    return database.number(sql);
   }
 
   String text(String sql) throws SQLException {

@@ -66,17 +66,8 @@ class DedupLoadIT {
     return cell.engine.stats().coldReads();
   }
 
-  private static long number(String sql) throws SQLException {
-    try (var session = DATABASE.connect();
-        var statement = session.createStatement();
-        var row = statement.executeQuery(sql)) {
-      row.next();
-      return row.getLong(1);
-    }
-  }
-
   private static long indexed(String queue) throws SQLException {
-    return number(
+    return DATABASE.number(
         "SELECT count(*) FROM queen.transaction_keys k JOIN queen.partitions p ON p.id ="
             + " k.partition_id JOIN queen.queues q ON q.id = p.queue_id WHERE q.tenant = '%s'"
                 .formatted(TENANT)

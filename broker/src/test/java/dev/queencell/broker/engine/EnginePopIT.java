@@ -93,16 +93,6 @@ class EnginePopIT {
     return cell.engine.ack(TENANT, "g", items);
   }
 
-  private long count(String sql) {
-    try (var connection = DATABASE.connect();
-        var row = connection.createStatement().executeQuery(sql)) {
-      row.next();
-      return row.getLong(1);
-    } catch (SQLException e) {
-      throw new IllegalStateException(e);
-    }
-  }
-
   private void restartWithMessagesADayOlder() throws SQLException {
     cell.engine.close();
     try (var connection = DATABASE.connect();
@@ -117,7 +107,7 @@ class EnginePopIT {
   }
 
   private long leases() {
-    return count(
+    return DATABASE.number(
         "SELECT count(*) FROM queen.cursors c JOIN queen.groups g ON g.id = c.group_id"
             + " JOIN queen.queues q ON q.id = g.queue_id"
             + " WHERE c.lease_until IS NOT NULL AND q.tenant = '%s' AND q.name = '%s'"
@@ -173,7 +163,7 @@ class EnginePopIT {
     cell.restart();
     assertEquals(
         100,
-        count(
+        DATABASE.number(
             "SELECT max(c.committed) + 1 FROM queen.cursors c JOIN queen.groups g"
                 + " ON g.id = c.group_id WHERE g.name = 'g' AND g.queue_id ="
                 + " (SELECT id FROM queen.queues WHERE tenant = '%s' AND name = '%s')"

@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -38,6 +39,17 @@ class PartitionMemoryIT {
   private static final int BYTES_MIN = 128;
 
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
+
+  /** PostgreSQL would plan the read of each partition anew, which takes longer than the read. */
+  @BeforeAll
+  static void keepPlans() throws SQLException {
+    try (var session = DATABASE.connect();
+        var statement = session.createStatement()) {
+      statement.execute(
+          "ALTER DATABASE %s SET plan_cache_mode = force_generic_plan"
+              .formatted(DATABASE.database()));
+    }
+  }
 
   @Test
   void anIdleResidentPartitionKeepsItsBudget() throws Exception {
@@ -124,14 +136,8 @@ class PartitionMemoryIT {
 
   private static boolean isCheckpointed() {
     var sql =
-        "SELECT FROM queen.partitions p JOIN queen.queues q ON q.id = p.queue_id WHERE q.name = 'open' AND p.next_offset = 0";
-    try (var session = DATABASE.connect();
-        var statement = session.createStatement();
-        var rows = statement.executeQuery(sql)) {
-      return !rows.next();
-    } catch (SQLException e) {
-      throw new IllegalStateException(e);
-    }
+        "SELECT count(*) FROM queen.partitions p JOIN queen.queues q ON q.id = p.queue_id WHERE q.name = 'open' AND p.next_offset = 0";
+    return DATABASE.number(sql) == 0;
   }
 
   private static CompletableFuture<PopResult> popOne(EngineFixture cell) {

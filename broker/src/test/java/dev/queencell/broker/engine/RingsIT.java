@@ -56,20 +56,9 @@ class RingsIT {
     cell.engine.configure(TENANT, QUEUE, null, null, node, false);
   }
 
-  private static long number(String sql) {
-    try (var connection = DATABASE.connect();
-        var statement = connection.createStatement();
-        var row = statement.executeQuery(sql)) {
-      row.next();
-      return row.getLong(1);
-    } catch (SQLException e) {
-      throw new IllegalStateException(e);
-    }
-  }
-
   /** The first tenant's; its neighbour has a plain queue of the same name. */
   private static long rows(String table) {
-    return number(
+    return DATABASE.number(
         "SELECT count(*) FROM queen.%s WHERE partition_id IN (SELECT p.id FROM queen.partitions p"
                 .formatted(table)
             + " JOIN queen.queues q ON q.id = p.queue_id WHERE q.tenant = '%s')".formatted(TENANT));
@@ -102,12 +91,13 @@ class RingsIT {
 
   /** Slots that have been turned; while they are, nobody knows how new they are. */
   private static long slots() {
-    return number("SELECT count(*) FROM queen.buckets WHERE closed_at_micros < " + Long.MAX_VALUE);
+    return DATABASE.number(
+        "SELECT count(*) FROM queen.buckets WHERE closed_at_micros < " + Long.MAX_VALUE);
   }
 
   @Test
   void aSlotIsEmptiedWholeWhenAllInItIsTooOld() throws Exception {
-    long file = number("SELECT pg_relation_filenode('queen.segments_1')");
+    long file = DATABASE.number("SELECT pg_relation_filenode('queen.segments_1')");
     for (int i = 0; i < 30; i++) {
       cell.push(QUEUE, "p" + i % 3, "x" + i);
     }
@@ -119,7 +109,7 @@ class RingsIT {
     // Emptied whole: the rows were never deleted one by one.
     Await.until(
         "its file is another one",
-        () -> number("SELECT pg_relation_filenode('queen.segments_1')") != file);
+        () -> DATABASE.number("SELECT pg_relation_filenode('queen.segments_1')") != file);
     assertEquals(0, cell.engine.queue(TENANT, QUEUE, null).orElseThrow().retained());
     cell.push(QUEUE, "p0", "next");
     assertEquals(List.of("next"), texts(cell.pop(QUEUE, 10)));
@@ -176,7 +166,7 @@ class RingsIT {
       Await.until("the row is moved on", () -> rows("segments_0") == 1);
       Await.until(
           "retention has decided about the slot",
-          () -> slots() == 0 || number(ASKED_FOR_SNAPSHOTS) > 0);
+          () -> slots() == 0 || DATABASE.number(ASKED_FOR_SNAPSHOTS) > 0);
       var row = statement.executeQuery("SELECT count(*) FROM queen.segments_1");
       row.next();
       assertEquals(1, row.getLong(1));
@@ -208,7 +198,7 @@ class RingsIT {
     cell.pushWithId(QUEUE, "p0", "young", "b");
     assertEquals(
         21,
-        number(
+        DATABASE.number(
             """
             WITH indexed AS (
               INSERT INTO queen.transaction_keys
@@ -230,7 +220,7 @@ class RingsIT {
     Await.until("the ring that was written is turned", () -> slots() == 1);
     hoursPass(1);
     Await.until("the slot is free again", () -> slots() == 0);
-    assertEquals(6, number("SELECT count(*) FROM queen.buckets"));
+    assertEquals(6, DATABASE.number("SELECT count(*) FROM queen.buckets"));
   }
 
   @Test

@@ -14,7 +14,6 @@ import dev.queencell.testsupport.TestDatabase;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.http.HttpRequest.BodyPublishers;
-import java.sql.SQLException;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -403,15 +402,7 @@ class AnalyticsIT {
   }
 
   private static long minutesOf(String condition) {
-    try (var connection = DATABASE.connect();
-        var query = connection.createStatement();
-        var row =
-            query.executeQuery("SELECT count(*) FROM queen.queue_minutes WHERE " + condition)) {
-      row.next();
-      return row.getLong(1);
-    } catch (SQLException e) {
-      throw new IllegalStateException(e);
-    }
+    return DATABASE.number("SELECT count(*) FROM queen.queue_minutes WHERE " + condition);
   }
 
   /** Rows of this test's tenant. */

@@ -1,8 +1,12 @@
 package dev.queencell.testsupport;
 
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
+import java.util.StringJoiner;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -57,6 +61,9 @@ public final class TestDatabase implements BeforeAllCallback, AfterAllCallback, 
   private final Schema schema;
   private Shared shared;
   private String database;
+
+  /** Kept for queries: a new session costs PostgreSQL many times as much as a small query. */
+  private Connection reader;
 
   private TestDatabase(String schemaName, Schema schema) {
     if (!schemaName.matches("[a-z][a-z0-9_]{0,30}")) {
@@ -114,6 +121,7 @@ public final class TestDatabase implements BeforeAllCallback, AfterAllCallback, 
 
   @Override
   public void afterAll(ExtensionContext context) throws SQLException {
+    closeReader();
     if (database != null) {
       shared.drop(database);
       database = null;
@@ -127,7 +135,8 @@ public final class TestDatabase implements BeforeAllCallback, AfterAllCallback, 
   }
 
   /** Replaces the database by a copy of another one, in which no session may be open. */
-  public void resetTo(TestDatabase original) {
+  public void resetTo(TestDatabase original) throws SQLException {
+    original.closeReader();
     shared.drop(database());
     shared.copy(original.database(), database);
   }
@@ -168,15 +177,52 @@ public final class TestDatabase implements BeforeAllCallback, AfterAllCallback, 
     return dataSource().getConnection();
   }
 
-  /** The whole number that a query answers first, in a session of its own. */
+  /** The whole number that a query answers first. */
   public long number(String query) {
-    try (var session = connect();
-        var statement = session.createStatement();
-        var row = statement.executeQuery(query)) {
-      row.next();
-      return row.getLong(1);
+    return read(query, row -> row.getLong(1)).getFirst();
+  }
+
+  /** The rows that a query answers, each with blanks between its columns. */
+  public List<String> rows(String query) {
+    return read(
+        query,
+        row -> {
+          var columns = new StringJoiner(" ");
+          for (int i = 1; i <= row.getMetaData().getColumnCount(); i++) {
+            columns.add(row.getString(i));
+          }
+          return columns.toString();
+        });
+  }
+
+  private interface Row<T> {
+    T read(ResultSet row) throws SQLException;
+  }
+
+  private synchronized <T> List<T> read(String query, Row<T> reading) {
+    try {
+      // Tests end the sessions of their database.
+      if (reader == null || !reader.isValid(0)) {
+        closeReader();
+        reader = connect();
+      }
+      try (var statement = reader.createStatement();
+          var row = statement.executeQuery(query)) {
+        var all = new ArrayList<T>();
+        while (row.next()) {
+          all.add(reading.read(row));
+        }
+        return all;
+      }
     } catch (SQLException e) {
       throw new IllegalStateException(query, e);
+    }
+  }
+
+  private synchronized void closeReader() throws SQLException {
+    if (reader != null) {
+      reader.close();
+      reader = null;
     }
   }
 
