@@ -6,13 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.TestDatabase;
+import dev.queencell.testsupport.SharedService;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -21,27 +18,14 @@ import tools.jackson.databind.JsonNode;
 /** Locks and semaphores; a neighbour uses the same names. */
 @Timeout(180)
 class LocksIT {
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
+  @RegisterExtension static final SharedService<SharedEngine> BROKER = SharedEngine.OF_JVM;
 
   private static final String HOUR = ",'ttlSeconds':3600";
 
-  private static OwnerEngine engine;
-  private static ApiFixture api;
+  private final ApiFixture api = BROKER.get().api();
 
   private final DocumentedClient client = new DocumentedClient(api);
   private final DocumentedClient neighbour = new DocumentedClient(api);
-
-  @BeforeAll
-  static void open() {
-    engine = ApiFixture.engineOn(DATABASE);
-    api = new ApiFixture(engine, true);
-  }
-
-  @AfterAll
-  static void close() {
-    engine.close();
-    api.close();
-  }
 
   private static JsonNode lock(DocumentedClient who, String op, String more) {
     return who.post("locks", "[{'op':'" + op + "','name':'l'" + more + "}]").at("/results/0");

@@ -4,15 +4,12 @@ import static dev.queencell.broker.WireClient.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.platform.Json;
-import dev.queencell.testsupport.TestDatabase;
+import dev.queencell.testsupport.SharedService;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.UUID;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -21,25 +18,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Names as people choose them, on every route that carries one in its path. */
 @Timeout(120)
 class NamesIT {
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
+  @RegisterExtension static final SharedService<SharedEngine> BROKER = SharedEngine.OF_JVM;
 
-  private static OwnerEngine engine;
-  private static ApiFixture api;
+  private final ApiFixture api = BROKER.get().api();
 
   private final WireClient client = new WireClient(api, UUID.randomUUID());
   private final WireClient neighbour = new WireClient(api, UUID.randomUUID());
-
-  @BeforeAll
-  static void open() {
-    engine = ApiFixture.engineOn(DATABASE);
-    api = new ApiFixture(engine, true);
-  }
-
-  @AfterAll
-  static void close() {
-    engine.close();
-    api.close();
-  }
 
   @ParameterizedTest
   @ValueSource(

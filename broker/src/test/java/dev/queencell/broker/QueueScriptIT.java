@@ -4,17 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.cell.queue.QueueMain;
 import dev.queencell.platform.Json;
-import dev.queencell.testsupport.TestDatabase;
+import dev.queencell.testsupport.SharedService;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -26,25 +23,12 @@ import tools.jackson.databind.json.JsonMapper;
  */
 @Timeout(120)
 class QueueScriptIT {
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
+  @RegisterExtension static final SharedService<SharedEngine> BROKER = SharedEngine.OF_JVM;
 
-  private static OwnerEngine engine;
-  private static ApiFixture api;
+  private final ApiFixture api = BROKER.get().api();
 
   private final WireClient client = new WireClient(api, UUID.randomUUID());
   private final WireClient neighbour = new WireClient(api, UUID.randomUUID());
-
-  @BeforeAll
-  static void open() {
-    engine = ApiFixture.engineOn(DATABASE);
-    api = new ApiFixture(engine, true);
-  }
-
-  @AfterAll
-  static void close() {
-    engine.close();
-    api.close();
-  }
 
   @Test
   void aQueueOfAnyNameIsSearchedPausedResumedAndPurged() throws InterruptedException {
@@ -116,7 +100,7 @@ class QueueScriptIT {
   }
 
   /** What a command that succeeds prints, with one blank between the cells of a row. */
-  private static String queue(WireClient tenant, String... words) throws InterruptedException {
+  private String queue(WireClient tenant, String... words) throws InterruptedException {
     var server = List.of("--url=http://127.0.0.1:" + api.port(), "--tenant=" + tenant.tenant());
     var out = new StringWriter();
     var err = new StringWriter();

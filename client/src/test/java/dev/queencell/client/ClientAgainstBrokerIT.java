@@ -8,13 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.client.examples.HelloQueue;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
-import dev.queencell.testsupport.Ports;
-import dev.queencell.testsupport.TestDatabase;
+import dev.queencell.testsupport.SharedService;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.UUID;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -23,37 +21,15 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Every call of the client against the real broker, beside a tenant with the same names. */
 @Timeout(120)
 class ClientAgainstBrokerIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final SharedService<JavaProcess> BROKER = SharedBroker.OF_JVM;
 
   private static final String TENANT = "11111111-1111-4111-8111-111111111111";
   private static final String NEIGHBOUR = "22222222-2222-4222-8222-222222222222";
-  private static JavaProcess broker;
   private static URI url;
 
   @BeforeAll
-  static void startBroker() {
-    broker = brokerOn(DATABASE);
-    url = broker.awaitReady();
-  }
-
-  static JavaProcess brokerOn(TestDatabase database) {
-    return JavaProcess.ofClass("dev.queencell.broker.BrokerMain")
-        // The port names the spool's folder, which a broker of another module's tests must not
-        // share.
-        .env("PORT", Integer.toString(Ports.free()))
-        .env("PG_HOST", database.host())
-        .env("PG_PORT", Integer.toString(database.port()))
-        .env("PG_USER", database.user())
-        .env("PG_PASSWORD", database.password())
-        .env("PG_DB", database.database())
-        .env("QUEEN_TENANCY_HEADER", "true")
-        .env("QUEEN_KV_TRUSTED_PROXY", "true")
-        .start();
-  }
-
-  @AfterAll
-  static void stopBroker() {
-    broker.close();
+  static void connect() {
+    url = BROKER.get().awaitReady();
   }
 
   private static byte[] utf8(String text) {

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
-import dev.queencell.testsupport.TestDatabase;
+import dev.queencell.testsupport.SharedService;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationHandler;
 import io.micrometer.observation.ObservationRegistry;
@@ -39,11 +39,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** The consume loop and typed messages against the real broker; each test is a tenant. */
 @Timeout(180)
 class ConsumerIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final SharedService<JavaProcess> BROKER = SharedBroker.OF_JVM;
 
   private static final String TRACE = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
   private static final Codec<Integer> NUMBERS = Codec.json(Integer.class);
-  private static JavaProcess broker;
   private static QueenTransport transport;
 
   private final String tenant = UUID.randomUUID().toString();
@@ -56,15 +55,13 @@ class ConsumerIT {
   record Order(int number, Instant at) {}
 
   @BeforeAll
-  static void startBroker() {
-    broker = ClientAgainstBrokerIT.brokerOn(DATABASE);
-    transport = new QueenTransport(broker.awaitReady());
+  static void connect() {
+    transport = new QueenTransport(BROKER.get().awaitReady());
   }
 
   @AfterAll
-  static void stopBroker() {
+  static void disconnect() {
     transport.close();
-    broker.close();
   }
 
   /** Pushes 1 to {@code last}; odd and even numbers have a partition each. */
@@ -150,7 +147,7 @@ class ConsumerIT {
   void everyAckTravelsWithThePopThatWaitsForTheNextMessage(DeliveryMode mode) {
     configure(mode);
     int count = 20;
-    try (var way = new CountingRelay(broker.awaitReady());
+    try (var way = new CountingRelay(BROKER.get().awaitReady());
         var counted = new QueenTransport(way.url())) {
       try (var _ = counted.client(Caller.withTenant(tenant)).consume(settings, NUMBERS, _ -> {})) {
         for (int i = 0; i < count; i++) {

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.testsupport.JavaProcess;
-import dev.queencell.testsupport.TestDatabase;
+import dev.queencell.testsupport.SharedService;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.LocalTime;
@@ -29,13 +29,12 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** State, timers, riders, fetch, ephemeral queues and streams against the real broker. */
 @Timeout(180)
 class FamiliesAgainstBrokerIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final SharedService<JavaProcess> BROKER = SharedBroker.OF_JVM;
 
   private static final List<String> VALUES =
       List.of("{\"n\": 1.50, \"é\":[\"😀\"]}", "null", "12345678901234567890", "\"a\\n\"", "true");
   private static final long DAY_MS = 86_400_000;
 
-  private static JavaProcess broker;
   private static QueenTransport transport;
 
   private final QueenClient client =
@@ -43,14 +42,12 @@ class FamiliesAgainstBrokerIT {
 
   @BeforeAll
   static void start() {
-    broker = ClientAgainstBrokerIT.brokerOn(DATABASE);
-    transport = new QueenTransport(broker.awaitReady());
+    transport = new QueenTransport(BROKER.get().awaitReady());
   }
 
   @AfterAll
   static void stop() {
     transport.close();
-    broker.close();
   }
 
   private static byte[] json(String text) {

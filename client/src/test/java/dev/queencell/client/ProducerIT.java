@@ -10,7 +10,7 @@ import dev.queencell.client.ScriptedServer.Reply;
 import dev.queencell.client.SendException.Reason;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
-import dev.queencell.testsupport.TestDatabase;
+import dev.queencell.testsupport.SharedService;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -37,13 +37,12 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Single sends to the real broker, straight and through relays that make trouble. */
 @Timeout(120)
 class ProducerIT {
-  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+  @RegisterExtension static final SharedService<JavaProcess> BROKER = SharedBroker.OF_JVM;
 
-  private static final Caller CALLER = Caller.withTenant("11111111-1111-4111-8111-111111111111");
+  private static final Caller CALLER = Caller.withTenant(UUID.randomUUID().toString());
   private static final ProducerOptions SMALL = ProducerOptions.DEFAULTS.withBatch(20, 1 << 20);
   private static final ProducerOptions UNTIL_FLUSH =
       ProducerOptions.DEFAULTS.withDeliveryTimeoutMs(900_000).withLingerMs(600_000);
-  private static JavaProcess broker;
   private static URI url;
   private static HttpExchange exchange;
   private static QueenClient client;
@@ -51,8 +50,7 @@ class ProducerIT {
 
   @BeforeAll
   static void start() {
-    broker = ClientAgainstBrokerIT.brokerOn(DATABASE);
-    url = broker.awaitReady();
+    url = BROKER.get().awaitReady();
     exchange = new HttpExchange(url, QueenTransport.Options.DEFAULTS, List.of());
     client = new QueenClient(exchange, 30_000, CALLER, RetryOn429.NEVER);
   }
@@ -60,7 +58,6 @@ class ProducerIT {
   @AfterAll
   static void stop() {
     exchange.close();
-    broker.close();
   }
 
   private CompletableFuture<Receipt> send(Producer producer, String partition, Object json)

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
+import dev.queencell.testsupport.SharedService;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** The cost of many tenants, with the real tenant state and the real broker. */
 class DensityIT {
   @RegisterExtension static final TestDatabase STATE = EdgeBench.stateDatabase();
-  @RegisterExtension static final TestDatabase MESSAGES = EdgeBench.brokerDatabase();
+  @RegisterExtension static final SharedService<JavaProcess> BROKER = EdgeBench.SHARED_BROKER;
 
   private static final Duration DEADLINE = Duration.ofMinutes(2);
   private static final int ROUND_MS = 100;
@@ -33,15 +34,13 @@ class DensityIT {
   private static final int POLL_MS = 200;
 
   private static EdgeBench bench;
-  private static JavaProcess broker;
 
   private ProxyMain proxy;
 
   @BeforeAll
   static void start() {
-    broker = EdgeBench.realBroker(MESSAGES);
     bench = new EdgeBench(STATE);
-    bench.state.useBroker(broker.awaitReady().getPort());
+    bench.state.useBroker(BROKER.get().awaitReady().getPort());
   }
 
   @AfterEach
@@ -52,7 +51,6 @@ class DensityIT {
   @AfterAll
   static void stop() {
     bench.close();
-    broker.close();
   }
 
   @Test

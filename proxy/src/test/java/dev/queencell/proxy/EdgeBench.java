@@ -3,6 +3,7 @@ package dev.queencell.proxy;
 import dev.queencell.platform.Settings;
 import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.JavaProcess;
+import dev.queencell.testsupport.SharedService;
 import dev.queencell.testsupport.TestDatabase;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -12,6 +13,10 @@ import org.junit.jupiter.api.TestInfo;
 
 /** The real tenant state, a recording broker, and as many proxies as a test starts. */
 final class EdgeBench implements AutoCloseable {
+  /** The real broker, for all tests that do not kill it. */
+  static final SharedService<JavaProcess> SHARED_BROKER =
+      new SharedService<>(brokerDatabase(), messages -> brokerOn(messages).start());
+
   private final TestDatabase database;
   final TenantState state;
   final RecordingBroker broker;
@@ -54,12 +59,7 @@ final class EdgeBench implements AutoCloseable {
             new dev.queencell.broker.store.Database(url, user, password).migrate());
   }
 
-  /** Starts the real broker, with tenants. */
-  static JavaProcess realBroker(TestDatabase messages) {
-    return brokerOn(messages).start();
-  }
-
-  /** The same before its start. */
+  /** The real broker with tenants, before its start. */
   static JavaProcess.Launch brokerOn(TestDatabase messages) {
     return JavaProcess.ofClass("dev.queencell.broker.BrokerMain")
         .env("PORT", "0")

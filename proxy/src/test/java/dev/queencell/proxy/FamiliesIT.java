@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
-import dev.queencell.testsupport.TestDatabase;
+import dev.queencell.testsupport.SharedService;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collections;
@@ -17,7 +17,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -29,7 +28,7 @@ import tools.jackson.databind.JsonNode;
  * real broker. Bodies are written with single quotes.
  */
 class FamiliesIT extends EdgeFixture {
-  @RegisterExtension static final TestDatabase MESSAGES = EdgeBench.brokerDatabase();
+  @RegisterExtension static final SharedService<JavaProcess> BROKER = EdgeBench.SHARED_BROKER;
 
   private static final String PUT = "{'op':'put','ns':'n','key':'k','value':'mine','forever':true}";
   private static final String GET = "{'op':'get','ns':'n','key':'k'}";
@@ -43,17 +42,9 @@ class FamiliesIT extends EdgeFixture {
   private static final String FETCH =
       "{'maxWaitMs':30000,'entries':[{'queue':'orders','offset':1}]}";
 
-  private static JavaProcess broker;
-
   @BeforeAll
-  static void startBroker() {
-    broker = EdgeBench.realBroker(MESSAGES);
-    state.useBroker(broker.awaitReady().getPort());
-  }
-
-  @AfterAll
-  static void stopBroker() {
-    broker.close();
+  static void useBroker() {
+    state.useBroker(BROKER.get().awaitReady().getPort());
   }
 
   @BeforeEach
@@ -299,7 +290,7 @@ class FamiliesIT extends EdgeFixture {
 
   /** Makes the tenant's schedule overdue, and has the broker forget its memory. */
   private void backdateSchedule() throws SQLException {
-    try (var session = MESSAGES.connect();
+    try (var session = BROKER.database().connect();
         var statement = session.createStatement()) {
       statement.execute(
           """
@@ -315,7 +306,7 @@ class FamiliesIT extends EdgeFixture {
   }
 
   private boolean brokerKnowsBlock() {
-    try (var session = MESSAGES.connect();
+    try (var session = BROKER.database().connect();
         var statement = session.createStatement();
         var rows =
             statement.executeQuery(
@@ -369,7 +360,7 @@ class FamiliesIT extends EdgeFixture {
     useAll().forEach(FamiliesIT::done);
     state.tenantStatus(leaving, "deleting");
     Await.until("the purge is done", Duration.ofMinutes(2), () -> state.purge(leaving));
-    var direct = new EdgeClient(broker.awaitReady().getPort());
+    var direct = new EdgeClient(BROKER.get().awaitReady().getPort());
     assertEquals(
         nothing,
         sizes(

@@ -9,14 +9,13 @@ import dev.queencell.proxy.IsolationCases.Things;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.LoggedErrors;
+import dev.queencell.testsupport.SharedService;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -65,10 +64,9 @@ class IsolationIT {
       """;
 
   @RegisterExtension static final TestDatabase STATE = EdgeBench.stateDatabase();
-  @RegisterExtension static final TestDatabase MESSAGES = EdgeBench.brokerDatabase();
+  @RegisterExtension static final SharedService<JavaProcess> BROKER = EdgeBench.SHARED_BROKER;
   @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();
 
-  private static JavaProcess broker;
   private static EdgeBench bench;
   private static EdgeClient client;
   private static int port;
@@ -77,9 +75,8 @@ class IsolationIT {
 
   @BeforeAll
   static void startCell() {
-    broker = EdgeBench.realBroker(MESSAGES);
     bench = new EdgeBench(STATE);
-    bench.state.useBroker(broker.awaitReady().getPort());
+    bench.state.useBroker(BROKER.get().awaitReady().getPort());
     port = bench.proxy(Map.of()).port();
     client = new EdgeClient(port);
   }
@@ -87,7 +84,6 @@ class IsolationIT {
   @AfterAll
   static void stopCell() {
     bench.close();
-    broker.close();
   }
 
   @BeforeEach
@@ -237,17 +233,7 @@ class IsolationIT {
   }
 
   private static List<String> rowsOf(TenantState.Tenant tenant) {
-    var found = new ArrayList<String>();
-    try (var connection = MESSAGES.connect();
-        var statement = connection.createStatement();
-        var rows = statement.executeQuery(ROWS.replace("TENANT", tenant.brokerTenantUuid()))) {
-      while (rows.next()) {
-        found.add(rows.getString(1) + " " + rows.getString(2));
-      }
-    } catch (SQLException e) {
-      throw new AssertionError(e);
-    }
-    return found;
+    return BROKER.database().rows(ROWS.replace("TENANT", tenant.brokerTenantUuid()));
   }
 
   @Test

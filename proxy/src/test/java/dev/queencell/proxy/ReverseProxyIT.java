@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.Ports;
-import dev.queencell.testsupport.TestDatabase;
+import dev.queencell.testsupport.SharedService;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -15,7 +15,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -27,20 +26,13 @@ class ReverseProxyIT extends EdgeFixture {
   private static final String PASSWORD = "password";
   private static final String POP = "/api/v1/pop/queue/orders?autoAck=true";
 
-  @RegisterExtension static final TestDatabase MESSAGES = EdgeBench.brokerDatabase();
+  @RegisterExtension static final SharedService<JavaProcess> BROKER = EdgeBench.SHARED_BROKER;
 
-  private static JavaProcess broker;
   private String email;
 
   @BeforeAll
-  static void startBroker() {
-    broker = EdgeBench.realBroker(MESSAGES);
-    state.useBroker(broker.awaitReady().getPort());
-  }
-
-  @AfterAll
-  static void stopBroker() {
-    broker.close();
+  static void useBroker() {
+    state.useBroker(BROKER.get().awaitReady().getPort());
   }
 
   @BeforeEach

@@ -5,20 +5,17 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
-import dev.queencell.broker.BrokerDatabase;
+import dev.queencell.broker.SharedEngine;
 import dev.queencell.broker.WireClient;
 import dev.queencell.broker.WireClient.Message;
-import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.platform.Json;
-import dev.queencell.testsupport.TestDatabase;
+import dev.queencell.testsupport.SharedService;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -28,27 +25,14 @@ import tools.jackson.databind.JsonNode;
 /** Browsing over HTTP on a real PostgreSQL; a second tenant has the same names, and other fates. */
 @Timeout(120)
 class BrowseIT {
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
+  @RegisterExtension static final SharedService<SharedEngine> BROKER = SharedEngine.OF_JVM;
 
   private static final String MESSAGES = "/api/v1/messages";
 
-  private static OwnerEngine engine;
-  private static ApiFixture api;
+  private final ApiFixture api = BROKER.get().api();
 
   private final WireClient client = new WireClient(api, UUID.randomUUID());
   private final WireClient neighbour = new WireClient(api, UUID.randomUUID());
-
-  @BeforeAll
-  static void open() {
-    engine = ApiFixture.engineOn(DATABASE);
-    api = new ApiFixture(engine, true);
-  }
-
-  @AfterAll
-  static void close() {
-    engine.close();
-    api.close();
-  }
 
   @BeforeEach
   void giveTheNeighbourTheSameNames() {
@@ -116,7 +100,7 @@ class BrowseIT {
       client.push("q", "p", "m" + i);
     }
     // Each message moves an hour further back from the next one.
-    try (var connection = DATABASE.dataSource().getConnection();
+    try (var connection = BROKER.database().dataSource().getConnection();
         var update =
             connection.prepareStatement(
                 "UPDATE queen.segments s SET created_at_micros = s.created_at_micros - (40 -"

@@ -7,20 +7,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.ApiFixture.Answer;
-import dev.queencell.broker.BrokerDatabase;
+import dev.queencell.broker.SharedEngine;
 import dev.queencell.broker.WireClient;
 import dev.queencell.broker.WireClient.Message;
-import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.platform.Json;
-import dev.queencell.testsupport.TestDatabase;
+import dev.queencell.testsupport.SharedService;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
@@ -34,29 +31,16 @@ import tools.jackson.databind.JsonNode;
  */
 @Timeout(120)
 class DeadLettersIT {
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
+  @RegisterExtension static final SharedService<SharedEngine> BROKER = SharedEngine.OF_JVM;
 
   private static final UUID TENANT = UUID.fromString("aaaaaaaa-0000-4000-8000-000000000001");
   private static final UUID NEIGHBOUR = UUID.fromString("bbbbbbbb-0000-4000-8000-000000000002");
 
-  private static OwnerEngine engine;
-  private static ApiFixture api;
+  private final ApiFixture api = BROKER.get().api();
 
   private final WireClient client = new WireClient(api, TENANT);
   private final WireClient neighbour = new WireClient(api, NEIGHBOUR);
   private String queue;
-
-  @BeforeAll
-  static void open() {
-    engine = ApiFixture.engineOn(DATABASE);
-    api = new ApiFixture(engine, true);
-  }
-
-  @AfterAll
-  static void close() {
-    engine.close();
-    api.close();
-  }
 
   @BeforeEach
   void giveTheNeighbourTheSame(TestInfo test) {
@@ -254,11 +238,11 @@ class DeadLettersIT {
     return letters;
   }
 
-  private static Answer replay(String id, String body) {
+  private Answer replay(String id, String body) {
     return api.postAs(TENANT, "/api/v1/dlq/" + id + "/replay", body);
   }
 
-  private static Answer deleteAs(UUID tenant, String path) {
+  private Answer deleteAs(UUID tenant, String path) {
     return api.send(
         api.request(path)
             .header("x-queen-tenant", tenant.toString())

@@ -1,7 +1,5 @@
 package dev.queencell.broker.engine;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
-
 import com.sun.management.ThreadMXBean;
 import java.lang.management.ManagementFactory;
 import java.util.Arrays;
@@ -13,15 +11,14 @@ final class WriterThreads {
 
   private WriterThreads() {}
 
-  /** Heap that all of them have allocated, ended ones left out. */
+  /** Heap that the writer which started last has allocated. The JVM's shared engine has one too. */
   static long allocatedBytes() {
-    var writers =
+    return THREADS.getThreadAllocatedBytes(
         Arrays.stream(THREADS.getThreadInfo(THREADS.getAllThreadIds()))
             .filter(Objects::nonNull)
             .filter(info -> info.getThreadName().equals("writer"))
-            .mapToLong(info -> THREADS.getThreadAllocatedBytes(info.getThreadId()))
-            .toArray();
-    assertTrue(writers.length > 0, "writers were found");
-    return Arrays.stream(writers).sum();
+            .mapToLong(info -> info.getThreadId())
+            .max()
+            .orElseThrow());
   }
 }

@@ -4,11 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
-import dev.queencell.broker.BrokerDatabase;
+import dev.queencell.broker.SharedEngine;
 import dev.queencell.broker.WireClient;
-import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.platform.Json;
-import dev.queencell.testsupport.TestDatabase;
+import dev.queencell.testsupport.SharedService;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -24,28 +23,23 @@ import tools.jackson.databind.util.RawValue;
 /** Traces over HTTP on a real PostgreSQL; a second tenant uses the same names throughout. */
 @Timeout(120)
 class TracesIT {
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
+  @RegisterExtension static final SharedService<SharedEngine> BROKER = SharedEngine.OF_JVM;
 
   private static final String TRACES = "/api/v1/traces";
 
-  private static OwnerEngine engine;
-  private static ApiFixture api;
   private static ApiFixture withoutTenants;
 
+  private final ApiFixture api = BROKER.get().api();
   private final WireClient client = new WireClient(api, UUID.randomUUID());
   private final WireClient neighbour = new WireClient(api, UUID.randomUUID());
 
   @BeforeAll
   static void open() {
-    engine = ApiFixture.engineOn(DATABASE);
-    api = new ApiFixture(engine, true);
-    withoutTenants = new ApiFixture(engine, false);
+    withoutTenants = new ApiFixture(BROKER.get().engine(), false);
   }
 
   @AfterAll
   static void close() {
-    engine.close();
-    api.close();
     withoutTenants.close();
   }
 

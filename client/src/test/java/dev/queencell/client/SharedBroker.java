@@ -1,0 +1,29 @@
+package dev.queencell.client;
+
+import dev.queencell.testsupport.JavaProcess;
+import dev.queencell.testsupport.Ports;
+import dev.queencell.testsupport.SharedService;
+import dev.queencell.testsupport.TestDatabase;
+
+/** The real broker, with tenants, for all tests that do not kill it. */
+final class SharedBroker {
+  static final SharedService<JavaProcess> OF_JVM =
+      new SharedService<>(TestDatabase.empty(), SharedBroker::start);
+
+  private SharedBroker() {}
+
+  private static JavaProcess start(TestDatabase database) {
+    return JavaProcess.ofClass("dev.queencell.broker.BrokerMain")
+        // The port names the spool's folder, which a broker of another module's tests must not
+        // share.
+        .env("PORT", Integer.toString(Ports.free()))
+        .env("PG_HOST", database.host())
+        .env("PG_PORT", Integer.toString(database.port()))
+        .env("PG_USER", database.user())
+        .env("PG_PASSWORD", database.password())
+        .env("PG_DB", database.database())
+        .env("QUEEN_TENANCY_HEADER", "true")
+        .env("QUEEN_KV_TRUSTED_PROXY", "true")
+        .start();
+  }
+}
