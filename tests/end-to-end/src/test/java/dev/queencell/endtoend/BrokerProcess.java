@@ -71,13 +71,11 @@ final class BrokerProcess implements AutoCloseable {
     var client = transport.client(tenant);
     var seen = new ArrayList<String>();
     while (true) {
-      var got =
-          client.pop(
-              PopRequest.fromQueue(QUEUE)
-                  .group(GROUP)
-                  .subscriptionMode("all")
-                  .batch(100)
-                  .waitUpTo(POP_WAIT_MS));
+      var got = client.pop(pop().waitUpTo(POP_WAIT_MS));
+      if (got.isEmpty()) {
+        // A wait can end before a slow read does; a pop that does not wait outlasts the read.
+        got = client.pop(pop());
+      }
       if (got.isEmpty()) {
         return seen;
       }
@@ -87,6 +85,10 @@ final class BrokerProcess implements AutoCloseable {
         client.ack(GROUP, message, dev.queencell.client.AckStatus.COMPLETED, null);
       }
     }
+  }
+
+  private static PopRequest pop() {
+    return PopRequest.fromQueue(QUEUE).group(GROUP).subscriptionMode("all").batch(100);
   }
 
   @Override
