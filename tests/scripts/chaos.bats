@@ -89,7 +89,7 @@ wrong() {
   need_jars_built
   open_folder
   QUEENCELL_AOT=0 run "$CHAOS" --no-build --standby sync --cap none --port-base "$(free_port_base)" --home "$FOLDER/home" \
-    --out "$BATS_TEST_TMPDIR/out" --faults kill-primary --rate 10 --slot 8 --hold 1 3>&-
+    --out "$BATS_TEST_TMPDIR/out" --faults kill-primary --rate 10 --slot 20 --hold 1 3>&-
   exits 0
   has 'kill-primary   well'
   [[ -e $BATS_TEST_TMPDIR/out/chaos-order.json ]]
