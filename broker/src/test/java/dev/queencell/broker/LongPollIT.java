@@ -53,6 +53,9 @@ class LongPollIT {
 
   private final List<PollingClient> clients = new ArrayList<>();
 
+  /** A second tenant with the same queue. */
+  private PollingClient neighbour;
+
   record Case(Kind kind, Way way) {}
 
   /** A poll that the stand-in has parked. */
@@ -103,7 +106,8 @@ class LongPollIT {
     var client = client(api, of);
     var poll = client.poll(TEXT, LONG_SECONDS);
     awaitWaiting(of.kind, 1);
-    client(api, of).push("theirs");
+    neighbour = client(api, of);
+    neighbour.push("theirs");
     client.push(TEXT);
     assertDelivered(of, TEXT, poll.answer());
     awaitWaiting(of.kind, 0);
