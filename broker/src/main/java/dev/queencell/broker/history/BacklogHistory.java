@@ -25,8 +25,8 @@ final class BacklogHistory implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(BacklogHistory.class);
   private static final int MINUTES_KEPT = 60;
 
-  /** A little less than a minute, so that every minute gets a sample. */
-  private static final long PAUSE_MS = 59_000;
+  /** Half a minute, so that every minute gets a sample, also after a slow one. */
+  private static final long PAUSE_MS = 30_000;
 
   /** A sample walks over every partition on the writer's thread. */
   private static final int PARTITIONS_MAX = 50_000;
@@ -47,14 +47,26 @@ final class BacklogHistory implements AutoCloseable {
   private final WriterCalls calls;
   private final NavigableMap<Integer, Sample> byMinute = new ConcurrentSkipListMap<>();
   private final Housekeeping sampler = new Housekeeping("backlog-history");
+  private int triedMinute;
 
   BacklogHistory(WriterCalls calls) {
     this.calls = calls;
-    sampler.every("sample backlogs", PAUSE_MS, PAUSE_MS, this::sample);
+    sampler.every("sample backlogs", PAUSE_MS, PAUSE_MS, this::sampleOnceAMinute);
+  }
+
+  private void sampleOnceAMinute() {
+    if (minuteNow() != triedMinute) {
+      triedMinute = minuteNow();
+      sample();
+    }
+  }
+
+  private static int minuteNow() {
+    return (int) (Instant.now().getEpochSecond() / 60);
   }
 
   void sample() {
-    int minute = (int) (Instant.now().getEpochSecond() / 60);
+    int minute = minuteNow();
     byMinute.headMap(minute - MINUTES_KEPT).clear();
     var term = calls.termNow();
     if (term == null || term.partitionCount() > PARTITIONS_MAX) {
