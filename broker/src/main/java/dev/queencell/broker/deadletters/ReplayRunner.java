@@ -1,6 +1,7 @@
 package dev.queencell.broker.deadletters;
 
 import dev.queencell.broker.engine.DeadLetterCommands;
+import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.store.ReplayJob;
 import dev.queencell.broker.writer.DeadLetterCalls;
@@ -92,6 +93,17 @@ public final class ReplayRunner implements AutoCloseable {
     if (term == null || maintenance.pushPaused()) {
       return false;
     }
+    try {
+      readJobs(term);
+      runs.forEach((id, run) -> step(term, id, run));
+      return !runs.isEmpty();
+    } catch (EngineUnavailableException e) {
+      LOG.debug("replay jobs wait: {}", e.getMessage());
+      return false;
+    }
+  }
+
+  private void readJobs(Term term) {
     if (started.getAndSet(false) || term.epoch != knownEpoch) {
       // A read that fails is repeated by the next round.
       knownEpoch = -1;
@@ -99,8 +111,6 @@ public final class ReplayRunner implements AutoCloseable {
           .forEach(job -> runs.putIfAbsent(job.id(), new Run(job)));
       knownEpoch = term.epoch;
     }
-    runs.forEach((id, run) -> step(term, id, run));
-    return !runs.isEmpty();
   }
 
   private void step(Term term, UUID id, Run run) {

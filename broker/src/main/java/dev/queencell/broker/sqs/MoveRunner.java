@@ -82,7 +82,7 @@ final class MoveRunner implements AutoCloseable {
   /** Gives every task a step; false when there is nothing to do. */
   private boolean round() {
     if (maintenance.pushPaused() || maintenance.popPaused()) {
-      return false;
+      return !runs.isEmpty();
     }
     var running = new HashMap<UUID, Run>();
     for (var source : calls.withRunningMove()) {
