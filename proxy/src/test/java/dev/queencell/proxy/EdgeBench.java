@@ -5,10 +5,12 @@ import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.SharedService;
 import dev.queencell.testsupport.TestDatabase;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.UUID;
 import org.junit.jupiter.api.TestInfo;
 
 /** The real tenant state, a recording broker, and as many proxies as a test starts. */
@@ -61,8 +63,11 @@ final class EdgeBench implements AutoCloseable {
 
   /** The real broker with tenants, before its start. */
   static JavaProcess.Launch brokerOn(TestDatabase messages) {
+    // The default spool is named after the configured port, so all these brokers would share one.
+    var spool = Path.of("target", "spools", UUID.randomUUID().toString()).toAbsolutePath();
     return JavaProcess.ofClass("dev.queencell.broker.BrokerMain")
         .env("PORT", "0")
+        .env("FILE_BUFFER_DIR", spool.toString())
         .env("PG_HOST", messages.host())
         .env("PG_PORT", Integer.toString(messages.port()))
         .env("PG_USER", messages.user())
