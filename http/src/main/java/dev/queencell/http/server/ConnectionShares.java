@@ -270,7 +270,7 @@ public final class ConnectionShares implements Connection.Listener {
     if (((ServerConnection) connection).awaitsTurn()
         || (connection.getBytesIn() == 0 && hasUnreadBytes(socket))) {
       // Its first request has come and waits: the connection only looks idle.
-      rank = Rank.KEPT;
+      rank = unknown.isOver() ? Rank.BUSY_OVER_SHARE : Rank.KEPT;
     } else if (isIdle && socket.isOutputShutdown()) {
       rank = Rank.ENDED;
     } else if (isIdle) {

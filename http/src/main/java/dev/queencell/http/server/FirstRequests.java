@@ -1,11 +1,12 @@
 package dev.queencell.http.server;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import dev.queencell.platform.share.FairQueue;
 import java.net.InetAddress;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 
 /**
  * The first requests of one selector's new connections, served in turns by sender. The kernel's
@@ -29,6 +30,9 @@ final class FirstRequests {
 
   private static final long PAUSE_MS = 1;
 
+  /** A virtual thread that computes for longer holds up no first request. */
+  private static final long PAUSE_MS_MAX = 50;
+
   /** Without a new connection for so long, a backlog is served without pauses. */
   private static final long CALM_NANOS = 20_000_000;
 
@@ -41,10 +45,16 @@ final class FirstRequests {
   private long addedAtNanos;
 
   FirstRequests(Executor selector) {
-    Executor behindThreads = round -> Thread.startVirtualThread(() -> selector.execute(round));
-    this(
-        selector,
-        CompletableFuture.delayedExecutor(PAUSE_MS, TimeUnit.MILLISECONDS, behindThreads));
+    this(selector, round -> runAfterPause(() -> selector.execute(round)));
+  }
+
+  private static void runAfterPause(Runnable action) {
+    var behindThreads =
+        CompletableFuture.delayedExecutor(PAUSE_MS, MILLISECONDS, Thread::startVirtualThread);
+    var _ =
+        CompletableFuture.runAsync(() -> {}, behindThreads)
+            .completeOnTimeout(null, PAUSE_MS_MAX, MILLISECONDS)
+            .thenRun(action);
   }
 
   FirstRequests(Executor selector, Executor selectorAfterPause) {
