@@ -16,8 +16,7 @@ import org.junit.jupiter.api.TestInfo;
 /** The real tenant state, a recording broker, and as many proxies as a test starts. */
 final class EdgeBench implements AutoCloseable {
   /** The real broker, for all tests that do not kill it. */
-  static final SharedService<JavaProcess> SHARED_BROKER =
-      new SharedService<>(brokerDatabase(), messages -> brokerOn(messages).start());
+  static final SharedService<JavaProcess> SHARED_BROKER = newBroker();
 
   private final TestDatabase database;
   final TenantState state;
@@ -75,6 +74,10 @@ final class EdgeBench implements AutoCloseable {
         .env("PG_DB", messages.database())
         .env("QUEEN_TENANCY_HEADER", "true")
         .env("QUEEN_KV_TRUSTED_PROXY", "true");
+  }
+
+  static SharedService<JavaProcess> newBroker() {
+    return new SharedService<>(brokerDatabase(), messages -> brokerOn(messages).start());
   }
 
   /** One more proxy, which enforces limits and waits only shortly for a broker. */

@@ -28,7 +28,8 @@ import tools.jackson.databind.JsonNode;
  * real broker. Bodies are written with single quotes.
  */
 class FamiliesIT extends EdgeFixture {
-  @RegisterExtension static final SharedService<JavaProcess> BROKER = EdgeBench.SHARED_BROKER;
+  /** A broker of its own, since a test ends its sessions. */
+  @RegisterExtension static final SharedService<JavaProcess> BROKER = EdgeBench.newBroker();
 
   private static final String PUT = "{'op':'put','ns':'n','key':'k','value':'mine','forever':true}";
   private static final String GET = "{'op':'get','ns':'n','key':'k'}";

@@ -352,7 +352,8 @@ class EngineRestartIT {
         var statement = connection.createStatement()) {
       statement.execute(
           "SELECT pg_terminate_backend(pid) FROM pg_stat_activity"
-              + " WHERE application_name LIKE 'queencell-journal%'");
+              + " WHERE application_name LIKE 'queencell-journal%'"
+              + " AND datname = current_database()");
     }
   }
 

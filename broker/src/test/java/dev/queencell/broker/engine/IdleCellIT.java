@@ -124,7 +124,8 @@ class IdleCellIT {
             statement.executeQuery(
                 "SELECT (SELECT sum(w.wal_bytes) FROM pg_stat_activity a,"
                     + " LATERAL pg_stat_get_backend_wal(a.pid) w"
-                    + " WHERE a.application_name LIKE 'queencell-%'),"
+                    + " WHERE a.application_name LIKE 'queencell-%'"
+                    + " AND a.datname = current_database()),"
                     + " (SELECT sum(n_tup_ins + n_tup_upd + n_tup_del) FROM pg_stat_user_tables"
                     + " WHERE schemaname = 'queen')")) {
           row.next();

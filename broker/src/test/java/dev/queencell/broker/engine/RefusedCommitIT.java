@@ -145,7 +145,8 @@ class RefusedCommitIT {
                 .createStatement()
                 .executeQuery(
                     "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock'"
-                        + " AND application_name LIKE 'queencell-journal%'")) {
+                        + " AND application_name LIKE 'queencell-journal%'"
+                        + " AND datname = current_database()")) {
       row.next();
       return row.getInt(1) > 0;
     } catch (SQLException e) {

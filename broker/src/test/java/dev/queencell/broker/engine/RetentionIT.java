@@ -252,7 +252,7 @@ class RetentionIT {
   void aSessionThatIsCutIsOpenedAgain() throws Exception {
     execute(
         "SELECT pg_terminate_backend(pid) FROM pg_stat_activity"
-            + " WHERE application_name = 'queencell-retention'");
+            + " WHERE application_name = 'queencell-retention' AND datname = current_database()");
     cell.push("cut", "p", "1");
     configure("cut", "retentionEnabled", "true", "retentionSeconds", "1");
     awaitEmpty("cut");
