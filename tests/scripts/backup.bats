@@ -75,6 +75,12 @@ is_restored() {
   [[ $(take 10) == 'unread later' ]]
 }
 
+@test "a dump is restored into a new cell" {
+  back_up Dump statepg.dump
+  run page Restore
+  is_restored
+}
+
 @test "a base backup is restored into a new cell" {
   back_up 'Base backup' pg/global/pg_control
   run page Restore

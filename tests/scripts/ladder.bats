@@ -9,12 +9,11 @@ setup() {
   open_folder
   need_jars_built
   OWN_HOME=$FOLDER/cell
-  copy_home "$OWN_HOME"
 }
 
 teardown() { own down --purge >/dev/null 2>&1 || true; }
 
-@test "two rates of a few seconds: from no running cell to a table, and the cell is down again" {
+@test "two rates of a few seconds: from no cell to a table, and the cell is down again" {
   # The limits are wide: what a shared machine does to a short point is no matter here.
   QUEENCELL_AOT=0 run "$ROOT/tools/ceiling.sh" --home "$OWN_HOME" --cap none --no-build --cell-cpus 1 --cell-mem 2 \
     --port-base "$(free_port_base)" --out "$FOLDER/out" --force --rates 20,40 --seconds 4 --drain 60 --warmup 2 \

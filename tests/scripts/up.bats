@@ -59,7 +59,7 @@ teardown() {
   nothing_runs "$OWN_HOME"
 }
 
-@test "a service that fails ends the up with its step, its own words and where to look; of the next two ups at once, one goes on" {
+@test "a service that fails ends the up with its step, its own words and where to look, nothing left" {
   OWN_HOME=$FOLDER/failing
   copy_home "$OWN_HOME"
   mkdir -p "$OWN_HOME/conf"
@@ -80,22 +80,10 @@ teardown() {
   exits 0
   # What was wrong is mended, and the same home comes up.
   rm "$OWN_HOME/conf/state.local.env"
-  : >"$OWN_HOME/.lock"
-  own up --port-base "$BASE" --cell-cpus 1 --cell-mem 1 >"$BATS_TEST_TMPDIR/out" 2>&1 &
-  up=$!
-  eventually 180 test -s "$OWN_HOME/.lock"
-  run own up --port-base "$BASE"
-  exits 1
-  has 'another command is changing this cell (process '
-  wait "$up"
-  all_well "$OWN_HOME"
-  # From another folder, with the home in the environment.
-  cd /
-  QUEENCELL_HOME=$OWN_HOME run "$ROOT/vm-cell.sh" status
+  run own up --port-base "$BASE" --cell-cpus 1 --cell-mem 1
   exits 0
-  QUEENCELL_HOME=$OWN_HOME run "$ROOT/vm-cell.sh" down --purge
+  run own down --purge
   exits 0
-  [[ ! -e $OWN_HOME ]]
 }
 
 @test "an interrupted up leaves nothing half up" {
@@ -113,6 +101,25 @@ teardown() {
   nothing_runs "$OWN_HOME"
   run own status
   exits 4
+}
+
+@test "two ups at once on one home: one goes on, the other says who is at it" {
+  OWN_HOME=$FOLDER/twice
+  own up --port-base "$BASE" --cell-cpus 1 --cell-mem 1 >"$BATS_TEST_TMPDIR/out" 2>&1 &
+  up=$!
+  eventually 180 test -s "$OWN_HOME/.lock"
+  run own up --port-base "$BASE"
+  exits 1
+  has 'another command is changing this cell (process '
+  wait "$up"
+  all_well "$OWN_HOME"
+  # From another folder, with the home in the environment.
+  cd /
+  QUEENCELL_HOME=$OWN_HOME run "$ROOT/vm-cell.sh" status
+  exits 0
+  QUEENCELL_HOME=$OWN_HOME run "$ROOT/vm-cell.sh" down --purge
+  exits 0
+  [[ ! -e $OWN_HOME ]]
 }
 
 @test "--pg system finds a PostgreSQL of this machine, PGSS=1 preloads its statistics, --cap none is loud" {
