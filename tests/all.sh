@@ -60,7 +60,7 @@ case $#:${1:-}:${3:-} in
   *) SAID_STATUS=2 die 'it takes --since REF [--list], or nothing' ;;
 esac
 need_programs mvn python3
-if [[ -z ${QUEENCELL_TEST_SETUP:-} ]]; then need_programs npx bats shellcheck shfmt; fi
+if [[ -z ${QUEENCELL_TEST_SETUP:-} ]]; then need_programs jq curl npx bats shellcheck shfmt; fi
 use_jdk
 
 printf 'Building, then %d to %d jobs at once; the logs are in %s\n' "$JOBS_AT_ONCE" "$JOBS_MAX" "$JOB_LOGS"
