@@ -27,7 +27,7 @@ public final class Producer implements AutoCloseable {
 
   private final long bufferBytes;
   private final Outbox outbox;
-  private final Courier courier;
+  private final BatchSender sender;
   private final Instrumentation instrumentation;
 
   Producer(
@@ -37,7 +37,7 @@ public final class Producer implements AutoCloseable {
     this.instrumentation = instrumentation;
     bufferBytes = options.bufferBytes();
     outbox = new Outbox(options);
-    courier = new Courier(push, options.deliveryTimeoutMs());
+    sender = new BatchSender(push, options.deliveryTimeoutMs());
     Thread.ofVirtual().name("queen-producer").start(this::dispatch);
   }
 
@@ -128,7 +128,7 @@ public final class Producer implements AutoCloseable {
 
   /** Push requests so far, the repeated ones included. */
   public long requests() {
-    return courier.requests();
+    return sender.requests();
   }
 
   /** Refuses further sends and flushes. An interrupt ends the wait, and the pushes go on. */
@@ -160,7 +160,7 @@ public final class Producer implements AutoCloseable {
   }
 
   private void push(List<Message> batch) {
-    var resting = courier.deliver(batch);
+    var resting = sender.deliver(batch);
     outbox.pushEnded(batch);
     batch.forEach(Message::answer);
     if (resting.isEmpty()) {

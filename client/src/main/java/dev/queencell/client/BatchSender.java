@@ -21,7 +21,7 @@ import java.util.function.Function;
  *   <li>A refusal that one message may have caused: the halves go one after the other.
  * </ul>
  */
-final class Courier {
+final class BatchSender {
   private static final long FIRST_WAIT_MS = 50;
   private static final int DOUBLINGS_MAX = 5;
   private static final Set<String> PASSING =
@@ -35,7 +35,7 @@ final class Courier {
   /** Most messages in a request, as far as refusals have told the plan's bound. */
   private final AtomicInteger burst = new AtomicInteger(Integer.MAX_VALUE);
 
-  Courier(Function<PushBatch, PushResult> push, long timeoutMs) {
+  BatchSender(Function<PushBatch, PushResult> push, long timeoutMs) {
     this.push = push;
     this.timeoutMs = timeoutMs;
   }
