@@ -16,15 +16,15 @@ import java.util.function.Function;
  * Pushes a producer's batches, and decides what each answer means. Thread-safe.
  *
  * <ul>
- *   <li>Trouble of the whole server or tenant: the push waits and is repeated.
- *   <li>Passing trouble of one queue: its lanes <em>rest</em>, and their messages stay unsettled.
+ *   <li>An error of the whole server or tenant: the push waits and is repeated.
+ *   <li>A temporary error of one queue: its partitions back off, and their messages stay unsettled.
  *   <li>A refusal that one message may have caused: the halves go one after the other.
  * </ul>
  */
 final class BatchSender {
   private static final long FIRST_WAIT_MS = 50;
   private static final int DOUBLINGS_MAX = 5;
-  private static final Set<String> PASSING =
+  private static final Set<String> TEMPORARY =
       Set.of(Codes.IN_DOUBT, Codes.NOT_COMMITTED, Codes.QUEUE_FULL, Codes.SPOOL_FULL);
 
   private final Function<PushBatch, PushResult> push;
@@ -44,11 +44,11 @@ final class BatchSender {
     return requests.get();
   }
 
-  /** Settles every message, except in the lanes that are returned, which rest. Never throws. */
+  /** Settles every message, except those of the returned lanes, which back off. Never throws. */
   Set<Lane> deliver(List<Message> batch) {
-    var resting = new HashSet<Lane>();
+    var backingOff = new HashSet<Lane>();
     try {
-      deliver(batch, resting);
+      deliver(batch, backingOff);
     } catch (InterruptedException | RuntimeException | Error e) {
       for (var message : batch) {
         if (!message.settled()) {
@@ -57,25 +57,25 @@ final class BatchSender {
         }
       }
     }
-    return resting;
+    return backingOff;
   }
 
-  private void deliver(List<Message> batch, Set<Lane> resting) throws InterruptedException {
+  private void deliver(List<Message> batch, Set<Lane> backingOff) throws InterruptedException {
     int attempt = 0;
-    for (var due = due(batch, resting); !due.isEmpty(); due = due(due, resting)) {
-      if (due.size() > burst.get() || !attempt(due, resting, ++attempt)) {
-        deliver(due.subList(0, due.size() / 2), resting);
-        deliver(due.subList(due.size() / 2, due.size()), resting);
+    for (var due = due(batch, backingOff); !due.isEmpty(); due = due(due, backingOff)) {
+      if (due.size() > burst.get() || !attempt(due, backingOff, ++attempt)) {
+        deliver(due.subList(0, due.size() / 2), backingOff);
+        deliver(due.subList(due.size() / 2, due.size()), backingOff);
       }
     }
   }
 
   /** The messages that need an attempt now; fails those that may have none. */
-  private List<Message> due(List<Message> batch, Set<Lane> resting) {
+  private List<Message> due(List<Message> batch, Set<Lane> backingOff) {
     var due = new ArrayList<Message>();
     long now = System.nanoTime();
     for (var message : batch) {
-      if (message.settled() || resting.contains(message.lane)) {
+      if (message.settled() || backingOff.contains(message.lane)) {
         continue;
       }
       if (message.lane.halt != null) {
@@ -94,18 +94,18 @@ final class BatchSender {
   }
 
   /** One request, and the wait that its answer asks for; false when the batch must be halved. */
-  private boolean attempt(List<Message> batch, Set<Lane> resting, int attempt)
+  private boolean attempt(List<Message> batch, Set<Lane> backingOff, int attempt)
       throws InterruptedException {
     try {
       requests.incrementAndGet();
-      return settle(batch, push.apply(body(batch)), resting);
+      return settle(batch, push.apply(body(batch)), backingOff);
     } catch (QueenException e) {
       for (var message : batch) {
         message.setback = e;
         message.outcomeUnknown |= e.outcomeUnknown();
       }
       if (e instanceof QueenStatusException refusal) {
-        return refused(batch, refusal, resting, attempt);
+        return refused(batch, refusal, backingOff, attempt);
       }
       pause(batch, attempt, 0);
       return true;
@@ -113,7 +113,7 @@ final class BatchSender {
   }
 
   private boolean refused(
-      List<Message> batch, QueenStatusException e, Set<Lane> resting, int attempt)
+      List<Message> batch, QueenStatusException e, Set<Lane> backingOff, int attempt)
       throws InterruptedException {
     int status = e.status();
     if (batch.size() > 1 && e.reason().equals(Codes.TOO_MANY_MESSAGES)) {
@@ -124,7 +124,7 @@ final class BatchSender {
       return false;
     }
     if (e.code().equals(Codes.QUEUE_FULL)) {
-      batch.forEach(message -> resting.add(message.lane));
+      batch.forEach(message -> backingOff.add(message.lane));
     } else if (status == 408 || status == 429 || status >= 500) {
       pause(batch, attempt, e.retryAfterSeconds());
     } else {
@@ -133,7 +133,7 @@ final class BatchSender {
     return true;
   }
 
-  private static boolean settle(List<Message> batch, PushResult result, Set<Lane> resting) {
+  private static boolean settle(List<Message> batch, PushResult result, Set<Lane> backingOff) {
     List<PushResult.Failure> errors = null;
     // A message that a later one of its partition has passed must not be sent again.
     Lane passed = null;
@@ -143,7 +143,7 @@ final class BatchSender {
         passed = batch.get(i).lane;
       } else if (result.status(i) == PushStatus.FAILED) {
         errors = errors == null ? result.errors() : errors;
-        again[i] = batch.get(i).lane != passed && PASSING.contains(errors.get(i).code());
+        again[i] = batch.get(i).lane != passed && TEMPORARY.contains(errors.get(i).code());
         batch.get(i).outcomeUnknown |= errors.get(i).inDoubt();
       }
     }
@@ -154,12 +154,12 @@ final class BatchSender {
     }
     for (int i = 0; i < batch.size(); i++) {
       var message = batch.get(i);
-      if (resting.contains(message.lane)) {
+      if (backingOff.contains(message.lane)) {
         continue;
       }
       if (again[i]) {
         message.setback = new IllegalStateException(errors.get(i).text());
-        resting.add(message.lane);
+        backingOff.add(message.lane);
       } else if (result.status(i) == PushStatus.FAILED) {
         message.fail(Reason.REFUSED, "refused: " + errors.get(i).text(), null);
       } else {

@@ -9,7 +9,7 @@ import java.util.function.Function;
 
 /**
  * Sends single messages at the cost of batches: gathers what is sent within a few milliseconds into
- * pushes, and repeats a push that failed for a passing reason. Thread-safe.
+ * pushes, and repeats a push that failed for a temporary reason. Thread-safe.
  *
  * <p>A partition's messages are stored in the order of their sends, and once each while the queue's
  * deduplication window covers the attempts. A message that is given up halts its partition: the
@@ -23,7 +23,7 @@ import java.util.function.Function;
 public final class Producer implements AutoCloseable {
   private static final String DEFAULT_PARTITION = "Default";
   private static final byte[] NO_FIELDS = {};
-  private static final long REST_NANOS = 500_000_000;
+  private static final long BACKOFF_NANOS = 500_000_000;
 
   private final long bufferBytes;
   private final Outbox outbox;
@@ -160,15 +160,15 @@ public final class Producer implements AutoCloseable {
   }
 
   private void push(List<Message> batch) {
-    var resting = sender.deliver(batch);
+    var backingOff = sender.deliver(batch);
     outbox.pushEnded(batch);
     batch.forEach(Message::answer);
-    if (resting.isEmpty()) {
+    if (backingOff.isEmpty()) {
       outbox.giveBack(batch);
       return;
     }
-    outbox.giveBack(batch.stream().filter(m -> !resting.contains(m.lane)).toList());
-    LockSupport.parkNanos(REST_NANOS);
-    outbox.giveBack(batch.stream().filter(m -> resting.contains(m.lane)).toList());
+    outbox.giveBack(batch.stream().filter(m -> !backingOff.contains(m.lane)).toList());
+    LockSupport.parkNanos(BACKOFF_NANOS);
+    outbox.giveBack(batch.stream().filter(m -> backingOff.contains(m.lane)).toList());
   }
 }

@@ -37,7 +37,7 @@ final class AppConsumer extends PollingWorker {
   private final List<Place> places = new ArrayList<>();
 
   /** Adds a message to a push or to a transaction. */
-  private interface Outlet {
+  private interface MessageSink {
     void add(String queue, String partition, String id, byte[] payload, int offset, int length);
   }
 
@@ -103,12 +103,12 @@ final class AppConsumer extends PollingWorker {
     account.caused(Cause.ACKS_FAILED, part.size());
   }
 
-  private void invoice(PoppedMessage order, Place place, Outlet outlet) {
+  private void invoice(PoppedMessage order, Place place, MessageSink sink) {
     if (place != null) {
       bench.ledger.passOn(invoices.index(), place.partition(), place.sequence());
       var name = invoices.partitionName(place.partition());
       var bytes = order.payloadBuffer();
-      outlet.add(invoices.queue(), name, null, bytes, order.payloadOffset(), order.payloadLength());
+      sink.add(invoices.queue(), name, null, bytes, order.payloadOffset(), order.payloadLength());
     }
   }
 
