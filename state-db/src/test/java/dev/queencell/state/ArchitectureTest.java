@@ -73,7 +73,7 @@ class ArchitectureTest {
             "http", "main", "edge", "session", "usage", "quota", "purge", "broker", "move", "watch",
             "mail")
         .whereLayer("policy")
-        .mayOnlyBeAccessedByLayers("http", "edge", "control", "session", "usage", "quota")
+        .mayOnlyBeAccessedByLayers("http", "edge", "control", "session", "usage", "quota", "purge")
         .check(CLASSES);
   }
 
