@@ -21,6 +21,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import jdk.net.ExtendedSocketOptions;
+import org.eclipse.jetty.io.ByteBufferPool;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.io.ManagedSelector;
@@ -105,7 +106,10 @@ public final class SelectorConnector extends ServerConnector {
       Consumer<SelectorConnector> onStart) {
     this.probes = probes;
     this.onStart = onStart;
-    super(server, ACCEPTORS, selectors, factory);
+    // After a malformed head, two of Jetty's threads use the request's buffer, and one may fill it
+    // after the other has released it. From a pool, those bytes would begin another client's
+    // request.
+    super(server, null, null, ByteBufferPool.NON_POOLING, ACCEPTORS, selectors, factory);
   }
 
   /** Runs the arithmetic of TLS handshakes, apart from the selectors. */

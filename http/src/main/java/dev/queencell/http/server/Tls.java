@@ -13,6 +13,10 @@ import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLEngine;
+import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.io.ssl.SslConnection;
+import org.eclipse.jetty.server.Connector;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.SecureRequestCustomizer;
 import org.eclipse.jetty.server.ServerConnector;
@@ -95,7 +99,15 @@ public final class Tls implements AutoCloseable {
     // The Host header names a cluster, and need not be a name of the certificate.
     http.addCustomizer(new SecureRequestCustomizer(false));
     connector.addFirstConnectionFactory(
-        new SslConnectionFactory(context, connector.getDefaultProtocol()));
+        new SslConnectionFactory(context, connector.getDefaultProtocol()) {
+          // TLS takes two buffers for each read, so it uses the server's pool.
+          @Override
+          protected SslConnection newSslConnection(
+              Connector of, EndPoint socket, SSLEngine engine) {
+            var pool = of.getServer().getByteBufferPool();
+            return new SslConnection(pool, of.getExecutor(), context, socket, engine, false, false);
+          }
+        });
   }
 
   private void renew() {

@@ -5,12 +5,18 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.http.selector.AsyncRoutes;
+import io.javalin.config.RoutesConfig;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
+import org.eclipse.jetty.io.ByteBufferPool;
+import org.eclipse.jetty.util.BufferUtil;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -110,6 +116,29 @@ class BothWaysTest {
             "seed %d, connection %d".formatted(seed, i));
       }
       assertTrue(3 * direct.requestsOnThreads() < 2 * jetty.requestsOnThreads());
+    }
+  }
+
+  /** Jetty does this to the buffer of one in some thousand malformed requests with a body. */
+  @Test
+  void bytesThatEnterAReleasedBufferReachNoOtherRequest() throws Exception {
+    var buffers = new CompletableFuture<ByteBufferPool>();
+    Consumer<RoutesConfig> routes =
+        all ->
+            all.get(
+                "/",
+                ctx -> {
+                  var request = ServletContextRequest.getServletContextRequest(ctx.req());
+                  buffers.complete(request.getComponents().getByteBufferPool());
+                });
+    try (var server = HttpServer.start("127.0.0.1", 0, 10, routes)) {
+      answers(server, "GET / HTTP/1.1\r\nHost: x\r\n\r\n".getBytes(ISO_8859_1), new Random(1));
+      var pool = buffers.getNow(null);
+      var released = pool.acquire(32 * 1024, false);
+      var bytes = released.getByteBuffer();
+      released.release();
+      BufferUtil.append(bytes, (byte) 'x');
+      assertEquals(0, pool.acquire(32 * 1024, false).remaining());
     }
   }
 
