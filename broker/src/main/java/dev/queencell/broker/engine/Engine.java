@@ -102,6 +102,7 @@ public interface Engine extends AutoCloseable {
       ObjectNode options,
       boolean replace);
 
+  /** A tenant's queues by name, without their partitions. */
   List<QueueView> queues(UUID tenant);
 
   /**

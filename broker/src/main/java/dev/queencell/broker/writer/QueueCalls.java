@@ -3,12 +3,8 @@ package dev.queencell.broker.writer;
 import static java.util.stream.Collectors.toMap;
 
 import dev.queencell.broker.engine.Inventory;
-import dev.queencell.broker.engine.QueueView;
-import dev.queencell.broker.writer.admin.QueueViews;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.Seek;
-import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -16,58 +12,18 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
-import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The commands on queues: configure, show, purge and delete, and the inventories of tenants.
+ * The commands on queues beyond the engine's own: purge, and the inventories of tenants.
  * Thread-safe; throws like {@link Engine}.
  */
 public record QueueCalls(WriterCalls calls) {
   /** A purge of more partitions, or of many open messages, is several commits. */
   private static final int PARTITIONS_PER_COMMIT = 1_000;
 
-  /** As {@link Engine#configure}. */
-  public QueueView configure(
-      UUID tenant,
-      String queue,
-      String namespace,
-      String task,
-      ObjectNode options,
-      boolean replace) {
-    return calls.onWriter(
-        tenant,
-        writer -> writer.queueAdmin.configure(tenant, queue, namespace, task, options, replace));
-  }
-
-  /** A tenant's queues by name, without their partitions. */
-  public List<QueueView> list(UUID tenant) {
-    return calls.onWriter(tenant, writer -> views(writer.directory.queuesOf(tenant))).stream()
-        .sorted(Comparator.comparing(QueueView::name))
-        .toList();
-  }
-
-  private static List<QueueView> views(Collection<Queue> queues) {
-    return queues.stream().map(QueueViews::of).toList();
-  }
-
-  /** As {@link Engine#queue}. */
-  public Optional<QueueView> view(UUID tenant, String queue, String group) {
-    return calls.onQueue(tenant, queue, found -> QueueViews.of(found, group, true));
-  }
-
-  /** As {@link Engine#isUsed}. */
-  public boolean isUsed(UUID tenant, String queue) {
-    return calls.onQueue(tenant, queue, found -> !found.partitions.isEmpty()).orElse(false);
-  }
-
   /** The number under which a queue's rows are stored; empty without such a queue. */
   public Optional<Long> idOf(UUID tenant, String queue) {
     return calls.onQueue(tenant, queue, found -> found.id);
-  }
-
-  /** As {@link Engine#deleteQueue}. */
-  public boolean delete(UUID tenant, String queue) {
-    return calls.onWriter(tenant, writer -> writer.deleteQueue(tenant, queue));
   }
 
   /** Removes what the broker knows of a deleted tenant's plan. */

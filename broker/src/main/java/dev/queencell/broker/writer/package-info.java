@@ -5,7 +5,7 @@
  * room, unless their comments say otherwise.
  *
  * <p>No other package sees a room. Each subject has one public class of named commands here, such
- * as {@link dev.queencell.broker.writer.MessageCalls}, which takes and returns the immutable values
+ * as {@link dev.queencell.broker.writer.EngineCalls}, which takes and returns the immutable values
  * of the package {@code engine}. All of them reach the writer through {@link
  * dev.queencell.broker.writer.WriterCalls}.
  */

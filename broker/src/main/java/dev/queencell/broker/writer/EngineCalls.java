@@ -2,36 +2,45 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.Engine.Role;
+import dev.queencell.broker.engine.EngineStats;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.ExtendOutcome;
 import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.engine.Metering;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopTicket;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
+import dev.queencell.broker.engine.QueueView;
+import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.writer.ack.AckWork;
 import dev.queencell.broker.writer.ack.FailedBatches;
+import dev.queencell.broker.writer.admin.QueueViews;
 import dev.queencell.broker.writer.intake.PushWork;
 import dev.queencell.broker.writer.pop.PopWork;
 import dev.queencell.broker.writer.state.EngineCounters;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The commands on messages: push, pop, acknowledge, and extend a lease. Each becomes a {@code Work}
- * in the inbox of the writer that serves. Only {@link #findStored} blocks. Thread-safe; {@link
- * Engine} states the outcomes.
+ * The part of an {@link Engine} that the writer answers. A push, pop or acknowledgement becomes a
+ * {@code Work} in the inbox of the writer that serves. A subclass adds the ownership of the
+ * database. Thread-safe.
  */
-public final class MessageCalls {
+public abstract class EngineCalls implements Engine {
   private final WriterCalls calls;
   private final Terms terms;
   private final EngineCounters counters;
@@ -39,14 +48,44 @@ public final class MessageCalls {
 
   private record Key(String partitionId, String leaseId) {}
 
-  public MessageCalls(WriterCalls calls) {
+  protected EngineCalls(WriterCalls calls) {
     this.calls = calls;
     this.terms = calls.terms;
     this.counters = terms.counters;
     this.pops = new PopCalls(terms, calls);
   }
 
-  /** As {@link Engine#burst}. */
+  /** The way to the writer, for all that is not asked of the engine itself. */
+  public WriterCalls calls() {
+    return calls;
+  }
+
+  @Override
+  public Role role() {
+    return terms.role();
+  }
+
+  @Override
+  public String ownerUrl() {
+    return terms.ownerUrl();
+  }
+
+  @Override
+  public Shares shares() {
+    return calls.shares();
+  }
+
+  @Override
+  public Metering metering() {
+    return calls.metering();
+  }
+
+  @Override
+  public EngineStats stats() {
+    return calls.stats();
+  }
+
+  @Override
   public Runnable burst() {
     var term = terms.now();
     if (term == null) {
@@ -57,7 +96,8 @@ public final class MessageCalls {
   }
 
   /** Starts a push. If its commit takes too long, its items are answered as in doubt. */
-  public CompletableFuture<List<PushOutcome>> push(UUID tenant, List<PushItem> items) {
+  @Override
+  public CompletableFuture<List<PushOutcome>> startPush(UUID tenant, List<PushItem> items) {
     var term = terms.required();
     counters.pushRequests.increment();
     var answer = term.start(new PushWork(tenant, items, terms.repeatedPushes));
@@ -72,12 +112,13 @@ public final class MessageCalls {
         });
   }
 
-  /** As {@link Engine#findStored}. */
+  @Override
   public Map<Long, UUID> findStored(UUID tenant, List<PushItem> items) {
     return terms.repeatedPushes.findStored(calls, tenant, items);
   }
 
   /** Starts a pop. Between terms it waits for the next one. */
+  @Override
   public PopTicket pop(PopRequest request) {
     counters.popRequests.increment();
     if (terms.role() == Role.STANDBY) {
@@ -90,8 +131,8 @@ public final class MessageCalls {
     return work;
   }
 
-  /** As {@link Engine#startExtend}. */
-  public CompletableFuture<ExtendOutcome> extend(UUID tenant, String leaseId, int seconds) {
+  @Override
+  public CompletableFuture<ExtendOutcome> startExtend(UUID tenant, String leaseId, int seconds) {
     UUID id;
     try {
       id = UUID.fromString(leaseId);
@@ -106,7 +147,9 @@ public final class MessageCalls {
   /**
    * Starts acknowledgements. Those of one partition and lease are decided together, as one work.
    */
-  public CompletableFuture<List<AckOutcome>> ack(UUID tenant, String group, List<AckItem> items) {
+  @Override
+  public CompletableFuture<List<AckOutcome>> startAck(
+      UUID tenant, String group, List<AckItem> items) {
     counters.ackRequests.increment();
     counters.ackMessages.add(items.size());
     var outcomes = new AckOutcome[items.size()];
@@ -211,5 +254,42 @@ public final class MessageCalls {
       outcomes[places.get(i)] = known[i];
     }
     return null;
+  }
+
+  @Override
+  public QueueView configure(
+      UUID tenant,
+      String queue,
+      String namespace,
+      String task,
+      ObjectNode options,
+      boolean replace) {
+    return calls.onWriter(
+        tenant,
+        writer -> writer.queueAdmin.configure(tenant, queue, namespace, task, options, replace));
+  }
+
+  @Override
+  public List<QueueView> queues(UUID tenant) {
+    var views =
+        calls.onWriter(
+            tenant,
+            writer -> writer.directory.queuesOf(tenant).stream().map(QueueViews::of).toList());
+    return views.stream().sorted(Comparator.comparing(QueueView::name)).toList();
+  }
+
+  @Override
+  public Optional<QueueView> queue(UUID tenant, String queue, String group) {
+    return calls.onQueue(tenant, queue, found -> QueueViews.of(found, group, true));
+  }
+
+  @Override
+  public boolean isUsed(UUID tenant, String queue) {
+    return calls.onQueue(tenant, queue, found -> !found.partitions.isEmpty()).orElse(false);
+  }
+
+  @Override
+  public boolean deleteQueue(UUID tenant, String queue) {
+    return calls.onWriter(tenant, writer -> writer.deleteQueue(tenant, queue));
   }
 }
