@@ -57,7 +57,7 @@ record BrokerRehearsal(BrokerConfig config, Gates gates) implements WarmUp.Rehea
             RetentionConfig.DEFAULTS,
             CommitWatch.NONE,
             HttpServer::together,
-            new PaceConfig(0.5, 1, 0),
+            new PaceConfig(0.5, 1, 0, 0),
             new Shares(Shares.ANSWER_BYTES),
             Host.system());
     var terms = new Terms(scratch.clock());

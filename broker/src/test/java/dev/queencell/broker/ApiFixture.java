@@ -3,7 +3,7 @@ package dev.queencell.broker;
 import dev.queencell.api.warmup.WarmUp;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.SkippingHost;
-import dev.queencell.broker.host.Clock;
+import dev.queencell.broker.host.Host;
 import dev.queencell.broker.http.ApiConfig;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Database;
@@ -17,6 +17,7 @@ import dev.queencell.http.server.Listener;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.process.BuildIdentity;
 import dev.queencell.platform.process.OwnJar;
+import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.IOException;
@@ -141,9 +142,10 @@ public final class ApiFixture implements AutoCloseable {
     return engine instanceof OwnerEngine cell
         ? cell.calls()
         : new WriterCalls(
-            new Terms(Clock.system()),
+            new Terms(Host.system().clock()),
             new ReadSessions(
-                new Database("jdbc:postgresql://127.0.0.1:0/none", "", ""), engine.shares()));
+                new Database(new DatabaseAddress("jdbc:postgresql://127.0.0.1:0/none", "", "")),
+                engine.shares()));
   }
 
   /** The real engine, once it owns the database. */
@@ -163,7 +165,9 @@ public final class ApiFixture implements AutoCloseable {
             settings
                 .apply(
                     new EngineSetup(
-                        new Database(database.jdbcUrl(), database.user(), database.password()),
+                        new Database(
+                            new DatabaseAddress(
+                                database.jdbcUrl(), database.user(), database.password())),
                         OWN_URL,
                         8 << 20,
                         8 << 20))

@@ -134,7 +134,7 @@ class BrokerArchitectureTest {
   private static final Pattern SYSTEM_TIME =
       Pattern.compile(
           "System\\.(nanoTime|currentTimeMillis)|^java\\.time\\.\\w+\\.(now|system|tick)"
-              + "|(Clock|Host)\\.system|\\.Waits\\.<init>");
+              + "|Host\\.system|\\.Waits\\.<init>");
 
   private static final JavaClasses CLASSES =
       new ClassFileImporter()

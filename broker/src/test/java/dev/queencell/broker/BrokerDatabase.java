@@ -1,6 +1,7 @@
 package dev.queencell.broker;
 
 import dev.queencell.broker.store.Database;
+import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;
 import javax.sql.DataSource;
@@ -8,7 +9,7 @@ import javax.sql.DataSource;
 /** Databases with the broker's schema. The migrations run once in a JVM, not once in a class. */
 public final class BrokerDatabase {
   private static final TestDatabase.Migrations MIGRATIONS =
-      (url, user, password) -> new Database(url, user, password).migrate();
+      (url, user, password) -> new Database(new DatabaseAddress(url, user, password)).migrate();
 
   private BrokerDatabase() {}
 

@@ -10,6 +10,7 @@ import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Database;
 import dev.queencell.platform.Json;
+import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.nio.charset.StandardCharsets;
@@ -58,7 +59,9 @@ class EncryptionIT {
     engine =
         OwnerEngine.open(
             new EngineSetup(
-                    new Database(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()),
+                    new Database(
+                        new DatabaseAddress(
+                            DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password())),
                     ApiFixture.OWN_URL,
                     1 << 20,
                     1 << 20)

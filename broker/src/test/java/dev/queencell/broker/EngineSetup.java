@@ -18,7 +18,12 @@ public final class EngineSetup {
   private PayloadCipher cipher = PayloadCipher.NONE;
   private RetentionConfig retention = RetentionConfig.DEFAULTS;
   private CommitWatch watch = CommitWatch.NONE;
-  private PaceConfig pace = PaceConfig.DEFAULT;
+  private PaceConfig pace =
+      PaceConfig.of(
+          PaceConfig.PERCENT_DEFAULT,
+          PaceConfig.WAIT_MS_DEFAULT,
+          PaceConfig.POLL_HOLD_MS_DEFAULT,
+          PaceConfig.PUSH_HOLD_MS_DEFAULT);
   private Shares shares = new Shares(Shares.ANSWER_BYTES);
   private Host host = Host.system();
 

@@ -12,6 +12,7 @@ import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.writer.RetentionConfig;
+import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.util.List;
@@ -41,7 +42,8 @@ class FetchIT {
   @BeforeAll
   static void open() {
     var cipher = PayloadCipher.of(List.of("5a".repeat(32)), List.of());
-    var database = new Database(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password());
+    var database =
+        new Database(new DatabaseAddress(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()));
     engine =
         OwnerEngine.open(
             new EngineSetup(database, ApiFixture.OWN_URL, 400, 1 << 20)

@@ -19,6 +19,7 @@ import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.platform.sql.PrimaryStatus;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -39,7 +40,8 @@ import tools.jackson.databind.node.ObjectNode;
  * that finds nothing parks until {@link #serve} or its cancellation.
  */
 public final class FixtureEngine implements Engine {
-  private final Disk disk = new Database("jdbc:postgresql://127.0.0.1:0/none", "", "").disk();
+  private final Disk disk =
+      new Database(new DatabaseAddress("jdbc:postgresql://127.0.0.1:0/none", "", "")).disk();
   private final Shares shares = new Shares(Shares.ANSWER_BYTES);
 
   static final UUID LEASE = UUID.fromString("01890a5d-ac96-774b-bcce-b302099a8057");

@@ -11,6 +11,7 @@ import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.platform.Json;
+import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.util.Base64;
@@ -47,7 +48,9 @@ final class StateFixture implements AutoCloseable {
     engine =
         OwnerEngine.open(
             new EngineSetup(
-                    new Database(database.jdbcUrl(), database.user(), database.password()),
+                    new Database(
+                        new DatabaseAddress(
+                            database.jdbcUrl(), database.user(), database.password())),
                     ApiFixture.OWN_URL,
                     8_000,
                     1 << 20)

@@ -57,7 +57,8 @@ final class EdgeBench implements AutoCloseable {
     return TestDatabase.migrated(
         "broker",
         (url, user, password) ->
-            new dev.queencell.broker.store.Database(url, user, password).migrate());
+            new dev.queencell.broker.store.Database(new DatabaseAddress(url, user, password))
+                .migrate());
   }
 
   /** The real broker with tenants, before its start. */

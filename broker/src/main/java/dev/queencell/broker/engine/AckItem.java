@@ -19,9 +19,4 @@ public record AckItem(
     String leaseId,
     String error,
     boolean retriesPerMessage,
-    long offset) {
-  public AckItem(
-      Slice transactionId, String partitionId, AckStatus status, String leaseId, String error) {
-    this(transactionId, partitionId, status, leaseId, error, false, -1);
-  }
-}
+    long offset) {}

@@ -72,20 +72,16 @@ public interface Engine extends AutoCloseable {
   /** Starts a pop; the ticket's future has the answer. */
   PopTicket pop(PopRequest request);
 
-  /** Acknowledges messages; one outcome per item, in order. */
-  default List<AckOutcome> ack(UUID tenant, String group, List<AckItem> items) {
-    return Answers.await(startAck(tenant, group, items));
-  }
-
-  /** Starts an acknowledgement; for the answer see {@link #startPush}. */
+  /**
+   * Starts to acknowledge messages, with one outcome per item, in order; for the answer see {@link
+   * #startPush}.
+   */
   CompletableFuture<List<AckOutcome>> startAck(UUID tenant, String group, List<AckItem> items);
 
-  /** Extends every live lease that {@code leaseId} holds for this tenant. */
-  default ExtendOutcome extend(UUID tenant, String leaseId, int seconds) {
-    return Answers.await(startExtend(tenant, leaseId, seconds));
-  }
-
-  /** Starts to extend leases; for the answer see {@link #startPush}. */
+  /**
+   * Starts to extend every live lease that {@code leaseId} holds for this tenant; for the answer
+   * see {@link #startPush}.
+   */
   CompletableFuture<ExtendOutcome> startExtend(UUID tenant, String leaseId, int seconds);
 
   /**

@@ -5,7 +5,10 @@ public final class Limits {
   public static final int MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
   public static final int BODY_BYTES_MAX = 64 * 1024 * 1024;
   public static final int NAME_BYTES_MAX = 255;
+
+  /** A frame gives a transaction id a length of 16 bits. */
   public static final int TRANSACTION_ID_BYTES_MAX = 65_535;
+
   public static final int BATCH_MAX = 10_000;
   public static final int PUSH_ITEMS_MAX = 100_000;
 

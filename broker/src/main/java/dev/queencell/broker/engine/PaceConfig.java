@@ -15,14 +15,6 @@ public record PaceConfig(double cpus, int waitMsMax, int pollHoldMs, int pushHol
   public static final int POLL_HOLD_MS_DEFAULT = 50;
   public static final int PUSH_HOLD_MS_DEFAULT = 10_000;
 
-  public static final PaceConfig DEFAULT =
-      of(PERCENT_DEFAULT, WAIT_MS_DEFAULT, POLL_HOLD_MS_DEFAULT, PUSH_HOLD_MS_DEFAULT);
-
-  /** A pace that holds no push. */
-  public PaceConfig(double cpus, int waitMsMax, int pollHoldMs) {
-    this(cpus, waitMsMax, pollHoldMs, 0);
-  }
-
   /** A share of the processors that this JVM may use. */
   public static PaceConfig of(int percent, int waitMsMax, int pollHoldMs, int pushHoldMs) {
     return new PaceConfig(

@@ -9,10 +9,6 @@ import java.time.temporal.ChronoUnit;
  * itself. Thread-safe.
  */
 public interface Clock {
-  /** The clock of the operating system. */
-  static Clock system() {
-    return SystemHost.INSTANCE;
-  }
 
   /** Monotonic time, like {@link System#nanoTime}: only differences have a meaning. */
   long nanoTime();

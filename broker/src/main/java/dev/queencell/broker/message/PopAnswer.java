@@ -46,9 +46,7 @@ final class PopAnswer {
    * @param batch messages wanted
    * @param waitMs how long the pop may wait
    */
-  record Chosen(int batch, long waitMs) {
-    static final Chosen NOTHING = new Chosen(0, 0);
-  }
+  record Chosen(int batch, long waitMs) {}
 
   private final JsonOut out;
   private final PopResult result;

@@ -14,10 +14,6 @@ final class PushBody {
 
   private PushBody() {}
 
-  static List<PushItem> parse(byte[] body, Slice producer) {
-    return parse(body, producer, null);
-  }
-
   /**
    * Returns the items, their payloads and ids as slices of {@code body}.
    *

@@ -27,13 +27,9 @@ record TransactionBody(
    * Reads a body.
    *
    * @param producer who pushes, as UTF-8; null for nobody. A body that names one is not believed.
+   * @param trace the request's trace context; null for none
    * @throws HttpProblem 400 naming the field that is missing or wrong
    */
-  static TransactionBody parse(byte[] body, Slice producer) {
-    return parse(body, producer, null);
-  }
-
-  /** The same for a request with a trace context, which may be null. */
   static TransactionBody parse(byte[] body, Slice producer, TraceContext trace) {
     return new Parser(new ItemReader(body, "operations", producer).tracedBy(trace)).read();
   }

@@ -51,10 +51,6 @@ public final class Database {
     this.disk = new Disk(primary);
   }
 
-  public Database(String jdbcUrl, String user, String password) {
-    this(new DatabaseAddress(jdbcUrl, user, password));
-  }
-
   public DatabaseAddress address() {
     return address;
   }

@@ -29,8 +29,6 @@ import java.util.UUID;
  * offset or time, those belong to the segment.
  */
 public final class Frames {
-  /** A transaction id and a producer carry a 16-bit length. */
-  public static final int TRANSACTION_ID_BYTES_MAX = 65_535;
 
   private static final VarHandle INT =
       MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);

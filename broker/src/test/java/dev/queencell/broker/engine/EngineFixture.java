@@ -15,6 +15,7 @@ import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.GroupCalls;
 import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.broker.writer.Simulation;
+import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.time.Duration;
@@ -105,7 +106,9 @@ final class EngineFixture implements AutoCloseable {
 
   void start() {
     if (sessions == null) {
-      sessions = new Database(database.jdbcUrl(), database.user(), database.password());
+      sessions =
+          new Database(
+              new DatabaseAddress(database.jdbcUrl(), database.user(), database.password()));
     }
     engine =
         OwnerEngine.open(
@@ -240,8 +243,8 @@ final class EngineFixture implements AutoCloseable {
   }
 
   AckOutcome ack(Got message, AckStatus status, String leaseId) {
-    return engine
-        .ack(TENANT, PopRequest.QUEUE_MODE, List.of(item(message, status, leaseId)))
+    return Answers.await(
+            engine.startAck(TENANT, PopRequest.QUEUE_MODE, List.of(item(message, status, leaseId))))
         .getFirst();
   }
 
@@ -251,12 +254,18 @@ final class EngineFixture implements AutoCloseable {
       var status = statuses.length == 0 ? AckStatus.COMPLETED : statuses[i];
       items.add(item(messages.get(i), status, messages.get(i).leaseId()));
     }
-    return engine.ack(TENANT, PopRequest.QUEUE_MODE, items);
+    return Answers.await(engine.startAck(TENANT, PopRequest.QUEUE_MODE, items));
   }
 
   static AckItem item(Got message, AckStatus status, String leaseId) {
     return new AckItem(
-        Slice.utf8(message.transactionId()), message.partitionId(), status, leaseId, null);
+        Slice.utf8(message.transactionId()),
+        message.partitionId(),
+        status,
+        leaseId,
+        null,
+        false,
+        -1);
   }
 
   static Duration deadline() {

@@ -65,7 +65,7 @@ class EngineGroupsIT {
   private void complete(List<Got> got) {
     for (var message : got) {
       var item = EngineFixture.item(message, AckStatus.COMPLETED, message.leaseId());
-      cell.engine.ack(TENANT, queue, List.of(item));
+      Answers.await(cell.engine.startAck(TENANT, queue, List.of(item)));
     }
   }
 

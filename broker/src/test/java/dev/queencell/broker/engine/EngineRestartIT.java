@@ -18,6 +18,7 @@ import dev.queencell.broker.store.OwnershipLostException;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.platform.Json;
+import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.DriverManager;
@@ -236,7 +237,8 @@ class EngineRestartIT {
       epoch = row.getLong(1);
     }
     cell.restart();
-    var database = new Database(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password());
+    var database =
+        new Database(new DatabaseAddress(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()));
     assertThrows(
         OwnershipLostException.class, () -> FencedSession.enter(database, "test", epoch).close());
   }
@@ -271,7 +273,7 @@ class EngineRestartIT {
               + " WHERE lease_until IS NOT NULL");
     }
     cell.restart();
-    var renewed = cell.engine.extend(TENANT, got.leaseId(), 1);
+    var renewed = Answers.await(cell.engine.startExtend(TENANT, got.leaseId(), 1));
     assertEquals(1, renewed.renewed());
     var latest = cell.now().plusSeconds(Limits.LEASE_SECONDS_MAX);
     assertTrue(renewed.expiresAt().isBefore(latest), renewed.toString());
@@ -368,7 +370,8 @@ class EngineRestartIT {
   private static OwnerEngine second() {
     return OwnerEngine.open(
         new EngineSetup(
-                new Database(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()),
+                new Database(
+                    new DatabaseAddress(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password())),
                 "http://127.0.0.1:2",
                 1 << 20,
                 1 << 20)

@@ -118,7 +118,9 @@ class EngineRulesTest {
     left.cancel();
     assertEquals(List.of("a"), texts(cell.pop(request("twice", null, "g", 2))));
     assertEquals(List.of("b"), texts(got));
-    assertEquals(1, cell.engine.extend(TENANT, request.leaseId().toString(), 60).renewed());
+    assertEquals(
+        1,
+        Answers.await(cell.engine.startExtend(TENANT, request.leaseId().toString(), 60)).renewed());
   }
 
   @Test
@@ -231,11 +233,14 @@ class EngineRulesTest {
   void anExtendedLeaseLivesLonger() throws Exception {
     cell.push("extend", "p", "a");
     var got = cell.pop("extend", 1);
-    var outcome = cell.engine.extend(TENANT, got.getFirst().leaseId(), 500);
+    var outcome = Answers.await(cell.engine.startExtend(TENANT, got.getFirst().leaseId(), 500));
     assertEquals(1, outcome.renewed());
     assertEquals(cell.now().plusSeconds(500), outcome.expiresAt());
-    assertEquals(0, cell.engine.extend(UUID.randomUUID(), got.getFirst().leaseId(), 5).renewed());
-    assertEquals(0, cell.engine.extend(TENANT, "nonsense", 5).renewed());
+    assertEquals(
+        0,
+        Answers.await(cell.engine.startExtend(UUID.randomUUID(), got.getFirst().leaseId(), 5))
+            .renewed());
+    assertEquals(0, Answers.await(cell.engine.startExtend(TENANT, "nonsense", 5)).renewed());
   }
 
   @Test
@@ -286,11 +291,13 @@ class EngineRulesTest {
     var got = cell.pop("same", 10);
     assertEquals(List.of("mine"), texts(got));
     var foreign =
-        cell.engine.ack(
-            Neighbour.TENANT,
-            PopRequest.QUEUE_MODE,
-            List.of(
-                EngineFixture.item(got.getFirst(), AckStatus.COMPLETED, got.getFirst().leaseId())));
+        Answers.await(
+            cell.engine.startAck(
+                Neighbour.TENANT,
+                PopRequest.QUEUE_MODE,
+                List.of(
+                    EngineFixture.item(
+                        got.getFirst(), AckStatus.COMPLETED, got.getFirst().leaseId()))));
     assertEquals(AckOutcome.NOT_OWNED, foreign.getFirst().error());
     assertTrue(cell.ack(got.getFirst(), AckStatus.COMPLETED).success());
   }

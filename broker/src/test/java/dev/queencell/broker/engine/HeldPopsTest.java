@@ -18,7 +18,7 @@ class HeldPopsTest {
   @Test
   void theFirstHeldPollWhoseClientStaysGetsTheNextMessage() throws Exception {
     var polls = new ArrayList<PopTicket>();
-    var pace = new PaceConfig(1, 0, 600_000);
+    var pace = new PaceConfig(1, 0, 600_000, 0);
     var simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config.with(pace));
     try (var fixture = EngineFixture.on(simulation)) {
       fixture.push("q", "a", "first");

@@ -9,6 +9,7 @@ import dev.queencell.broker.EngineSetup;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.PostgresServer;
 import java.lang.management.ManagementFactory;
@@ -44,7 +45,10 @@ class IdleCellIT {
             OwnerEngine.open(
                 new EngineSetup(
                         new Database(
-                            postgres.jdbcUrl("postgres"), PostgresServer.USER, postgres.password()),
+                            new DatabaseAddress(
+                                postgres.jdbcUrl("postgres"),
+                                PostgresServer.USER,
+                                postgres.password())),
                         "http://127.0.0.1:1",
                         1 << 20,
                         1 << 20)

@@ -215,7 +215,9 @@ final class MessageModelHistory {
     if (!delivered.isEmpty()) {
       var lease = recent().leaseId();
       steps.add("renew " + lease);
-      expect(model.renew(lease, nowMs + 3_000), cell.engine.extend(TENANT, lease, 3).renewed());
+      expect(
+          model.renew(lease, nowMs + 3_000),
+          Answers.await(cell.engine.startExtend(TENANT, lease, 3)).renewed());
     }
   }
 

@@ -12,6 +12,7 @@ import dev.queencell.broker.engine.EngineFixture.Got;
 import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.store.Database;
 import dev.queencell.platform.Json;
+import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -69,7 +70,7 @@ class MigrationsIT {
     assertTrue(cell.ack(got.getFirst(), AckStatus.COMPLETED).success());
     held = got.getLast();
     var inGroup = cell.pop(request(KEPT, "q", G, 1));
-    cell.engine.ack(TENANT, G, completed(inGroup));
+    Answers.await(cell.engine.startAck(TENANT, G, completed(inGroup)));
     cell.ack(cell.pop("dead", 1).getFirst(), AckStatus.DLQ);
   }
 
@@ -109,7 +110,8 @@ class MigrationsIT {
           "ALTER DATABASE %s SET idle_in_transaction_session_timeout = 1"
               .formatted(OLD.database()));
     }
-    assertDoesNotThrow(new Database(OLD.jdbcUrl(), OLD.user(), OLD.password())::migrate);
+    assertDoesNotThrow(
+        new Database(new DatabaseAddress(OLD.jdbcUrl(), OLD.user(), OLD.password()))::migrate);
   }
 
   /** Every version but the newest, the oldest first. */

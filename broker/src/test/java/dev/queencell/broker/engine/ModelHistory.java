@@ -250,7 +250,7 @@ final class ModelHistory {
     var got = held.get(group + partition);
     if (got != null) {
       boolean live = model.isHeld(group, partition, got.getFirst().leaseId());
-      var renewed = cell.engine.extend(TENANT, got.getFirst().leaseId(), 90);
+      var renewed = Answers.await(cell.engine.startExtend(TENANT, got.getFirst().leaseId(), 90));
       assertEquals(live ? 1 : 0, renewed.renewed());
       if (live) {
         model.renew(group, partition, 90);
@@ -276,7 +276,10 @@ final class ModelHistory {
             for (var name : PARTITIONS) {
               if (where.equals(each + name) && model.isHeld(each, name, message.leaseId())) {
                 var item = EngineFixture.item(message, AckStatus.RETRY, message.leaseId());
-                assertTrue(cell.engine.ack(TENANT, each, List.of(item)).getFirst().success());
+                assertTrue(
+                    Answers.await(cell.engine.startAck(TENANT, each, List.of(item)))
+                        .getFirst()
+                        .success());
                 model.ack(
                     each,
                     name,
@@ -358,7 +361,13 @@ final class ModelHistory {
       statuses.add(AckStatus.COMPLETED);
       items.add(
           new AckItem(
-              Slice.utf8("ghost"), got.getFirst().partitionId(), AckStatus.COMPLETED, lease, null));
+              Slice.utf8("ghost"),
+              got.getFirst().partitionId(),
+              AckStatus.COMPLETED,
+              lease,
+              null,
+              false,
+              -1));
     }
     if (items.isEmpty()) {
       return;

@@ -17,6 +17,7 @@ import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Rows.TraceRow;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.HistoryCalls;
+import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.TestDatabase;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -75,7 +76,8 @@ class OwnerEngineIT {
     var trace =
         new History.Trace(message.toString(), Slice.utf8("t"), "g", "info", "{}", List.of());
     var id = new HistoryCalls(cell.engine.calls()).record(TENANT, trace, false).orElseThrow();
-    var database = new Database(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password());
+    var database =
+        new Database(new DatabaseAddress(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()));
     try (var snapshot = new PostgresStorage(database, CommitWatch.NONE).snapshot()) {
       for (var probed : List.of(id, message)) {
         var commit = new Commit();

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.BrokerDatabase;
-import dev.queencell.broker.host.Clock;
+import dev.queencell.broker.host.Host;
 import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.platform.Json;
@@ -174,7 +174,8 @@ class PartitionMemoryIT {
     // The first check is over only when the second one runs.
     for (int i = 0; i < 2; i++) {
       var checked = new AtomicBoolean();
-      Clock.system()
+      Host.system()
+          .clock()
           .poll(
               _ -> {
                 checked.set(true);

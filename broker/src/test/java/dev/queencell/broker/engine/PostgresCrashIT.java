@@ -9,6 +9,7 @@ import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.PostgresServer;
 import java.util.ArrayList;
@@ -89,7 +90,8 @@ class PostgresCrashIT {
     return OwnerEngine.open(
         new EngineSetup(
                 new Database(
-                    postgres.jdbcUrl("postgres"), PostgresServer.USER, postgres.password()),
+                    new DatabaseAddress(
+                        postgres.jdbcUrl("postgres"), PostgresServer.USER, postgres.password())),
                 "http://127.0.0.1:1",
                 1 << 20,
                 1 << 20)
@@ -163,11 +165,13 @@ class PostgresCrashIT {
                 claim.partitionId().toString(),
                 AckStatus.COMPLETED,
                 leaseId.toString(),
-                null));
+                null,
+                false,
+                -1));
       }
     }
     checkOrder(claim.partition(), texts, lastFirst);
-    var outcomes = engine.ack(tenant, "g", items);
+    var outcomes = Answers.await(engine.startAck(tenant, "g", items));
     for (int i = 0; i < outcomes.size(); i++) {
       if (outcomes.get(i).success()) {
         finished.add(texts.get(i));

@@ -243,7 +243,9 @@ final class RandomClients {
     var batch = pick(batches);
     var first = batch.messages().getFirst();
     long askedMs = history.nowMs();
-    int renewed = history.engine().extend(tenant, first.leaseId(), LEASE_SECONDS).renewed();
+    int renewed =
+        Answers.await(history.engine().startExtend(tenant, first.leaseId(), LEASE_SECONDS))
+            .renewed();
     assertFalse(
         renewed == 0 && batch.ledger().holds(first, history.nowMs()), "a running lease was lost");
     batch.messages().forEach(got -> batch.ledger().renewed(got, askedMs, LEASE_MS));

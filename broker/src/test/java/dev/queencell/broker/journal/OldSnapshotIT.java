@@ -16,6 +16,7 @@ import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.store.Rows.TraceRow;
 import dev.queencell.broker.writer.LogCalls;
+import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
 import dev.queencell.testsupport.TestDatabase;
@@ -74,7 +75,8 @@ class OldSnapshotIT {
 
   @BeforeAll
   static void open() throws SQLException {
-    var database = new Database(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password());
+    var database =
+        new Database(new DatabaseAddress(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()));
     try (var control = database.open("owner")) {
       epoch = OwnerRow.take(control, UUID.randomUUID(), "http://127.0.0.1:1", 1).orElseThrow();
     }

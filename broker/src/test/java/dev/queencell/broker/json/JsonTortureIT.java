@@ -15,6 +15,7 @@ import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Database;
+import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.ByteArrayOutputStream;
@@ -78,7 +79,9 @@ class JsonTortureIT {
     engine =
         OwnerEngine.open(
             new EngineSetup(
-                    new Database(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()),
+                    new Database(
+                        new DatabaseAddress(
+                            DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password())),
                     ApiFixture.OWN_URL,
                     8 << 20,
                     1 << 20)

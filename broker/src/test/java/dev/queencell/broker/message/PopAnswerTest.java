@@ -42,7 +42,7 @@ class PopAnswerTest {
     }
     var run = new Run(0, 0, frames.toBytes(), 0, messages, 1, 0);
     var result = new PopResult(LEASE, List.of(claim("p", 1, run)));
-    var answer = PopAnswer.write(result, "q", "g", Chosen.NOTHING, PayloadCipher.NONE);
+    var answer = PopAnswer.write(result, "q", "g", new Chosen(0, 0), PayloadCipher.NONE);
     var text = new String(answer.toBytes(), StandardCharsets.US_ASCII);
     int at = 0;
     for (int i = 0; i < messages; i++) {
@@ -136,7 +136,7 @@ class PopAnswerTest {
     frames.add(ID, Slice.utf8(transaction), null, null, Slice.utf8(payload), 0, null);
     var result =
         new PopResult(LEASE, List.of(claim("p", 1, new Run(0, 0, frames.toBytes(), 0, 1, 1, 0))));
-    var out = PopAnswer.write(result, "q", "g", Chosen.NOTHING, PayloadCipher.NONE);
+    var out = PopAnswer.write(result, "q", "g", new Chosen(0, 0), PayloadCipher.NONE);
     var text = new String(out.toBytes(), UTF_8);
     int at = text.indexOf(",\"data\":") + 8;
     assertEquals(
@@ -177,6 +177,6 @@ class PopAnswerTest {
   private static JsonNode read(PopResult result, String queue, String group) {
     return Json.mapper()
         .readTree(
-            PopAnswer.write(result, queue, group, Chosen.NOTHING, PayloadCipher.NONE).toBytes());
+            PopAnswer.write(result, queue, group, new Chosen(0, 0), PayloadCipher.NONE).toBytes());
   }
 }

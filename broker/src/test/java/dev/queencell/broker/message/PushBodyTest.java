@@ -166,16 +166,16 @@ class PushBodyTest {
     byte[] bytes = body.getBytes(UTF_8);
     for (int length = 0; length < bytes.length; length++) {
       var part = Arrays.copyOf(bytes, length);
-      assertThrows(HttpProblem.class, () -> PushBody.parse(part, null), "cut at " + length);
+      assertThrows(HttpProblem.class, () -> PushBody.parse(part, null, null), "cut at " + length);
     }
-    assertEquals(1, PushBody.parse(bytes, null).size());
+    assertEquals(1, PushBody.parse(bytes, null, null).size());
   }
 
   @Test
   void malformedUtf8IsRefusedAlsoInsideAPayload() {
     byte[] bytes = "{\"items\":[{\"queue\":\"q\",\"payload\":\"ab\"}]}".getBytes(UTF_8);
     bytes[new String(bytes, UTF_8).indexOf("ab")] = (byte) 0xc3;
-    var problem = assertThrows(HttpProblem.class, () -> PushBody.parse(bytes, null));
+    var problem = assertThrows(HttpProblem.class, () -> PushBody.parse(bytes, null, null));
     assertTrue(problem.getMessage().startsWith("bad body: invalid UTF-8 at byte "));
   }
 
@@ -359,7 +359,7 @@ class PushBodyTest {
   @Test
   void payloadsAreSlicesOfTheBody() {
     byte[] body = items(ok()).getBytes(UTF_8);
-    var payload = PushBody.parse(body, null).getFirst().payload();
+    var payload = PushBody.parse(body, null, null).getFirst().payload();
     assertSame(body, payload.array());
     assertArrayEquals("1".getBytes(UTF_8), payload.toBytes());
   }
@@ -399,7 +399,7 @@ class PushBodyTest {
   }
 
   private static List<PushItem> parse(String body) {
-    return PushBody.parse(body.getBytes(UTF_8), null);
+    return PushBody.parse(body.getBytes(UTF_8), null, null);
   }
 
   private static String refusal(String body) {

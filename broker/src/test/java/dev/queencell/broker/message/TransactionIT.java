@@ -15,6 +15,7 @@ import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Database;
 import dev.queencell.platform.Json;
+import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;
@@ -57,7 +58,9 @@ class TransactionIT {
     engine =
         OwnerEngine.open(
             new EngineSetup(
-                    new Database(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()),
+                    new Database(
+                        new DatabaseAddress(
+                            DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password())),
                     ApiFixture.OWN_URL,
                     4,
                     4)

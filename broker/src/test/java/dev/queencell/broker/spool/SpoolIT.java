@@ -17,6 +17,7 @@ import dev.queencell.broker.engine.SkippingHost;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Database;
 import dev.queencell.platform.Json;
+import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.PostgresServer;
 import java.nio.file.Path;
@@ -100,7 +101,9 @@ class SpoolIT {
   private OwnerEngine open(String database) {
     return OwnerEngine.open(
         new EngineSetup(
-                new Database(postgres.jdbcUrl(database), PostgresServer.USER, postgres.password()),
+                new Database(
+                    new DatabaseAddress(
+                        postgres.jdbcUrl(database), PostgresServer.USER, postgres.password())),
                 ApiFixture.OWN_URL,
                 1 << 20,
                 1 << 20)

@@ -14,6 +14,7 @@ import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.Waits;
+import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.time.Instant;
@@ -71,7 +72,7 @@ final class SqsCell implements AutoCloseable {
     public void poll(Waits.Wait wait) {
       // A leap is not held against the calls that are under way.
       long aheadAtStart = aheadNanos.get();
-      Clock.system().poll(nanoTime -> wait.check(nanoTime + aheadAtStart));
+      Host.system().clock().poll(nanoTime -> wait.check(nanoTime + aheadAtStart));
     }
   }
 
@@ -86,7 +87,8 @@ final class SqsCell implements AutoCloseable {
   }
 
   private EngineConfig config() {
-    var address = new Database(database.jdbcUrl(), database.user(), database.password());
+    var address =
+        new Database(new DatabaseAddress(database.jdbcUrl(), database.user(), database.password()));
     return new EngineSetup(address, ApiFixture.OWN_URL, 8 << 20, 8 << 20)
         .with(CIPHER)
         .with(clock)

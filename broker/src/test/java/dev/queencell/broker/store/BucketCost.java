@@ -1,5 +1,6 @@
 package dev.queencell.broker.store;
 
+import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.PostgresServer;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -24,7 +25,9 @@ public final class BucketCost {
   public static void main(String[] arguments) throws SQLException {
     try (var postgres = PostgresServer.disposable();
         var connection = postgres.dataSource("postgres").getConnection()) {
-      new Database(postgres.jdbcUrl("postgres"), PostgresServer.USER, postgres.password())
+      new Database(
+              new DatabaseAddress(
+                  postgres.jdbcUrl("postgres"), PostgresServer.USER, postgres.password()))
           .migrate();
       try (var statement = connection.createStatement()) {
         statement.execute(

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.broker.engine.Limits;
 import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
@@ -62,7 +63,7 @@ class FramesTest {
 
   @Test
   void theLongestTransactionIdFits() {
-    var id = "x".repeat(Frames.TRANSACTION_ID_BYTES_MAX);
+    var id = "x".repeat(Limits.TRANSACTION_ID_BYTES_MAX);
     var writer = new Frames.Writer(16);
     writer.add(new UUID(1, 2), Slice.utf8(id), null, null, Slice.utf8("1"), 0, null);
     var reader = new Frames.Reader(writer.toBytes());

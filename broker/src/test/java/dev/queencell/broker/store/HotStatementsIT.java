@@ -7,6 +7,7 @@ import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.journal.Journal;
 import dev.queencell.broker.retention.RetentionStore;
 import dev.queencell.platform.Json;
+import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.testsupport.TestDatabase;
 import java.nio.charset.StandardCharsets;
@@ -56,7 +57,8 @@ class HotStatementsIT {
 
   @BeforeAll
   static void measure() throws SQLException {
-    new Database(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()).migrate();
+    new Database(new DatabaseAddress(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()))
+        .migrate();
     session = DATABASE.connect();
     try (var statement = session.createStatement()) {
       statement.execute(

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.platform.Resources;
+import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -30,7 +31,8 @@ class StaleStatisticsIT {
 
   @BeforeAll
   static void migrate() throws SQLException {
-    new Database(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()).migrate();
+    new Database(new DatabaseAddress(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()))
+        .migrate();
   }
 
   @ParameterizedTest

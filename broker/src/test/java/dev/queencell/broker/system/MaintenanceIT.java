@@ -15,6 +15,7 @@ import dev.queencell.broker.maintenance.DatabaseSwitches;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Database;
+import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.IOException;
@@ -75,7 +76,8 @@ class MaintenanceIT {
 
   private static DatabaseSwitches switches() {
     return new DatabaseSwitches(
-        new Database(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()));
+        new Database(
+            new DatabaseAddress(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password())));
   }
 
   private JsonNode pause(String what, boolean enabled) {

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.AckItem;
+import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.GroupCommands.Outcome;
 import dev.queencell.broker.engine.MessageTerms;
@@ -60,7 +61,7 @@ class DeferredMessagesTest {
   }
 
   private int inMemory() {
-    return simulation.engine().calls().onWriter(null, writer -> writer.budget.total());
+    return simulation.engine().calls().onWriter(null, writer -> (int) writer.budget.use().used());
   }
 
   private Instant now() {
@@ -147,7 +148,9 @@ class DeferredMessagesTest {
               job.handle().partitionId().toString(),
               COMPLETED,
               null,
-              null);
+              null,
+              false,
+              -1);
       acks.add(new Transactions.Ack(PopRequest.QUEUE_MODE, item));
     }
     new TransactionCalls(simulation.engine().calls())
@@ -202,12 +205,13 @@ class DeferredMessagesTest {
             first.handle().partitionId().toString(),
             COMPLETED,
             null,
-            null);
+            null,
+            false,
+            -1);
 
     assertTrue(
-        simulation
-            .engine()
-            .ack(queue.tenant(), PopRequest.QUEUE_MODE, List.of(item))
+        Answers.await(
+                simulation.engine().startAck(queue.tenant(), PopRequest.QUEUE_MODE, List.of(item)))
             .getFirst()
             .success());
     assertEquals(Outcome.DONE, groups().deadLetter(place("p"), 1, "by hand"));

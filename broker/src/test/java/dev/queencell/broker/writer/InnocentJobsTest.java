@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.store.Slice;
@@ -80,7 +81,7 @@ class InnocentJobsTest {
             SimulatedQueue.item(got.get(0), COMPLETED),
             SimulatedQueue.item(got.get(1), FAILED),
             SimulatedQueue.item(got.get(2), RETRY));
-    simulation.engine().ack(queue.tenant(), PopRequest.QUEUE_MODE, items);
+    Answers.await(simulation.engine().startAck(queue.tenant(), PopRequest.QUEUE_MODE, items));
 
     assertEquals(List.of("bad"), deadLetters());
     assertEquals(List.of("behind"), texts(queue.pop(10)));

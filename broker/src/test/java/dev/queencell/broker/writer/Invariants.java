@@ -190,7 +190,7 @@ final class Invariants {
   }
 
   private void checkCounts() {
-    require(openMessages == writer.budget.total(), "open messages add up", openMessages);
+    require(openMessages == writer.budget.use().used(), "open messages add up", openMessages);
     long parked = term.counters.parked.sum();
     require(parked == writer.parkedPops().size(), "parked pops add up", parked);
     long partitions =

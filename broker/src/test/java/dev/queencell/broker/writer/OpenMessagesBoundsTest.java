@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.AckStatus;
+import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.MessageTerms;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.Received;
@@ -107,7 +108,7 @@ class OpenMessagesBoundsTest {
 
     int step =
         largestStep(
-            writer().budget::total,
+            openMessages(),
             () -> assertEquals(5_000, purges.purge(queue.tenant(), "q", null).orElseThrow()));
 
     assertEquals(2_000, step);
@@ -118,7 +119,7 @@ class OpenMessagesBoundsTest {
     pushToPartitions(5, numbers(1_000));
     popAll();
 
-    int step = largestStep(writer().budget::total, () -> assertEquals(5, queue.seekToEnd()));
+    int step = largestStep(openMessages(), () -> assertEquals(5, queue.seekToEnd()));
 
     assertEquals(2_000, step);
   }
@@ -147,8 +148,11 @@ class OpenMessagesBoundsTest {
     // Without lease ids, the messages of all pops are one work.
     var id = got.getFirst().handle().partitionId().toString();
     var items =
-        got.stream().map(each -> new AckItem(each.frame().transactionId(), id, DLQ, null, null));
-    var outcomes = simulation.engine().ack(queue.tenant(), PopRequest.QUEUE_MODE, items.toList());
+        got.stream()
+            .map(each -> new AckItem(each.frame().transactionId(), id, DLQ, null, null, false, -1));
+    var outcomes =
+        Answers.await(
+            simulation.engine().startAck(queue.tenant(), PopRequest.QUEUE_MODE, items.toList()));
 
     int filed = (int) outcomes.stream().filter(AckOutcome::deadLettered).count();
     assertTrue(filed > 0 && filed <= 16, "12 MiB do not fit a budget of 8: " + filed);
@@ -170,5 +174,10 @@ class OpenMessagesBoundsTest {
 
     assertEquals(texts(odd), texts(again));
     assertTrue(again.stream().mapToInt(Received::index).sum() < 2_000);
+  }
+
+  private IntSupplier openMessages() {
+    var budget = writer().budget;
+    return () -> (int) budget.use().used();
   }
 }

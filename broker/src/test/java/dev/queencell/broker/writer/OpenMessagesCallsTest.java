@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopRequests;
@@ -63,7 +64,10 @@ class OpenMessagesCallsTest {
     // The digit of the version is not read.
     var acks =
         Stream.of(id, id.substring(0, 14) + "4" + id.substring(15))
-            .map(text -> new AckItem(message.frame().transactionId(), text, COMPLETED, null, null))
+            .map(
+                text ->
+                    new AckItem(
+                        message.frame().transactionId(), text, COMPLETED, null, null, false, -1))
             .<Transactions.Operation>map(item -> new Transactions.Ack(PopRequest.QUEUE_MODE, item))
             .toList();
     var request = new Transactions.Request(queue.tenant(), acks, List.of());
@@ -83,11 +87,15 @@ class OpenMessagesCallsTest {
       simulation.engine().push(queue.tenant(), List.of(item));
     }
     var partitionId = queue.pop(10).getFirst().handle().partitionId().toString();
-    var ack = List.of(new AckItem(id, partitionId, COMPLETED, null, null));
+    var ack = List.of(new AckItem(id, partitionId, COMPLETED, null, null, false, -1));
 
     assertTrue(
-        simulation.engine().ack(queue.tenant(), PopRequest.QUEUE_MODE, ack).getFirst().success());
-    var again = simulation.engine().ack(queue.tenant(), PopRequest.QUEUE_MODE, ack).getFirst();
+        Answers.await(simulation.engine().startAck(queue.tenant(), PopRequest.QUEUE_MODE, ack))
+            .getFirst()
+            .success());
+    var again =
+        Answers.await(simulation.engine().startAck(queue.tenant(), PopRequest.QUEUE_MODE, ack))
+            .getFirst();
     assertEquals(AckOutcome.UNRESOLVABLE, again.error());
     pass(30);
     assertEquals(List.of("after 30"), texts(queue.pop(10)));
@@ -137,7 +145,10 @@ class OpenMessagesCallsTest {
       var id = got.getFirst().handle().partitionId();
       var items =
           got.stream()
-              .map(m -> new AckItem(m.frame().transactionId(), id.toString(), DLQ, null, null));
+              .map(
+                  m ->
+                      new AckItem(
+                          m.frame().transactionId(), id.toString(), DLQ, null, null, false, -1));
       works.add(
           new AckWork(
               queue.tenant(),

@@ -6,6 +6,7 @@ import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.AckStatus;
+import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.engine.MessageTerms;
@@ -106,7 +107,8 @@ record SimulatedQueue(Simulation simulation, UUID tenant, String name) {
 
   List<AckOutcome> ack(List<Received> messages, AckStatus status) {
     var items = messages.stream().map(message -> item(message, status));
-    return simulation.engine().ack(tenant, PopRequest.QUEUE_MODE, items.toList());
+    return Answers.await(
+        simulation.engine().startAck(tenant, PopRequest.QUEUE_MODE, items.toList()));
   }
 
   static AckItem item(Received message, AckStatus status) {
@@ -115,7 +117,9 @@ record SimulatedQueue(Simulation simulation, UUID tenant, String name) {
         message.handle().partitionId().toString(),
         status,
         message.handle().leaseId().toString(),
-        null);
+        null,
+        false,
+        -1);
   }
 
   /** Seeks to the end of all partitions; returns their number. */

@@ -15,6 +15,7 @@ import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Ring;
+import dev.queencell.platform.sql.DatabaseAddress;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.function.UnaryOperator;
@@ -33,7 +34,7 @@ import java.util.function.UnaryOperator;
 public final class Simulation implements AutoCloseable {
   /** Never connected to. */
   private static final Database NO_DATABASE =
-      new Database("jdbc:postgresql://127.0.0.1:0/none", "", "");
+      new Database(new DatabaseAddress("jdbc:postgresql://127.0.0.1:0/none", "", ""));
 
   /** More steps without an end are a loop. */
   private static final int SETTLE_STEPS_MAX = 100_000;

@@ -45,7 +45,7 @@ class TransactionOrderTest {
     var ack =
         namesLease
             ? own
-            : new AckItem(own.transactionId(), own.partitionId(), COMPLETED, null, null);
+            : new AckItem(own.transactionId(), own.partitionId(), COMPLETED, null, null, false, -1);
     var output = new PushItem("out", "p", null, null, message.payload());
     var operations =
         List.<Transactions.Operation>of(

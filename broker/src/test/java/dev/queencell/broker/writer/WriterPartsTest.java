@@ -14,7 +14,7 @@ import dev.queencell.broker.engine.PopResult.Run;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.engine.VirtualClock;
-import dev.queencell.broker.host.Clock;
+import dev.queencell.broker.host.Host;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.ack.AckWork;
@@ -210,7 +210,7 @@ class WriterPartsTest {
 
   @Test
   void theWriterIsToldOfABurstAtItsEndAndTakesAllOfIt() throws InterruptedException {
-    var inbox = new Inbox(Clock.system(), new WorkMeters(), _ -> {});
+    var inbox = new Inbox(Host.system().clock(), new WorkMeters(), _ -> {});
     var taken = new ArrayList<Work>();
     var writer =
         Thread.ofPlatform()
@@ -235,7 +235,7 @@ class WriterPartsTest {
 
   @Test
   void aCommitTakesOneLargeBodyOfATenantAndTheWorkOfTheOthers() throws InterruptedException {
-    var inbox = new Inbox(Clock.system(), new WorkMeters(), _ -> {});
+    var inbox = new Inbox(Host.system().clock(), new WorkMeters(), _ -> {});
     var heavy = UUID.randomUUID();
     inbox.put(new Item(heavy, "large", 2 << 20));
     inbox.put(new Item(heavy, "next large", 2 << 20));
@@ -250,7 +250,7 @@ class WriterPartsTest {
   @Test
   void anAcknowledgementPassesAFloodOfItsTenantsPushesWhichKeepTheirOrder()
       throws InterruptedException {
-    var inbox = new Inbox(Clock.system(), new WorkMeters(), _ -> {});
+    var inbox = new Inbox(Host.system().clock(), new WorkMeters(), _ -> {});
     var tenant = UUID.randomUUID();
     var item = new PushItem("q", "p", null, null, Slice.of(new byte[100_000]));
     var pushes = new ArrayList<Work>();
@@ -270,7 +270,7 @@ class WriterPartsTest {
 
   @Test
   void aFloodOfOneTenantDoesNotKeepAnotherWaiting() throws InterruptedException {
-    var inbox = new Inbox(Clock.system(), new WorkMeters(), _ -> {});
+    var inbox = new Inbox(Host.system().clock(), new WorkMeters(), _ -> {});
     var flooding = UUID.randomUUID();
     for (int i = 0; i < 1_000; i++) {
       inbox.put(new Item(flooding, "flood" + i));

@@ -12,16 +12,16 @@ public final class ParsedPushes {
   private ParsedPushes() {}
 
   public static List<PushItem> ofPush(byte[] body) {
-    return PushBody.parse(body, null);
+    return PushBody.parse(body, null, null);
   }
 
   public static ParsedKeys keysOfTransaction(byte[] body) {
-    return ParsedKeys.of(TransactionBody.parse(body, null).kv());
+    return ParsedKeys.of(TransactionBody.parse(body, null, null).kv());
   }
 
   /** The pushes of a transaction, and then the timers that it schedules. */
   public static List<PushItem> ofTransaction(byte[] body) {
-    var transaction = TransactionBody.parse(body, null);
+    var transaction = TransactionBody.parse(body, null, null);
     var pushes =
         transaction.operations().stream()
             .flatMap(one -> one instanceof Push push ? Stream.of(push.item()) : Stream.empty());

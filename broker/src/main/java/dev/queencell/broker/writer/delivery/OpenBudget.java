@@ -102,10 +102,6 @@ public final class OpenBudget {
   }
 
   /** The open messages of all tenants; for any thread. */
-  public int total() {
-    return (int) use().used();
-  }
-
   public BudgetUse use() {
     return open.use();
   }

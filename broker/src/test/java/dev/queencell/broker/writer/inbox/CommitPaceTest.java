@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PaceConfig;
 import dev.queencell.broker.engine.WorkKind;
-import dev.queencell.broker.host.Clock;
+import dev.queencell.broker.host.Host;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.FutureTask;
@@ -20,7 +20,7 @@ class CommitPaceTest {
   private static final long COMMIT = MS / 4;
   private static final UUID TENANT = UUID.randomUUID();
 
-  private CommitPace pace = new CommitPace(new PaceConfig(0.1, 4, 0), 0);
+  private CommitPace pace = new CommitPace(new PaceConfig(0.1, 4, 0, 0), 0);
   private long now;
 
   /** Commits and waits as asked, while so many works come up to the end of each wait. */
@@ -68,7 +68,7 @@ class CommitPaceTest {
 
   @Test
   void aLongestWaitOfZeroTurnsPacingOff() {
-    pace = new CommitPace(new PaceConfig(0.1, 0, 0), 0);
+    pace = new CommitPace(new PaceConfig(0.1, 0, 0, 0), 0);
     assertEquals(0, waitedFor(1_000, COMMIT, 5));
   }
 
@@ -106,9 +106,9 @@ class CommitPaceTest {
   private static void assertEndsAPause(WorkKind kind, int works) throws Exception {
     long start = System.nanoTime();
     long hour = 3_600_000 * MS;
-    var endless = new CommitPace(new PaceConfig(1e-9, 3_600_000, 0), start);
+    var endless = new CommitPace(new PaceConfig(1e-9, 3_600_000, 0, 0), start);
     endless.committed(start, start + MS, 1, 1);
-    var inbox = new Inbox(Clock.system(), new WorkMeters(), _ -> {});
+    var inbox = new Inbox(Host.system().clock(), new WorkMeters(), _ -> {});
     inbox.expedite(Set.of(TENANT), start + hour);
     inbox.put(work(TENANT, WorkKind.PUSH));
     inbox.put(work(UUID.randomUUID(), WorkKind.ACK));

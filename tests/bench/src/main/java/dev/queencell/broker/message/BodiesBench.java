@@ -61,12 +61,12 @@ public class BodiesBench {
 
   @Benchmark
   public List<PushItem> readPush() {
-    return PushBody.parse(push, null);
+    return PushBody.parse(push, null, null);
   }
 
   @Benchmark
   public Object writePop() {
     return PopAnswer.write(
-        popped, "orders", "workers", PopAnswer.Chosen.NOTHING, PayloadCipher.NONE);
+        popped, "orders", "workers", new PopAnswer.Chosen(0, 0), PayloadCipher.NONE);
   }
 }
