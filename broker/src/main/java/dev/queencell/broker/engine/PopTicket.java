@@ -23,10 +23,10 @@ public interface PopTicket {
   void cancel();
 
   /**
-   * Says whether a pop without a wait may be held briefly for the next messages. Only a caller that
-   * watches the client allows it. A later false ends a hold with an empty result.
+   * Allows a pop without a wait to be held briefly for the next messages. Only a caller that
+   * watches the client allows it.
    */
-  default void allowHold(boolean allowed) {}
+  default void allowHold() {}
 
   /** Releases the result's segments, once its messages have been copied. Its lease stays known. */
   default void copied() {}

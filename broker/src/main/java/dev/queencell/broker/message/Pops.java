@@ -92,7 +92,7 @@ public final class Pops implements AutoCloseable {
 
     /** Lets the engine hold a pop without a wait briefly, for the next messages. */
     void allowHold() {
-      ticket.allowHold(true);
+      ticket.allowHold();
     }
 
     /** Sends the answer into which the result was copied; if that fails, its messages go back. */

@@ -27,14 +27,14 @@ class HeldPopsTest {
         simulation.hold();
         for (int i = 0; i < 1_000; i++) {
           polls.add(fixture.engine.pop(EngineFixture.request("q", null, PopRequest.QUEUE_MODE, 1)));
-          polls.getLast().allowHold(true);
+          polls.getLast().allowHold();
         }
         simulation.release();
         polls.removeIf(poll -> poll.result().isDone());
       }
 
       var left = polls.removeFirst();
-      left.allowHold(false);
+      left.endWait();
       assertEquals(List.of(), left.result().get().claims());
       fixture.push("q", "b", "second");
 

@@ -169,7 +169,7 @@ public final class PopMatch {
         serveParked(pops, pop, nanoTime);
       }
       boolean foundNothing = !pop.isOver() && group.fetching == 0 && !parked.awaitsRoom(pop);
-      if (foundNothing && pops.polls.holds(nanoTime, pollHoldNanos) && pop.hold()) {
+      if (foundNothing && pops.polls.holds(nanoTime, pollHoldNanos) && pop.mayHold()) {
         pops.impatient.remove(pop);
         parked.endAt(pop, nanoTime + pollHoldNanos);
       } else {

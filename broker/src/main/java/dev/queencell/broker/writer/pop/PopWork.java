@@ -74,7 +74,6 @@ public final class PopWork extends Work implements PopTicket {
   private volatile boolean cancelled;
   private volatile boolean waitEnded;
   private volatile boolean mayHold;
-  private volatile boolean held;
 
   /** The pop was served by a commit whose outcome is unknown. */
   private volatile boolean inDoubt;
@@ -308,16 +307,12 @@ public final class PopWork extends Work implements PopTicket {
   }
 
   @Override
-  public void allowHold(boolean allowed) {
-    mayHold = allowed;
-    if (!allowed && held) {
-      endWait();
-    }
+  public void allowHold() {
+    mayHold = true;
   }
 
-  /** Holds an empty pop for the next messages; false when its caller does not allow that. */
-  boolean hold() {
-    held = true;
+  /** Whether the caller allows an empty pop to be held for the next messages. */
+  boolean mayHold() {
     return mayHold;
   }
 
