@@ -69,12 +69,7 @@ public record PopResult(UUID leaseId, List<Claim> claims, Policy policy, int wid
    * @param delivery the option of a queue with a lease for each message; null for a span
    */
   public record Claim(
-      String queue,
-      String partition,
-      UUID partitionId,
-      String delivery,
-      int messageCount,
-      List<Run> runs) {}
+      String queue, String partition, UUID partitionId, String delivery, List<Run> runs) {}
 
   /**
    * Messages of one segment: {@code count} frames after the first {@code skip} of {@code frames}.

@@ -166,12 +166,8 @@ class PopAnswerTest {
   }
 
   private static Claim claim(String partition, int attempt, Run... runs) {
-    int count = 0;
-    for (var run : runs) {
-      count += run.count();
-    }
     var delivered = Stream.of(runs).map(run -> run.delivered(attempt, 0)).toList();
-    return new Claim("q", partition, PARTITION, null, count, delivered);
+    return new Claim("q", partition, PARTITION, null, delivered);
   }
 
   private static JsonNode read(PopResult result, String queue, String group) {

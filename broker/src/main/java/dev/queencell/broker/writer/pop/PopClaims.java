@@ -239,7 +239,7 @@ public final class PopClaims {
     return new PopResult(leaseId, taken, pop.policy, isShadow() ? 0 : width, bytes);
   }
 
-  public static Claim claimOf(GroupCursor cursor, int count, List<Run> runs) {
+  public static Claim claimOf(GroupCursor cursor, List<Run> runs) {
     var partition = cursor.partition;
     var queue = partition.queue;
     var options = queue.options;
@@ -248,7 +248,6 @@ public final class PopClaims {
         partition.name,
         partition.uuid(),
         options.leasesSpans() ? null : options.delivery(),
-        count,
         runs);
   }
 

@@ -83,6 +83,6 @@ public record PopServer(
     overload.taken(cursor.group, count, claims.isFull(), lagMicros, claims.nanoTime);
     GroupPops.of(cursor.group).polls.served(claims.nanoTime);
     commit.serves(cursor.group);
-    return PopClaims.claimOf(cursor, count, runs);
+    return PopClaims.claimOf(cursor, runs);
   }
 }

@@ -107,7 +107,7 @@ public final class PopRepeat extends WriterWork<Repeated> {
             MessageOffer.extend(runs, message, read.get(message));
           }
           cursor.settle();
-          claims.add(PopClaims.claimOf(cursor, messages.size(), runs));
+          claims.add(PopClaims.claimOf(cursor, runs));
         });
     return new PopResult(leaseId, claims);
   }

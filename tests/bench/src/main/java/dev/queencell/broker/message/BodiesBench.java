@@ -55,7 +55,7 @@ public class BodiesBench {
     }
     push = body.append("]}").toString().getBytes(StandardCharsets.UTF_8);
     var run = new PopResult.Run(0, CREATED_AT_MICROS, frames.toBytes(), 0, messages, 1, 0);
-    var claim = new PopResult.Claim("orders", "p1", new UUID(1, 2), null, messages, List.of(run));
+    var claim = new PopResult.Claim("orders", "p1", new UUID(1, 2), null, List.of(run));
     popped = new PopResult(new UUID(3, 4), List.of(claim));
   }
 
