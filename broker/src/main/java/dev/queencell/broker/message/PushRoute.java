@@ -3,7 +3,6 @@ package dev.queencell.broker.message;
 import static dev.queencell.platform.HttpProblem.Done.UNKNOWN;
 
 import dev.queencell.broker.engine.Engine;
-import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.PushTag;
@@ -20,7 +19,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 
 /** A push from its body to its answer, and the repeat of one that may be stored. Thread-safe. */
 public record PushRoute(Engine engine, Pushes pushes) {
@@ -40,8 +38,7 @@ public record PushRoute(Engine engine, Pushes pushes) {
     var uncovered = again ? notDeduplicated(tenant, items) : List.<PushItem>of();
     if (uncovered.isEmpty()) {
       exchange.then(
-          pushes.diverts() ? pushes.divert(tenant, items) : store(tenant, items),
-          result -> answerInTurn(exchange, tenant, items, result));
+          pushes.start(tenant, items), result -> answerInTurn(exchange, tenant, items, result));
     } else {
       answer(exchange, items, repeat(tenant, items, uncovered));
     }
@@ -75,21 +72,6 @@ public record PushRoute(Engine engine, Pushes pushes) {
       spooled += outcome.status() == PushOutcome.Status.BUFFERED ? 1 : 0;
     }
     return MessageCount.stored(queued + spooled, spooled);
-  }
-
-  /** Gives a push to the engine; the spool gets only the items that the engine fails. */
-  private CompletableFuture<Pushes.Result> store(UUID tenant, List<PushItem> items) {
-    var result = new CompletableFuture<Pushes.Result>();
-    try {
-      var _ =
-          engine
-              .startPush(tenant, items)
-              .whenComplete(
-                  (outcomes, refusal) -> pushes.complete(result, tenant, items, outcomes, refusal));
-    } catch (EngineUnavailableException e) {
-      pushes.complete(result, tenant, items, null, e);
-    }
-    return result;
   }
 
   private static List<PushItem> tagged(List<PushItem> items, PushTag first) {

@@ -88,6 +88,29 @@ public final class Pushes implements AutoCloseable {
   }
 
   /**
+   * Starts a push. While the spool is not in use, the engine gets the push at once; otherwise a
+   * thread of its own may wait for the spool's replay. Does not block.
+   */
+  public CompletableFuture<Result> start(UUID tenant, List<PushItem> items) {
+    var result = new CompletableFuture<Result>();
+    if (spool != null
+        && !stopping
+        && (paused.getAsBoolean() || !spool.isEmpty() || engine.role() != Engine.Role.OWNER)) {
+      return result.completeAsync(() -> push(tenant, items), OWN_THREAD);
+    }
+    try {
+      var _ =
+          engine
+              .startPush(tenant, items)
+              .whenComplete(
+                  (outcomes, refusal) -> complete(result, tenant, items, outcomes, refusal));
+    } catch (EngineUnavailableException e) {
+      complete(result, tenant, items, null, e);
+    }
+    return result;
+  }
+
+  /**
    * Stores or spools items; one outcome per item.
    *
    * @throws EngineUnavailableException when the items can be neither stored nor spooled
@@ -110,22 +133,10 @@ public final class Pushes implements AutoCloseable {
     return direct(pushSome(tenant, items, awaitSpooledPredecessors(tenant, items)));
   }
 
-  /** Whether a new push must go to {@link #divert} instead of the engine. Does not block. */
-  public boolean diverts() {
-    return spool != null
-        && !stopping
-        && (paused.getAsBoolean() || !spool.isEmpty() || engine.role() != Engine.Role.OWNER);
-  }
-
   /** Waits briefly for the replay; true when no spooled message has to precede these items. */
   public boolean awaitReplay(UUID tenant, List<PushItem> items) {
     return spool == null
         || (!paused.getAsBoolean() && awaitSpooledPredecessors(tenant, items).isEmpty());
-  }
-
-  /** Stores or spools a push on a thread of its own, which may wait for the spool's replay. */
-  public CompletableFuture<Result> divert(UUID tenant, List<PushItem> items) {
-    return CompletableFuture.supplyAsync(() -> push(tenant, items), OWN_THREAD);
   }
 
   /**
@@ -134,7 +145,7 @@ public final class Pushes implements AutoCloseable {
    *
    * @param refusal why the engine took nothing; null when there are outcomes
    */
-  public void complete(
+  private void complete(
       CompletableFuture<Result> result,
       UUID tenant,
       List<PushItem> items,

@@ -376,9 +376,7 @@ class SpoolTest {
                 Engine.class.getClassLoader(), new Class<?>[] {Engine.class}, failing);
     var large = new PushItem("q", "p", Slice.utf8("id"), null, Slice.utf8("1".repeat(1 << 20)));
     try (var pushes = new Pushes(engine, open(), () -> false, null, 10)) {
-      var result = new CompletableFuture<Pushes.Result>();
-      pushes.complete(result, TENANT, List.of(large, large), failed, null);
-      var outcomes = result.join().outcomes();
+      var outcomes = pushes.start(TENANT, List.of(large, large)).join().outcomes();
       assertEquals(PushOutcome.IN_DOUBT, outcomes.get(0).failure());
       assertEquals("the spool is full or can't be written", outcomes.get(1).failure().text());
     }
