@@ -23,17 +23,14 @@ final class EphemeralDocuments {
   private EphemeralDocuments() {}
 
   static JsonOut popped(String queue, String epoch, List<Popped> taken) {
-    var out =
-        new JsonOut(512).raw(ascii("{\"queue\":")).string(queue).raw(ascii(",\"messages\":["));
-    int start = out.size();
+    var out = new JsonOut(512).raw('{').field("queue").string(queue).field("messages").raw('[');
     for (var popped : taken) {
-      if (out.size() > start) {
-        out.raw(',');
-      }
+
       var message = popped.message();
       // The id names the lease, so that a former holder can't end a later one.
       var attempt = popped.attempts() == 1 ? "" : ":" + popped.attempts();
-      out.raw(ID)
+      out.comma()
+          .raw(ID)
           .string("e:" + epoch + ":" + message.number + attempt)
           .raw(PARTITION)
           .string(message.partition);

@@ -47,20 +47,19 @@ final class FetchAnswer {
   }
 
   JsonOut write(List<LogView> views) {
-    out.raw(ascii("{\"entries\":["));
+    out.raw('{').field("entries").raw('[');
     for (var view : views) {
-      separate();
-      out.raw(ascii("{\"queue\":")).string(view.entry().queue());
-      out.raw(ascii(",\"partition\":")).string(view.entry().partition());
+      out.comma().raw('{').field("queue").string(view.entry().queue());
+      out.field("partition").string(view.entry().partition());
       if (view.partitionId() != null) {
-        out.raw(ascii(",\"partitionId\":")).uuid(view.partitionId());
+        out.field("partitionId").uuid(view.partitionId());
       }
-      out.raw(ascii(",\"records\":["));
+      out.field("records").raw('[');
       var bounds = view.error() == null ? writeRecords(view) : view;
-      out.raw(ascii("],\"highWatermark\":")).number(bounds.end());
-      out.raw(ascii(",\"logStartOffset\":")).number(bounds.start());
+      out.raw(']').field("highWatermark").number(bounds.end());
+      out.field("logStartOffset").number(bounds.start());
       if (bounds.error() != null) {
-        out.raw(ascii(",\"error\":")).string(bounds.error());
+        out.field("error").string(bounds.error());
       }
       out.raw('}');
     }
@@ -103,8 +102,12 @@ final class FetchAnswer {
     frame.skip((int) (next - segment.base()));
     while (bytesLeft > 0 && frame.next()) {
       int before = out.size();
-      separate();
-      out.raw(OFFSET).number(next++).raw(TRANSACTION_ID).string(frame.transactionId()).raw(PAYLOAD);
+      out.comma()
+          .raw(OFFSET)
+          .number(next++)
+          .raw(TRANSACTION_ID)
+          .string(frame.transactionId())
+          .raw(PAYLOAD);
       writePayload(frame);
       var headers = cipher.opened(frame.headers());
       if (headers != null) {
@@ -123,12 +126,6 @@ final class FetchAnswer {
       out.raw(ascii("null"));
     } else {
       out.raw(payload.array(), payload.offset(), payload.length());
-    }
-  }
-
-  private void separate() {
-    if (out.buffer()[out.size() - 1] != '[') {
-      out.raw(',');
     }
   }
 }

@@ -18,12 +18,6 @@ final class PopAnswer {
   private static final byte[] GROUP = JsonOut.ascii(",\"consumerGroup\":");
   private static final byte[] CLAIMED = JsonOut.ascii(",\"partitionsClaimed\":");
   private static final byte[] MESSAGES = JsonOut.ascii(",\"messages\":[");
-  private static final byte[] CONFLATION = JsonOut.ascii(",\"conflation\":true");
-  private static final byte[] CONFLICT = JsonOut.ascii(",\"conflationConflict\":true");
-  private static final byte[] AUTOPILOT = JsonOut.ascii(",\"autopilot\":{");
-  private static final byte[] CHOSEN_PARTITIONS = JsonOut.ascii("\"partitions\":");
-  private static final byte[] CHOSEN_BATCH = JsonOut.ascii("\"batch\":");
-  private static final byte[] CHOSEN_WAIT = JsonOut.ascii("\"waitMs\":");
   private static final byte[] ID = JsonOut.ascii("{\"id\":\"");
   private static final byte[] TRANSACTION_ID = JsonOut.ascii("\",\"transactionId\":");
   private static final byte[] TRACE_ID = JsonOut.ascii(",\"traceId\":");
@@ -126,10 +120,10 @@ final class PopAnswer {
     }
     out.raw(']');
     if (result.policy().conflation()) {
-      out.raw(CONFLATION);
+      out.field("conflation").bool(true);
     }
     if (result.policy().conflict()) {
-      out.raw(CONFLICT);
+      out.field("conflationConflict").bool(true);
     }
     autopilot(chosen);
     return out.raw('}');
@@ -139,17 +133,17 @@ final class PopAnswer {
   private void autopilot(Chosen chosen) {
     boolean chose = result.width() > 0 || chosen.batch() > 0 || chosen.waitMs() > 0;
     if (chose && !result.policy().conflation()) {
-      out.raw(AUTOPILOT);
-      chosen(CHOSEN_PARTITIONS, result.width());
-      chosen(CHOSEN_BATCH, chosen.batch());
-      chosen(CHOSEN_WAIT, chosen.waitMs());
+      out.field("autopilot").raw('{');
+      chosen("partitions", result.width());
+      chosen("batch", chosen.batch());
+      chosen("waitMs", chosen.waitMs());
       out.raw('}');
     }
   }
 
-  private void chosen(byte[] name, long value) {
+  private void chosen(String name, long value) {
     if (value > 0) {
-      out.comma().raw(name).number(value);
+      out.field(name).number(value);
     }
   }
 

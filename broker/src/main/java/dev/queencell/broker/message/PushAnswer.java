@@ -20,8 +20,6 @@ public final class PushAnswer {
   private static final byte[] QUEUED = JsonOut.ascii(",\"status\":\"queued\"}");
   private static final byte[] DUPLICATE = JsonOut.ascii(",\"status\":\"duplicate\"}");
   private static final byte[] BUFFERED = JsonOut.ascii(",\"status\":\"buffered\"}");
-  private static final byte[] FAILED = JsonOut.ascii(",\"status\":\"failed\"}");
-  private static final byte[] FAILED_WITH = JsonOut.ascii(",\"status\":\"failed\",\"error\":");
   private static final byte[] HEADERS_DROPPED =
       JsonOut.ascii(
           ",\"warning\":\"headers were dropped: a message takes an object of at most %d headers and %d bytes, and only a valid traceparent\""
@@ -75,11 +73,11 @@ public final class PushAnswer {
       case DUPLICATE -> out.raw(DUPLICATE);
       case BUFFERED -> out.raw(BUFFERED);
       case FAILED -> {
-        if (outcome.failure() == null || outcome.failure().text() == null) {
-          out.raw(FAILED);
-        } else {
-          out.raw(FAILED_WITH).string(outcome.failure().text()).raw('}');
+        out.field("status").string("failed");
+        if (outcome.failure() != null && outcome.failure().text() != null) {
+          out.field("error").string(outcome.failure().text());
         }
+        out.raw('}');
       }
     }
   }
