@@ -9,7 +9,6 @@ import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Segment;
-import dev.queencell.broker.store.Slice;
 import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
@@ -62,8 +61,7 @@ record BrowsedMessage(PartitionState partition, Readers readers, long offset, bo
         readers.positions().stream()
             .filter(this::isLeasedBy)
             .max(Comparator.comparing(ReadPosition::isQueueMode));
-    var opened = cipher.open(frame.array(), frame.payloadOffset(), frame.payloadLength());
-    var payload = opened == null ? frame.payload() : Slice.of(opened);
+    var payload = cipher.opened(frame.payload());
     return Document.of("id", frame.id())
         .put("transactionId", frame.transactionId().text())
         .put("partitionId", partition.uuid())
@@ -79,7 +77,7 @@ record BrowsedMessage(PartitionState partition, Readers readers, long offset, bo
         .put("offset", offset)
         .put("createdAt", Times.instant(segment.createdAtMicros()))
         .put("leaseExpiresAt", lease.map(group -> group.leaseExpiresAt(offset)))
-        .put("isEncrypted", opened != null)
+        .put("isEncrypted", !payload.equals(frame.payload()))
         .putUnlessNull("headers", cipher.opened(frame.headers()))
         .put("data", payload)
         .put("payload", payload);

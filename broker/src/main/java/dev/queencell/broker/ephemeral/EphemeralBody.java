@@ -92,9 +92,9 @@ final class EphemeralBody {
       return payload.toBytes();
     }
     return new JsonOut(payload.length() + HEADERS.length + headers.length())
-        .raw(payload.array(), payload.offset(), payload.length())
+        .raw(payload)
         .raw(HEADERS)
-        .raw(headers.array(), headers.offset(), headers.length())
+        .raw(headers)
         .toBytes();
   }
 

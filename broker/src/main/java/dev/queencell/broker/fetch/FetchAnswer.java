@@ -21,6 +21,7 @@ import java.util.UUID;
  */
 final class FetchAnswer {
   private static final int COLD_SEGMENTS_MAX = 4_096;
+  private static final Slice NULL = Slice.utf8("null");
   private static final byte[] OFFSET = ascii("{\"offset\":");
   private static final byte[] TRANSACTION_ID = ascii(",\"transactionId\":");
   private static final byte[] PAYLOAD = ascii(",\"payload\":");
@@ -108,24 +109,15 @@ final class FetchAnswer {
           .raw(TRANSACTION_ID)
           .string(frame.transactionId())
           .raw(PAYLOAD);
-      writePayload(frame);
+      var payload = cipher.opened(frame.payload());
+      out.raw(payload.length() == 0 ? NULL : payload);
       var headers = cipher.opened(frame.headers());
       if (headers != null) {
-        out.raw(HEADERS).raw(headers.array(), headers.offset(), headers.length());
+        out.raw(HEADERS).raw(headers);
       }
       out.raw(TS).time(segment.createdAtMicros()).raw('}');
       bytesLeft -= out.size() - before;
       records++;
-    }
-  }
-
-  private void writePayload(Frames.Reader frame) {
-    var opened = cipher.open(frame.array(), frame.payloadOffset(), frame.payloadLength());
-    var payload = opened == null ? frame.payload() : Slice.of(opened);
-    if (payload.length() == 0) {
-      out.raw(ascii("null"));
-    } else {
-      out.raw(payload.array(), payload.offset(), payload.length());
     }
   }
 }

@@ -116,7 +116,7 @@ public final class Document {
 
   static JsonOut write(JsonOut out, Object value) {
     return switch (value) {
-      case Slice payload -> out.raw(payload.array(), payload.offset(), payload.length());
+      case Slice payload -> out.raw(payload);
       case String text -> out.string(text);
       case Document document -> document.writeFields(out.raw('{')).raw('}');
       case List<?> elements -> {

@@ -97,6 +97,10 @@ public final class JsonOut {
     return this;
   }
 
+  public JsonOut raw(Slice json) {
+    return raw(json.array(), json.offset(), json.length());
+  }
+
   public JsonOut raw(JsonOut other) {
     return raw(other.buffer, 0, other.size);
   }

@@ -182,7 +182,7 @@ final class PopAnswer {
     }
     var headers = cipher.opened(frame.headers());
     if (headers != null) {
-      out.raw(HEADERS).raw(headers.array(), headers.offset(), headers.length());
+      out.raw(HEADERS).raw(headers);
     }
     out.raw(PRODUCER).string(frame.producer());
   }

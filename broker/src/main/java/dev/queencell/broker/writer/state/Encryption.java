@@ -57,8 +57,7 @@ public record Encryption(PayloadCipher cipher) {
   /** Encrypts a stored payload that moves, if its queue now asks for that and a key is loaded. */
   public Slice moved(Slice payload, QueueOptions options) {
     boolean wanted = options.encryptionEnabled() && cipher.loaded();
-    boolean sealed = cipher.open(payload.array(), payload.offset(), payload.length()) != null;
-    return wanted && !sealed ? sealed(payload) : payload;
+    return wanted && !cipher.opens(payload) ? sealed(payload) : payload;
   }
 
   /** Stored headers that move with their payload, as {@link #moved}; null stays null. */
