@@ -6,7 +6,6 @@ import dev.queencell.platform.HttpProblem;
 import java.sql.SQLException;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.ReentrantLock;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,7 +25,6 @@ public final class Maintenance implements AutoCloseable {
   private static final long CLOSE_MS = 6_000;
 
   private final Switches switches;
-  private final ReentrantLock session = new ReentrantLock();
 
   private final Set<Runnable> popPauseListeners = ConcurrentHashMap.newKeySet();
   private final Housekeeping reader = new Housekeeping("maintenance");
@@ -39,14 +37,12 @@ public final class Maintenance implements AutoCloseable {
   }
 
   /** Reads the switches now, or keeps the last state; returns whether any state is known. */
-  public boolean refresh() {
-    session.lock();
+  public synchronized boolean refresh() {
+
     try {
       become(switches.read());
     } catch (SQLException e) {
       LOG.debug("the switches can't be read now: {}", e.getMessage());
-    } finally {
-      session.unlock();
     }
     return known();
   }
@@ -94,8 +90,8 @@ public final class Maintenance implements AutoCloseable {
    *
    * @throws HttpProblem 503 when the database does not take it; nothing has changed then
    */
-  public void set(Kind kind, boolean enabled) {
-    session.lock();
+  public synchronized void set(Kind kind, boolean enabled) {
+
     try {
       switches.write(kind, enabled);
       become(switches.read());
@@ -106,8 +102,6 @@ public final class Maintenance implements AutoCloseable {
           "the switch can't be stored: the database does not answer",
           "database_unavailable",
           1);
-    } finally {
-      session.unlock();
     }
   }
 

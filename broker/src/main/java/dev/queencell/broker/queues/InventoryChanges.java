@@ -8,7 +8,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Gatherers;
 
 /**
@@ -40,7 +39,6 @@ final class InventoryChanges {
   private static final int EMPTIED_MAX = 10_000;
 
   private final WriterCalls calls;
-  private final ReentrantLock lock = new ReentrantLock();
   private final Map<UUID, Seen> seen = new HashMap<>();
   private long epoch = -1;
   private String series;
@@ -51,13 +49,8 @@ final class InventoryChanges {
   }
 
   /** The changes since a cursor of an earlier answer; null or any other text gives a reset. */
-  Changes since(String cursor) {
-    lock.lock();
-    try {
-      return calls.inOneTerm(term -> compare(term, cursor));
-    } finally {
-      lock.unlock();
-    }
+  synchronized Changes since(String cursor) {
+    return calls.inOneTerm(term -> compare(term, cursor));
   }
 
   private Changes compare(Term term, String cursor) {
