@@ -58,14 +58,14 @@ public final class Firing implements Rider {
   /** Starts the thread that finds due timers and schedules, and fires each tenant's. */
   public static DueEntries start(
       WriterCalls calls, PayloadCipher cipher, Maintenance maintenance, Meters meters) {
-    var counts = new FiringCounts();
+    var counts = new FiringCounts(meters);
     var due =
         new DueEntries(
             calls,
             EntryKey.Kind.TIMER,
             () -> !maintenance.known() || maintenance.paused(Switches.Kind.TIMERS_FIRE),
             entries -> new Firing(entries, calls.term().nowMicros(), cipher, counts));
-    counts.measure(meters);
+
     meters.gauge(
         "queencell.timers.lag.seconds",
         "How long the oldest due timer has waited",
@@ -133,7 +133,7 @@ public final class Firing implements Rider {
   private void run(RiderContext context, DueTimer due) {
     var schedule = due.timer().schedule();
     var skip = skip(context, due);
-    counts.skipped(Skip.MISSED, due.runs().missed());
+    counts.skips.get(Skip.MISSED).add(due.runs().missed());
     if (skip == null) {
       long offset = context.append(due.toStore(context));
       var run = new Schedule.LastRun(due.timer().partition(), offset, context.nowMicros());
@@ -142,7 +142,7 @@ public final class Firing implements Rider {
       counts.runs.increment();
     } else {
       schedule = schedule.left(due.runs(), skip);
-      counts.skipped(skip, 1);
+      counts.skips.get(skip).increment();
     }
     if (schedule.plannedSeconds() == Cron.NEVER) {
       removeSchedule(context, due);

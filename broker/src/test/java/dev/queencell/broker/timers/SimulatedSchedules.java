@@ -5,6 +5,7 @@ import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopRequests;
 import dev.queencell.broker.entries.EntryStore;
 import dev.queencell.broker.http.Fields;
+import dev.queencell.broker.http.Meters;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
@@ -12,6 +13,7 @@ import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.writer.Simulation;
 import dev.queencell.broker.writer.TransactionCalls;
 import dev.queencell.platform.Json;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -26,6 +28,9 @@ import tools.jackson.databind.node.ObjectNode;
  * takes the place of the thread that looks for due timers. JSON is written with apostrophes.
  */
 record SimulatedSchedules(Simulation simulation, UUID tenant) {
+  private static final FiringCounts COUNTS =
+      new FiringCounts(new Meters(new SimpleMeterRegistry()));
+
   static final int SCHEDULES_MAX = 4;
 
   /** A message of a schedule. */
@@ -103,7 +108,7 @@ record SimulatedSchedules(Simulation simulation, UUID tenant) {
   void fire(List<Entry> read) {
     if (!read.isEmpty()) {
       var term = simulation.engine().calls().term();
-      var firing = new Firing(read, term.nowMicros(), PayloadCipher.NONE, new FiringCounts());
+      var firing = new Firing(read, term.nowMicros(), PayloadCipher.NONE, COUNTS);
       var _ = TransactionCalls.start(term, tenant, firing);
     }
   }
