@@ -58,7 +58,6 @@ import dev.queencell.broker.timers.Firing;
 import dev.queencell.broker.timers.Schedules;
 import dev.queencell.broker.timers.TimerRoutes;
 import dev.queencell.broker.traces.TraceRoutes;
-import dev.queencell.broker.traces.Traces;
 import dev.queencell.broker.writer.GroupCalls;
 import dev.queencell.broker.writer.QueueCalls;
 import dev.queencell.broker.writer.SqsCalls;
@@ -235,7 +234,7 @@ public final class BrokerApi implements AutoCloseable {
     new DeadLetterRoutes(new DeadLetters(calls), gates.maintenance(), gates.cipher()).register(api);
     new ReplayRoutes(replays).register(api);
     new BrowseRoutes(calls, gates.cipher()).register(api);
-    new TraceRoutes(new Traces(calls), api.tenancy()).register(api);
+    new TraceRoutes(calls, api.tenancy()).register(api);
     new GroupRoutes(new Groups(calls), new GroupCalls(calls), gates.maintenance()).register(api);
     new InterventionRoutes(new GroupCalls(calls)).register(api);
     new TenantBacklogs(calls).register(api);

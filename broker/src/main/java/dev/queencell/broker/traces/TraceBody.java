@@ -56,9 +56,9 @@ final class TraceBody {
     if (data == null) {
       throw HttpProblem.badRequest("data is required");
     }
-    if (data.length() > Traces.DATA_BYTES_MAX) {
+    if (data.length() > TraceRoutes.DATA_BYTES_MAX) {
       throw HttpProblem.badRequest(
-          "data is %d bytes long; at most %d".formatted(data.length(), Traces.DATA_BYTES_MAX));
+          "data is %d bytes long; at most %d".formatted(data.length(), TraceRoutes.DATA_BYTES_MAX));
     }
     return new History.Trace(
         partitionId,
@@ -111,8 +111,8 @@ final class TraceBody {
       if (name != null) {
         names.add(name);
       }
-      if (names.size() > Traces.NAMES_MAX) {
-        throw BodyScan.bad("traceNames holds more than " + Traces.NAMES_MAX);
+      if (names.size() > TraceRoutes.NAMES_MAX) {
+        throw BodyScan.bad("traceNames holds more than " + TraceRoutes.NAMES_MAX);
       }
     }
     return new ArrayList<>(names);

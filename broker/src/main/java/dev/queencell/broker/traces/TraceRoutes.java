@@ -2,22 +2,49 @@ package dev.queencell.broker.traces;
 
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Page;
+import dev.queencell.broker.http.RowsById;
 import dev.queencell.broker.http.StoredPage;
 import dev.queencell.broker.http.Tenancy;
+import dev.queencell.broker.http.Times;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.HistoryCalls;
+import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.sql.Statements;
+import dev.queencell.platform.sql.Tx;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Function;
 
-/** {@code /api/v1/traces}: clients' notes on their messages. */
-public record TraceRoutes(Traces traces, Tenancy tenancy) {
+/**
+ * {@code /api/v1/traces}: notes that clients keep on their messages. They are found by message and
+ * by name, outlive both the message and its queue, and are read by the tenant that wrote them only;
+ * when their queue is deleted, they can be found by message only. They go when their retention
+ * ends, or with their tenant. Thread-safe.
+ *
+ * <p>Writes traces with the shared commit and reads them beside the writer.
+ */
+public record TraceRoutes(WriterCalls calls, Tenancy tenancy) {
+  private static final Statements SQL = Statements.beside(TraceRoutes.class);
   private static final int BY_NAME_DEFAULT = 100;
   private static final int NAMES_DEFAULT = 50;
+  static final int DATA_BYTES_MAX = 256 * 1024;
+  static final int NAMES_MAX = 32;
+
+  /** Traces of one message that are read at most. */
+  static final int OF_MESSAGE_MAX = 1_000;
+
+  /** Queen MQ's API shows this worker id with every trace; there are no workers to tell apart. */
+  private static final String WORKER_ID = "seg-rust";
 
   public void register(ApiRoutes routes) {
     routes.post("/api/v1/traces", this::record);
@@ -37,24 +64,130 @@ public record TraceRoutes(Traces traces, Tenancy tenancy) {
     // A partition of another tenant is told like a missing one.
     return Optional.of(trace)
         .filter(_ -> isUuid)
-        .flatMap(_ -> new HistoryCalls(traces.calls()).record(tenant, trace, tenancy.isEnabled()))
+        .flatMap(_ -> new HistoryCalls(calls).record(tenant, trace, tenancy.isEnabled()))
         .map(id -> Document.success().put("traceId", id).withStatus(201))
         .orElse(Document.failure(404).put("error", "Message not found"));
   }
 
-  private StoredPage ofMessage(ApiRequest request) {
-    var transactionId = Slice.utf8(request.path("transactionId"));
-    int offset = Math.max(0, request.query().integer("offset", 0));
-    return traces.ofMessage(request.tenant(), request.path("partitionId"), transactionId, offset);
+  private static UUID key(Slice transactionId) {
+    var key = TransactionKey.of(transactionId);
+    return new UUID(key.high(), key.low());
   }
 
+  /** The traces of a message, oldest first. */
+  private StoredPage ofMessage(ApiRequest request) {
+    var partitionId = request.path("partitionId");
+    var transactionId = Slice.utf8(request.path("transactionId"));
+    int offset = Math.max(0, request.query().integer("offset", 0));
+    var tenant = request.tenant();
+    List<RowsById.Key> keys =
+        PartitionId.parse(partitionId) == null
+            ? List.of()
+            : find(
+                "find_traces_of_message",
+                tenant,
+                UUID.fromString(partitionId),
+                key(transactionId),
+                transactionId.toBytes(),
+                OF_MESSAGE_MAX,
+                offset);
+    return page(
+        keys,
+        ids -> calls.read(SQL, tx -> tx.list("read_traces", TraceRoutes::trace, ids, tenant)),
+        new Document());
+  }
+
+  /** The traces under a name, newest first. */
   private StoredPage byName(ApiRequest request) {
     var tenant = request.tenant();
     var page = Page.of(request.query(), BY_NAME_DEFAULT);
-    return traces.byName(tenant, request.path("traceName"), page);
+    var name = request.path("traceName");
+    var keys = find("find_traces_by_name", tenant, name, page.limit(), page.offset());
+    long total = calls.read(SQL, tx -> tx.number("count_traces_by_name", tenant, name));
+    return page(
+        keys,
+        ids -> calls.read(SQL, tx -> addressed(tx, tenant, ids)),
+        Document.of("total", total).put("pagination", page));
   }
 
+  private List<RowsById.Key> find(String statement, Object... parameters) {
+    return calls.read(SQL, tx -> tx.list(statement, RowsById.Key.class, parameters));
+  }
+
+  private static StoredPage page(
+      List<RowsById.Key> keys, Function<List<UUID>, List<Document>> reader, Document ending) {
+    return new StoredPage(
+        "traces",
+        new RowsById(keys, reader),
+        (_, complete) -> ending.putUnlessNull("complete", complete ? null : false));
+  }
+
+  /** Reads traces with the addresses of their messages. */
+  private static List<Document> addressed(Tx tx, UUID tenant, List<UUID> ids) throws SQLException {
+    var traces = tx.list("read_traces", Addressed::of, ids, tenant);
+    var partitions = traces.stream().mapToLong(trace -> trace.partition.partition()).toArray();
+    for (var origin : tx.list("read_places", Origin.class, partitions, tenant)) {
+      traces.forEach(trace -> trace.nameIfAt(origin));
+    }
+    return traces.stream().map(Addressed::document).toList();
+  }
+
+  /** A partition that still exists. */
+  record Origin(long id, long queueId, String queueName, String partitionName) {}
+
+  /** A trace with its message's address; the names stay null where the partition is gone. */
+  private record Addressed(PartitionId partition, Document document) {
+    static Addressed of(ResultSet row) throws SQLException {
+      var partition = row.getObject("partition_id", UUID.class);
+      return new Addressed(
+          PartitionId.of(partition),
+          trace(row)
+              .put("transaction_id", Slice.of(row.getBytes("transaction_id")).text())
+              .put("partition_id", partition)
+              .put("queue_name", null)
+              .put("partition_name", null)
+              .put("message_payload", null));
+    }
+
+    void nameIfAt(Origin origin) {
+      if (partition.queue() == origin.queueId && partition.partition() == origin.id) {
+        document.put("queue_name", origin.queueName).put("partition_name", origin.partitionName);
+      }
+    }
+  }
+
+  /** The names in use, the most recently used first. */
   private JsonOut names(ApiRequest request) {
-    return traces.names(request.tenant(), Page.of(request.query(), NAMES_DEFAULT)).withPayloads();
+    var tenant = request.tenant();
+    var page = Page.of(request.query(), NAMES_DEFAULT);
+    var names =
+        calls.read(
+            SQL,
+            tx ->
+                tx.list(
+                    "read_trace_names", TraceRoutes::name, tenant, page.limit(), page.offset()));
+    long total = calls.read(SQL, tx -> tx.number("count_trace_names", tenant));
+    return Document.of("trace_names", names)
+        .put("total", total)
+        .put("pagination", page)
+        .withPayloads();
+  }
+
+  /** A trace as reads show it: in snake_case, as in Queen MQ. */
+  private static Document trace(ResultSet row) throws SQLException {
+    return Document.of("id", row.getString("id"))
+        .put("event_type", row.getString("event_type"))
+        .put("data", Slice.utf8(row.getString("data")))
+        .put("consumer_group", row.getString("consumer_group"))
+        .put("worker_id", WORKER_ID)
+        .put("created_at", Times.instant(row.getLong("created_at_micros")))
+        .put("trace_names", List.of((String[]) row.getArray("names").getArray()));
+  }
+
+  private static Document name(ResultSet row) throws SQLException {
+    return Document.of("trace_name", row.getString("name"))
+        .put("trace_count", row.getLong("traces"))
+        .put("message_count", row.getLong("messages"))
+        .put("last_seen", Times.instant(row.getLong("last_micros")));
   }
 }

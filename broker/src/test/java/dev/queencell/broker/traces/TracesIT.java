@@ -154,9 +154,10 @@ class TracesIT {
     refused(body("t1", partitionId, "null"), "data is required");
     refused(body("t1", partitionId, "1").put("consumerGroup", "x".repeat(256)), "consumerGroup");
     refused(
-        body("t1", partitionId, '"' + "x".repeat(Traces.DATA_BYTES_MAX) + '"'), "data is 262146");
+        body("t1", partitionId, '"' + "x".repeat(TraceRoutes.DATA_BYTES_MAX) + '"'),
+        "data is 262146");
     var many = new ArrayList<String>();
-    for (int i = 0; i <= Traces.NAMES_MAX; i++) {
+    for (int i = 0; i <= TraceRoutes.NAMES_MAX; i++) {
       many.add("n" + i);
     }
     var body = body("t1", partitionId, "1");
