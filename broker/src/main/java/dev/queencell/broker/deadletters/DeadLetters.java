@@ -220,11 +220,10 @@ public record DeadLetters(WriterCalls calls) {
     if (partition == null) {
       return notMoved(row.id, "its partition is gone; name a destination");
     }
-    var transactionId = replayedId(row.id);
+
     var payload = writer.opened(row.payload);
     var item =
-        new PushItem(queue, partition, Slice.utf8(transactionId), row.producer, payload)
-            .withHeaders(writer.opened(row.headers));
+        replayed(row.id, queue, partition, row.producer, payload, writer.opened(row.headers));
     var push = new Push(item, row.traceId, !payload.equals(row.payload));
     var removal =
         new Row(row.partitionId.queue(), row.partitionId.partition(), row.id, row.storedBytes);
@@ -244,7 +243,7 @@ public record DeadLetters(WriterCalls calls) {
     var replayedAs =
         Document.of("index", 0)
             .put("message_id", moved ? result.messageId() : PushOutcome.UNKNOWN_ID)
-            .put("transaction_id", transactionId)
+            .put("transaction_id", item.transactionId().text())
             .put("queueName", queue)
             .put("status", moved ? "queued" : "duplicate")
             .put("offset", result.offset());
@@ -290,9 +289,11 @@ public record DeadLetters(WriterCalls calls) {
     }
   }
 
-  /** The transaction id of the message that a dead letter becomes. */
-  static String replayedId(UUID letter) {
-    return "dlq:" + letter;
+  /** The message that a dead letter becomes; its transaction id names the letter. */
+  static PushItem replayed(
+      UUID letter, String queue, String partition, Slice producer, Slice payload, Slice headers) {
+    return new PushItem(
+        queue, partition, Slice.utf8("dlq:" + letter), producer, payload, null, 0, headers);
   }
 
   /**

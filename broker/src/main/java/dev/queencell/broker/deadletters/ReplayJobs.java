@@ -3,7 +3,6 @@ package dev.queencell.broker.deadletters;
 import dev.queencell.broker.engine.DeadLetterCommands.Letter;
 import dev.queencell.broker.engine.DeadLetterCommands.Row;
 import dev.queencell.broker.engine.DeadLetterCommands.Step;
-import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.store.ReplayJob;
@@ -160,14 +159,13 @@ record ReplayJobs(WriterCalls calls) {
     var stored = Slice.of(row.getBytes("payload"));
     var payload = writer.opened(stored);
     var item =
-        new PushItem(
-                queue,
-                Objects.requireNonNullElse(
-                    row.getString("partition_name"), Names.DEFAULT_PARTITION),
-                Slice.utf8(DeadLetters.replayedId(mark.id())),
-                DeadLetters.slice(row, "producer"),
-                payload)
-            .withHeaders(writer.opened(DeadLetters.slice(row, "headers")));
+        DeadLetters.replayed(
+            mark.id(),
+            queue,
+            Objects.requireNonNullElse(row.getString("partition_name"), Names.DEFAULT_PARTITION),
+            DeadLetters.slice(row, "producer"),
+            payload,
+            writer.opened(DeadLetters.slice(row, "headers")));
     return new Letter(
         mark,
         row.getLong("partition_id"),

@@ -50,12 +50,6 @@ public record PushItem(
     this(queue, partition, transactionId, producer, payload, null, 0, null);
   }
 
-  /** The same message with these headers, which may be null. */
-  public PushItem withHeaders(Slice json) {
-    return new PushItem(
-        queue, partition, transactionId, producer, payload, id, delaySeconds, json, sqs, tag);
-  }
-
   public PushItem withTag(PushTag other) {
     return new PushItem(
         queue, partition, transactionId, producer, payload, id, delaySeconds, headers, sqs, other);

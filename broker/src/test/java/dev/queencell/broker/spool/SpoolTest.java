@@ -288,7 +288,20 @@ class SpoolTest {
 
   @Test
   void aRecordKeepsItsHeadersAndSealsThemWithItsPayload() {
-    var record = new SpoolRecord(TENANT, item("a").withHeaders(Slice.utf8("{\"k\":\"legible\"}")));
+    var a = item("a");
+    var sentHeaders = Slice.utf8("{\"k\":\"legible\"}");
+    var record =
+        new SpoolRecord(
+            TENANT,
+            new PushItem(
+                a.queue(),
+                a.partition(),
+                a.transactionId(),
+                a.producer(),
+                a.payload(),
+                a.id(),
+                a.delaySeconds(),
+                sentHeaders));
     for (var cipher : List.of(PayloadCipher.NONE, CIPHER)) {
       var bytes = record.encode(cipher);
       assertEquals(
