@@ -9,4 +9,11 @@ public final class OptionRefusedException extends IllegalArgumentException {
   public OptionRefusedException(String message) {
     super(message);
   }
+
+  /** Refuses the options unless a rule holds; the rule's text begins with an option's name. */
+  public static void require(boolean holds, String rule) {
+    if (!holds) {
+      throw new OptionRefusedException("options." + rule);
+    }
+  }
 }

@@ -1,7 +1,11 @@
 package dev.queencell.broker.rule;
 
+import static dev.queencell.broker.engine.OptionRefusedException.require;
+
+import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.OptionRefusedException;
 import dev.queencell.broker.store.QueueOptions;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Options that can't go with a queue's mode of delivery, or with each other. Pure. */
 public final class DeliveryOptions {
@@ -12,28 +16,64 @@ public final class DeliveryOptions {
    *
    * @throws OptionRefusedException naming both options and the reason
    */
-  static void check(QueueOptions options) {
-    if (options.retryDelayMax() > 0 && options.retryDelayMax() < options.retryDelay()) {
-      throw new OptionRefusedException(
-          "options.retryDelayMax must be 0, or at least options.retryDelay (%d ms)"
-              .formatted(options.retryDelay()));
-    }
+  static void check(QueueOptions options, ObjectNode changes) {
+    checkDeliverable(options, changes);
+    require(
+        options.retryDelayMax() <= 0 || options.retryDelayMax() >= options.retryDelay(),
+        "retryDelayMax must be 0, or at least options.retryDelay (%d ms)"
+            .formatted(options.retryDelay()));
     if (options.leasesSpans()) {
       var why = "only \"shared\" and \"ordered\" lease single messages";
-      refuseIf(options.partitionConcurrency() > 0, "options.partitionConcurrency", options, why);
-      refuseIf(options.partitionRate() > 0, "options.partitionRate", options, why);
+      require(options.partitionConcurrency() <= 0, refusal("partitionConcurrency", options, why));
+      require(options.partitionRate() <= 0, refusal("partitionRate", options, why));
     } else {
-      refuseIf(
-          options.windowBuffer() > 0,
-          "options.windowBuffer",
-          options,
-          "it gathers a batch for one consumer; use minPopWaitTime");
-      refuseIf(
-          options.relaxesLeases(),
-          "options.leaseDurability \"relaxed\"",
-          options,
-          "the lease and the count of each message are always durable");
+      require(
+          options.windowBuffer() <= 0,
+          refusal(
+              "windowBuffer", options, "it gathers a batch for one consumer; use minPopWaitTime"));
+      require(
+          !options.relaxesLeases(),
+          refusal(
+              "leaseDurability \"relaxed\"",
+              options,
+              "the lease and the count of each message are always durable"));
     }
+  }
+
+  /**
+   * Refuses options that together let nothing ever be delivered: messages would be gone, or too
+   * old, before they may be seen. A long {@code windowBuffer} is no such option, since enough
+   * waiting messages end a window at once. A stored conflict is accepted until a call sends one of
+   * its two options again.
+   */
+  private static void checkDeliverable(QueueOptions options, ObjectNode changes) {
+    checkAtMostAYear("delayedProcessing", options.delayedProcessing(), changes);
+    checkAtMostAYear("windowBuffer", options.windowBuffer(), changes);
+    int delay = options.delayedProcessing();
+    boolean sent = changes.hasNonNull("delayedProcessing");
+    boolean retentionSent =
+        changes.hasNonNull("retentionSeconds") || changes.hasNonNull("retentionEnabled");
+    // SQS accepts a delay beyond the retention.
+    if (options.retentionEnabled() && options.sqs() == null && (sent || retentionSent)) {
+      checkDelay(delay, "retentionSeconds", options.retentionSeconds());
+    }
+    if (sent || changes.hasNonNull("maxWaitTimeSeconds")) {
+      checkDelay(delay, "maxWaitTimeSeconds", options.maxWaitTimeSeconds());
+    }
+  }
+
+  private static void checkAtMostAYear(String option, int seconds, ObjectNode changes) {
+    require(
+        !changes.hasNonNull(option) || seconds <= Limits.DELAY_SECONDS_MAX,
+        "%s must be at most %d seconds".formatted(option, Limits.DELAY_SECONDS_MAX));
+  }
+
+  private static void checkDelay(int delaySeconds, String ending, int endSeconds) {
+    require(
+        endSeconds <= 0 || delaySeconds < endSeconds,
+        ("delayedProcessing must be less than %d seconds, or options.%s more than %d:"
+                + " messages would be too old before they are delivered")
+            .formatted(endSeconds, ending, delaySeconds));
   }
 
   /** Why a group of a queue can't conflate; null when it can. */
@@ -48,12 +88,6 @@ public final class DeliveryOptions {
     return options.leasesSpans()
         ? null
         : refusal("a stream's cycle", options, "its state needs one consumer for each partition");
-  }
-
-  private static void refuseIf(boolean asked, String what, QueueOptions options, String why) {
-    if (asked) {
-      throw new OptionRefusedException(refusal(what, options, why));
-    }
   }
 
   private static String refusal(String what, QueueOptions options, String why) {

@@ -1,5 +1,7 @@
 package dev.queencell.broker.rule;
 
+import static dev.queencell.broker.engine.OptionRefusedException.require;
+
 import dev.queencell.broker.engine.OptionRefusedException;
 import dev.queencell.broker.store.OptionTable;
 import dev.queencell.broker.store.QueueOptions;
@@ -64,8 +66,7 @@ public final class OptionsJson {
     require(
         options.sqs() == null || options.delivery().equals(current.delivery()),
         "delivery of an SQS queue can't be changed");
-    Undeliverable.check(options, changes);
-    DeliveryOptions.check(options);
+    DeliveryOptions.check(options, changes);
     return options;
   }
 
@@ -193,11 +194,5 @@ public final class OptionsJson {
     }
     require(option.accepts(value), name + " " + option.bounds());
     return value;
-  }
-
-  private static void require(boolean holds, String rule) {
-    if (!holds) {
-      throw new OptionRefusedException("options." + rule);
-    }
   }
 }
