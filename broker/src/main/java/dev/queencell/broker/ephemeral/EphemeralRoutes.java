@@ -62,7 +62,9 @@ public final class EphemeralRoutes implements AutoCloseable {
   }
 
   public void register(ApiRoutes api) {
-    var pausable = api.guarded(_ -> refuseWhilePaused()).wrapped(this::served);
+    var pausable =
+        api.guarded(_ -> maintenance.refuseIfPaused(Switches.Kind.EPHEMERAL, "ephemeral queues"))
+            .wrapped(this::served);
     pausable.post(BASE + "push", posted(this::push));
     pausable.get(BASE + "pop", this::pop);
     pausable.post(BASE + "ack", posted(this::acknowledge));
@@ -81,17 +83,6 @@ public final class EphemeralRoutes implements AutoCloseable {
       var body = request.body();
       return route.apply(request.tenant(), new EphemeralBody(body));
     };
-  }
-
-  private void refuseWhilePaused() {
-    if (paused()) {
-      throw new HttpProblem(
-          503, "an operator has paused ephemeral queues", "ephemeral_disabled", 1);
-    }
-  }
-
-  private boolean paused() {
-    return maintenance.paused(Switches.Kind.EPHEMERAL);
   }
 
   /** Runs a route at the owner, and gives every 400 the family's code. */
@@ -141,7 +132,8 @@ public final class EphemeralRoutes implements AutoCloseable {
   private void await(ApiRequest request, EphemeralPop pop, Term term) {
     waiting.increment();
     try {
-      pop.await(request.exchange, () -> term.isOver() || paused());
+      pop.await(
+          request.exchange, () -> term.isOver() || maintenance.paused(Switches.Kind.EPHEMERAL));
     } finally {
       waiting.decrement();
     }

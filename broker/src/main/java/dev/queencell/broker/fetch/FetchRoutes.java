@@ -13,7 +13,6 @@ import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.writer.LogCalls;
 import dev.queencell.broker.writer.WriterCalls;
-import dev.queencell.platform.HttpProblem;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -129,9 +128,7 @@ public final class FetchRoutes {
   }
 
   private void refuseWhilePaused() {
-    if (maintenance.paused(Switches.Kind.FETCH)) {
-      throw new HttpProblem(503, "an operator has paused reading by offset", "fetch_disabled", 1);
-    }
+    maintenance.refuseIfPaused(Switches.Kind.FETCH, "reading by offset");
   }
 
   private ObjectNode changed(ApiRequest request) {

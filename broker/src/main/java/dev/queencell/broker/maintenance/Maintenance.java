@@ -85,6 +85,13 @@ public final class Maintenance implements AutoCloseable {
     return now != null && now.contains(kind);
   }
 
+  /** Refuses a call with 503 while its kind, which the refusal calls {@code what}, is paused. */
+  public void refuseIfPaused(Kind kind, String what) {
+    if (paused(kind)) {
+      throw new HttpProblem(503, "an operator has paused " + what, kind.rowName() + "_disabled", 1);
+    }
+  }
+
   /**
    * Changes a switch for all brokers.
    *

@@ -4,7 +4,6 @@ import dev.queencell.api.route.KnownInputs;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.entries.EntryStore;
 import dev.queencell.broker.entries.Range;
-import dev.queencell.broker.entries.Refusal;
 import dev.queencell.broker.http.Answer;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
@@ -64,9 +63,7 @@ public final class StreamRoutes {
 
   private Fields fields(ApiRequest request) {
     var body = request.body();
-    if (maintenance.paused(Switches.Kind.STREAMS)) {
-      throw Refusal.paused("streams").problem;
-    }
+    maintenance.refuseIfPaused(Switches.Kind.STREAMS, "streams");
     return Fields.of(body).withoutTenant();
   }
 
