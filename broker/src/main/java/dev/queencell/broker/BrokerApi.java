@@ -61,6 +61,7 @@ import dev.queencell.broker.traces.TraceRoutes;
 import dev.queencell.broker.writer.GroupCalls;
 import dev.queencell.broker.writer.QueueCalls;
 import dev.queencell.broker.writer.SqsCalls;
+import dev.queencell.broker.writer.TransactionCalls;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.console.ConsolePage;
 import dev.queencell.http.selector.AsyncExchange;
@@ -137,7 +138,8 @@ public final class BrokerApi implements AutoCloseable {
           beforeEveryRoute(routes, config, gates.access(), sqs);
           // Routes are tried in this order: the busiest stand first.
           messages.register(routes);
-          new TransactionRoutes(calls, store, tenancy, bodies, gates.maintenance())
+          new TransactionRoutes(
+                  new TransactionCalls(calls), store, tenancy, bodies, gates.maintenance())
               .register(routes);
           var api = new ApiRoutes(routes, engine, tenancy, bodies);
           stateAndFetch(api, calls, gates, store, meters);

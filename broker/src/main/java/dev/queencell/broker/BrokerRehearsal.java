@@ -70,7 +70,7 @@ record BrokerRehearsal(BrokerConfig config, Gates gates) implements WarmUp.Rehea
   private int serve(OwnerEngine engine, BooleanSupplier goesOn)
       throws InterruptedException, ExecutionException {
     var tenancy = new Tenancy(true, engine.calls()::admit);
-    var bodies = new BodyBudget(MEMORY_BYTES, MEMORY_BYTES);
+    var bodies = new BodyBudget(MEMORY_BYTES, MEMORY_BYTES, tenancy);
     var counters = new HttpCounters();
     var refusals =
         new Refusals(

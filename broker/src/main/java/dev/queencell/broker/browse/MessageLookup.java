@@ -36,16 +36,15 @@ record MessageLookup(PartitionState partition, Readers readers, PayloadCipher ci
     for (int seen = 0; seen < FIND_SEGMENTS_MAX && below > partition.firstOffset(); ) {
       long before = below;
       var step =
-          calls.read(
-              session ->
-                  new SegmentReader(session)
-                      .backward(
-                          source,
-                          partition.firstOffset(),
-                          before,
-                          0,
-                          FIND_STEP_SEGMENTS,
-                          FIND_STEP_BYTES));
+          calls.readSegments(
+              reader ->
+                  reader.backward(
+                      source,
+                      partition.firstOffset(),
+                      before,
+                      0,
+                      FIND_STEP_SEGMENTS,
+                      FIND_STEP_BYTES));
       if (step.isEmpty()) {
         break;
       }

@@ -3,7 +3,7 @@ package dev.queencell.broker.deadletters;
 import dev.queencell.broker.engine.DeadLetterCommands.Letter;
 import dev.queencell.broker.engine.DeadLetterCommands.Row;
 import dev.queencell.broker.engine.DeadLetterCommands.Step;
-import dev.queencell.broker.http.Names;
+import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.store.ReplayJob;
 import dev.queencell.broker.store.ReplayJob.Extent;
@@ -162,7 +162,7 @@ record ReplayJobs(WriterCalls calls) {
         DeadLetters.replayed(
             mark.id(),
             queue,
-            Objects.requireNonNullElse(row.getString("partition_name"), Names.DEFAULT_PARTITION),
+            Objects.requireNonNullElse(row.getString("partition_name"), PushItem.DEFAULT_PARTITION),
             DeadLetters.slice(row, "producer"),
             payload,
             writer.opened(DeadLetters.slice(row, "headers")));

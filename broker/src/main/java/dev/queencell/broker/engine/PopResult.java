@@ -49,17 +49,13 @@ public record PopResult(UUID leaseId, List<Claim> claims, Policy policy, int wid
    * @param limited the bound of open messages has kept messages from the pop
    */
   public record Policy(boolean conflation, boolean conflict, boolean limited) {
-    public static final Policy PLAIN = new Policy(false, false);
-
-    public Policy(boolean conflation, boolean conflict) {
-      this(conflation, conflict, false);
-    }
+    public static final Policy PLAIN = new Policy(false, false, false);
 
     public Policy and(boolean conflates, PopRequest request) {
       boolean differs = conflates != request.conflation();
       return (!conflates || conflation) && (!differs || conflict)
           ? this
-          : new Policy(conflation || conflates, conflict || differs);
+          : new Policy(conflation || conflates, conflict || differs, false);
     }
   }
 

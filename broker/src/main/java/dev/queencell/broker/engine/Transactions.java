@@ -78,16 +78,13 @@ public interface Transactions {
    * @param code tells a program what a rejected acknowledgement means; null for most refusals
    */
   record Outcome(Reason reason, String error, int failedIndex, List<Result> results, String code) {
-    public Outcome(Reason reason, String error, int failedIndex, List<Result> results) {
-      this(reason, error, failedIndex, results, null);
-    }
 
     public static Outcome done(List<Result> results) {
-      return new Outcome(null, null, -1, results);
+      return new Outcome(null, null, -1, results, null);
     }
 
     public static Outcome refused(Reason reason, String error) {
-      return new Outcome(reason, error, -1, List.of());
+      return new Outcome(reason, error, -1, List.of(), null);
     }
   }
 }

@@ -2,6 +2,7 @@ package dev.queencell.broker.ephemeral;
 
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.MissingFeatures;
 import dev.queencell.broker.http.Names;
@@ -27,7 +28,7 @@ final class EphemeralBody {
     fields = Fields.of(body);
     MissingFeatures.refuse(fields);
     queue = nameOr(null, "queue");
-    partition = nameOr(Names.DEFAULT_PARTITION, "partition");
+    partition = nameOr(PushItem.DEFAULT_PARTITION, "partition");
     group = nameOr(PopRequest.QUEUE_MODE, "group");
   }
 

@@ -7,7 +7,6 @@ import dev.queencell.broker.engine.LogView;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Segment;
-import dev.queencell.broker.store.SegmentReader;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.LogCalls;
 import dev.queencell.broker.writer.WriterCalls;
@@ -81,10 +80,9 @@ final class FetchAnswer {
       return view;
     }
     calls
-        .read(
-            session ->
-                new SegmentReader(session)
-                    .forward(view.source(), next, view.end(), COLD_SEGMENTS_MAX, wantedBytes))
+        .readSegments(
+            reader ->
+                reader.forward(view.source(), next, view.end(), COLD_SEGMENTS_MAX, wantedBytes))
         .forEach(this::writeSegment);
     if (next > view.entry().offset()) {
       return view;

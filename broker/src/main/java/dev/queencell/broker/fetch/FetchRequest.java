@@ -2,9 +2,9 @@ package dev.queencell.broker.fetch;
 
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.LogView.Entry;
+import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.MissingFeatures;
-import dev.queencell.broker.http.Names;
 import java.util.List;
 
 /**
@@ -36,7 +36,7 @@ record FetchRequest(List<Entry> entries, int waitMs, int bytesMax, int bodyBytes
       return entry.raw("partition").text();
     }
     var name = entry.textOr("", "partition", Limits.NAME_BYTES_MAX);
-    return name.isEmpty() ? Names.DEFAULT_PARTITION : name;
+    return name.isEmpty() ? PushItem.DEFAULT_PARTITION : name;
   }
 
   static FetchRequest read(byte[] bytes) {

@@ -42,11 +42,6 @@ public final class BodyBudget {
   private final Uploads uploads;
   private final LongAdder bytesRead = new LongAdder();
 
-  /** A budget whose bodies all count for one tenant. */
-  public BodyBudget(long budgetBytes, int bodyBytesMax) {
-    this(budgetBytes, bodyBytesMax, new Tenancy(false, (_, _) -> {}));
-  }
-
   public BodyBudget(long budgetBytes, int bodyBytesMax, Tenancy tenancy) {
     this.bodyBytesMax = bodyBytesMax;
     this.tenancy = tenancy;

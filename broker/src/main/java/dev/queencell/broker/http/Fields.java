@@ -146,11 +146,6 @@ public final class Fields {
     return Names.checked(text(name, Limits.NAME_BYTES_MAX), place(name));
   }
 
-  /** The transaction id of a message that may come into being. */
-  public Slice transactionId(String name, int bytesMax) {
-    return Slice.utf8(text(name, bytesMax));
-  }
-
   private String asText(Slice value, String name, int bytesMax) {
     var text = scan(value, name, Kind.STRING, "a string").text(null);
     int bytes = Utf8.encodedLength(text);

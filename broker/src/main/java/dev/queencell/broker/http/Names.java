@@ -1,7 +1,6 @@
 package dev.queencell.broker.http;
 
 import dev.queencell.broker.engine.Limits;
-import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.platform.HttpProblem;
 
@@ -12,8 +11,6 @@ import dev.queencell.platform.HttpProblem;
  * that must still be found.
  */
 public final class Names {
-  /** The partition of pushes that name none. */
-  public static final String DEFAULT_PARTITION = PushItem.DEFAULT_PARTITION;
 
   private Names() {}
 

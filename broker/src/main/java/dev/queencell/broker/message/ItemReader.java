@@ -79,7 +79,7 @@ final class ItemReader {
 
   // Consecutive items mostly repeat their names: they share one string, which is checked once.
   private String lastQueue;
-  private String lastPartition = Names.DEFAULT_PARTITION;
+  private String lastPartition = PushItem.DEFAULT_PARTITION;
   private String lastPartitionId;
   private String lastLeaseId;
 
@@ -151,7 +151,7 @@ final class ItemReader {
   private Push push(boolean inTransaction) {
     var fields = inTransaction ? TRANSACTION_PUSH_FIELDS : PUSH_FIELDS;
     String queue = null;
-    var partition = Names.DEFAULT_PARTITION;
+    var partition = PushItem.DEFAULT_PARTITION;
     Slice transactionId = null;
     Slice payload = null;
     Slice data = inTransaction ? NO_PAYLOAD : null;
@@ -174,7 +174,7 @@ final class ItemReader {
       switch (field) {
         case "queue" ->
             queue = inTransaction ? nameOr(null, field, lastQueue) : name(field, lastQueue);
-        case "partition" -> partition = nameOr(Names.DEFAULT_PARTITION, field, lastPartition);
+        case "partition" -> partition = nameOr(PushItem.DEFAULT_PARTITION, field, lastPartition);
         case "transactionId" -> transactionId = newId(field);
         case "payload" -> payload = scan.raw();
         case "data" -> data = scan.raw();

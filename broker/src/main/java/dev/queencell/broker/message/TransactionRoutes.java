@@ -20,7 +20,6 @@ import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.share.Payer;
 import dev.queencell.broker.writer.TransactionCalls;
-import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.TraceContext;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
@@ -36,28 +35,14 @@ import tools.jackson.databind.node.ObjectNode;
  * What was processed is 200, also when it was rolled back; what can't be read is 400, in the same
  * envelope.
  */
-public final class TransactionRoutes {
+public record TransactionRoutes(
+    TransactionCalls transactions,
+    EntryStore store,
+    Tenancy tenancy,
+    BodyBudget bodies,
+    Maintenance maintenance) {
   private static final int BAD_REQUEST = 400;
   private static final int RESULT_BYTES = 224;
-
-  private final TransactionCalls transactions;
-  private final EntryStore store;
-  private final Maintenance maintenance;
-  private final Tenancy tenancy;
-  private final BodyBudget bodies;
-
-  public TransactionRoutes(
-      WriterCalls calls,
-      EntryStore store,
-      Tenancy tenancy,
-      BodyBudget bodies,
-      Maintenance maintenance) {
-    this.transactions = new TransactionCalls(calls);
-    this.store = store;
-    this.maintenance = maintenance;
-    this.tenancy = tenancy;
-    this.bodies = bodies;
-  }
 
   public void register(RoutesConfig routes) {
     routes.post("/api/v1/transaction", this::execute);

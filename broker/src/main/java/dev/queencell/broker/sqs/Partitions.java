@@ -1,5 +1,6 @@
 package dev.queencell.broker.sqs;
 
+import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.SqsCommands;
 import dev.queencell.broker.http.Names;
 
@@ -29,7 +30,7 @@ final class Partitions {
       return SqsCommands.DELAY_PARTITION_PREFIX + delaySeconds;
     }
     return groupId == null
-        ? Names.DEFAULT_PARTITION
+        ? PushItem.DEFAULT_PARTITION
         : "group-" + Math.floorMod(groupId.hashCode(), FAIR_PARTITIONS);
   }
 }

@@ -7,7 +7,6 @@ import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.StreamAck;
 import dev.queencell.broker.entries.Refusal;
 import dev.queencell.broker.http.Fields;
-import dev.queencell.broker.http.Names;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
@@ -96,7 +95,7 @@ record CycleBody(
   private static PushItem push(Fields item, Slice producer) {
     return new PushItem(
         item.name("queue"),
-        isGiven(item, "partition") ? item.name("partition") : Names.DEFAULT_PARTITION,
+        isGiven(item, "partition") ? item.name("partition") : PushItem.DEFAULT_PARTITION,
         transactionId(item),
         producer,
         json(item, item.raw("payload") == null ? "data" : "payload", Limits.MESSAGE_BYTES_MAX),
@@ -107,7 +106,7 @@ record CycleBody(
 
   private static Slice transactionId(Fields item) {
     return isGiven(item, "transactionId")
-        ? item.transactionId("transactionId", Limits.TRANSACTION_ID_BYTES_MAX)
+        ? Slice.utf8(item.text("transactionId", Limits.TRANSACTION_ID_BYTES_MAX))
         : null;
   }
 

@@ -1,9 +1,9 @@
 package dev.queencell.broker.timers;
 
 import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.entries.Refusal;
 import dev.queencell.broker.http.Fields;
-import dev.queencell.broker.http.Names;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Slice;
@@ -88,11 +88,9 @@ sealed interface TimerOperation {
     var rule = ScheduleRule.read(fields);
     return new Put(
         key,
-        fields.has("partition") ? fields.name("partition") : Names.DEFAULT_PARTITION,
+        fields.has("partition") ? fields.name("partition") : PushItem.DEFAULT_PARTITION,
         delayMs(rule == null ? fields.require("delayMs") : fields),
-        rule == null || fields.has("txn")
-            ? fields.transactionId("txn", TXN_BYTES_MAX).text()
-            : key.key(),
+        rule == null || fields.has("txn") ? fields.text("txn", TXN_BYTES_MAX) : key.key(),
         payload(fields),
         fields.flagOr(false, "payloadZstd"),
         fields.flagOr(false, "encrypted"),

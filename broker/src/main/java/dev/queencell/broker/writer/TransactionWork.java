@@ -249,7 +249,7 @@ final class TransactionWork extends WriterWork<Outcome> {
             "QDUP duplicate messages in queue \"%s\" partition \"%s\"; transaction rolled back"
                 .formatted(items[i].queue(), items[i].partition());
         var result = new Result(false, PushOutcome.UNKNOWN_ID, true, null, false, originals[i]);
-        refusal = new Outcome(Reason.DUPLICATE, error, i, List.of(result));
+        refusal = new Outcome(Reason.DUPLICATE, error, i, List.of(result), null);
         return Step.REFUSED;
       }
     }
