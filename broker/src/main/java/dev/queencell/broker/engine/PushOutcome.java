@@ -11,7 +11,7 @@ import java.util.UUID;
  * @param failure why a failed item failed; null for any other item
  */
 public record PushOutcome(Status status, UUID messageId, Slice transactionId, Failure failure) {
-  /** The message id of a duplicate whose original can no longer be read. */
+  /** The message id of a duplicate whose original can't be read. */
   public static final UUID UNKNOWN_ID = new UUID(0, 0);
 
   public static final Failure NOT_COMMITTED =

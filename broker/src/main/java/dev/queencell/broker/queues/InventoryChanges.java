@@ -33,8 +33,8 @@ final class InventoryChanges {
   private static final int STEP_TENANTS = 500;
 
   /**
-   * With more tenants than this that no longer store anything, all cursors are reset and those
-   * tenants are dropped.
+   * With more tenants than this that store nothing, all cursors are reset and those tenants are
+   * dropped.
    */
   private static final int EMPTIED_MAX = 10_000;
 

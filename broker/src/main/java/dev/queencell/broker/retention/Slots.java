@@ -91,7 +91,7 @@ final class Slots {
     var table = ring.kind.table;
     for (var slot : tx.list("slots/load", Slot.class, table, ring.firstSlot, ring.lastSlot)) {
       if (slot.closedAtMicros() != null) {
-        // A slot whose rotation was cut short has no closing time, but it is no longer written.
+        // A slot whose rotation was cut short has no closing time, but takes no new rows.
         long newest = Math.min(slot.closedAtMicros(), term.nowMicros());
         if (newest != slot.closedAtMicros()) {
           tx.change("slots/close", newest, ring.kind.table, slot.number());

@@ -108,8 +108,8 @@ final class Attempts {
   }
 
   /**
-   * The query of the next try, or null: a pop that has waited for its broker waits no longer in
-   * all, and a push, or a pop with acknowledgements, says that it may have been carried out.
+   * The query of the next try, or null. A pop's timeout is shortened by its wait for the broker. A
+   * push, or a pop with acknowledgements, says that it may have been carried out.
    */
   private String nextQuery() {
     if (inDoubt && exchange.route.repeat() == Repeat.WITH_IDS) {
