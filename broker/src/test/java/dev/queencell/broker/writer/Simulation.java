@@ -144,6 +144,13 @@ public final class Simulation implements AutoCloseable {
     workArrived();
   }
 
+  /** After {@link #hold}: runs all cold reads that can run before the writer's next pass. */
+  public synchronized void runReads() {
+    while (!host.reads.isEmpty()) {
+      host.reads.remove().run();
+    }
+  }
+
   private synchronized void workArrived() {
     if (!held && !stepping) {
       settle();

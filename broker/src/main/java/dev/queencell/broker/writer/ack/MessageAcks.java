@@ -333,7 +333,7 @@ final class MessageAcks implements Acks {
     var missing = new ArrayList<Long>(0);
     var walk = new Segment.Walk();
     for (long offset : wanted) {
-      var cached = cursor.partition.cachedAt(offset);
+      var cached = deadLetters.cached(cursor, offset);
       if (cached == null) {
         missing.add(offset);
       } else if (hasLetterRoom()) {

@@ -55,9 +55,19 @@ public record DeadLetterFiling(
     }
   }
 
+  /**
+   * The segment of a message that is to be filed; null when the message must be read. A commit that
+   * is full takes nothing from the cache: the reader gives tenants turns, and waits for commits.
+   */
+  public Segment cached(GroupCursor cursor, long offset) {
+    return commit.copiedBytes < OpenCommit.COPIED_BYTES_MAX
+        ? cursor.partition.cachedAt(offset)
+        : null;
+  }
+
   /** Looks for a message; true when it must be read, after which {@code then} runs. */
   public boolean reads(Lookup lookup, GroupCursor cursor, long offset, Runnable then) {
-    var cached = cursor.partition.cachedAt(offset);
+    var cached = cached(cursor, offset);
     if (cached != null) {
       lookup.segment = cached;
     } else if (lookup.readOffset != offset) {
@@ -86,8 +96,7 @@ public record DeadLetterFiling(
     }
     var frame = segment.frameAt(offset);
     var producer = frame.producer();
-    directory.file(
-        partition,
+    var letter =
         new DeadLetterRow(
             commit.mint(),
             partition.queue.id,
@@ -102,7 +111,9 @@ public record DeadLetterFiling(
             segment.createdAtMicros(),
             frame.traceId(),
             producer == null ? null : producer.toBytes(),
-            encryption.movedHeaders(frame.headers(), cursor.options())));
+            encryption.movedHeaders(frame.headers(), cursor.options()));
+    commit.copiedBytes += letter.storedBytes();
+    directory.file(partition, letter);
   }
 
   /** PostgreSQL's text can't hold NUL; a cause longer than this helps nobody. */
@@ -142,6 +153,7 @@ public record DeadLetterFiling(
     var source = cursor.partition.queue;
     var item = redrive.moved().apply(received(cursor, segment, offset));
     appends.move(source, target, item.id(), item);
+    commit.copiedBytes += item.contentBytes();
     history.deadLettered(source);
     return true;
   }

@@ -169,7 +169,7 @@ public final class Leases {
     var source = cursor.partition.source();
     // A conflating lease was given for its last message alone.
     long from = cursor.group.conflation ? lease.end : cursor.committed + 1;
-    reader.read(
+    reader.readInSteps(
         cursor.tenant(),
         stored -> stored.forward(source, from, lease.end + 1, Limits.BATCH_MAX, Long.MAX_VALUE),
         segments -> {

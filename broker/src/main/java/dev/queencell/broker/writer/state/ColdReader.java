@@ -37,7 +37,8 @@ import java.util.stream.Stream;
  *
  * <p>Tenants take turns, and a read is short: longer work asks again. What is read for a pop counts
  * in its tenant's share of the answers until the pop has taken it, and without room nothing is
- * read.
+ * read. What is read for a commit, such as dead letters, comes in steps: after {@link
+ * OpenCommit#COPIED_BYTES_MAX} of it, the reader waits for that commit.
  *
  * <p>Asked by the writer's thread; one session and one thread, one read at a time.
  */
@@ -64,6 +65,9 @@ public final class ColdReader {
   private final ExecutorService executor;
 
   private volatile Storage.Reader session;
+
+  /** Read for the writer since the reader last waited for a commit; of the reader's thread. */
+  private long stepBytes;
 
   /**
    * Makes the reader; its thread and session start with the first read.
@@ -248,7 +252,22 @@ public final class ColdReader {
    */
   public void messages(GroupCursor cursor, List<Long> offsets, Consumer<List<Segment>> then) {
     var wanted = ScatteredRead.of(cursor, offsets);
-    read(cursor.tenant(), reader -> wanted.messages(reader, FETCH_BYTES_MAX), then);
+    readInSteps(cursor.tenant(), reader -> wanted.messages(reader, FETCH_BYTES_MAX), then);
+  }
+
+  /** Reads segments that no share counts, so the reader must not run ahead of the writer. */
+  public void readInSteps(
+      UUID tenant,
+      SqlFunction<StoredSegments, List<Segment>> reading,
+      Consumer<List<Segment>> then) {
+    read(
+        tenant,
+        reader -> {
+          var segments = reading.apply(reader);
+          stepBytes += Segment.bytesOf(segments);
+          return segments;
+        },
+        then);
   }
 
   /**
@@ -316,7 +335,13 @@ public final class ColdReader {
     } catch (Exception e) {
       failed.accept(e);
     } finally {
-      turn.end();
+      if (stepBytes < OpenCommit.COPIED_BYTES_MAX) {
+        turn.end();
+      } else {
+        // The turn lasts until the commit, whose time so counts in the tenant's pace.
+        stepBytes = 0;
+        later.execute(() -> afterCommit.add(turn::end));
+      }
     }
   }
 

@@ -21,6 +21,12 @@ import java.util.function.Consumer;
 public final class OpenCommit {
   private static final int CHECKPOINT_ROWS_MAX = 10_000;
 
+  /** A commit that has copied so many bytes of stored messages takes no more from the cache. */
+  public static final long COPIED_BYTES_MAX = 1024 * 1024;
+
+  /** The bytes of stored messages that the commit files as dead letters, or moves. */
+  public long copiedBytes;
+
   /** The number of messages that the commit appends. */
   public int messagesAppended;
 
@@ -169,5 +175,6 @@ public final class OpenCommit {
   public void begin() {
     rows = new Commit();
     messagesAppended = 0;
+    copiedBytes = 0;
   }
 }
