@@ -71,6 +71,13 @@ public final class CursorView {
             : delivery.failure();
   }
 
+  /** A copy that keeps the group's other cursors out of memory. */
+  CursorView alone() {
+    var copy = group.with(state).cursors.getFirst();
+    copy.dueAt = dueAt;
+    return copy;
+  }
+
   /** Takes the due time from the next message's segment, which knows a message's own delay. */
   void takeDueTime(Segment segment) {
     dueAt = Times.instant(Visibility.dueMicros(segment, state.nextOffset(), group.options));

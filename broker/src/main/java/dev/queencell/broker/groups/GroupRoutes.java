@@ -6,6 +6,7 @@ import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Names;
+import dev.queencell.broker.http.StoredPage;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.maintenance.Maintenance;
@@ -39,9 +40,9 @@ public record GroupRoutes(Groups groups, GroupCalls commands, Maintenance mainte
     routes.delete(ON_QUEUE, request -> delete(request, request.queueName()));
   }
 
-  private List<Document> list(ApiRequest request) {
+  private StoredPage list(ApiRequest request) {
     var found = groups.list(request.tenant(), null);
-    return found.stream().map(group -> group.document(maintenance.popPaused())).toList();
+    return StoredPage.array(found.map(group -> group.document(maintenance.popPaused())));
   }
 
   private List<Document> lagging(ApiRequest request) {
@@ -50,14 +51,12 @@ public record GroupRoutes(Groups groups, GroupCalls commands, Maintenance mainte
     return groups.lagging(tenant, seconds).stream().map(CursorView::laggingRow).toList();
   }
 
-  private Document detail(ApiRequest request) {
-    var byQueue = new Document();
-    for (var group : groups.list(request.tenant(), request.path("group"))) {
-      if (!group.cursors.isEmpty()) {
-        byQueue.put(group.queue, group.detail());
-      }
-    }
-    return byQueue;
+  private StoredPage detail(ApiRequest request) {
+    return StoredPage.object(
+        groups
+            .list(request.tenant(), request.path("group"))
+            .filter(group -> !group.cursors.isEmpty())
+            .map(group -> Document.of(group.queue, group.detail())));
   }
 
   private Document resubscribe(ApiRequest request) {

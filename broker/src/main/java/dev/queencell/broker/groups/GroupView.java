@@ -41,6 +41,22 @@ public final class GroupView {
     cursors = state.cursors().stream().map(cursor -> new CursorView(this, cursor)).toList();
   }
 
+  /** The same group with one cursor. */
+  GroupView with(GroupState.Cursor cursor) {
+    return new GroupView(
+        new GroupState(
+            name,
+            queue,
+            conflation,
+            options,
+            now,
+            state.subscription(),
+            state.waiting(),
+            state.lastPopAt(),
+            state.lastAckAt(),
+            List.of(cursor)));
+  }
+
   public long lag() {
     return cursors.stream().mapToLong(cursor -> cursor.state.lag()).sum();
   }

@@ -1,6 +1,7 @@
 package dev.queencell.broker.groups;
 
 import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.rule.Visibility;
@@ -10,8 +11,10 @@ import dev.queencell.broker.writer.WriterCalls;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
+import java.util.PriorityQueue;
 import java.util.UUID;
 import java.util.stream.Gatherers;
+import java.util.stream.Stream;
 
 /**
  * Reads a tenant's consumer groups, with the age of their backlogs. Thread-safe; throws like {@link
@@ -28,29 +31,45 @@ public record Groups(WriterCalls calls) {
   private static final int DELAYS_PER_READ = 1_000;
 
   /**
-   * A tenant's groups, once for each queue that they read, ordered by name and queue.
+   * A tenant's groups, once for each queue that they read, ordered by name and queue. The stream
+   * holds the cursors of a few groups at a time.
    *
    * @param name null for all
    */
-  public List<GroupView> list(UUID tenant, String name) {
-    Comparator<GroupView> byName = Comparator.comparing(group -> group.name);
-    return views(tenant, name).stream().sorted(byName.thenComparing(group -> group.queue)).toList();
+  public Stream<GroupView> list(UUID tenant, String name) {
+    return new GroupCalls(calls).list(tenant, name).map(this::view);
   }
 
   /** The cursors whose next message has been due at least this long, the oldest first. */
   public List<CursorView> lagging(UUID tenant, long minLagSeconds) {
-    return views(tenant, null).stream()
+    var byLag = Comparator.comparingLong(CursorView::lagSeconds);
+    var oldest = new PriorityQueue<>(byLag);
+    list(tenant, null)
         .flatMap(GroupView::lagging)
         .filter(cursor -> cursor.lagSeconds() >= minLagSeconds)
-        .sorted(Comparator.comparingLong(CursorView::lagSeconds).reversed())
-        .limit(Limits.LAGGING_PLACES_MAX)
+        .forEach(
+            cursor -> {
+              if (oldest.size() < Limits.LAGGING_PLACES_MAX) {
+                oldest.add(cursor.alone());
+              } else if (byLag.compare(cursor, oldest.element()) > 0) {
+                oldest.remove();
+                oldest.add(cursor.alone());
+              }
+            });
+    return oldest.stream()
+        .sorted(
+            byLag
+                .reversed()
+                .thenComparing(cursor -> cursor.group.name)
+                .thenComparing(cursor -> cursor.group.queue)
+                .thenComparing(cursor -> cursor.state.partition()))
         .toList();
   }
 
-  private List<GroupView> views(UUID tenant, String name) {
-    var views = new GroupCalls(calls).list(tenant, name).stream().map(GroupView::new).toList();
-    views.forEach(this::readDueTimes);
-    return views;
+  private GroupView view(GroupState state) {
+    var view = new GroupView(state);
+    readDueTimes(view);
+    return view;
   }
 
   /** Reads the due times that the writer did not have in memory. */

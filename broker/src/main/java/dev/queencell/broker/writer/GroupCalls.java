@@ -8,6 +8,7 @@ import dev.queencell.broker.engine.GroupCommands.QueueBacklog;
 import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.store.SegmentReader;
 import dev.queencell.broker.writer.admin.DeferredSweep;
+import dev.queencell.broker.writer.admin.GroupStates;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.DeadLetterFiling;
 import dev.queencell.broker.writer.state.Partition;
@@ -18,8 +19,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * The commands on consumer groups: list, resubscribe, seek, delete, and getting past one message.
@@ -30,14 +33,28 @@ public record GroupCalls(WriterCalls calls) {
   private static final int PARTITIONS_PER_MOVE = 1_000;
 
   /**
-   * A tenant's groups, once for each queue that they read, with all their cursors.
+   * A tenant's groups, once for each queue that they read, ordered by name and queue. Groups times
+   * partitions can be millions of cursors, so the writer copies some groups at a time, as the
+   * stream is read. Those steps are long work of the tenant.
    *
    * @param name null for all
    */
-  public List<GroupState> list(UUID tenant, String name) {
+  public Stream<GroupState> list(UUID tenant, String name) {
+    return calls.onWriter(tenant, writer -> writer.groupStates.steps(tenant, name)).stream()
+        .flatMap(names -> copy(tenant, names).stream());
+  }
+
+  private List<GroupState> copy(UUID tenant, List<GroupStates.Name> names) {
+    var pace = calls.shares().pace;
+    LockSupport.parkNanos(pace.waitNanos(tenant));
     return calls.onWriter(
         tenant,
-        writer -> writer.directory.groupsOf(tenant, name).map(writer.groupStates::of).toList());
+        writer -> {
+          long beginNanos = writer.clock.nanoTime();
+          var states = writer.groupStates.of(tenant, names);
+          pace.charge(tenant, writer.clock.nanoTime() - beginNanos);
+          return states;
+        });
   }
 
   /**

@@ -95,7 +95,7 @@ class EngineGroupsIT {
     assertEquals(List.of("later", "new", "other"), texts(pop()).stream().sorted().toList());
     cell.groupCalls().delete(TENANT, queue, null, true);
     cell.restart();
-    assertEquals(List.of(), cell.groups().list(TENANT, queue));
+    assertEquals(List.of(), cell.groups().list(TENANT, queue).toList());
     assertEquals(List.of(), cell.pop(request(true, null)));
   }
 
@@ -164,15 +164,15 @@ class EngineGroupsIT {
     cell.engine.pop(popFrom(Limits.AWAITED_QUEUES_MAX)).result().get();
     cell.restart();
     var awaited =
-        cell.groups().list(TENANT, null).stream()
+        cell.groups()
+            .list(TENANT, null)
             .filter(group -> group.name.equals(queue))
             .map(group -> group.queue)
             .toList();
     assertEquals(Limits.AWAITED_QUEUES_MAX, awaited.size());
     assertFalse(awaited.contains(queue + 0));
     cell.groupCalls().delete(TENANT, queue, null, true);
-    assertFalse(
-        cell.groups().list(TENANT, null).stream().anyMatch(group -> group.name.equals(queue)));
+    assertFalse(cell.groups().list(TENANT, null).anyMatch(group -> group.name.equals(queue)));
   }
 
   @Test
@@ -225,7 +225,8 @@ class EngineGroupsIT {
     pop();
     cell.restart();
     var view =
-        cell.groups().list(TENANT, null).stream()
+        cell.groups()
+            .list(TENANT, null)
             .filter(g -> g.queue.equals(queue))
             .findFirst()
             .orElseThrow();

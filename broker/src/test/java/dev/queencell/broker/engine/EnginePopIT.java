@@ -132,7 +132,7 @@ class EnginePopIT {
     // The keys of the lease are read back: of its last message alone.
     assertEquals(149, ack(long149, AckStatus.COMPLETED).getFirst().conflated());
     assertEquals(List.of(), cell.pop(conflating(queue, 0)));
-    assertTrue(cell.groups().list(TENANT, null).stream().anyMatch(group -> group.conflation));
+    assertTrue(cell.groups().list(TENANT, null).anyMatch(group -> group.conflation));
   }
 
   @Test
@@ -184,7 +184,8 @@ class EnginePopIT {
     cell.seek("g", queue, null, java.time.Instant.EPOCH);
     assertEquals(List.of(), pop(0));
     var place =
-        cell.groups().list(TENANT, "g").stream()
+        cell.groups()
+            .list(TENANT, "g")
             .filter(view -> view.queue.equals(queue))
             .findFirst()
             .orElseThrow();

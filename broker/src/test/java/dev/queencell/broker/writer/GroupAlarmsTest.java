@@ -3,9 +3,12 @@ package dev.queencell.broker.writer;
 import static dev.queencell.broker.engine.AckStatus.FAILED;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.groups.Groups;
+import dev.queencell.broker.store.Slice;
 import java.time.Duration;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,6 +21,25 @@ class GroupAlarmsTest {
   private final Simulation simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config);
   private final SimulatedQueue queue = new SimulatedQueue(simulation, UUID.randomUUID(), "q");
 
+  @Test
+  void aListCopiesTheCursorsOfManyPartitionsOnlyWhenItReachesTheirGroup() {
+    var wide = new SimulatedQueue(simulation, UUID.randomUUID(), "a");
+    var items =
+        IntStream.range(0, 2_000)
+            .mapToObj(n -> new PushItem("a", "p" + n, null, null, Slice.utf8("1"), null, 0, null));
+    simulation.engine().push(wide.tenant(), items.toList());
+    wide.pop(1);
+    var next = new SimulatedQueue(simulation, wide.tenant(), "b");
+    next.push("popped");
+    next.pop(1);
+
+    var listed = new Groups(simulation.engine().calls()).list(wide.tenant(), null).iterator();
+    assertEquals(2_000, listed.next().lag());
+    next.push("pushed during the list");
+
+    assertEquals(2, listed.next().lag());
+  }
+
   @AfterEach
   void close() {
     simulation.close();
@@ -25,7 +47,7 @@ class GroupAlarmsTest {
 
   private String alarmAfter(int minutes) {
     simulation.pass(Duration.ofMinutes(minutes));
-    var groups = new Groups(simulation.engine().calls()).list(queue.tenant(), null);
+    var groups = new Groups(simulation.engine().calls()).list(queue.tenant(), null).toList();
     return groups.getFirst().alarm().orElse("none");
   }
 

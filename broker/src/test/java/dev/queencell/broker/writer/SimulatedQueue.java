@@ -135,7 +135,7 @@ record SimulatedQueue(Simulation simulation, UUID tenant, String name) {
   /** The cursor of the only partition. */
   GroupState.Cursor cursor() {
     var groups = new GroupCalls(simulation.engine().calls()).list(tenant, null);
-    return groups.stream()
+    return groups
         .filter(group -> group.queue().equals(name))
         .findFirst()
         .orElseThrow()

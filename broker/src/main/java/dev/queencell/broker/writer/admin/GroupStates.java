@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.UUID;
 
 /** Copies groups and their backlogs out of the writer's memory, as values for other threads. */
 public record GroupStates(
@@ -30,15 +31,48 @@ public record GroupStates(
     PopDiscovery discovery,
     RecentErrors errors) {
 
-  /** A step ends with the queue that brings it to so many cursors. */
+  /** A step ends with the queue or the group that brings it to so many cursors. */
   private static final int CURSORS_PER_STEP = 2_000;
 
   /** The cursors by which a group is judged: those with the most deliveries of their message. */
   private static final int CURSORS_JUDGED_MAX = 8;
 
-  /** A group with all its cursors. */
-  public GroupState of(Group group) {
-    return of(group, group.cursors());
+  /** Names a group on one queue, also for a later term. */
+  public record Name(String group, String queue) {}
+
+  /**
+   * The names of a tenant's groups, ordered by group and queue, in parts that each take one short
+   * step of {@link #of(UUID, List)}.
+   *
+   * @param name null for all
+   */
+  public List<List<Name>> steps(UUID tenant, String name) {
+    Comparator<Group> byName = Comparator.comparing(group -> group.name);
+    var groups = directory.groupsOf(tenant, name);
+    var steps = new ArrayList<List<Name>>();
+    long cursors = CURSORS_PER_STEP;
+    for (var group : groups.sorted(byName.thenComparing(one -> one.queue.key.name())).toList()) {
+      if (cursors >= CURSORS_PER_STEP) {
+        steps.add(new ArrayList<>());
+        cursors = 0;
+      }
+      steps.getLast().add(new Name(group.name, group.queue.key.name()));
+      cursors += 1 + group.queue.partitions.size();
+    }
+    return steps;
+  }
+
+  /** Those of the named groups that exist, with all their cursors. */
+  public List<GroupState> of(UUID tenant, List<Name> names) {
+    var states = new ArrayList<GroupState>();
+    for (var name : names) {
+      var queue = directory.findPopped(tenant, name.queue());
+      var group = queue == null ? null : queue.groups.get(name.group());
+      if (group != null) {
+        states.add(of(group, group.cursors()));
+      }
+    }
+    return states;
   }
 
   /** A group with some of its cursors. */
