@@ -4,12 +4,11 @@ import dev.queencell.broker.engine.Scope;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.platform.HttpProblem;
 import io.javalin.http.Context;
+import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
-import java.util.function.IntFunction;
 
 /**
  * The query string of a request, typed: a value that can't be read refuses the request. An empty
@@ -102,48 +101,38 @@ public final class Query {
     };
   }
 
-  /**
-   * Decodes a name or a value of a query or a form.
-   *
-   * @param badEscape makes the refusal of a percent sign, from its index
-   */
-  public static byte[] decode(
-      byte[] form, int from, int end, IntFunction<RuntimeException> badEscape) {
-    var bytes = new byte[end - from];
-    int length = 0;
-    int at = from;
-    while (at < end) {
-      byte b = form[at++];
-      if (b == '%') {
-        int high = at + 1 < end ? Character.digit(form[at], 16) : -1;
-        int low = at + 1 < end ? Character.digit(form[at + 1], 16) : -1;
-        if (high < 0 || low < 0) {
-          throw badEscape.apply(at - 1);
-        }
-        bytes[length++] = (byte) (high << 4 | low);
-        at += 2;
-      } else {
-        bytes[length++] = b == '+' ? (byte) ' ' : b;
-      }
-    }
-    return length == bytes.length ? bytes : Arrays.copyOf(bytes, length);
-  }
-
   private static String decode(String encoded) {
     if (encoded.indexOf('%') < 0 && encoded.indexOf('+') < 0) {
       return encoded;
     }
-    var bytes = encoded.getBytes(StandardCharsets.UTF_8);
-    var decoded =
-        decode(
-            bytes,
-            0,
-            bytes.length,
-            _ -> HttpProblem.badRequest("bad query: '%s' has a bad escape".formatted(encoded)));
+    var bytes = new ByteArrayOutputStream(encoded.length());
+    for (int i = 0; i < encoded.length(); i++) {
+      char c = encoded.charAt(i);
+      if (c == '+') {
+        bytes.write(' ');
+      } else if (c == '%') {
+        bytes.write(hexPair(encoded, i + 1));
+        i += 2;
+      } else {
+        var character = Character.toString(encoded.codePointAt(i));
+        bytes.writeBytes(character.getBytes(StandardCharsets.UTF_8));
+        i += character.length() - 1;
+      }
+    }
+    var decoded = bytes.toByteArray();
     if (Utf8.firstInvalid(decoded) >= 0) {
       throw HttpProblem.badRequest("bad query: '%s' is no UTF-8 text".formatted(encoded));
     }
     return new String(decoded, StandardCharsets.UTF_8);
+  }
+
+  private static int hexPair(String encoded, int at) {
+    int high = at + 1 < encoded.length() ? Character.digit(encoded.charAt(at), 16) : -1;
+    int low = high < 0 ? -1 : Character.digit(encoded.charAt(at + 1), 16);
+    if (low < 0) {
+      throw HttpProblem.badRequest("bad query: '%s' has a bad escape".formatted(encoded));
+    }
+    return high * 16 + low;
   }
 
   /** The queues that the parameters {@code queue}, {@code namespace} and {@code task} select. */

@@ -3,10 +3,10 @@ package dev.queencell.broker.sqs;
 import static dev.queencell.api.sqs.SqsError.INVALID_PARAMETER_VALUE;
 
 import dev.queencell.api.sqs.SqsProtocol;
-import dev.queencell.broker.http.Query;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.store.Slice;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 
 /**
  * Reads the Query protocol into {@link Parameters}: pairs of {@code name=value}, percent-encoded,
@@ -62,12 +62,26 @@ final class FormReader {
   }
 
   private static Slice decode(byte[] form, int from, int end) {
-    var decoded = Query.decode(form, from, end, FormReader::badEscape);
+    var bytes = new byte[end - from];
+    int length = 0;
+    int at = from;
+    while (at < end) {
+      byte b = form[at++];
+      if (b == '%') {
+        int high = at + 1 < end ? Character.digit(form[at], 16) : -1;
+        int low = at + 1 < end ? Character.digit(form[at + 1], 16) : -1;
+        if (high < 0 || low < 0) {
+          throw INVALID_PARAMETER_VALUE.because(
+              "The form has a percent sign without two hexadecimal digits at byte %d."
+                  .formatted(at - 1));
+        }
+        bytes[length++] = (byte) (high << 4 | low);
+        at += 2;
+      } else {
+        bytes[length++] = b == '+' ? (byte) ' ' : b;
+      }
+    }
+    var decoded = length == bytes.length ? bytes : Arrays.copyOf(bytes, length);
     return Utf8.firstInvalid(decoded) < 0 ? Slice.of(decoded) : Texts.MALFORMED;
-  }
-
-  private static RuntimeException badEscape(int at) {
-    return INVALID_PARAMETER_VALUE.because(
-        "The form has a percent sign without two hexadecimal digits at byte %d.".formatted(at));
   }
 }

@@ -44,6 +44,11 @@ class QueryTest {
     }
   }
 
+  @Test
+  void rawCharactersMayStandBesideEscapesAndInThem() {
+    assertEquals("😀 A", Query.parse("a=😀+%４１").text("a"));
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"a=%", "a=%4", "a=%zz", "a=%ff", "a=%ED%A0%80", "%=1", "a=b%0"})
   void badEncodingsAreRefused(String raw) {
