@@ -141,16 +141,16 @@ final class CallGate {
     }
   }
 
+  /** A full gate asks this of every waiting lane, so the checks without a look-up come first. */
   private boolean mayRun(Lane lane) {
-    if (lane.isPush() && !waiting.isEmpty() && waiting.waits(new Lane(lane.tenant, Kind.OTHER))) {
+    boolean hasPermit =
+        permits.free() > 0
+            || (!lane.isPush() && othersRunning < OTHER_CALLS_MIN)
+            || (permits.free() > -SPARE_CALLS && permits.held(lane.tenant) < SPARE_THRESHOLD_CALLS);
+    if (!hasPermit || (lane.lists() && lists.held(lane) >= LISTS_MAX)) {
       return false;
     }
-    if (lane.lists() && lists.held(lane) >= LISTS_MAX) {
-      return false;
-    }
-    return permits.free() > 0
-        || (!lane.isPush() && othersRunning < OTHER_CALLS_MIN)
-        || (permits.free() > -SPARE_CALLS && permits.held(lane.tenant) < SPARE_THRESHOLD_CALLS);
+    return !lane.isPush() || waiting.isEmpty() || !waiting.waits(new Lane(lane.tenant, Kind.OTHER));
   }
 
   private void run(Lane lane) {
