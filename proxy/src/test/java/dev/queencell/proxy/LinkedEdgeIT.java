@@ -230,7 +230,6 @@ class LinkedEdgeIT extends EdgeFixture {
   void aBrokerThatEndsIsABadGatewayForAPushThatMayHaveArrivedAndAnotherOneIsFound()
       throws Exception {
     int port = broker.port();
-    errors.expect("failed to stop gracefully");
     try (var socket = call("POST", "/api/v1/push").body("{\"items\":[\"held\"]}").open()) {
       broker.parked.take();
       broker.close();
@@ -244,7 +243,6 @@ class LinkedEdgeIT extends EdgeFixture {
   @Test
   void aBrokerThatRestartsIsAWaitAndNoError() throws Exception {
     start(Map.of("QUEENCELL_PROXY_BROKER_WAIT_MS", "25000"));
-    errors.expect("failed to stop gracefully");
     int port = broker.port();
     try (var parked = call("GET", POP + "parked?wait=true&timeout=25000").open()) {
       broker.parked.take();
@@ -312,7 +310,6 @@ class LinkedEdgeIT extends EdgeFixture {
   @Test
   void aPushWhoseMessagesHaveIdsIsSentAgainAndSaysSo() throws Exception {
     start(Map.of("QUEENCELL_PROXY_BROKER_WAIT_MS", "25000"));
-    errors.expect("failed to stop gracefully");
     int port = broker.port();
     var body = "{\"items\":[{\"queue\":\"held\",\"transactionId\":\"1\",\"payload\":1}]}";
     try (var push = call("POST", "/api/v1/push").body(body).open()) {
@@ -330,7 +327,6 @@ class LinkedEdgeIT extends EdgeFixture {
   void aPushWithoutIdsIsSentAgainOnlyToABrokerThatFindsItAndIsBilledOnce(boolean finds)
       throws Exception {
     start(Map.of("QUEENCELL_PROXY_BROKER_WAIT_MS", "25000", "QUEEN_PROXY_METER_FLUSH_MS", "100"));
-    errors.expect("failed to stop gracefully");
     int port = broker.port();
     var body = "{\"items\":[{\"queue\":\"held\",\"payload\":1}]}";
     try (var push = call("POST", "/api/v1/push").body(body).open()) {
@@ -348,7 +344,6 @@ class LinkedEdgeIT extends EdgeFixture {
   @Test
   void aRefusalOfARepeatedPushDoesNotClaimThatNothingWasStored() throws Exception {
     start(Map.of("QUEENCELL_PROXY_BROKER_WAIT_MS", "25000"));
-    errors.expect("failed to stop gracefully");
     int port = broker.port();
     var body = "{\"items\":[{\"queue\":\"held\",\"transactionId\":\"refused\",\"payload\":1}]}";
     try (var push = call("POST", "/api/v1/push").body(body).open()) {

@@ -15,7 +15,6 @@ import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import io.javalin.router.Endpoint;
-import io.javalin.util.JavalinException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.SocketTimeoutException;
@@ -24,8 +23,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BinaryOperator;
 import java.util.function.BooleanSupplier;
@@ -38,6 +39,7 @@ import org.eclipse.jetty.server.NetworkConnectionLimit;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.component.Graceful;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -60,6 +62,8 @@ public final class HttpServer implements AutoCloseable {
 
   /** How long a stop waits for connections to close, after the last answer or the stop timeout. */
   private static final long CONNECTIONS_END_MS_MAX = 500;
+
+  private static final long THREADS_END_MS_MAX = 1_000;
 
   private static final long HAND_OVER_MS = 1_200;
   private static final long HAND_OVER_POLL_MS = 20;
@@ -144,7 +148,8 @@ public final class HttpServer implements AutoCloseable {
               config.jetty.threadPool = threadPool(virtualThreads);
               config.jetty.modifyServer(
                   server -> {
-                    server.setStopTimeout(CONNECTIONS_END_MS_MAX);
+                    // See endConnections().
+                    server.setStopTimeout(0);
                     server.setErrorHandler(HttpServer::writeJettyError);
                     server.setHandler(dispatcher);
                   });
@@ -271,11 +276,22 @@ public final class HttpServer implements AutoCloseable {
       refuse();
     }
     dispatcher.awaitAnswers(stopTimeoutMs);
+    endConnections();
+    javalin.stop();
+  }
+
+  /**
+   * Gives the last answers time to leave. With a stop timeout Jetty would wait in the same way, but
+   * Javalin would log each connection that outlasts it as an error.
+   */
+  private void endConnections() {
     try {
-      javalin.stop();
-    } catch (JavalinException e) {
-      // Jetty says so when it had to cut requests off at the deadline, which is what was announced.
-      LOG.info("stopped with requests under way: {}", rootMessage(e));
+      Graceful.shutdown(javalin.jettyServer().server())
+          .get(CONNECTIONS_END_MS_MAX, TimeUnit.MILLISECONDS);
+    } catch (ExecutionException | TimeoutException e) {
+      LOG.info("the stop cuts the connections that are still open");
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     }
   }
 
@@ -407,6 +423,7 @@ public final class HttpServer implements AutoCloseable {
     var pool = new QueuedThreadPool(PLATFORM_THREADS_MAX);
     pool.setVirtualThreadsExecutor(virtualThreads);
     pool.setName("jetty");
+    pool.setStopTimeout(THREADS_END_MS_MAX);
     return pool;
   }
 
