@@ -16,8 +16,8 @@ import java.util.function.Consumer;
 import org.eclipse.jetty.util.thread.Scheduler;
 
 /**
- * An {@link AsyncExchange} that came over a link. Its head is kept as it came and looked through
- * when a field is asked for, since few are.
+ * An {@link AsyncExchange} that came over a link. Its head is kept as it came, and a field's value
+ * is cut out when it is asked for.
  */
 final class LinkExchange implements AsyncExchange {
   /** Status, length of the header fields, whether the body is JSON, length of the body. */
@@ -34,6 +34,9 @@ final class LinkExchange implements AsyncExchange {
 
   /** The header lines, each with its end. */
   private final String fields;
+
+  /** Where each of those lines begins, and where the last one ends. */
+  private final int[] lineStarts;
 
   private byte[] body;
   private String subject;
@@ -64,13 +67,23 @@ final class LinkExchange implements AsyncExchange {
   private boolean gone;
 
   private LinkExchange(
-      LinkServer link, int number, String method, String target, String fields, byte[] body) {
+      LinkServer link,
+      int number,
+      String method,
+      String target,
+      String fields,
+      int lines,
+      byte[] body) {
     this.link = link;
     this.number = number;
     this.method = method;
     this.target = target;
     this.fields = fields;
     this.body = body;
+    lineStarts = new int[lines + 1];
+    for (int line = 0; line < lines; line++) {
+      lineStarts[line + 1] = fields.indexOf('\n', lineStarts[line]) + 1;
+    }
   }
 
   /** Parses the content of a request frame; null when it is no HTTP request. */
@@ -82,7 +95,7 @@ final class LinkExchange implements AsyncExchange {
     int afterTarget = afterMethod < 0 ? -1 : indexOf(bytes, afterMethod + 1, end, (byte) ' ');
     int line = afterTarget < 0 ? -1 : indexOf(bytes, afterTarget, end, (byte) '\n');
     int fields = line + 1;
-    while (line >= 0) {
+    for (int lines = 0; line >= 0; lines++) {
       int next = indexOf(bytes, line + 1, end, (byte) '\n');
       if (next == line + 2) {
         return new LinkExchange(
@@ -91,6 +104,7 @@ final class LinkExchange implements AsyncExchange {
             text(bytes, at, afterMethod),
             text(bytes, afterMethod + 1, afterTarget),
             text(bytes, fields, line + 1),
+            lines,
             Arrays.copyOfRange(bytes, next + 1, end));
       }
       line = next;
@@ -137,15 +151,15 @@ final class LinkExchange implements AsyncExchange {
 
   @Override
   public String header(String name) {
-    int value = find(name, 0);
-    return value < 0 ? null : fields.substring(value, nextLine(value) - 1).strip();
+    int line = find(name, 0);
+    return line < 0 ? null : value(name, line);
   }
 
   @Override
   public List<String> headerValues(String name) {
     var values = new ArrayList<String>();
-    for (int value = find(name, 0); value >= 0; value = find(name, nextLine(value))) {
-      values.add(fields.substring(value, nextLine(value) - 1).strip());
+    for (int line = find(name, 0); line >= 0; line = find(name, line + 1)) {
+      values.add(value(name, line));
     }
     return values;
   }
@@ -153,23 +167,25 @@ final class LinkExchange implements AsyncExchange {
   @Override
   public boolean repeats(String name) {
     int first = find(name, 0);
-    return first >= 0 && find(name, nextLine(first)) >= 0;
+    return first >= 0 && find(name, first + 1) >= 0;
   }
 
-  /** Where the value of the first field with a name begins, from a line on; -1 for none. */
-  private int find(String name, int from) {
-    for (int line = from; line < fields.length(); line = nextLine(line)) {
-      int colon = line + name.length();
-      if (fields.startsWith(":", colon)
-          && fields.regionMatches(true, line, name, 0, name.length())) {
-        return colon + 1;
+  /** The first line of a field, from some line on; -1 for none. */
+  private int find(String name, int fromLine) {
+    int length = name.length();
+    for (int line = fromLine; line < lineStarts.length - 1; line++) {
+      int start = lineStarts[line];
+      if (start + length < lineStarts[line + 1]
+          && fields.charAt(start + length) == ':'
+          && fields.regionMatches(true, start, name, 0, length)) {
+        return line;
       }
     }
     return -1;
   }
 
-  private int nextLine(int from) {
-    return fields.indexOf('\n', from) + 1;
+  private String value(String name, int line) {
+    return fields.substring(lineStarts[line] + name.length() + 1, lineStarts[line + 1] - 1).strip();
   }
 
   @Override
