@@ -150,6 +150,7 @@ since_boot() { awk -v plus="$1" '{printf "%d", $1 + plus}' /proc/uptime; }
   called_with systemd-run --property=KillSignal=SIGINT
   called_with systemd-run --property=KillMode=mixed
   called_with systemd-run --property=TimeoutStopSec=25
+  called_with systemd-run --property=CPUWeight=400
   tail -n 4 "$FAKES/systemd-run.calls" | diff - <(printf '%s\n' /opt/pg/bin/postgres -D "$HOME_FOLDER/pg" '')
 }
 

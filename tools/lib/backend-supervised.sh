@@ -13,6 +13,7 @@ supervised_start() {
   local name=$1 begin_ms=$SUPERVISED_BEGIN_MS
   local -a LAUNCHER=() supervisor=(bash "$QUEENCELL_HOME/lib/supervise.sh" "$QUEENCELL_HOME/run" "$name" "$UNIT_STOP_STEPS" "${UNIT_ARGV[@]}")
   rm -f -- "$QUEENCELL_HOME/run/$name".{exit,restarts,pid,started,wait}
+  cgroup_weigh "$name"
   if unit_paused "$name"; then
     replace_supervisor "$name" "${supervisor[@]}"
   else

@@ -70,7 +70,7 @@ systemd_start() {
   "--description=$(systemd_description "$name")" --service-type=exec)
   if ((EUID == 0)); then run+=("--uid=$ACCOUNT_UID" "--gid=$ACCOUNT_GID"); else run+=(--user); fi
   local -a properties=(
-    "${SYSTEMD_EVERYWHERE[@]}" "${UNIT_SYSTEMD[@]}"
+    "${SYSTEMD_EVERYWHERE[@]}" "${UNIT_SYSTEMD[@]}" "CPUWeight=$(unit_cpu_weight "$name")"
     "WorkingDirectory=$QUEENCELL_HOME/run" "EnvironmentFile=$(systemd_environment_file "$name")"
     "ExecStartPre=-/bin/bash \"$QUEENCELL_HOME/lib/backoff.sh\" \"$QUEENCELL_HOME/run\" $name $SYSTEMD_RESTART_MS"
     "StandardOutput=append:$(unit_log "$name")" "StandardError=append:$(unit_log "$name")"

@@ -144,6 +144,16 @@ cgroup_procs_files() {
   done <"$(cgroup_join_list)"
 }
 
+# cgroup_weigh UNIT: gives the unit's group its CPU weight. Version 1 counts 1024 where version 2 counts 100.
+cgroup_weigh() {
+  local file weight
+  weight=$(unit_cpu_weight "$1")
+  while read -r file; do
+    if [[ -w ${file%/*}/cpu.weight ]]; then printf '%d\n' "$weight" >"${file%/*}/cpu.weight"; fi
+    if [[ -w ${file%/*}/cpu.shares ]]; then printf '%d\n' "$((weight * 1024 / 100))" >"${file%/*}/cpu.shares"; fi
+  done < <(cgroup_procs_files "$1")
+}
+
 # cgroup_pids UNIT: who sits in the unit's group. Another home on the same ports has groups of the same
 # names; its processes stand there and are none of ours. One that is ending stands nowhere.
 cgroup_pids() {

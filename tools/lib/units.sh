@@ -5,11 +5,21 @@
 UNITS=(pg statepg state broker proxy)
 
 UNIT_READY_DEADLINE_MS=$((60000 * PATIENCE))
-WARM_UP_MS_DEFAULT=8000
+WARM_UP_MS_DEFAULT=12000
 HOLD_PORT_CLASS=dev.queencell.cell.process.HoldPort
 
 # The file that a unit's output goes to; what that held before it was full is beside it, in `.1`.
 unit_log() { printf '%s/log/%s.log' "$QUEENCELL_HOME" "$1"; }
+
+# unit_cpu_weight NAME: who runs first while processes compete for a CPU. Every request waits for the proxy and for
+# PostgreSQL, so neither should queue behind the broker's compiler or the tenant state's bookkeeping.
+unit_cpu_weight() {
+  case $1 in
+    proxy | pg) printf 400 ;;
+    broker) printf 100 ;;
+    *) printf 25 ;;
+  esac
+}
 
 # cell_units: the units that this cell has; an existing server is not ours to run.
 cell_units() {
