@@ -78,7 +78,7 @@
     <!-- For the client library alone, which has to run under Spring Boot 3. -->
     <jackson2.version>2.23.0</jackson2.version>
     <javalin.version>7.2.3</javalin.version>
-    <!-- The module http relies on Jetty's inner behaviour: see docs/internals.md. -->
+    <!-- The module http relies on Jetty's inner behaviour: see docs/contributors/internals.md. -->
     <jetty.version>12.1.12</jetty.version>
     <jmustache.version>1.16</jmustache.version>
     <jmh.version>1.37</jmh.version>
@@ -687,7 +687,7 @@
         </dependency>
       </dependencies>
     </profile>
-    <!-- The packages of docs/installing.md; an ordinary build does not pay for them. -->
+    <!-- The packages of docs/operators/installing.md; an ordinary build does not pay for them. -->
     <profile>
       <id>dist</id>
       <modules>

@@ -1,4 +1,4 @@
-# README.md in this folder says what to do about each alert.
+# docs/operators/trouble.md says what to do about each alert.
 groups:
   - name: queencell
     rules:
@@ -40,12 +40,17 @@ groups:
           summary: "Group {{ $labels.group }} of queue {{ $labels.queue }} has been paused for an hour"
 
       # The series moves to another instance at a take-over, and has a gap while there is no owner.
+      # A tenant that is not in memory has one series without a queue for most of its queues, so then its sum decides.
       - alert: QueenCellDeadLetters
         expr: >-
-          max by (cell, tenant, queue) (queen_dlq_depth_by_queue) > 0
+          max by (cell, tenant, queue) (queen_dlq_depth_by_queue{queue!=""}) > 0
           unless max by (cell, tenant, queue) (queen_dlq_depth_by_queue) <= (
             max by (cell, tenant, queue) (queen_dlq_depth_by_queue offset 15m)
             or max by (cell, tenant, queue) (last_over_time(queen_dlq_depth_by_queue[10m] offset 15m))
+          )
+          unless on (cell, tenant) (
+            sum by (cell, tenant) (queen_dlq_depth_by_queue) <= sum by (cell, tenant) (queen_dlq_depth_by_queue offset 15m)
+            and on (cell, tenant) queen_dlq_depth_by_queue{queue=""} offset 15m
           )
         for: 1m
         labels: {severity: warning}
@@ -66,6 +71,13 @@ groups:
         annotations:
           summary: "{{ $value }} pushed messages wait in the spool of {{ $labels.instance }}"
 
+      - alert: QueenCellTenantUnloadable
+        expr: queencell_unloadable_tenants > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The broker at {{ $labels.instance }} can't load {{ $value }} tenants, and refuses their requests"
+
       - alert: QueenCellDiskFull
         expr: queencell_database_disk_marks > 0
         labels: {severity: critical}
@@ -80,6 +92,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The disk of {{ $labels.instance }} has {{ $value | humanizePercentage }} free"
+
+      - alert: QueenCellMemoryFull
+        expr: increase(queencell_share_refusals_total{resource="ledger"}[5m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The memory of {{ $labels.instance }} is full, and new queues, groups and partitions are refused"
 
       - alert: QueenCellHeapFull
         expr: queencell_budget_used{budget="heap_bytes"} / queencell_budget_capacity > 0.9

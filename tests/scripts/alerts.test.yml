@@ -14,6 +14,30 @@ tests:
           - exp_labels: {severity: warning, cell: c, tenant: t, queue: q}
             exp_annotations: {summary: "Queue q has new dead letters, 8 in all"}
 
+  # Two tenants leave memory and come back, the second with a new dead letter. A third can't be loaded for a while.
+  - interval: 1m
+    input_series:
+      - {series: 'queen_dlq_depth_by_queue{cell="c",tenant="t",queue="deep"}', values: "7+0x70"}
+      - {series: 'queen_dlq_depth_by_queue{cell="c",tenant="t",queue="q"}', values: "2+0x19 stale _x39 2+0x10"}
+      - {series: 'queen_dlq_depth_by_queue{cell="c",tenant="t"}', values: "_x20 2+0x39 stale"}
+      - {series: 'queen_dlq_depth_by_queue{cell="c",tenant="u",queue="deep"}', values: "7+0x70"}
+      - {series: 'queen_dlq_depth_by_queue{cell="c",tenant="u",queue="q"}', values: "2+0x19 stale _x39 3+0x10"}
+      - {series: 'queen_dlq_depth_by_queue{cell="c",tenant="u"}', values: "_x20 2+0x39 stale"}
+      - {series: 'queencell_unloadable_tenants{instance="a"}', values: "0+0x19 1+0x9 0+0x40"}
+    alert_rule_test:
+      - {eval_time: 25m, alertname: QueenCellDeadLetters, exp_alerts: []}
+      - eval_time: 65m
+        alertname: QueenCellDeadLetters
+        exp_alerts:
+          - exp_labels: {severity: warning, cell: c, tenant: u, queue: q}
+            exp_annotations: {summary: "Queue q has new dead letters, 3 in all"}
+      - eval_time: 25m
+        alertname: QueenCellTenantUnloadable
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations: {summary: "The broker at a can't load 1 tenants, and refuses their requests"}
+      - {eval_time: 35m, alertname: QueenCellTenantUnloadable, exp_alerts: []}
+
   - interval: 1m
     input_series:
       - {series: 'queencell_proxy_change_feed_connected{instance="a"}', values: "1 0 0 0"}
@@ -99,6 +123,20 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: a}
             exp_annotations: {summary: "The database's disk of a has passed water mark 1, and tenants are refused"}
+
+  # A broker refuses new partitions for two minutes, and lists all the time.
+  - interval: 1m
+    input_series:
+      - {series: 'queencell_share_refusals_total{instance="a",resource="ledger"}', values: "0+0x9 5 9+0x10"}
+      - {series: 'queencell_share_refusals_total{instance="a",resource="listings"}', values: "0+1x21"}
+    alert_rule_test:
+      - {eval_time: 8m, alertname: QueenCellMemoryFull, exp_alerts: []}
+      - eval_time: 11m
+        alertname: QueenCellMemoryFull
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a, resource: ledger}
+            exp_annotations: {summary: "The memory of a is full, and new queues, groups and partitions are refused"}
+      - {eval_time: 18m, alertname: QueenCellMemoryFull, exp_alerts: []}
 
   # The consumers of a free and of a paying tenant die, while more and more groups become dormant.
   - interval: 1m

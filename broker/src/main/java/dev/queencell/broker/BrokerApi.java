@@ -47,6 +47,7 @@ import dev.queencell.broker.queues.InventoryRoutes;
 import dev.queencell.broker.queues.QueueRemovals;
 import dev.queencell.broker.queues.QueueRoutes;
 import dev.queencell.broker.retention.TraceRemoval;
+import dev.queencell.broker.share.HeapPlan.Part;
 import dev.queencell.broker.sqs.Actions;
 import dev.queencell.broker.sqs.SqsFront;
 import dev.queencell.broker.streams.StreamRoutes;
@@ -109,7 +110,7 @@ public final class BrokerApi implements AutoCloseable {
       BuildIdentity build,
       WarmUp warmUp) {
     var tenancy = new Tenancy(config.tenancyHeader(), calls::admit);
-    var bodies = new BodyBudget(config.bodyBudgetBytes(), config.bodyBytesMax(), tenancy);
+    var bodies = bodies(config, calls, tenancy);
     var counters = new HttpCounters();
     var analytics = new Analytics(calls);
     var store = new EntryStore(calls, gates.cipher());
@@ -148,7 +149,7 @@ public final class BrokerApi implements AutoCloseable {
           new StatusRoutes(engine, config, build, metrics, warmUp).register(routes);
           new SystemRoutes(engine, gates.pushes(), gates.maintenance(), ephemeral::status)
               .register(api);
-          new MoveRoutes(calls, tenancy, gates.cipher(), ephemeral::moved).register(routes);
+          moves(calls, tenancy, gates, ephemeral, replays).register(routes);
           new ApiDocument().register(routes);
           refusals.register(routes);
         };
@@ -169,6 +170,21 @@ public final class BrokerApi implements AutoCloseable {
         pruning::close,
         sqsPruning::close,
         analytics::close);
+  }
+
+  private static BodyBudget bodies(ApiConfig config, WriterCalls calls, Tenancy tenancy) {
+    var budgetBytes = calls.shares().budget(Part.BODIES, config.bodyBudgetBytes());
+    return new BodyBudget(budgetBytes, config.bodyBytesMax(), tenancy);
+  }
+
+  private static MoveRoutes moves(
+      WriterCalls calls,
+      Tenancy tenancy,
+      Gates gates,
+      EphemeralRoutes ephemeral,
+      ReplayRunner replays) {
+    Consumer<UUID> onMoved = ephemeral::moved;
+    return new MoveRoutes(calls, tenancy, gates.cipher(), onMoved.andThen(_ -> replays.wake()));
   }
 
   private static Actions sqsActions(
@@ -209,7 +225,12 @@ public final class BrokerApi implements AutoCloseable {
     new KvRoutes(store, gates.maintenance(), meters).register(api);
     new TimerRoutes(store, gates.maintenance()).register(api);
     new StreamRoutes(calls, store, gates.maintenance(), meters).register(api);
-    new EntryRoutes(store, gates.maintenance(), tenant -> deleteRest(calls, tenant)).register(api);
+    new EntryRoutes(
+            store,
+            gates.maintenance(),
+            tenant -> deleteRest(calls, tenant),
+            new QueueCalls(calls)::deleteIfNotLoadable)
+        .register(api);
     new FetchRoutes(calls, gates.maintenance(), gates.cipher(), meters).register(api);
   }
 

@@ -10,6 +10,8 @@ import dev.queencell.broker.http.ApiConfig;
 import dev.queencell.broker.http.ApiConfig.Autopilot.Mode;
 import dev.queencell.broker.journal.CommitWatch;
 import dev.queencell.broker.owner.DiskWatch;
+import dev.queencell.broker.share.HeapPlan;
+import dev.queencell.broker.share.HeapPlan.Part;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.spool.SpoolConfig;
 import dev.queencell.broker.store.Database;
@@ -103,11 +105,10 @@ record BrokerConfig(
     int bodyBytesMax =
         settings.integer(
             "QUEEN_MAX_BODY_BYTES", Limits.BODY_BYTES_MAX, BODY_BYTES_MIN, Limits.BODY_BYTES_MAX);
-    long heap = Runtime.getRuntime().maxMemory();
     long budget =
         settings.number(
             "QUEENCELL_BODY_BUDGET_BYTES",
-            Math.clamp(heap / 8 / MIB * MIB, 16 * MIB, 1024 * MIB),
+            Math.clamp(planned(Part.BODIES), 16 * MIB, 1024 * MIB),
             MIB,
             BYTES_MAX);
     int popTimeoutMs =
@@ -143,12 +144,11 @@ record BrokerConfig(
     var address = DatabaseAddress.read(settings, "PG", PG_PORT, "queencell");
     // Accepted and without effect: a broker has one writer.
     settings.integer("QUEENCELL_LANES", 1, 1, LANES_MAX);
-    long heap = Runtime.getRuntime().maxMemory();
     return new EngineConfig(
         new Database(address),
         ownUrl,
-        settings.number("QUEENCELL_TAIL_CACHE_BYTES", heap / 4 / MIB * MIB, 0, BYTES_MAX),
-        settings.number("QUEENCELL_DEDUP_BYTES", heap / 8 / MIB * MIB, 0, BYTES_MAX),
+        settings.number("QUEENCELL_TAIL_CACHE_BYTES", planned(Part.TAIL_CACHE), 0, BYTES_MAX),
+        settings.number("QUEENCELL_DEDUP_BYTES", planned(Part.DEDUP), 0, BYTES_MAX),
         cipher(settings),
         retention(settings),
         watch,
@@ -156,6 +156,10 @@ record BrokerConfig(
         pace(settings),
         new Shares(Shares.ANSWER_BYTES),
         Host.system());
+  }
+
+  private static long planned(Part part) {
+    return HeapPlan.ofThisProcess().wholeBytes(part) / MIB * MIB;
   }
 
   private static DiskWatch.Extent disk(Settings settings) {

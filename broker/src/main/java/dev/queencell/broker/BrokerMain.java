@@ -56,6 +56,7 @@ public final class BrokerMain implements AutoCloseable {
       LogBound.keep(settings);
       var config = BrokerConfig.read(settings);
       System.out.println(settings.describe());
+      System.out.println(config.engine().shares().heap.describe());
       var broker = start(config);
       Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(broker::stop));
       broker.awaitReady();

@@ -1,5 +1,6 @@
 package dev.queencell.broker;
 
+import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.api.route.NamedPaths;
 import dev.queencell.api.warmup.SampleTraffic;
 import dev.queencell.api.warmup.WarmUp;
@@ -30,6 +31,7 @@ import dev.queencell.http.link.AsyncClient;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
 import io.javalin.config.RoutesConfig;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.function.BooleanSupplier;
@@ -41,6 +43,9 @@ import java.util.function.Consumer;
  */
 record BrokerRehearsal(BrokerConfig config, Gates gates) implements WarmUp.Rehearsal {
   private static final int MEMORY_BYTES = 8 * 1024 * 1024;
+
+  /** The first compiler takes a method after some hundred calls. */
+  private static final int ROUNDS_MAX = 1_000;
 
   @Override
   public int run(BooleanSupplier goesOn) throws Exception {
@@ -70,7 +75,7 @@ record BrokerRehearsal(BrokerConfig config, Gates gates) implements WarmUp.Rehea
   private int serve(OwnerEngine engine, BooleanSupplier goesOn)
       throws InterruptedException, ExecutionException {
     var tenancy = new Tenancy(true, engine.calls()::admit);
-    var bodies = new BodyBudget(MEMORY_BYTES, MEMORY_BYTES, tenancy);
+    var bodies = new BodyBudget(() -> MEMORY_BYTES, MEMORY_BYTES, tenancy);
     var counters = new HttpCounters();
     var refusals =
         new Refusals(
@@ -94,8 +99,23 @@ record BrokerRehearsal(BrokerConfig config, Gates gates) implements WarmUp.Rehea
                 management,
                 new HttpServer.Async(async, async, client),
                 NamedPaths::whole)) {
-      var tenant = "x-queen-tenant: " + UUID.randomUUID() + "\r\n";
-      return new SampleTraffic(client, server.port(), tenant).run(goesOn);
+      return new SampleTraffic(client, server.port(), headersOfProxy()).run(ROUNDS_MAX, goesOn);
     }
+  }
+
+  private static String headersOfProxy() {
+    var lines = new StringBuilder("x-queen-tenant: " + UUID.randomUUID() + "\r\n");
+    lines.append(PlanHeaders.CODE).append(": sample\r\n");
+    // The writer stores a default retention other than 0, which its read-only session refuses.
+    lines.append(PlanHeaders.DEFAULT_RETENTION_SECONDS).append(": 0\r\n");
+    for (var limit :
+        List.of(
+            PlanHeaders.GROUPS_MAX,
+            PlanHeaders.PARTITIONS_MAX,
+            PlanHeaders.QUEUES_MAX,
+            PlanHeaders.RETAINED_BYTES_MAX)) {
+      lines.append(limit).append(": 100000000\r\n");
+    }
+    return lines.toString();
   }
 }

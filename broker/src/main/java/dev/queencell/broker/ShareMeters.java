@@ -26,6 +26,10 @@ record ShareMeters(Meters meters, WriterCalls calls) {
         "Open messages of shared and ordered queues",
         ofTerm(term -> term.openMessages().used()));
     meters.gauge(
+        "queencell.ledger.reserved.bytes",
+        "Bytes of the ledger for cursors that don't exist yet",
+        ofTerm(Term::prepaidBytes));
+    meters.gauge(
         "queencell.slowed.queues",
         "Queues whose producers are slowed because the cell is full",
         shares.pushHolds::slowedQueues);
@@ -41,6 +45,15 @@ record ShareMeters(Meters meters, WriterCalls calls) {
     refusals("answers", shares.answers::refusals);
     refusals("sessions", shares.sessions::refusals);
     refusals("listings", shares.listings::refusals);
+    refusals("ledger", calls::memoryRefusals);
+    meters.gauge(
+        "queencell.absent.tenants",
+        "Tenants whose queues are not in memory",
+        ofTerm(Term::absentTenants));
+    meters.gauge(
+        "queencell.unloadable.tenants",
+        "Tenants whose last load has failed",
+        ofTerm(Term::unloadableTenants));
     sum("queencell.named.groups", "Named groups, once for each queue", TenantTotals::groups);
     sum(
         "queencell.dead.letter.bytes",
@@ -61,6 +74,7 @@ record ShareMeters(Meters meters, WriterCalls calls) {
     meters.budget("listings", shares.listings::use);
     meters.budget("parked_pops", calls::parkedPops);
     meters.budget("load_waits", calls::waitingRequests);
+    budgetOfTerm("ledger_bytes", Term::ledger);
     budgetOfTerm("open_messages", Term::openMessages);
     budgetOfTerm("ended_lease_bytes", Term::endedLeases);
   }

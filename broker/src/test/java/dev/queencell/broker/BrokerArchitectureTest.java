@@ -103,7 +103,7 @@ class BrokerArchitectureTest {
               Map.entry("history", List.of("http", "json", "writer", "engine", "store")),
               Map.entry(
                   "system", List.of("http", "json", "spool", "maintenance", "engine", "store")),
-              Map.entry("move", List.of("http", "writer", "engine", "crypto", "store")),
+              Map.entry("move", List.of("http", "writer", "engine", "crypto", "store", "share")),
               Map.entry("journal", List.of("store")),
               Map.entry("store", List.of()),
               Map.entry("share", List.of()),

@@ -308,7 +308,9 @@ enum CrashOperation {
     OF_QUEUE_DELETION("queen.queue_reclaims"),
     OF_GROUP_DELETION("queen.group_reclaims"),
     /** A seek comes to the writer twice, and commits the second time. */
-    OF_SEEK("queen.cursors");
+    OF_SEEK("queen.cursors"),
+    /** A returned message may have been shelved; its pop then commits after a read. */
+    OF_REDELIVERY("queen.open_messages");
 
     final String tableWrittenLast;
 
@@ -351,6 +353,7 @@ enum CrashOperation {
           Commit.HOT;
       case KV_INCR, TIMER_SCHEDULE, TIMER_CANCEL -> Commit.HOT;
       case SEEK -> Commit.OF_SEEK;
+      case SHARED_POP_OF_A_FAILED_MESSAGE -> Commit.OF_REDELIVERY;
       case SHARED_ACK_DLQ, SHARED_TRANSACTION -> Commit.RARE;
       default -> left == null ? Commit.RARE : Commit.HOT;
     };

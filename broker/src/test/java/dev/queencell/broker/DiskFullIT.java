@@ -104,6 +104,14 @@ class DiskFullIT {
     return payloads;
   }
 
+  /**
+   * Stores less than the 1 MiB from which a table is compacted. Compaction begins at the first
+   * mark, and would change the database's size between the two readings of {@link #leaveFree}.
+   */
+  private void fillBelowCompaction(DocumentedClient tenant) {
+    push(tenant, 3, 200_000);
+  }
+
   private List<String> drain(DocumentedClient tenant) {
     var wire = new WireClient(api, tenant.tenant());
     var payloads = new ArrayList<String>();
@@ -116,7 +124,7 @@ class DiskFullIT {
 
   @Test
   void theFirstMarkStopsTheLargestHolderAndTheSecondStopsEverybody() {
-    push(large, 8, 200_000);
+    fillBelowCompaction(large);
     neighbour.post("push", PUSH);
     long epoch = DATABASE.number(EPOCH);
     leaveFree(100 * MIB);
@@ -183,7 +191,7 @@ class DiskFullIT {
 
   @Test
   void aSpooledMessagePassesTheFirstMarkAndWaitsAtTheSecond() {
-    push(large, 8, 200_000);
+    fillBelowCompaction(large);
     var text = Slice.utf8("1");
     var spooled = List.of(new PushItem("q", "p", text, null, text, UUID.randomUUID(), 0, null));
 

@@ -109,6 +109,40 @@ class PlanTermsIT {
   }
 
   @Test
+  void namesThatArePoppedWithoutAGroupAreKeptUpToThePlansQueues() {
+    client().pop("early", "consumerGroup=g&subscriptionMode=new");
+    for (int name = 0; name < 10; name++) {
+      var pop =
+          api.request("/api/v1/pop/queue/none" + name)
+              .header("x-queen-tenant", tenant.toString())
+              .header(PlanHeaders.DEFAULT_RETENTION_SECONDS, "0")
+              .header(PlanHeaders.QUEUES_MAX, "3");
+      assertEquals(204, api.send(pop).status());
+    }
+
+    var awaited = "SELECT count(*) FROM queen.queues WHERE awaited AND tenant = '" + tenant + "'";
+    Await.until("the group's queue and three others stay", () -> DATABASE.number(awaited) == 4);
+    push(0, "early", "p");
+    assertEquals(1, client().pop("early", "consumerGroup=g&subscriptionMode=new").size());
+  }
+
+  @Test
+  void aReplayWaitsWhenItsDestinationHasFourTimesThePlansPartitions() {
+    for (int partition = 0; partition < 9; partition++) {
+      push(0, "q", "p" + partition);
+      client().ack(client().pop("q", "batch=1").getFirst(), "dlq");
+    }
+
+    post(0, "dlq/replay", "{'queue':'q','toQueue':'to'}");
+
+    Await.until(
+        "the job says why it waits",
+        () -> client().get("/api/v1/dlq/replay").body().contains("no more partitions"));
+    assertEquals(8, view("to").partitionCount());
+    client().delete("/api/v1/resources/queues/q");
+  }
+
+  @Test
   void aTimerGivesItsQueueTheDefaultAlsoInAnotherProcess() {
     post(600, "timers", "[" + StateFixture.schedule("t", 600_000, "x") + "]");
     close();

@@ -4,8 +4,10 @@ import dev.queencell.api.warmup.WarmUp;
 import dev.queencell.http.server.Listener;
 import dev.queencell.http.server.TrustedProxies;
 import dev.queencell.platform.Settings;
+import dev.queencell.platform.process.ServerHeapPlan;
 import dev.queencell.proxy.directory.Directory;
 import dev.queencell.proxy.edge.EdgePolicy;
+import dev.queencell.proxy.heap.ProxyHeapPlan;
 import dev.queencell.proxy.meter.Meter;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -124,13 +126,13 @@ record ProxyConfig(
         settings.number("QUEENCELL_PROXY_STATE_RETRY_MS", 2_000, 10, HOUR_MS));
   }
 
-  /** The limits on connections and waiting pops follow from the heap and the descriptors. */
+  /** Four of five connections may wait in a pop; the others are for the pushes that wake them. */
   private static EdgePolicy policy(Settings settings, boolean tls) {
     int connectionsMax =
         settings.integer(
             "QUEENCELL_PROXY_MAX_CONNECTIONS",
-            ConnectionBudget.ofThisProcess(tls),
-            ConnectionBudget.CONNECTIONS_MIN,
+            ProxyHeapPlan.OWN.connectionsMax(tls),
+            ServerHeapPlan.CONNECTIONS_MIN,
             Integer.MAX_VALUE);
     return new EdgePolicy(
         settings.flag("QUEEN_PROXY_ENFORCE", false),
@@ -141,10 +143,7 @@ record ProxyConfig(
         settings.number("QUEEN_PROXY_MAX_BODY_BYTES", 16 * MEBIBYTE, 1, GIBIBYTE),
         settings.number("QUEEN_PROXY_MAX_BATCH_ITEMS", 10_000, 1, Integer.MAX_VALUE),
         settings.number(
-            "QUEEN_PROXY_CELL_MAX_PARKED",
-            ConnectionBudget.parkedPops(connectionsMax),
-            0,
-            Integer.MAX_VALUE),
+            "QUEEN_PROXY_CELL_MAX_PARKED", connectionsMax * 4L / 5, 0, Integer.MAX_VALUE),
         connectionsMax,
         settings.number(
             "QUEENCELL_PROXY_IDLE_TIMEOUT_MS", Listener.IDLE_TIMEOUT_MS_DEFAULT, 1_000, DAY_MS),

@@ -21,6 +21,7 @@ import dev.queencell.proxy.directory.UsedKeys;
 import dev.queencell.proxy.edge.Edge;
 import dev.queencell.proxy.edge.EdgeApi;
 import dev.queencell.proxy.edge.Enforcement;
+import dev.queencell.proxy.heap.ProxyHeapPlan;
 import dev.queencell.proxy.inventory.BrokerInventory;
 import dev.queencell.proxy.inventory.Reconciler;
 import dev.queencell.proxy.limit.CellUse;
@@ -62,6 +63,7 @@ public final class ProxyMain implements AutoCloseable {
       LogBound.keep(settings);
       var config = ProxyConfig.read(settings);
       System.out.println(settings.describe());
+      System.out.println(ProxyHeapPlan.OWN.describe());
       var proxy = start(config);
       Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(proxy::close));
       System.out.printf(

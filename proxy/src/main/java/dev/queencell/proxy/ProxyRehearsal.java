@@ -34,7 +34,7 @@ record ProxyRehearsal(ProxyConfig config) implements WarmUp.Rehearsal {
   private static final long METER_MS = 1_000;
 
   /** The optimising compiler takes a method after some thousand calls. */
-  private static final int ROUNDS_MAX = 6_000;
+  private static final int ROUNDS_MAX = 9_000;
 
   @Override
   public int run(BooleanSupplier goesOn) throws Exception {
@@ -84,11 +84,7 @@ record ProxyRehearsal(ProxyConfig config) implements WarmUp.Rehearsal {
                 new SqsFront(edge),
                 () -> true)) {
           var key = "Authorization: Bearer qk_sample\r\n";
-          int rounds = 0;
-          for (int made = 1; made > 0 && rounds < ROUNDS_MAX; rounds += made) {
-            made = new SampleTraffic(client, api.port(), key).run(goesOn);
-          }
-          return rounds;
+          return new SampleTraffic(client, api.port(), key).run(ROUNDS_MAX, goesOn);
         }
       }
     }

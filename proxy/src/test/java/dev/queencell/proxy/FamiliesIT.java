@@ -291,15 +291,20 @@ class FamiliesIT extends EdgeFixture {
 
   /** Makes the tenant's schedule overdue, and has the broker forget its memory. */
   private void backdateSchedule() throws SQLException {
+    changeRows(
+        """
+        UPDATE queen.entries SET due_at_micros = 1,
+          attributes = regexp_replace(attributes, '(plannedSeconds|deliverAtMicros)":[0-9]+', '\\1":0', 'g')
+        WHERE kind = 'timer' AND tenant = '%s'
+        """
+            .formatted(tenant.brokerTenantUuid()));
+  }
+
+  /** Runs a statement, and has the broker forget its memory. */
+  private static void changeRows(String sql) throws SQLException {
     try (var session = BROKER.database().connect();
         var statement = session.createStatement()) {
-      statement.execute(
-          """
-          UPDATE queen.entries SET due_at_micros = 1,
-            attributes = regexp_replace(attributes, '(plannedSeconds|deliverAtMicros)":[0-9]+', '\\1":0', 'g')
-          WHERE kind = 'timer' AND tenant = '%s'
-          """
-              .formatted(tenant.brokerTenantUuid()));
+      statement.execute(sql);
       statement.execute(
           "SELECT pg_terminate_backend(pid) FROM pg_stat_activity"
               + " WHERE datname = current_database() AND pid <> pg_backend_pid()");
@@ -352,7 +357,8 @@ class FamiliesIT extends EdgeFixture {
   }
 
   @Test
-  void tenantsWithEqualNamesNeverMeetAndAPurgeTakesOnlyItsOwn() {
+  void tenantsWithEqualNamesNeverMeetAndAPurgeTakesOnlyItsOwn() throws SQLException {
+    var unloadable = unloadableTenant();
     var leaving = tenant;
     useAll().forEach(FamiliesIT::done);
     tenant = state.tenant("bench");
@@ -360,7 +366,13 @@ class FamiliesIT extends EdgeFixture {
     assertEquals(nothing, sizes(path -> get(tenant, path)));
     useAll().forEach(FamiliesIT::done);
     state.tenantStatus(leaving, "deleting");
-    Await.until("the purge is done", Duration.ofMinutes(2), () -> state.purge(leaving));
+    state.tenantStatus(unloadable, "deleting");
+    Await.until(
+        "the purges are done",
+        Duration.ofMinutes(2),
+        () -> Stream.of(leaving, unloadable).filter(state::purge).count() == 2);
+    var queues = "SELECT count(*) FROM queen.queues WHERE tenant = '";
+    assertEquals(0, BROKER.database().number(queues + unloadable.brokerTenantUuid() + "'"));
     var direct = new EdgeClient(BROKER.get().awaitReady().getPort());
     assertEquals(
         nothing,
@@ -372,6 +384,20 @@ class FamiliesIT extends EdgeFixture {
                     .header("x-queen-tenant", leaving.brokerTenantUuid())
                     .send()));
     assertEquals(List.of(1, 1, 1, 1), sizes(path -> get(tenant, path)));
+  }
+
+  /** A tenant whose queue has options that the broker can't read. */
+  private TenantState.Tenant unloadableTenant() throws SQLException {
+    var broken = state.tenant("bench");
+    var configure = client.post("/api/v1/configure").host(broken.host()).key(broken.key());
+    done(configure.body("{\"queue\":\"q\"}").send());
+    changeRows(
+        "UPDATE queen.queues SET options = '{\"leaseTime\":[]}' WHERE tenant = '%s'"
+            .formatted(broken.brokerTenantUuid()));
+    Await.until(
+        "the load has failed",
+        () -> get(broken, "/api/v1/resources/queues").text().contains("not_loaded"));
+    return broken;
   }
 
   private static List<Integer> sizes(Function<String, EdgeClient.Answer> get) {

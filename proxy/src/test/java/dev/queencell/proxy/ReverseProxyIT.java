@@ -130,10 +130,11 @@ class ReverseProxyIT extends EdgeFixture {
 
   /** One process in the foreground, with the manual's block and this test's ports. */
   private Process startNginx(Path folder, int port) throws IOException {
-    var manual = Files.readString(Path.of("../docs/browsers.md"));
+    var manual = Files.readString(Path.of("../docs/operators/network.md"));
     var block =
         manual
-            .split("```(nginx)?\n", -1)[1]
+            .split("```nginx\n", -1)[1]
+            .split("```", -1)[0]
             .replace("127.0.0.1:6711", "127.0.0.1:" + proxy.port())
             .replace("listen 8080", "listen 127.0.0.1:" + port);
     var whole =

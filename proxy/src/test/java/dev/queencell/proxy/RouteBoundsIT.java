@@ -14,7 +14,6 @@ import dev.queencell.platform.Json;
 import dev.queencell.proxy.IsolationCases.Line;
 import dev.queencell.proxy.IsolationCases.Things;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.BufferedInputStream;
 import java.io.IOException;
@@ -22,13 +21,11 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
@@ -36,7 +33,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -64,9 +60,7 @@ class RouteBoundsIT {
   @RegisterExtension static final TestDatabase STATE = EdgeBench.stateDatabase();
   @RegisterExtension static final TestDatabase MESSAGES = EdgeBench.brokerDatabase();
 
-  private static JavaProcess broker;
-  private static JavaProcess proxy;
-  private static EdgeBench bench;
+  private static SmallCell cell;
   private static Door atBroker;
   private static Door atProxy;
   private static Door neighbour;
@@ -112,47 +106,23 @@ class RouteBoundsIT {
   }
 
   @BeforeAll
-  static void startCell(@TempDir Path spool) throws IOException {
-    broker =
-        small(EdgeBench.brokerOn(MESSAGES).env("FILE_BUFFER_DIR", spool.toString()), "-Xmx400m");
-    bench = new EdgeBench(STATE);
-    int brokerPort = portOf(broker);
-    bench.state.useBroker(brokerPort);
-    var launch = JavaProcess.ofClass("dev.queencell.proxy.ProxyMain");
-    proxy = small(launch.env(bench.environment(Map.of())), "-Xmx128m");
-    var heavy = bench.state.tenant("bench");
+  static void startCell() throws IOException {
+    cell = new SmallCell(STATE, EdgeBench.brokerOn(MESSAGES).jvmFlag("-Xmx400m"), "-Xmx128m");
+    var heavy = cell.bench.state.tenant("bench");
     var named = "Host: localhost\r\nx-queen-tenant: " + heavy.brokerTenantUuid() + "\r\n";
-    atBroker = new Door(brokerPort, named, Integer.MAX_VALUE);
+    atBroker = new Door(cell.brokerPort, named, Integer.MAX_VALUE);
     stored = storeLargestItems();
-    atProxy = Door.atProxy(portOf(proxy), heavy);
+    atProxy = Door.atProxy(cell.proxyPort, heavy);
     var keys = atProxy.done("POST", "/api/v1/sqs/credentials", "");
     pair =
         new SqsRequest.Pair(
             keys.get("access_key_id").asString(), keys.get("secret_access_key").asString());
-    neighbour = Door.atProxy(atProxy.port, bench.state.tenant("bench"));
-  }
-
-  private static JavaProcess small(JavaProcess.Launch launch, String heap) {
-    return launch
-        .jvmFlag(heap)
-        .jvmFlag("-XX:MaxDirectMemorySize=48m")
-        .jvmFlag("-XX:+ExitOnOutOfMemoryError")
-        .start();
-  }
-
-  private static int portOf(JavaProcess service) {
-    try {
-      return service.awaitReady().getPort();
-    } catch (AssertionError e) {
-      throw new AssertionError(lastLines(service), e);
-    }
+    neighbour = Door.atProxy(atProxy.port, cell.bench.state.tenant("bench"));
   }
 
   @AfterAll
   static void stopCell() {
-    proxy.close();
-    bench.close();
-    broker.close();
+    cell.close();
   }
 
   /** The payloads pack well, so that their stored size says nothing of their size in memory. */
@@ -231,9 +201,7 @@ class RouteBoundsIT {
       }
       neighbourIsServed();
     } finally {
-      for (var service : List.of(broker, proxy)) {
-        assertTrue(service.isAlive(), () -> lastLines(service));
-      }
+      assertTrue(cell.isAlive(), cell::lastWords);
     }
   }
 
@@ -281,11 +249,6 @@ class RouteBoundsIT {
   private static Socket sendSigned(SqsRequest request) throws IOException {
     var door = new Door(atProxy.port, request.headerLines(pair), SqsProtocol.BODY_BYTES_MAX);
     return door.send("POST", "/", request.body());
-  }
-
-  private static String lastLines(JavaProcess service) {
-    var lines = service.output();
-    return String.join("\n", lines.subList(Math.max(0, lines.size() - 10), lines.size()));
   }
 
   private static void leaveAnswersUnread(Door door, Route route, Line line) throws Exception {

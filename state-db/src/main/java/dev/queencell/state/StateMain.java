@@ -7,6 +7,7 @@ import dev.queencell.platform.Settings;
 import dev.queencell.platform.process.DnsCache;
 import dev.queencell.platform.process.LastWords;
 import dev.queencell.platform.process.LogBound;
+import dev.queencell.platform.process.ServerHeapPlan;
 import dev.queencell.state.control.KeyRotation;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.edge.ChangeFeed;
@@ -102,6 +103,7 @@ public final class StateMain implements AutoCloseable {
       LogBound.keep(settings);
       var config = StateConfig.read(settings);
       System.out.println(settings.describe());
+      System.out.println(ServerHeapPlan.OWN.describe());
       var service = start(config);
       Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(service::close));
       System.out.printf("ready on http://%s:%d%n", config.access().host(), service.port());

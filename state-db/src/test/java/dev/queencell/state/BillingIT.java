@@ -46,7 +46,7 @@ class BillingIT {
 
   @Test
   void theManualsTableGivesEveryTermOfTheStockPlans() throws Exception {
-    var page = Files.readString(Path.of("../docs/limits.md"));
+    var page = Files.readString(Path.of("../docs/developers/limits.md"));
     var rows =
         page.substring(page.indexOf("| term |"))
             .lines()

@@ -48,6 +48,28 @@ class CellsIT {
   }
 
   @Test
+  void storedBytesAndRecentTrafficTakeRoomButFillNoCell() throws Exception {
+    post("/cells", "{'slug':'bench','base_url':'@1','capacity':10}");
+    post("/cells", "{'slug':'small','base_url':'@2','capacity':3}");
+    assertEquals("bench", create("hoarder", "free").text("cell"));
+    state.execute(
+        """
+        INSERT INTO queen_proxy.storage_states (cluster_id, retained_bytes)
+        SELECT id, 1 << 30 FROM queen_proxy.clusters WHERE slug = 'hoarder'""");
+    assertEquals("small", create("busy", "free").text("cell"));
+
+    var traffic =
+        """
+        INSERT INTO queen_proxy.usage_days (cluster_id, day, op_class, msgs)
+        SELECT id, (now() AT TIME ZONE 'UTC')::date - %d, 'push', 100 * 86400
+        FROM queen_proxy.clusters WHERE slug = 'busy'""";
+    state.execute(traffic.formatted(2));
+    assertEquals("small", create("beside-old-traffic", "free").text("cell"));
+    state.execute(traffic.formatted(0));
+    assertEquals("bench", create("beside-the-hoarder", "free").text("cell"));
+  }
+
+  @Test
   void onlyAStandbyOfACellsBrokerJoinsIt() {
     var join = "/cells/bench/brokers";
     assertEquals(409, post(join, "{'url':'@2','owner_url':'@2'}").status());

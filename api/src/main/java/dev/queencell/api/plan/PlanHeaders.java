@@ -16,6 +16,12 @@ public final class PlanHeaders {
   /** {@link PlanLimit#MAX_PARTITIONS_PER_QUEUE}; missing while no such cap is enforced. */
   public static final String PARTITIONS_MAX = "x-queen-max-partitions";
 
+  /** {@link PlanLimit#MAX_QUEUES}; missing while no such cap is enforced. */
+  public static final String QUEUES_MAX = "x-queen-max-queues";
+
+  /** {@link PlanLimit#MAX_MESSAGE_GROUPS}; missing while no such cap is enforced. */
+  public static final String MESSAGE_GROUPS_MAX = "x-queen-max-message-groups";
+
   /** {@link PlanLimit#MAX_SCHEDULES}; missing while no such cap is enforced. */
   public static final String SCHEDULES_MAX = "x-queen-max-schedules";
 
@@ -25,7 +31,10 @@ public final class PlanHeaders {
   /** {@link PlanLimit#MAX_OPEN_MESSAGES}, with a pop. */
   public static final String OPEN_MESSAGES_MAX = "x-queen-max-open-messages";
 
-  /** {@link PlanLimit#MAX_RETAINED_BYTES}, with a pop: it bounds the rows of deferred messages. */
+  /**
+   * {@link PlanLimit#MAX_RETAINED_BYTES}, with a pop or a write: it bounds the broker's own copies
+   * of messages.
+   */
   public static final String RETAINED_BYTES_MAX = "x-queen-max-retained-bytes";
 
   /** In the answer to a pop that got nothing because of {@link PlanLimit#MAX_OPEN_MESSAGES}. */

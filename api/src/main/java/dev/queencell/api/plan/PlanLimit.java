@@ -11,7 +11,7 @@ import java.util.Optional;
  * which defaults to {@value #BURST_DEFAULT_SECONDS} seconds of its rate.
  *
  * <p>A new limit takes a row here, a column of the table {@code plans}, the code that enforces it,
- * and a row in {@code docs/limits.md}.
+ * and a row in {@code docs/developers/limits.md}.
  */
 public enum PlanLimit {
   MAX_REQ_PER_SEC(Type.RATE, "requests", 0),

@@ -32,10 +32,10 @@ public final class SqsHeaders {
   public static final String WAIT_MS_MAX = "x-queen-sqs-wait-ms-max";
 
   // The plan's limits that the broker applies. A missing field means no limit.
-  public static final String QUEUES_MAX = "x-queen-max-queues";
+  public static final String QUEUES_MAX = PlanHeaders.QUEUES_MAX;
   public static final String PAYLOAD_BYTES_MAX = "x-queen-max-payload-bytes";
   public static final String RETENTION_SECONDS_MAX = "x-queen-max-retention-seconds";
-  public static final String MESSAGE_GROUPS_MAX = "x-queen-max-message-groups";
+  public static final String MESSAGE_GROUPS_MAX = PlanHeaders.MESSAGE_GROUPS_MAX;
   public static final String OPEN_MESSAGES_MAX = PlanHeaders.OPEN_MESSAGES_MAX;
 
   /** Of an answer: the messages that were stored or delivered, or that a move task will move. */

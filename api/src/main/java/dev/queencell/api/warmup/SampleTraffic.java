@@ -15,6 +15,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 
@@ -35,10 +36,9 @@ public final class SampleTraffic {
    {"order":1234567,"price":-12.5,"paid":true,"note":null,"tags":["a",{}],"text":"%s\\n"}"""
           .formatted("sample text ".repeat(14));
 
-  /** The JVM compiles a method after some hundred calls. */
-  private static final int ROUNDS = 600;
+  /** Many clients share commits and wake-ups, which makes a round cheap. */
+  private static final int CLIENTS = 20;
 
-  private static final int CLIENTS = 6;
   private static final long TIMEOUT_MS = 10_000;
 
   private final AsyncClient client;
@@ -55,15 +55,16 @@ public final class SampleTraffic {
     this.headers = headers;
   }
 
-  /** Makes rounds and returns their number; throws when a request is refused. */
-  public int run(BooleanSupplier goesOn) throws InterruptedException, ExecutionException {
+  /** Makes up to so many rounds and returns their number; throws when a request is refused. */
+  public int run(int roundsMax, BooleanSupplier goesOn)
+      throws InterruptedException, ExecutionException {
     var clients = new ArrayList<Callable<Object>>();
     for (int i = 0; i < CLIENTS; i++) {
       var queue = "sample" + i;
       clients.add(
           Executors.callable(
               () -> {
-                for (int round = 0; round < ROUNDS / CLIENTS && goesOn.getAsBoolean(); round++) {
+                for (int round = 0; round < roundsMax / CLIENTS && goesOn.getAsBoolean(); round++) {
                   round(queue, round);
                   rounds.incrementAndGet();
                 }
@@ -78,13 +79,13 @@ public final class SampleTraffic {
   }
 
   private void round(String queue, int round) {
-    int messages = round % 11 == 3 ? BATCH : 1;
+    int messages = round % 41 == 3 ? BATCH : 1;
     var pop =
         "GET /api/v1/pop/queue/"
             + queue
             + "?consumerGroup=sample&subscriptionMode=all&partitions=1&batch="
             + messages;
-    if (round % 50 == 0) {
+    if (round == 0) {
       ask(
               "POST /api/v1/configure",
               "{\"queue\":\"" + queue + "\",\"options\":{\"leaseTime\":60}}",
@@ -137,14 +138,20 @@ public final class SampleTraffic {
     var host = round % 3 == 0 ? "sample" : HOST;
     var request = new StringBuilder(line).append(" HTTP/1.1\r\nHost: " + host + ":" + port);
     request.append("\r\nUser-Agent: warm-up\r\nAccept: */*\r\n").append(headers);
-    request.append(round % 10 == 0 ? "Connection: close\r\n" : "");
+    request.append(round % 40 == 0 ? "Connection: close\r\n" : "");
+    boolean overHttp = round % 4 == 0;
+    if (!overHttp) {
+      // A broker gets a name for each pop and push from its proxy; the first 48 bits are the time.
+      var name = new UUID(System.currentTimeMillis() << 16, ThreadLocalRandom.current().nextLong());
+      request.append("x-queen-lease: ").append(name).append("\r\n");
+    }
     if (!body.isEmpty()) {
       request.append("Content-Type: application/json\r\nContent-Length: " + body.length() + "\r\n");
     }
     var bytes = request.append("\r\n").append(body).toString().getBytes(StandardCharsets.UTF_8);
     var answer = new Answer();
     var call = client.call(HOST, port, head -> head.lines(bytes), false, TIMEOUT_MS, answer);
-    (round % 2 == 0 ? call.overHttp() : call).send();
+    (overHttp ? call.overHttp() : call).send();
     return answer.whole;
   }
 

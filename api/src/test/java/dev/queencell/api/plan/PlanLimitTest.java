@@ -25,6 +25,6 @@ class PlanLimitTest {
 
   @Test
   void theManualNamesEveryLimit() throws IOException {
-    assertEquals(List.of(), missingIn("docs/limits.md", "`NAME`"));
+    assertEquals(List.of(), missingIn("docs/developers/limits.md", "`NAME`"));
   }
 }

@@ -160,7 +160,7 @@ public record DeadLetters(WriterCalls calls) {
   int delete(UUID tenant, String partitionId, String transactionId) {
     var writer = new DeadLetterCalls(calls.term());
     var id = PartitionId.parse(partitionId);
-    if (id == null || !writer.hasQueue(id.queue())) {
+    if (id == null) {
       return 0;
     }
     return writer.inTurn(

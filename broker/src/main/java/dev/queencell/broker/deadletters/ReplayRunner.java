@@ -72,8 +72,8 @@ public final class ReplayRunner implements AutoCloseable {
     this.wake = thread.whileBusy("replay dead letters", ROUND_MS, IDLE_MS, this::round);
   }
 
-  /** Wakes the thread, because a job may have been started. */
-  void wake() {
+  /** Wakes the thread, because a job may have been started, or may have come with its tenant. */
+  public void wake() {
     started.set(true);
     wake.run();
   }
@@ -138,6 +138,9 @@ public final class ReplayRunner implements AutoCloseable {
       if (step.isEmpty()) {
         runs.remove(id);
       }
+    } catch (EngineUnavailableException e) {
+      // The refusal may be of this tenant alone.
+      run.waitsFor = e.getMessage();
     } catch (IllegalStateException e) {
       LOG.warn("a step of replay job {} failed", id, e);
       run.waitsFor = e.getMessage();

@@ -3,8 +3,8 @@ package dev.queencell.broker.engine;
 import java.io.Serial;
 
 /**
- * This broker can't decide now: it is a standby, taking over, or without its database or disk
- * space.
+ * This broker can't decide now: it is a standby, taking over, or without its database, disk space
+ * or memory.
  */
 public final class EngineUnavailableException extends RuntimeException {
   @Serial private static final long serialVersionUID = 1;
@@ -23,6 +23,12 @@ public final class EngineUnavailableException extends RuntimeException {
     MOVED,
     /** Not done: its tenant's data may not grow, since the disk is full. */
     DISK_FULL,
+    /** Not done: its tenant's queues can't be loaded. */
+    NOT_LOADED,
+    /** Not done: tenants that are in use leave no memory for its tenant's queues. */
+    NO_ROOM_TO_LOAD,
+    /** Not done: its tenant may have no new queue, group or partition, since the ledger is full. */
+    MEMORY_FULL,
     IN_DOUBT
   }
 
@@ -64,6 +70,41 @@ public final class EngineUnavailableException extends RuntimeException {
         "the cell's disk is full; pops, acknowledgements and deletions go on",
         null,
         Work.DISK_FULL);
+  }
+
+  /** The work's tenant is not in memory, and its last load has failed. */
+  public static EngineUnavailableException notLoaded() {
+    return new EngineUnavailableException(
+        "the broker can't load the cluster's queues; its log says why", null, Work.NOT_LOADED);
+  }
+
+  /** The work's tenant is not in memory, and no other tenant can leave it now. */
+  public static EngineUnavailableException noRoomToLoad() {
+    return new EngineUnavailableException(
+        "the broker has no memory for the cluster's queues now", null, Work.NO_ROOM_TO_LOAD);
+  }
+
+  /** Whether the work's tenant is not in memory, for either reason. */
+  public boolean isForLoad() {
+    return work == Work.NOT_LOADED || work == Work.NO_ROOM_TO_LOAD;
+  }
+
+  public boolean isForFailedLoad() {
+    return work == Work.NOT_LOADED;
+  }
+
+  /** The work would make a queue, a group or a partition, and the ledger has no room for it. */
+  public static EngineUnavailableException memoryFull() {
+    return new EngineUnavailableException(PushOutcome.MEMORY_FULL.text(), null, Work.MEMORY_FULL);
+  }
+
+  public boolean isForMemory() {
+    return work == Work.MEMORY_FULL;
+  }
+
+  /** Whether the cell works, and only has no room on its disk or in its memory for the work. */
+  public boolean isForRoom() {
+    return isForDisk() || isForMemory();
   }
 
   public boolean isForDisk() {

@@ -17,7 +17,9 @@ public interface GroupCommands {
     /** The message is completed or deleted, or an earlier message is not completed. */
     NOT_FIRST,
     /** The partition has no lease, or another one. */
-    NOT_LEASED
+    NOT_LEASED,
+    /** The tenant is too far over its storage quota for another dead letter. */
+    OVER_QUOTA
   }
 
   /**

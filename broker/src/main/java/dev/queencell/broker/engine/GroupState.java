@@ -27,6 +27,13 @@ public record GroupState(
     Instant lastAckAt,
     List<Cursor> cursors) {
 
+  /** The same group at a later instant, with at most so many of its cursors. */
+  public GroupState later(Instant then, int cursorsMax) {
+    var some = cursors.stream().limit(cursorsMax).toList();
+    return new GroupState(
+        name, queue, conflation, options, then, subscription, waiting, lastPopAt, lastAckAt, some);
+  }
+
   /**
    * How a group subscribed.
    *

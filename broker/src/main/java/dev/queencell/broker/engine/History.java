@@ -35,6 +35,11 @@ public interface History {
    */
   record Activity(QueueView queue, long leases, long parked) {}
 
+  /** The sums of the tenants whose queues are not in memory. */
+  record Absent(long queues, long partitions, long messages, long pending, long deadLetters) {
+    public static final Absent NONE = new Absent(0, 0, 0, 0, 0);
+  }
+
   /** The backlog of the queue with this number. */
   record Pending(long queueId, long messages) {}
 

@@ -51,7 +51,11 @@ public interface Metering {
   record Works(
       long waiting, long admitted, long waitNanos, long commits, long requests, long messages) {}
 
-  /** Dead letters of a queue that has some. */
+  /**
+   * Dead letters of a queue that has some.
+   *
+   * @param queue empty for all but the deepest queue of a tenant that is not in memory
+   */
   record QueueDepth(UUID tenant, String queue, long deadLetters) {}
 
   Works works(WorkKind kind);

@@ -55,6 +55,11 @@ public record PushItem(
         queue, partition, transactionId, producer, payload, id, delaySeconds, headers, sqs, other);
   }
 
+  public PushItem inPartition(String other) {
+    return new PushItem(
+        queue, other, transactionId, producer, payload, id, delaySeconds, headers, sqs, tag);
+  }
+
   /** The same message with this id, which is also its transaction id unless it has one. */
   public PushItem withId(UUID own) {
     var key = transactionId == null ? Slice.utf8(own.toString()) : transactionId;

@@ -24,6 +24,12 @@ public record PushOutcome(Status status, UUID messageId, Slice transactionId, Fa
   public static final Failure QUEUE_FULL = Failure.refused("queue is full");
   public static final Failure BACK_PRESSURE =
       new Failure(Cause.BACK_PRESSURE, "queue_full", "queue is full, try again later");
+  public static final Failure MEMORY_FULL =
+      new Failure(
+          Cause.REFUSED,
+          "memory_full",
+          "the cell's memory has no room for new queues, groups or partitions of this cluster;"
+              + " those that exist go on");
 
   /** What a failure means for the item. Decisions go by this, never by the text. */
   public enum Cause {

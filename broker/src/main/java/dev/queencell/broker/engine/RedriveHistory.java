@@ -81,12 +81,17 @@ public final class RedriveHistory {
     return SqsCommands.isFifo(queueName);
   }
 
-  private PushItem item(String queue, UUID id, ObjectNode newHeaders) {
+  /** The name of the partition to which a message of a queue's partition moves. */
+  public static String partitionAfterMove(String queueName, String partition) {
     boolean wasDelayed =
-        !isFifo() && received.partition().startsWith(SqsCommands.DELAY_PARTITION_PREFIX);
+        !SqsCommands.isFifo(queueName) && partition.startsWith(DelayPartitions.PREFIX);
+    return wasDelayed ? PushItem.DEFAULT_PARTITION : partition;
+  }
+
+  private PushItem item(String queue, UUID id, ObjectNode newHeaders) {
     return new PushItem(
         queue,
-        wasDelayed ? PushItem.DEFAULT_PARTITION : received.partition(),
+        partitionAfterMove(queueName, received.partition()),
         null,
         received.frame().producer(),
         received.payload(),

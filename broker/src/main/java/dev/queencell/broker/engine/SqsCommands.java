@@ -17,9 +17,6 @@ public interface SqsCommands {
   /** The end of every FIFO queue's name. */
   String FIFO_SUFFIX = ".fifo";
 
-  /** Begins the name of a standard queue's partition whose messages all have one delay. */
-  String DELAY_PARTITION_PREFIX = "delay-";
-
   /** Whether an SQS queue of this name is a FIFO queue. */
   static boolean isFifo(String queueName) {
     return queueName.endsWith(FIFO_SUFFIX);

@@ -47,6 +47,9 @@ public final class DueEntries implements AutoCloseable {
 
   private static final long STEP_BYTES = 4L * 1024 * 1024;
 
+  /** A tenant whose load takes longer has its turn in a later step. */
+  private static final long LOAD_WAIT_MS_MAX = 100;
+
   private final WriterCalls calls;
   private final EntryKey.Kind kind;
   private final BooleanSupplier paused;
@@ -147,8 +150,9 @@ public final class DueEntries implements AutoCloseable {
         .schedule(kind, next.tenant, rests ? Math.max(atMicros, now + LOOK_MICROS) : atMicros);
   }
 
-  /** Returns the tenants whose rider has failed. */
+  /** Returns the tenants that are not in memory, and those whose rider has failed. */
   private Set<UUID> process(Term term, List<UUID> tenants) {
+    var failed = new HashSet<>(new EntryCalls(term).stillAbsent(tenants, LOAD_WAIT_MS_MAX));
     long now = term.nowMicros();
     int rows = Limits.ENTRY_REMOVALS_MAX / tenants.size();
     long bytes = STEP_BYTES / tenants.size();
@@ -158,9 +162,9 @@ public final class DueEntries implements AutoCloseable {
             tx -> tx.list("entries/due", Entry::of, tenants, kind.word(), now, rows, bytes));
     var started = new HashMap<UUID, CompletableFuture<Boolean>>();
     due.stream()
+        .filter(entry -> !failed.contains(entry.key().tenant()))
         .collect(Collectors.groupingBy(entry -> entry.key().tenant()))
         .forEach((tenant, own) -> started.put(tenant, start(term, tenant, own)));
-    var failed = new HashSet<UUID>();
     started.forEach(
         (tenant, done) -> {
           try {

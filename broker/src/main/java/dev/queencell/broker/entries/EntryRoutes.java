@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -22,8 +23,13 @@ import tools.jackson.databind.node.ObjectNode;
  * tenant's entries and traces.
  *
  * @param deleteRest deletes some of a tenant's traces and other rows; true when none is left
+ * @param deleteIfNotLoadable deletes the queues of a tenant that can't be loaded
  */
-public record EntryRoutes(EntryStore store, Maintenance maintenance, Predicate<UUID> deleteRest) {
+public record EntryRoutes(
+    EntryStore store,
+    Maintenance maintenance,
+    Predicate<UUID> deleteRest,
+    Consumer<UUID> deleteIfNotLoadable) {
 
   /** Entries that one call deletes, so that it is answered within seconds. */
   private static final int DELETED_MAX = 5_000;
@@ -81,6 +87,9 @@ public record EntryRoutes(EntryStore store, Maintenance maintenance, Predicate<U
 
   private Document deleteTenant(ApiRequest request) {
     var tenant = request.tenant();
+    if (request.query().flag("force")) {
+      deleteIfNotLoadable.accept(tenant);
+    }
     long deleted = 0;
     for (var kind : DELETION_ORDER) {
       deleted += store.removeAll(tenant, kind, "", Long.MAX_VALUE, DELETED_MAX - deleted);

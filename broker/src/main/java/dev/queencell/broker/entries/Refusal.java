@@ -62,7 +62,8 @@ public final class Refusal extends RuntimeException {
           default -> throw e;
         }
       } catch (EngineUnavailableException e) {
-        if (engine.role() == Engine.Role.STANDBY || e.isForMove() || e.isForDisk()) {
+        boolean isNoOutage = e.isForMove() || e.isForRoom() || e.isForLoad();
+        if (engine.role() == Engine.Role.STANDBY || isNoOutage) {
           throw e;
         }
         var done = e.inDoubt() ? HttpProblem.Done.UNKNOWN : HttpProblem.Done.NO;

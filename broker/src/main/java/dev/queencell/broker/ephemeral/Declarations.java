@@ -73,6 +73,18 @@ final class Declarations {
     return term;
   }
 
+  /** Replaces a tenant's queues by empty ones, as its rows declare them. */
+  void reload(UUID tenant) {
+    serving();
+    alone(
+        () -> {
+          var rows = calls.read(SQL, tx -> tx.list("tenant_declarations", Declaration::of, tenant));
+          queues.names(tenant).forEach(name -> queues.delete(tenant, name));
+          rows.forEach(row -> queues.declare(tenant, row.name(), row.options()));
+          return null;
+        });
+  }
+
   private void endWaitsWith(Term term) {
     try {
       term.awaitEnd();

@@ -20,7 +20,7 @@ import java.util.function.LongSupplier;
  * of a {@code Budget}, so that a program can rely on it. Thread-safe.
  */
 final class EphemeralQueues {
-  final long cellBytesMax;
+  final LongSupplier cellBytesMax;
 
   private final long tenantBytesMax;
   private final LongSupplier clock;
@@ -47,7 +47,7 @@ final class EphemeralQueues {
   /**
    * @param clock monotonic nanoseconds from 0
    */
-  EphemeralQueues(long cellBytesMax, long tenantBytesMax, LongSupplier clock) {
+  EphemeralQueues(LongSupplier cellBytesMax, long tenantBytesMax, LongSupplier clock) {
     this.cellBytesMax = cellBytesMax;
     this.tenantBytesMax = tenantBytesMax;
     this.clock = clock;
@@ -115,7 +115,7 @@ final class EphemeralQueues {
               .formatted(tenantBytesMax),
           "ephemeral_quota_exceeded");
     }
-    if (bytes > 0 && cellBytes + bytes > cellBytesMax) {
+    if (bytes > 0 && cellBytes + bytes > cellBytesMax.getAsLong()) {
       throw new HttpProblem(
           503, "the cell's memory for ephemeral queues is full", "ephemeral_unavailable", 1);
     }

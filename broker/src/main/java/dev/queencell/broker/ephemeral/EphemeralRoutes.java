@@ -10,6 +10,7 @@ import dev.queencell.broker.http.Meters;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.maintenance.Switches;
+import dev.queencell.broker.share.HeapPlan.Part;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
@@ -32,8 +33,6 @@ public final class EphemeralRoutes implements AutoCloseable {
   private static final String BASE = "/api/v1/ephemeral/";
   private static final Pattern ID =
       Pattern.compile("e:([0-9a-f]+):([0-9]{1,18})(?::([0-9]{1,9}))?");
-  private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
-  private static final long CELL_BYTES_MAX = Math.min(Options.BYTES_MAX, HEAP_BYTES / 8);
   private static final long SWEEP_MS = 10_000;
 
   /** A waiting pop holds its connection and its thread. */
@@ -43,8 +42,7 @@ public final class EphemeralRoutes implements AutoCloseable {
   private final Maintenance maintenance;
   private final EphemeralQueues queues;
   private final Declarations declarations;
-  private final TenantShares pops =
-      new TenantShares(HEAP_BYTES / 16, "too many pops are under way");
+  private final TenantShares pops;
   private final Housekeeping sweeper = new Housekeeping("ephemeral-sweep");
   private final LongAdder pushed = new LongAdder();
   private final LongAdder popped = new LongAdder();
@@ -54,9 +52,15 @@ public final class EphemeralRoutes implements AutoCloseable {
     this.config = config;
     this.maintenance = maintenance;
     long startNanos = System.nanoTime();
-    long tenantBytesMax = config.tenancyHeader() ? CELL_BYTES_MAX / 4 : Long.MAX_VALUE;
+    var shares = calls.shares();
+    pops = new TenantShares(shares.budget(Part.EPHEMERAL_WAITS), "too many pops are under way");
+    long wholeBytes = Math.min(Options.BYTES_MAX, shares.heap.wholeBytes(Part.EPHEMERAL));
+    long tenantBytesMax = config.tenancyHeader() ? wholeBytes / 4 : Long.MAX_VALUE;
     queues =
-        new EphemeralQueues(CELL_BYTES_MAX, tenantBytesMax, () -> System.nanoTime() - startNanos);
+        new EphemeralQueues(
+            shares.budget(Part.EPHEMERAL, wholeBytes),
+            tenantBytesMax,
+            () -> System.nanoTime() - startNanos);
     declarations = new Declarations(calls, queues);
     sweeper.every("sweep ephemeral queues", SWEEP_MS, SWEEP_MS, queues::sweep);
   }
@@ -210,22 +214,16 @@ public final class EphemeralRoutes implements AutoCloseable {
     declarations.serving();
     return Json.object()
         .put("cellBytes", queues.cellBytes())
-        .put("cellMaxBytes", queues.cellBytesMax)
+        .put("cellMaxBytes", queues.cellBytesMax.getAsLong())
         .put("queues", queues.count())
         .put("grantedTenants", 0)
         .put("requireGrant", false)
         .put("epoch", queues.epoch());
   }
 
-  /**
-   * Empties the queues of a tenant that has moved. The queues of all others enter the present term,
-   * so that several reloads in a row don't look like another broker's turn.
-   */
+  /** Replaces the queues of a tenant that has come or gone by its declared ones, empty. */
   public void moved(UUID tenant) {
-    declarations.serving();
-    queues
-        .names(tenant)
-        .forEach(name -> queues.find(tenant, name, (queue, now, room) -> queue.reset()));
+    declarations.reload(tenant);
   }
 
   public void measure(Meters meters) {
@@ -238,8 +236,10 @@ public final class EphemeralRoutes implements AutoCloseable {
     meters.gauge("queencell.ephemeral.waiting", null, waiting::sum);
     meters.gauge("queencell.ephemeral.queues", null, queues::count);
     meters.gauge("queencell.ephemeral.bytes", null, queues::cellBytes);
-    meters.gauge("queencell.ephemeral.max.bytes", null, () -> CELL_BYTES_MAX);
-    meters.budget("ephemeral_bytes", () -> new BudgetUse(queues.cellBytes(), CELL_BYTES_MAX));
+    meters.gauge("queencell.ephemeral.max.bytes", null, () -> queues.cellBytesMax.getAsLong());
+    meters.budget(
+        "ephemeral_bytes",
+        () -> new BudgetUse(queues.cellBytes(), queues.cellBytesMax.getAsLong()));
     meters.budget("ephemeral_wait_bytes", pops::use);
   }
 

@@ -10,6 +10,7 @@ import dev.queencell.broker.http.Meters;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.maintenance.Switches;
+import dev.queencell.broker.share.HeapPlan.Part;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.writer.LogCalls;
 import dev.queencell.broker.writer.WriterCalls;
@@ -26,9 +27,6 @@ import tools.jackson.databind.node.ObjectNode;
  */
 public final class FetchRoutes {
 
-  /** Waiting fetches have a sixteenth of the heap. */
-  private static final long BUDGET_BYTES = Runtime.getRuntime().maxMemory() / 16;
-
   private static final int ANSWER_BYTES_MIN = 16 * 1024;
   private static final int LIST_BYTES_MAX = 16 * 1024 * 1024;
   private static final int LIST_ROW_BYTES = 512;
@@ -43,7 +41,7 @@ public final class FetchRoutes {
   private final PayloadCipher cipher;
   private final ChangedPartitions changed;
 
-  private final TenantShares waits = new TenantShares(BUDGET_BYTES, "too many waiting fetches");
+  private final TenantShares waits;
   private final LongAdder requests;
   private final LongAdder records;
   private final LongAdder waiting = new LongAdder();
@@ -54,6 +52,7 @@ public final class FetchRoutes {
     this.maintenance = maintenance;
     this.cipher = cipher;
     this.changed = new ChangedPartitions(new LogCalls(calls));
+    waits = new TenantShares(calls.shares().budget(Part.FETCH_WAITS), "too many waiting fetches");
     requests = meters.adder("queencell.fetch.requests", "Fetches answered");
     records = meters.adder("queencell.fetch.records", "Records fetched");
     meters.gauge("queencell.fetch.waiting", "Fetches that wait now", waiting::sum);

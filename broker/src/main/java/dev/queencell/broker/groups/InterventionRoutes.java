@@ -63,6 +63,11 @@ public record InterventionRoutes(GroupCalls groups) {
       case NOT_LEASED ->
           throw new HttpProblem(
               409, "the lease has ended already; nothing was changed", "not_leased");
+      case OVER_QUOTA ->
+          throw new HttpProblem(
+              403,
+              "the cluster keeps far more than max_retained_bytes allows; delete dead letters or messages",
+              "storage_quota_exceeded");
     };
   }
 }

@@ -35,6 +35,16 @@ public record TenantBacklogs(WriterCalls calls) {
   private static List<Sum> sums(Term term) {
     var byTenant = new HashMap<UUID, Sum>();
     GroupCalls.forEachBacklog(term, queue -> byTenant.merge(queue.tenant(), sum(queue), Sum::plus));
+    GroupCalls.summaries(term)
+        .forEach(
+            (tenant, absent) ->
+                byTenant.put(
+                    tenant,
+                    new Sum(
+                        tenant,
+                        absent.pending(),
+                        absent.deadLetters().count(),
+                        absent.lag().troubledGroups())));
     return byTenant.values().stream()
         .filter(sum -> sum.backlog > 0 || sum.deadLetters > 0)
         .toList();

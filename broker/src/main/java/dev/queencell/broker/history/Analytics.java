@@ -111,7 +111,11 @@ public final class Analytics implements AutoCloseable {
 
   /** The queues of a scope together. */
   QueueSums now(Scope scope) {
-    return now(scope, GroupBy.ALL).getOrDefault("", new QueueSums());
+    var sums = now(scope, GroupBy.ALL).getOrDefault("", new QueueSums());
+    if (scope.equals(Scope.of(null))) {
+      sums.absent = history.absent();
+    }
+    return sums;
   }
 
   /** The queues of a scope in the order of their keys. */

@@ -105,6 +105,7 @@ public record AnalyticsRoutes(Analytics analytics) {
     var now = analytics.now(scope, groupBy);
     history.keySet().forEach(key -> now.putIfAbsent(key, new QueueSums()));
     var queueIds = analytics.history.queueIds(scope);
+    long returnedMicros = analytics.history.returnedMicros(scope.tenant());
     return window
         .document()
         .put("groupBy", groupBy.word())
@@ -113,7 +114,7 @@ public record AnalyticsRoutes(Analytics analytics) {
             "rows",
             now,
             (key, sums) -> workloadRow(key, sums, history.getOrDefault(key, List.of()), window))
-        .rows("backlog", analytics.backlogs.of(queueIds, window), BacklogPoint::new)
+        .rows("backlog", analytics.backlogs.of(queueIds, window, returnedMicros), BacklogPoint::new)
         .put("tenant", scope.tenant());
   }
 

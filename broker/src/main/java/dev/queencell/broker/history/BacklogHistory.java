@@ -13,6 +13,7 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -84,12 +85,16 @@ final class BacklogHistory implements AutoCloseable {
     }
   }
 
-  /** The largest backlog of some queues in each interval that has a sample, oldest first. */
-  Map<Instant, Long> of(Set<Long> ids, Window window) {
+  /**
+   * The largest backlog of some queues in each interval that has a sample, oldest first.
+   *
+   * @param sinceMicros earlier samples may lack the queues, which were not in memory
+   */
+  Map<Instant, Long> of(Set<Long> ids, Window window, long sinceMicros) {
     var backlogs = new TreeMap<Instant, Long>();
     byMinute.forEach(
         (minute, sample) -> {
-          if (window.holds(minute)) {
+          if (window.holds(minute) && TimeUnit.MINUTES.toMicros(minute) >= sinceMicros) {
             backlogs.merge(Times.ofMinute(window.bucketOf(minute)), sample.sum(ids), Math::max);
           }
         });

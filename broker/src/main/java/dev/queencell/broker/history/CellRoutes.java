@@ -107,6 +107,6 @@ public record CellRoutes(Analytics analytics) {
     return Document.success()
         .put("engine", "segments")
         .put("queuesWritten", queues)
-        .put("segPartitions", analytics.calls.term().partitionCount());
+        .put("segPartitions", analytics.calls.term().storedPartitionCount());
   }
 }

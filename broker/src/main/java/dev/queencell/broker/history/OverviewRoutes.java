@@ -85,7 +85,7 @@ public record OverviewRoutes(Engine engine, Analytics analytics) {
     var now = analytics.now(scope);
     var messages = now.messages();
     var queues =
-        Document.of("total", now.queues.size())
+        Document.of("total", now.count())
             .put("partitions", now.partitions())
             .put("withPending", now.queues.stream().filter(queue -> queue.pending() > 0).count());
     var worker = analytics.worker().put("role", engine.role().word());

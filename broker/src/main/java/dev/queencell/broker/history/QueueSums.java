@@ -19,22 +19,29 @@ final class QueueSums {
   /** Consumers that wait. */
   long parked;
 
+  /** Of the whole cell: what the tenants have whose queues are not among these. */
+  History.Absent absent = History.Absent.NONE;
+
   void add(History.Activity activity) {
     queues.add(activity.queue());
     parked += activity.parked();
     leases += activity.leases();
   }
 
+  long count() {
+    return queues.size() + absent.queues();
+  }
+
   long partitions() {
-    return sum(QueueView::partitionCount);
+    return sum(QueueView::partitionCount) + absent.partitions();
   }
 
   MessageCounts messages() {
     return new MessageCounts(
-        sum(QueueView::retained),
-        sum(QueueView::pending),
+        sum(QueueView::retained) + absent.messages(),
+        sum(QueueView::pending) + absent.pending(),
         sum(QueueView::processing),
-        sum(QueueView::deadLetters));
+        sum(QueueView::deadLetters) + absent.deadLetters());
   }
 
   /** Counts the names that are there; the empty name is none. */
@@ -43,7 +50,7 @@ final class QueueSums {
   }
 
   Document sizes() {
-    return Document.of("queues", queues.size()).put("partitions", partitions());
+    return Document.of("queues", count()).put("partitions", partitions());
   }
 
   Document backlog() {

@@ -23,6 +23,11 @@ public interface Host {
   /** Tells a term whether the cell has CPU to spare. */
   CpuGauge newCpuGauge();
 
+  /** How many rows of a tenant a pass of the writer takes into memory: some milliseconds' worth. */
+  default int loadStepRows() {
+    return 5_000;
+  }
+
   /**
    * Work was put into the writer's inbox. A writer with a thread of its own wakes by itself; one
    * that is stepped may be run here, before the caller blocks for its answer.

@@ -13,6 +13,7 @@ import java.io.InputStream;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongSupplier;
 
 /**
  * Reads request bodies under one budget of bytes, so that clients can't fill the memory together
@@ -20,6 +21,9 @@ import java.util.concurrent.atomic.LongAdder;
  * slices of it live until then. A tenant holds half of the budget at most, unless it has only one
  * body, and waits for more. {@link Uploads} that stand still are ended meanwhile; a body of
  * unannounced length takes the share of the largest one until its length is known.
+ *
+ * <p>Until it has arrived, a body counts for just over half of the budget at most. So only one such
+ * body is under way at a time, and however slowly it comes, the other half serves other tenants.
  *
  * <p>Small bodies are not counted: connections bound them, and nobody's acknowledgement has to wait
  * behind somebody's slow upload. Thread-safe.
@@ -42,7 +46,7 @@ public final class BodyBudget {
   private final Uploads uploads;
   private final LongAdder bytesRead = new LongAdder();
 
-  public BodyBudget(long budgetBytes, int bodyBytesMax, Tenancy tenancy) {
+  public BodyBudget(LongSupplier budgetBytes, int bodyBytesMax, Tenancy tenancy) {
     this.bodyBytesMax = bodyBytesMax;
     this.tenancy = tenancy;
     this.shares = new TenantShares(budgetBytes, "too many request bytes in flight");
@@ -152,7 +156,7 @@ public final class BodyBudget {
   }
 
   private Optional<Share> await(UUID tenant, long bytes, long waitMsMax) {
-    long needed = counted(bytes);
+    long needed = Math.min(counted(bytes), shares.budgetBytes() / 2 + 1);
     return needed == 0
         ? Optional.of(shares.open(tenant))
         : shares.await(tenant, needed, needed, waitMsMax);

@@ -72,7 +72,9 @@ public record OwnerForward(
           PlanHeaders.RETAINED_BYTES_MAX,
           PlanHeaders.CODE,
           PlanHeaders.DEFAULT_RETENTION_SECONDS,
+          PlanHeaders.QUEUES_MAX,
           PlanHeaders.PARTITIONS_MAX,
+          PlanHeaders.MESSAGE_GROUPS_MAX,
           PlanHeaders.SCHEDULES_MAX);
   private static final List<String> RESPONSE_HEADERS =
       List.of(

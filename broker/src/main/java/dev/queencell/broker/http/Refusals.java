@@ -2,6 +2,7 @@ package dev.queencell.broker.http;
 
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.platform.HttpProblem;
@@ -19,7 +20,8 @@ import org.slf4j.LoggerFactory;
  */
 public record Refusals(Engine engine, OwnerForward forward, HttpCounters counters) {
   private static final Logger LOG = LoggerFactory.getLogger(Refusals.class);
-  private static final int DISK_RETRY_SECONDS = 5;
+  private static final int ROOM_RETRY_SECONDS = 5;
+  private static final int LOAD_RETRY_SECONDS = 10;
 
   /** The 404 for a queue, a message or the like. */
   public static HttpProblem notFound(String thing) {
@@ -61,9 +63,17 @@ public record Refusals(Engine engine, OwnerForward forward, HttpCounters counter
   private HttpProblem problem(EngineUnavailableException e) {
     if (e.isForDisk()) {
       engine.disk().refusals.increment();
-      return new HttpProblem(507, e.getMessage(), "disk_full", DISK_RETRY_SECONDS);
+      return new HttpProblem(507, e.getMessage(), "disk_full", ROOM_RETRY_SECONDS);
+    }
+    if (e.isForMemory()) {
+      return new HttpProblem(
+          507, e.getMessage(), PushOutcome.MEMORY_FULL.code(), ROOM_RETRY_SECONDS);
     }
     counters.unavailable.increment();
+    if (e.isForLoad()) {
+      // Without the header of an outage, so that a proxy does not take the broker to be away.
+      return new HttpProblem(503, e.getMessage(), "not_loaded", LOAD_RETRY_SECONDS);
+    }
     if (e.isForMove()) {
       return HttpProblem.unavailable(e.getMessage(), e.hasMoved() ? "moved" : "moving", Done.NO);
     }

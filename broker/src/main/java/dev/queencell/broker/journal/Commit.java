@@ -12,6 +12,7 @@ import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
 import dev.queencell.broker.store.Rows.TraceRow;
+import dev.queencell.broker.store.TenantSummary;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -45,6 +46,12 @@ public final class Commit {
   public final List<Long> deletedGroups = new ArrayList<>();
   public final List<Long> deletedPartitions = new ArrayList<>();
 
+  /** The summaries of the tenants that leave memory. */
+  public final List<SummaryRow> summaries = new ArrayList<>();
+
+  /** The tenants whose summaries stop being true. */
+  public final List<UUID> summariesGone = new ArrayList<>();
+
   /** Counts of queues, added to those that are stored. */
   public final List<MinuteRow> minutes = new ArrayList<>();
 
@@ -65,12 +72,19 @@ public final class Commit {
     void write(Connection session) throws SQLException;
   }
 
+  /** A tenant's summary, with the size of each of its queues as JSON. */
+  public record SummaryRow(UUID tenant, TenantSummary summary, String inventory) {}
+
   /** One partition's row of the checkpoint. */
   record PartitionContents(long partitionId, Contents contents) {}
 
   public void segment(SegmentRow row) {
     segments.add(row);
     segmentBytes += row.frames().length;
+  }
+
+  public int segmentCount() {
+    return segments.size();
   }
 
   /** A cursor's row; revision 1 is its first. */
@@ -101,6 +115,8 @@ public final class Commit {
         && replayJobs.isEmpty()
         && traces.isEmpty()
         && minutes.isEmpty()
+        && summaries.isEmpty()
+        && summariesGone.isEmpty()
         && contents.isEmpty()
         && deletedPartitions.isEmpty()
         && checkpointMicros == 0

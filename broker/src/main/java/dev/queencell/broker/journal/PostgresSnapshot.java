@@ -3,14 +3,9 @@ package dev.queencell.broker.journal;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.CursorRow;
-import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Rows.HighestIds;
-import dev.queencell.broker.store.Rows.OpenRow;
-import dev.queencell.broker.store.Rows.PartitionRow;
-import dev.queencell.broker.store.Rows.QueueRow;
-import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
-import dev.queencell.broker.store.SegmentReader;
+import dev.queencell.broker.store.TenantSummary;
 import dev.queencell.platform.sql.Primary;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
@@ -18,10 +13,10 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 
 /** A snapshot as one repeatable-read transaction on a session of its own. */
 final class PostgresSnapshot implements Snapshot {
@@ -57,99 +52,40 @@ final class PostgresSnapshot implements Snapshot {
   }
 
   @Override
-  public List<QueueRow> queues() throws SQLException {
-    return tx.list("load/queues", QueueRow.class);
-  }
-
-  @Override
-  public List<GroupRow> groups() throws SQLException {
-    return tx.list("load/groups", GroupRow.class);
-  }
-
-  @Override
-  public void partitions(Consumer<StoredPartition> each) throws SQLException {
-    tx.visit("load/partitions", row -> each.accept(partition(row)), tx.number("load/checkpoint"));
-  }
-
-  private static StoredPartition partition(ResultSet row) throws SQLException {
-    return new StoredPartition(
-        new PartitionRow(
-            row.getLong("id"),
-            row.getLong("queue_id"),
-            row.getString("name"),
-            row.getLong("created_at_micros")),
-        new Contents(
-            row.getLong("first_offset"),
-            row.getLong("next_offset"),
-            row.getInt("segment_count"),
-            row.getLong("retained_bytes"),
-            row.getLong("oldest_at_micros"),
-            row.getLong("newest_at_micros"),
-            row.getBoolean("sweep_due")),
-        row.getBoolean("rolled_forward"));
-  }
-
-  @Override
-  public void cursors(long leaseMsMax, Consumer<CursorRow> each) throws SQLException {
-    tx.visit("load/cursors", row -> each.accept(cursor(row)), leaseMsMax);
-  }
-
-  private static CursorRow cursor(ResultSet row) throws SQLException {
-    return new CursorRow(
-        row.getLong("partition_id"),
-        row.getLong("group_id"),
-        row.getInt("revision"),
-        row.getLong("committed"),
-        row.getLong("lease_high"),
-        row.getLong("lease_low"),
-        row.getLong("lease_end"),
-        row.getLong("lease_ms"),
-        row.getInt("attempts"),
-        row.getLong("attempt_base"),
-        row.getInt("retries"));
-  }
-
-  @Override
-  public void openMessages(Consumer<OpenRow> each) throws SQLException {
-    tx.visit("load/open_messages", row -> each.accept(openMessage(row)));
-  }
-
-  static OpenRow openMessage(ResultSet row) throws SQLException {
-    return new OpenRow(
-        row.getLong("partition_id"),
-        row.getLong("group_id"),
-        row.getLong("message_offset"),
-        row.getLong("key_high"),
-        row.getLong("key_low"),
-        row.getLong("created_at_micros"),
-        row.getLong("opened_at_micros"),
-        row.getLong("lease_high"),
-        row.getLong("lease_low"),
-        row.getBoolean("leased"),
-        row.getLong("leased_at_micros"),
-        row.getLong("due_at_micros"),
-        row.getInt("deliveries"),
-        row.getInt("failures"),
-        row.getLong("first_delivered_micros"),
-        row.getInt("copy_bytes"),
-        row.getBoolean("deferred"));
-  }
-
-  @Override
-  public void rates(Consumer<RateRow> each) throws SQLException {
+  public void tenants(BiConsumer<UUID, TenantSummary> each) throws SQLException {
+    var summaries = new HashMap<UUID, TenantSummary>();
+    tx.visit("load/summaries", row -> summaries.put(row.getObject(1, UUID.class), summary(row)));
     tx.visit(
-        "load/rates",
-        row -> each.accept(new RateRow(row.getLong(1), row.getLong(2), row.getBytes(3))));
+        "load/tenants",
+        row -> {
+          var tenant = row.getObject(1, UUID.class);
+          each.accept(tenant, summaries.getOrDefault(tenant, TenantSummary.UNKNOWN));
+        });
+  }
+
+  /** Takes the columns by number: a start waits for this, in a JVM that has compiled nothing. */
+  private static TenantSummary summary(ResultSet row) throws SQLException {
+    return new TenantSummary(
+        row.getLong(2),
+        row.getLong(3),
+        row.getLong(4),
+        row.getLong(5),
+        row.getLong(6),
+        row.getLong(7),
+        row.getLong(8),
+        row.getLong(9),
+        row.getLong(10),
+        new TenantSummary.Lag(row.getLong(11), row.getLong(12), row.getLong(13)),
+        new TenantSummary.DeadLetters(
+            row.getLong(14), row.getLong(15), row.getString(16), row.getLong(17)));
   }
 
   @Override
-  public Map<Long, Long> messageTimes(Map<Long, Long> offsets) throws SQLException {
-    return new SegmentReader(connection).times(offsets);
-  }
-
-  @Override
-  public List<DeadLetterSum> deadLetterSums() throws SQLException {
-    return tx.list("load/dead_letters", DeadLetterSum.class);
+  public void rolledForward(BiConsumer<Long, Contents> each) throws SQLException {
+    tx.visit(
+        "load/rolled_forward",
+        row -> each.accept(row.getLong("id"), PostgresQueues.contents(row)),
+        tx.number("load/checkpoint"));
   }
 
   @Override
@@ -169,18 +105,15 @@ final class PostgresSnapshot implements Snapshot {
 
   @Override
   public List<DefaultRetention> defaultRetentions() throws SQLException {
-    return tx.list("load/default_retentions", DefaultRetention.class);
+    return tx.list(
+        "load/default_retentions",
+        row -> new DefaultRetention(row.getObject(1, UUID.class), row.getInt(2)));
   }
 
   @Override
   public List<MovingTenant> movingTenants() throws SQLException {
     return tx.list(
         "moving/shut", row -> new MovingTenant(row.getObject(1, UUID.class), row.getBoolean(2)));
-  }
-
-  @Override
-  public List<FormerPartition> formerPartitions() throws SQLException {
-    return tx.list("moving/former_partitions", FormerPartition.class);
   }
 
   @Override

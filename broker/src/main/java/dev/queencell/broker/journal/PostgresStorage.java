@@ -57,6 +57,11 @@ public record PostgresStorage(Database database, CommitWatch watch) implements S
     }
 
     @Override
+    public StoredQueues queues() throws SQLException {
+      return new PostgresQueues(session);
+    }
+
+    @Override
     public StoredKeys keys(SegmentReader.Source partition) {
       return new KeyReader(session, partition, disk);
     }
@@ -85,7 +90,7 @@ public record PostgresStorage(Database database, CommitWatch watch) implements S
   }
 
   private record CursorRows(Tx tx, long partitionId, long groupId) implements DeferredRows {
-    private static final Tx.Row<OpenRow> ROW = PostgresSnapshot::openMessage;
+    private static final Tx.Row<OpenRow> ROW = PostgresQueues::openMessage;
 
     @Override
     public List<OpenRow> byTime(DueKey after, long nowMicros, int dueRowsMax) throws SQLException {
@@ -108,6 +113,13 @@ public record PostgresStorage(Database database, CommitWatch watch) implements S
     @Override
     public List<OpenRow> byKeys(List<Long> highs, List<Long> lows) throws SQLException {
       return tx.list("deferred/by_keys", ROW, partitionId, groupId, highs, lows);
+    }
+
+    @Override
+    public List<OpenRow> byKeysIn(
+        List<Long> highs, List<Long> lows, List<Long> firsts, List<Long> lasts)
+        throws SQLException {
+      return tx.list("deferred/by_keys_in", ROW, partitionId, groupId, highs, lows, firsts, lasts);
     }
   }
 }

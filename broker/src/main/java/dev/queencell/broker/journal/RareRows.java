@@ -11,8 +11,8 @@ import dev.queencell.platform.sql.Tx;
 import java.sql.SQLException;
 
 /**
- * Writes the rows outside the hot path: queues, groups, dead letters, traces, counts, the
- * checkpoint mark.
+ * Writes the rows outside the hot path: queues, groups, dead letters, traces, counts, summaries,
+ * the checkpoint mark.
  */
 final class RareRows {
   private RareRows() {}
@@ -38,6 +38,12 @@ final class RareRows {
     }
     if (!commit.deadLettersGone.isEmpty()) {
       tx.change("delete_dead_letters", commit.deadLettersGone);
+    }
+    if (!commit.summariesGone.isEmpty()) {
+      tx.change("summaries/delete", commit.summariesGone);
+    }
+    for (var row : commit.summaries) {
+      write(tx, row);
     }
     if (commit.cellMinute != null) {
       write(tx, commit.cellMinute);
@@ -138,6 +144,30 @@ final class RareRows {
         row.names(),
         row.createdAtMicros(),
         row.queueId());
+  }
+
+  private static void write(Tx tx, Commit.SummaryRow row) throws SQLException {
+    var summary = row.summary();
+    tx.change(
+        "summaries/insert",
+        row.tenant(),
+        summary.wakeAtMicros(),
+        summary.heapBytes(),
+        summary.queues(),
+        summary.partitions(),
+        summary.groups(),
+        summary.messages(),
+        summary.pending(),
+        summary.storedBytes(),
+        summary.fingerprint(),
+        summary.lag().backlog(),
+        summary.lag().dormantAtMicros(),
+        summary.lag().troubledGroups(),
+        summary.deadLetters().count(),
+        summary.deadLetters().bytes(),
+        summary.deadLetters().deepestQueue(),
+        summary.deadLetters().deepestCount(),
+        row.inventory());
   }
 
   private static void write(Tx tx, CellMinuteRow row) throws SQLException {

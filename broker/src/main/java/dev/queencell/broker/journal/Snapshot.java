@@ -2,35 +2,19 @@ package dev.queencell.broker.journal;
 
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.CursorRow;
-import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Rows.HighestIds;
-import dev.queencell.broker.store.Rows.OpenRow;
-import dev.queencell.broker.store.Rows.PartitionRow;
-import dev.queencell.broker.store.Rows.QueueRow;
-import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
+import dev.queencell.broker.store.TenantSummary;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 
 /**
- * The durable state at one instant: what a term loads, and the rows by which {@link CommitProbe}
- * settles a commit in doubt. Rows come in no order, and include those under a deleted queue, group
- * or partition until retention has reclaimed them. Not thread-safe.
+ * The durable state at one instant: what a term starts from, and the rows by which {@link
+ * CommitProbe} settles a commit in doubt. Rows come in no order. Not thread-safe.
  */
 public interface Snapshot extends AutoCloseable {
-  /**
-   * A partition with all its durable segments counted.
-   *
-   * @param rolledForward some of these segments are newer than the partition's checkpoint
-   */
-  record StoredPartition(PartitionRow row, Contents contents, boolean rolledForward) {}
-
-  /** The dead letters of a partition, and what they count towards their tenant's storage. */
-  record DeadLetterSum(long queueId, long partitionId, long count, long bytes) {}
-
   /** What a tenant's traces count towards its storage. */
   record TraceSum(UUID tenant, long bytes) {}
 
@@ -43,32 +27,13 @@ public interface Snapshot extends AutoCloseable {
   /** A tenant that moves to another cell, or is {@code gone} there. */
   record MovingTenant(UUID tenant, boolean gone) {}
 
-  /** The id that a partition had in its tenant's former cell. */
-  record FormerPartition(UUID tenant, UUID formerId, UUID partitionId) {}
-
   HighestIds ids() throws SQLException;
 
-  List<QueueRow> queues() throws SQLException;
+  /** Visits each tenant that has queues, with its summary or {@link TenantSummary#UNKNOWN}. */
+  void tenants(BiConsumer<UUID, TenantSummary> each) throws SQLException;
 
-  List<GroupRow> groups() throws SQLException;
-
-  void partitions(Consumer<StoredPartition> each) throws SQLException;
-
-  /**
-   * Visits the cursors, each with what is left of its lease by the database's wall clock.
-   *
-   * @param leaseMsMax bounds what is left, since that clock may have jumped back
-   */
-  void cursors(long leaseMsMax, Consumer<CursorRow> each) throws SQLException;
-
-  void openMessages(Consumer<OpenRow> each) throws SQLException;
-
-  void rates(Consumer<RateRow> each) throws SQLException;
-
-  /** For each partition, when the message at its offset, or the next one left, was written. */
-  Map<Long, Long> messageTimes(Map<Long, Long> offsets) throws SQLException;
-
-  List<DeadLetterSum> deadLetterSums() throws SQLException;
+  /** Visits the partitions that have segments behind their checkpoint, with those counted in. */
+  void rolledForward(BiConsumer<Long, Contents> each) throws SQLException;
 
   List<TraceSum> traceSums() throws SQLException;
 
@@ -80,8 +45,6 @@ public interface Snapshot extends AutoCloseable {
   List<DefaultRetention> defaultRetentions() throws SQLException;
 
   List<MovingTenant> movingTenants() throws SQLException;
-
-  List<FormerPartition> formerPartitions() throws SQLException;
 
   /** Whether an epoch's last commit of entries was marked with this version. */
   boolean hasEntryMark(long epoch, long version) throws SQLException;

@@ -10,7 +10,8 @@ import java.util.SequencedMap;
  * <p>A space's row is deleted with its last entry, and the writer does not know whether the row
  * exists. To find that it does not, a look-up would visit all deleted versions that an old snapshot
  * keeps. So it ends at the generation that is remembered here. A forgotten space costs one whole
- * look-up. Only a move writes such rows beside the journal, and it ends the term.
+ * look-up. Only a move writes such rows beside the journal. Generations follow the time, and a move
+ * waits for the later clock, so a row that comes back is not below the one that left.
  */
 final class SpaceGenerations {
   private static final int SPACES_MAX = 4_096;

@@ -28,10 +28,13 @@ public interface Storage {
   interface Reader extends AutoCloseable {
     StoredSegments segments() throws SQLException;
 
+    /** The rows of absent tenants; the caller closes the result before any other read. */
+    StoredQueues queues() throws SQLException;
+
     /** The transaction keys of one partition. */
     StoredKeys keys(Source partition) throws SQLException;
 
-    /** The deferred messages of one cursor. */
+    /** The deferred and shelved messages of one cursor. */
     DeferredRows deferred(long partitionId, long groupId) throws SQLException;
 
     /** Those of the entries that exist. Only entries whose value decides something carry it. */

@@ -6,6 +6,7 @@ import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PopResult;
+import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.http.Exchange;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.json.BodyScan;
@@ -134,7 +135,8 @@ final class AckAndPop {
     switch (failure) {
       case HttpProblem refusal ->
           answerWithoutMessages(Objects.requireNonNullElse(refusal.code(), "bad_request"));
-      case EngineUnavailableException _ -> answerWithoutMessages("unavailable");
+      case EngineUnavailableException e ->
+          answerWithoutMessages(e.isForMemory() ? PushOutcome.MEMORY_FULL.code() : "unavailable");
       default -> exchange.fail(failure);
     }
   }

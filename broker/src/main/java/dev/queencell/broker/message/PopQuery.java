@@ -3,6 +3,7 @@ package dev.queencell.broker.message;
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.MessageTerms;
+import dev.queencell.broker.engine.PlanTerms;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.http.ApiConfig;
 import dev.queencell.broker.http.ApiConfig.Autopilot.Mode;
@@ -12,7 +13,6 @@ import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.Times;
 import dev.queencell.platform.HttpProblem;
-import dev.queencell.platform.Numbers;
 import java.util.Locale;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
@@ -107,12 +107,8 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopAnswer.
   }
 
   private static MessageTerms terms(UnaryOperator<String> header) {
-    var bytesMax = header.apply(PlanHeaders.RETAINED_BYTES_MAX);
     return MessageTerms.ordinary(PlanHeaders.limit(header, PlanHeaders.OPEN_MESSAGES_MAX))
-        .deferring(
-            bytesMax == null
-                ? Long.MAX_VALUE
-                : Numbers.parse(bytesMax, 0, Long.MAX_VALUE).orElse(0));
+        .deferring(PlanTerms.retainedBytesMax(header));
   }
 
   /** How long the engine may park a pop whose client waits for {@code timeoutMs}. */

@@ -3,6 +3,7 @@ package dev.queencell.broker.message;
 import static dev.queencell.platform.HttpProblem.Done.UNKNOWN;
 
 import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.PushTag;
@@ -163,19 +164,22 @@ public record PushRoute(Engine engine, Pushes pushes) {
    * The status of a push's answer.
    *
    * @throws HttpProblem 429 when queues with {@code backPressure} refused every item
+   * @throws EngineUnavailableException when the ledger had room for no item
    */
   private static int status(Pushes.Result result) {
-    if (isBackPressured(result.outcomes())) {
+    if (allFailedWith(result.outcomes(), PushOutcome.MEMORY_FULL)) {
+      throw EngineUnavailableException.memoryFull();
+    }
+    if (allFailedWith(result.outcomes(), PushOutcome.BACK_PRESSURE)) {
       throw new HttpProblem(
           429, PushOutcome.BACK_PRESSURE.text(), "queue_full", RETRY_AFTER_SECONDS);
     }
     return result.pauseRefused() ? 500 : 201;
   }
 
-  /** Whether queues with {@code backPressure} refused every item of the push. */
-  private static boolean isBackPressured(List<PushOutcome> outcomes) {
+  private static boolean allFailedWith(List<PushOutcome> outcomes, PushOutcome.Failure failure) {
     for (var outcome : outcomes) {
-      if (!outcome.failedFor(PushOutcome.Cause.BACK_PRESSURE)) {
+      if (!failure.equals(outcome.failure())) {
         return false;
       }
     }

@@ -4,11 +4,18 @@ import static dev.queencell.broker.move.TenantTable.SQL;
 import static dev.queencell.broker.move.TenantTable.refusal;
 
 import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.move.CopyHead.Mark;
+import dev.queencell.broker.move.CopyHead.Part;
+import dev.queencell.broker.share.WorkPace;
+import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.store.StoredPayloads;
 import dev.queencell.broker.writer.MoveCalls;
+import dev.queencell.broker.writer.RetentionCalls;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.platform.sql.Commits;
 import dev.queencell.platform.sql.Tx;
+import java.io.BufferedInputStream;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -17,6 +24,9 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -27,8 +37,9 @@ import java.util.stream.Collectors;
  * at the target   expected, arrived, then here (or gone)
  * </pre>
  *
- * Every step but the copy can be repeated, and a late step of an older or undone move changes
- * nothing. The caller lets one step at a time change a tenant.
+ * Every step can be repeated; a repeated copy is refused, or ignored if it is the history's. A late
+ * step of an older or undone move changes nothing. The caller lets one step at a time change a
+ * tenant.
  */
 final class Move implements AutoCloseable {
   private static final String HERE = "here";
@@ -38,11 +49,23 @@ final class Move implements AutoCloseable {
   private static final String ARRIVED = "arrived";
 
   /** One statement copies a whole table, in the longest time that a move may take. */
-  private static final int STATEMENT_MS_MAX = 3_600_000;
+  private static final int STATEMENT_MS_MAX = 4 * 3_600_000;
+
+  /** Twice what the clocks may differ when a move begins. */
+  private static final long CLOCK_WAIT_MICROS_MAX = 20_000_000;
 
   private record Last(long move, String state) {}
 
+  /**
+   * What an import has stored.
+   *
+   * @param next where the next copy goes on; null unless this one was made ahead
+   */
+  record Stored(Map<String, Long> rows, Mark next) {}
+
   private final Term term;
+  private final MovePace pace;
+  private final Consumer<UUID> onMoved;
   private final MoveCalls writer;
   private final UUID tenant;
   private final long id;
@@ -50,8 +73,10 @@ final class Move implements AutoCloseable {
   private final Tx tx;
   private final Last last;
 
-  Move(Term term, UUID tenant, long id) throws SQLException {
+  Move(Term term, WorkPace pace, Consumer<UUID> onMoved, UUID tenant, long id) throws SQLException {
     this.term = term;
+    this.pace = new MovePace(pace, id);
+    this.onMoved = onMoved;
     this.writer = new MoveCalls(term);
     this.tenant = tenant;
     this.id = id;
@@ -70,20 +95,22 @@ final class Move implements AutoCloseable {
   String layout() throws SQLException {
     return TenantTable.all(tx).stream()
         .map(table -> table + table.condition())
-        .collect(Collectors.joining());
+        .collect(Collectors.joining("", "format " + TenantCopy.FORMAT, ""));
   }
 
   /**
    * Proofs of the keys that the target needs: the general keys, and the queue keys if this tenant
    * uses them. Stored data is searched only before the tenant is shut out, so that it waits no
    * longer for that.
+   *
+   * @param sinceMicros older segments have been searched before
    */
-  List<byte[]> keyProofs(PayloadCipher cipher) throws SQLException {
+  List<byte[]> keyProofs(PayloadCipher cipher, long sinceMicros) throws SQLException {
     var queueKeys = cipher.queueKeys();
     boolean used =
         queueKeys.loaded()
             && ((!cipher.hasGeneralKey() && tx.holds("keys/has_encrypted_queue", tenant))
-                || (!is(LEAVING) && hasSealed(queueKeys)));
+                || (!is(LEAVING) && hasSealed(queueKeys, sinceMicros)));
     return (used ? cipher : cipher.generalKeys()).keyProofs();
   }
 
@@ -91,10 +118,16 @@ final class Move implements AutoCloseable {
    * Whether one of these keys opens something of the tenant. Options can't tell: a message stays
    * sealed when its queue's encryption is turned off, and when it moves to another queue.
    */
-  private boolean hasSealed(PayloadCipher keys) throws SQLException {
+  private boolean hasSealed(PayloadCipher keys, long sinceMicros) throws SQLException {
     allowTime();
-    return StoredPayloads.first(session, SQL.named("keys/stored"), keys::opens, _ -> true)
-        .isPresent();
+    tx.change("moves/name_span", sinceMicros, Long.MAX_VALUE);
+    var stored = SQL.named("keys/stored").formatted(SQL.named("tables/new_segments"));
+    Predicate<Slice> opens =
+        payload -> {
+          pace.rest();
+          return keys.opens(payload);
+        };
+    return StoredPayloads.first(session, stored, opens, _ -> true).isPresent();
   }
 
   void expect() throws SQLException {
@@ -110,28 +143,80 @@ final class Move implements AutoCloseable {
     become(LEAVING);
   }
 
-  void export(OutputStream out) throws SQLException, IOException {
-    require(is(LEAVING));
-    copy().write(out);
+  /** The history is sent in any state: the target knows whether it still lacks it. */
+  void export(Part part, Mark after, OutputStream out) throws SQLException, IOException {
+    require(part == Part.HISTORY || (part == Part.AHEAD ? isUntouched() : is(LEAVING)));
+    copy(part, pace::rest).write(after, out);
   }
 
-  /** Stores the tenant, and ends the term, so that the next term loads the tenant. */
-  Map<String, Long> store(InputStream in) throws SQLException, IOException {
-    require(is(EXPECTED));
-    var rows = copy().read(in);
-    require(tx.change("moves/arrive", tenant, id) == 1);
-    try {
-      session.clearWarnings();
-      session.commit();
-      Commits.requireConfirmed(session.getWarnings());
-    } finally {
-      term.end();
+  /** Stores a part. The writer learns of it when the tenant is let in. */
+  Stored store(InputStream stream) throws SQLException, IOException, InterruptedException {
+    var in = new DataInputStream(new BufferedInputStream(stream, TenantCopy.BUFFER_BYTES));
+    var head = CopyHead.read(in);
+    if (head.part() == Part.HISTORY) {
+      return new Stored(storeHistory(head, in), null);
     }
+    require(is(EXPECTED));
+    if (!head.continuesIn(term.epoch)) {
+      throw refusal("a broker has restarted or lost its database during the copy");
+    }
+    if (head.part().pauses()) {
+      awaitClock(head.clockMicros());
+    }
+    var rows = copy(head.part(), this::restUnlessFull).read(head, id, in);
+    if (head.part() == Part.AHEAD) {
+      commit();
+      return new Stored(rows, new Mark(head.epoch(), term.epoch, head.untilMicros()));
+    }
+    require(tx.change("moves/arrive", head.part() == Part.REST, tenant, id) == 1);
+    commit();
+    return new Stored(rows, null);
+  }
+
+  /** Waits until the writer stamps messages and versions above all those of the source. */
+  private void awaitClock(long sourceMicros) throws InterruptedException {
+    long aheadMicros = sourceMicros - term.nowMicros();
+    if (aheadMicros > CLOCK_WAIT_MICROS_MAX) {
+      throw refusal("its clock has fallen behind the source's");
+    }
+    TimeUnit.MICROSECONDS.sleep(aheadMicros + 1);
+  }
+
+  private Map<String, Long> storeHistory(CopyHead head, DataInputStream in)
+      throws SQLException, IOException {
+    if (!tx.holds("moves/awaits_history", tenant, id)) {
+      in.transferTo(OutputStream.nullOutputStream());
+      return Map.of();
+    }
+    var rows = copy(Part.HISTORY, pace::rest).read(head, id, in);
+    require(tx.change("moves/history_arrived", tenant, id) == 1);
+    commit();
     return rows;
+  }
+
+  private void restUnlessFull() {
+    requireDisk();
+    pace.rest();
+  }
+
+  void requireDisk() {
+    if (term.isDiskShort()) {
+      throw refusal("its disk is nearly full");
+    }
+  }
+
+  private void commit() throws SQLException {
+    session.clearWarnings();
+    session.commit();
+    Commits.requireConfirmed(session.getWarnings());
   }
 
   /** Lets the tenant in; false when the database has lost the copy, by a failover or a restore. */
   boolean admit() throws SQLException {
+    if (is(ARRIVED)) {
+      writer.unload(tenant);
+      refresh();
+    }
     boolean stored = is(ARRIVED) || is(HERE);
     if (stored) {
       become(HERE);
@@ -146,46 +231,46 @@ final class Move implements AutoCloseable {
     }
   }
 
-  /** Deletes the tenant at the source; see {@link #delete}. */
-  boolean release() throws SQLException {
-    return (is(LEAVING) || is(GONE)) && delete();
-  }
-
-  /** Deletes the copy at the target; see {@link #delete}. */
-  boolean discard() throws SQLException {
-    return (is(EXPECTED) || is(ARRIVED) || is(GONE)) && delete();
-  }
-
-  /**
-   * Deletes the tenant's rows, and ends the term, whose memory still knows some of them.
-   *
-   * @return false when there was nothing to delete; else the caller asks the next term again
-   */
-  private boolean delete() throws SQLException {
-    become(GONE);
-    if (!hasRows()) {
-      return false;
+  /** Deletes the tenant at the source. */
+  void release() throws SQLException {
+    if (is(LEAVING) || is(GONE)) {
+      delete();
     }
-    try {
+  }
+
+  /** Deletes the copy at the target. */
+  void discard() throws SQLException {
+    if (is(EXPECTED) || is(ARRIVED) || is(GONE)) {
+      delete();
+    }
+  }
+
+  /** Takes the tenant out of memory first, so that the writer changes no row that is deleted. */
+  private void delete() throws SQLException {
+    become(GONE);
+    writer.unload(tenant);
+    do {
       for (var table : TenantTable.all(tx)) {
         boolean more = table.isDeletedAtOnce();
         while (more) {
           more = tx.onTables(table.name(), table.condition()).change("tables/delete_rows") > 0;
+          pace.rest();
         }
       }
-      boolean more = true;
-      while (more) {
-        more = writer.deleteQueue(tenant);
-      }
-    } finally {
-      term.end();
-    }
-    return true;
+      writer.deleteQueues(tenant);
+      refresh();
+    } while (hasRows());
   }
 
-  private TenantCopy copy() throws SQLException {
+  /** Has the writer and the broker's other parts take the tenant's rows as they are now. */
+  private void refresh() throws SQLException {
+    writer.refresh(tenant, session);
+    onMoved.accept(tenant);
+  }
+
+  private TenantCopy copy(Part part, Runnable rest) throws SQLException {
     allowTime();
-    return new TenantCopy(writer, session);
+    return new TenantCopy(writer, session, part, rest);
   }
 
   private void allowTime() throws SQLException {
@@ -205,6 +290,9 @@ final class Move implements AutoCloseable {
 
   private void become(String state) throws SQLException {
     tx.change("moves/set_state", tenant, id, state);
+    if (last.state().equals(EXPECTED) || last.state().equals(ARRIVED)) {
+      new RetentionCalls(term).orphanedRowsRemain();
+    }
     if (state.equals(HERE)) {
       writer.open(tenant);
     } else {

@@ -7,16 +7,20 @@ import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.http.Routing;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.http.Uuids;
+import dev.queencell.broker.move.CopyHead.Mark;
+import dev.queencell.broker.move.CopyHead.Part;
 import dev.queencell.broker.writer.MoveCalls;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
+import dev.queencell.platform.Numbers;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.sql.SQLException;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -32,9 +36,8 @@ import tools.jackson.databind.node.ObjectNode;
  */
 public final class MoveRoutes {
   private static final Logger LOG = LoggerFactory.getLogger(MoveRoutes.class);
-  private static final long TERM_POLL_MS = 10;
 
-  /** The target's clock jumps to the source's, which ages the messages of all its tenants. */
+  /** The tenant's pause lasts until the target's clock has passed the source's. */
   private static final long CLOCK_AHEAD_SECONDS_MAX = 10;
 
   private final WriterCalls calls;
@@ -46,7 +49,7 @@ public final class MoveRoutes {
   private final Set<UUID> busy = ConcurrentHashMap.newKeySet();
 
   /**
-   * @param onMoved is told of a tenant whose rows came or went, in the term that follows
+   * @param onMoved is told of a tenant whose rows came or went, while the tenant is shut
    */
   public MoveRoutes(
       WriterCalls calls, Tenancy tenancy, PayloadCipher cipher, Consumer<UUID> onMoved) {
@@ -76,10 +79,7 @@ public final class MoveRoutes {
       throw new HttpProblem(503, "another step for this cluster is under way", "moving", 1);
     }
     try {
-      boolean again = true;
-      while (again) {
-        again = take(ctx, step, tenant, Long.parseLong(id));
-      }
+      take(ctx, step, tenant, Long.parseLong(id));
     } catch (SQLException | IOException | EngineUnavailableException e) {
       // Further lines of PostgreSQL's text quote a tenant's row.
       var why = e.toString().lines().findFirst().orElse("");
@@ -95,19 +95,18 @@ public final class MoveRoutes {
     }
   }
 
-  /** Takes a step; true when the next term has to take it again. */
-  private boolean take(Context ctx, String step, UUID tenant, long id)
+  private void take(Context ctx, String step, UUID tenant, long id)
       throws SQLException, IOException, InterruptedException {
-    var term = serving();
+    var term = calls.term();
     var answer = Json.object();
-    boolean deleted = false;
-    try (var move = new Move(term, tenant, id)) {
+    try (var move = new Move(term, calls.shares().pace, onMoved, tenant, id)) {
       switch (step) {
         case "describe" ->
             answer
                 .put("layout", move.layout())
+                .put("copiesAhead", true)
                 .put("clockMicros", new MoveCalls(term).clockMicros())
-                .putPOJO("keys", move.keyProofs(cipher));
+                .putPOJO("keys", move.keyProofs(cipher, sinceMicros(ctx)));
         case "expect" -> {
           requireFit(
               Json.readObject(HttpServer.body(ctx, Routing.of(ctx).bodyBytesMax())), move, term);
@@ -115,30 +114,36 @@ public final class MoveRoutes {
         }
         case "close" -> move.shut();
         case "export" -> {
-          move.export(ctx.res().getOutputStream());
-          return false;
+          var after = Mark.of(ctx.queryParam("after"));
+          move.export(Part.of(ctx.queryParam("part")), after, ctx.res().getOutputStream());
+          return;
         }
-        case "import" -> move.store(ctx.req().getInputStream()).forEach(answer::put);
+        case "import" -> {
+          var stored = move.store(ctx.req().getInputStream());
+          stored.rows().forEach(answer::put);
+          if (stored.next() != null) {
+            answer.put("after", stored.next().text());
+          }
+        }
         case "admit" -> answer.put("lost", !move.admit());
         case "reopen" -> move.reopen();
-        case "release" -> deleted = move.release();
-        case "discard" -> deleted = move.discard();
+        case "release" -> move.release();
+        case "discard" -> move.discard();
         default -> throw HttpProblem.badRequest("there is no such step of a move");
       }
     }
-    if (deleted || step.equals("import")) {
-      serving();
-      onMoved.accept(tenant);
-    }
     // The server sends this answer behind the handler, when the tenant is free for the next step.
     ctx.contentType("application/json").result(Json.bytes(answer));
-    return deleted;
+  }
+
+  private static long sinceMicros(Context ctx) {
+    var since = Objects.requireNonNullElse(ctx.queryParam("since"), "0");
+    return Numbers.parse(since, 0, Long.MAX_VALUE)
+        .orElseThrow(() -> HttpProblem.badRequest("since takes the clockMicros of a description"));
   }
 
   private void requireFit(ObjectNode source, Move move, Term term) throws SQLException {
-    if (term.isDiskShort()) {
-      throw refusal("its disk is nearly full");
-    }
+    move.requireDisk();
     if (!move.layout().equals(source.path("layout").asString(""))) {
       throw refusal("its tables differ from the source's; both cells must run the same release");
     }
@@ -154,15 +159,5 @@ public final class MoveRoutes {
     if (aheadSeconds > CLOCK_AHEAD_SECONDS_MAX) {
       throw refusal("its clock is %d s behind the source's".formatted(aheadSeconds));
     }
-  }
-
-  /** The term that serves; one that was just ended is still handed out for a moment. */
-  private Term serving() throws InterruptedException {
-    var term = calls.term();
-    while (term.isOver()) {
-      Thread.sleep(TERM_POLL_MS);
-      term = calls.term();
-    }
-    return term;
   }
 }

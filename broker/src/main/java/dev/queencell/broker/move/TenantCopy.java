@@ -1,124 +1,266 @@
 package dev.queencell.broker.move;
 
 import static dev.queencell.broker.move.TenantTable.SQL;
+import static dev.queencell.broker.move.TenantTable.refusal;
 
+import dev.queencell.broker.move.CopyHead.Mark;
+import dev.queencell.broker.move.CopyHead.Part;
+import dev.queencell.broker.store.HistoryTiers;
 import dev.queencell.broker.writer.MoveCalls;
 import dev.queencell.platform.sql.Tx;
-import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongUnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import org.postgresql.PGConnection;
+import org.postgresql.copy.CopyIn;
 import org.postgresql.copy.CopyManager;
 
 /**
- * A tenant's rows as a stream between two brokers. The source reads one snapshot and the target
- * writes one transaction, so the target finds the tenant as the source would after a crash. Timers,
- * retention and leases may go on at the source meanwhile: the target does the same work again.
+ * A {@linkplain Part part} of a tenant's rows as a stream between two brokers. The source reads one
+ * snapshot and the target writes one transaction, so the target finds the tenant as the source
+ * would after a crash. Timers, retention and leases may go on at the source meanwhile: the target
+ * does the same work again.
  *
- * <p>The stream has the source's two clocks, then for each table its description and its binary
- * COPY in pieces behind their lengths. The length 0 ends a table. Payloads stay packed and sealed.
+ * <p>Segments and their transaction keys never change, so each stream has only those that are newer
+ * than the stream before. They go straight into their tables, under their partitions' new numbers.
+ * Until the tenant arrives, each such partition has a <em>placeholder</em>: a row that is named by
+ * its former number, and whose queue is the move's id, negated. No such queue exists, so the writer
+ * ignores the row; but no later term gives its number again, and retention removes what a move has
+ * left like the partitions of any deleted queue.
+ *
+ * <p>The stream has a {@link CopyHead}, then for each table its description and its binary COPY,
+ * each row behind its length. The length 0 ends a table. Payloads stay packed and sealed.
  */
 final class TenantCopy {
-  private static final int BUFFER_BYTES = 64 * 1024;
+  static final int BUFFER_BYTES = 64 * 1024;
+
+  /** Cells fit each other only with the same format of the stream. */
+  static final int FORMAT = 2;
+
+  /** A binary COPY sends its signature, its flags and an empty extension with the first row. */
+  private static final int COPY_HEADER_BYTES = 19;
+
+  /**
+   * One COPY at the target ends behind so many bytes. PostgreSQL gathers a thousand binary rows of
+   * any size in memory and then stores them in one burst, which no rest between rows would pace.
+   */
+  private static final int COPY_BYTES = 512 * 1024;
+
+  /** A row begins with the number of its columns, and the length of its first value. */
+  private static final int ROW_HEADER_BYTES = 6;
+
+  /**
+   * More than the source creates during a move. The new numbers of partitions lie so far above the
+   * former ones, so that no id means two partitions.
+   */
+  private static final long PARTITION_GAP = 1_000_000_000;
+
+  /** The writer may still add to the history of so many minutes. */
+  private static final int OPEN_MINUTES = 5;
 
   private final MoveCalls writer;
   private final Connection session;
   private final Tx tx;
   private final CopyManager copies;
+  private final Part part;
+  private final Runnable rest;
   private final List<TenantTable> tables;
+  private final Map<String, Long> rows = new TreeMap<>();
 
   /**
    * @param session names its tenant
+   * @param rest is called between rows, unless the tenant waits for this part
    */
-  TenantCopy(MoveCalls writer, Connection session) throws SQLException {
+  TenantCopy(MoveCalls writer, Connection session, Part part, Runnable rest) throws SQLException {
     this.writer = writer;
     this.session = session;
     this.tx = new Tx(session, SQL);
     this.copies = session.unwrap(PGConnection.class).getCopyAPI();
-    this.tables = TenantTable.all(tx);
+    this.part = part;
+    this.rest = part.pauses() ? () -> {} : rest;
+    this.tables = TenantTable.all(tx).stream().filter(table -> table.isIn(part)).toList();
   }
 
-  void write(OutputStream stream) throws SQLException, IOException {
+  void write(Mark after, OutputStream stream) throws SQLException, IOException {
     var out = new DataOutputStream(new BufferedOutputStream(stream, BUFFER_BYTES));
+    // Every older segment is durable once the writer has answered, and so is in the snapshot.
+    long untilMicros = part == Part.AHEAD ? writer.clockMicros() : Long.MAX_VALUE;
+    tx.change("moves/name_span", after.micros(), untilMicros);
     session.setAutoCommit(false);
     session.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
-    tx.change("copy/hold_slots");
-    out.writeLong(tx.number("copy/now"));
-    out.writeLong(writer.clockMicros());
+    var names = tables.stream().map(table -> "queen." + table.name());
+    tx.onTables(names.collect(Collectors.joining(", "))).change("copy/hold_slots");
+    long snapshotMicros = tx.number("copy/now");
+    long highest = writer.reserveIds(0, 0, 0, 0).partitionId();
+    long epoch = writer.term().epoch;
+    new CopyHead(part, after, epoch, untilMicros, snapshotMicros, writer.clockMicros(), highest)
+        .write(out);
     for (var table : tables) {
       out.writeUTF(table.toString());
-      var copy =
-          copies.copyOut(
-              SQL.named("copy/out").formatted(table.name(), table.columnList(), table.condition()));
+      var copy = copies.copyOut(table.copyOut());
       for (var row = copy.readFromCopy(); row != null; row = copy.readFromCopy()) {
         out.writeInt(row.length);
         out.write(row);
+        rest.run();
       }
       out.writeInt(0);
     }
     out.flush();
   }
 
-  /** Stores a stream in a transaction that the caller commits; answers the rows by table. */
-  Map<String, Long> read(InputStream stream) throws SQLException, IOException {
-    var in = new DataInputStream(new BufferedInputStream(stream, BUFFER_BYTES));
-    long snapshotMicros = in.readLong();
-    long clockMicros = in.readLong();
+  /**
+   * Stores the stream behind its head, in a transaction that the caller commits; answers the rows
+   * by table.
+   */
+  Map<String, Long> read(CopyHead head, long move, DataInputStream in)
+      throws SQLException, IOException {
     session.setAutoCommit(false);
-    var rows = new TreeMap<String, Long>();
+    LongUnaryOperator numbers = null;
     for (var table : tables) {
-      rows.put(table.name(), stage(table, in));
-    }
-    if (in.read() >= 0) {
-      throw TenantTable.refusal("the source has more tables than this cell");
-    }
-    renumber(rows);
-    for (var table : tables) {
-      tx.onTables(table.name(), table.columnList(), table.renumbered()).change("copy/insert");
-    }
-    tx.change("copy/resume_clocks", snapshotMicros, clockMicros);
-    tx.change("copy/resume_open_messages", snapshotMicros);
-    return rows;
-  }
-
-  private long stage(TenantTable table, DataInputStream in) throws SQLException, IOException {
-    if (!in.readUTF().equals(table.toString())) {
-      throw TenantTable.refusal("the table %s differs between the cells".formatted(table.name()));
-    }
-    tx.onTables(table.name(), table.columnList()).change("copy/stage");
-    var copy = copies.copyIn(SQL.named("copy/in").formatted(table.name()));
-    var buffer = new byte[BUFFER_BYTES];
-    for (int length = in.readInt(); length > 0; length = in.readInt()) {
-      for (int left = length; left > 0; left -= BUFFER_BYTES) {
-        int piece = Math.min(left, BUFFER_BYTES);
-        in.readFully(buffer, 0, piece);
-        copy.writeToCopy(buffer, 0, piece);
+      if (!in.readUTF().equals(table.toString())) {
+        throw refusal("the table %s differs between the cells".formatted(table.name()));
+      }
+      if (table.isLog()) {
+        numbers = numbers == null ? placePartitions(move, head.highestPartition()) : numbers;
+        receive(table, "queen." + table.name(), numbers, in);
+      } else {
+        tx.onTables(table.name(), table.columnList()).change("copy/stage");
+        receive(table, "in_" + table.name(), null, in);
+        tx.onTables(table.name()).change("copy/analyze");
       }
     }
-    long rows = copy.endCopy();
-    tx.onTables(table.name()).change("copy/analyze");
+    if (in.read() >= 0) {
+      throw refusal("the source has more tables than this cell");
+    }
+    if (part.pauses()) {
+      insert(head, move);
+    } else if (part == Part.HISTORY) {
+      addHistory();
+    }
+    rows.keySet().removeIf(name -> !part.pauses() && TenantTable.NUMBERED.contains(name));
     return rows;
   }
 
-  /** The new numbers of partitions lie above the former ones, so that no id means two of them. */
-  private void renumber(Map<String, Long> rows) throws SQLException {
-    long floor = tx.number("copy/highest_partition");
-    var before =
-        writer.reserveIds(rows.get("queues"), rows.get("partitions"), rows.get("groups"), floor);
+  /**
+   * @param numbers changes the first value of each row, a partition's number; or null
+   */
+  private void receive(
+      TenantTable table, String into, LongUnaryOperator numbers, DataInputStream in)
+      throws SQLException, IOException {
+    var sql = SQL.named("copy/in").formatted(into, table.columnList());
+    var buffer = new byte[BUFFER_BYTES];
+    var header = new byte[COPY_HEADER_BYTES];
+    int length = in.readInt() - header.length;
+    in.readFully(header);
+    while (length > 0) {
+      var copy = copies.copyIn(sql);
+      copy.writeToCopy(header, 0, header.length);
+      for (long bytes = 0; length > 0 && bytes < COPY_BYTES; length = in.readInt()) {
+        pass(length, numbers, in, buffer, copy);
+        bytes += length;
+      }
+      rows.merge(table.name(), copy.endCopy(), Long::sum);
+      rest.run();
+    }
+  }
+
+  /** Passes one row on. */
+  private static void pass(
+      int length, LongUnaryOperator numbers, DataInputStream in, byte[] buffer, CopyIn copy)
+      throws SQLException, IOException {
+    for (int left = length; left > 0; left -= BUFFER_BYTES) {
+      int piece = Math.min(left, BUFFER_BYTES);
+      in.readFully(buffer, 0, piece);
+      // The trailer of a COPY is too short to hold a number.
+      if (numbers != null && left == length && length > ROW_HEADER_BYTES) {
+        var row = ByteBuffer.wrap(buffer);
+        row.putLong(ROW_HEADER_BYTES, numbers.applyAsLong(row.getLong(ROW_HEADER_BYTES)));
+      }
+      copy.writeToCopy(buffer, 0, piece);
+    }
+  }
+
+  /** Gives the staged partitions their placeholders; returns the new number of each former one. */
+  private LongUnaryOperator placePartitions(long move, long highest) throws SQLException {
+    long unplaced = tx.number("copy/count_unplaced", move);
+    long before = writer.reserveIds(0, unplaced, 0, highest + PARTITION_GAP).partitionId();
+    tx.change("copy/place", move, before);
+    var formerIds = LongStream.builder();
+    var newIds = LongStream.builder();
+    tx.visit(
+        "copy/placed",
+        row -> {
+          formerIds.add(row.getLong("former"));
+          newIds.add(row.getLong("id"));
+        });
+    var former = formerIds.build().toArray();
+    var present = newIds.build().toArray();
+    if (Arrays.stream(present).anyMatch(id -> id <= highest)) {
+      throw refusal("the source has created too many partitions during the move");
+    }
+    return id -> present[Arrays.binarySearch(former, id)];
+  }
+
+  private void insert(CopyHead head, long move) throws SQLException {
+    var before = writer.reserveIds(rows.get("queues"), 0, rows.get("groups"), 0);
     tx.onTables("queues").change("copy/number", before.queueId());
-    tx.onTables("partitions").change("copy/number", before.partitionId());
     tx.onTables("groups").change("copy/number", before.groupId());
     tx.change("copy/adjust");
     tx.onTables("entries").change("copy/adjust_streams");
     tx.onTables("entry_spaces").change("copy/adjust_streams");
+    tx.change("copy/drop_placeholders", move);
+    for (var table : tables) {
+      if (!table.isLog()) {
+        tx.onTables(table.name(), table.columnList(), table.renumbered()).change("copy/insert");
+      }
+    }
+    tx.change("copy/resume_open_messages", head.snapshotMicros());
+    tx.change("copy/resume_clocks", head.snapshotMicros(), head.clockMicros());
+  }
+
+  /**
+   * Adds the history to that of the queues which still exist. The writer waits for a row that this
+   * transaction has locked, so the minutes that both may write come last.
+   */
+  private void addHistory() throws SQLException {
+    tx.change("copy/find_queues");
+    var queues = tx.list("copy/found_queues", Long.class);
+    long open = TimeUnit.MICROSECONDS.toMinutes(writer.clockMicros()) - OPEN_MINUTES;
+    var history = tables.stream().filter(TenantTable::isHistory).toList();
+    for (var table : history) {
+      tx.onTables(table.name()).change("copy/index_history");
+      for (long queue : queues) {
+        addHistory(table, List.of(queue), 0, open);
+        rest.run();
+      }
+    }
+    tx.change("copy/give_way");
+    for (var table : history) {
+      addHistory(table, queues, open, Integer.MAX_VALUE);
+    }
+    // Retention may be done with a deleted queue, and its number may be given again.
+    if (tx.number("copy/hold_queues") < queues.size()) {
+      throw refusal("a queue was deleted while its history arrived");
+    }
+  }
+
+  private void addHistory(TenantTable table, List<Long> queues, long fromMinute, long toMinute)
+      throws SQLException {
+    var adding = HistoryTiers.ADDING.get(table.name());
+    tx.onTables(table.name(), table.columnList(), table.renumbered(), adding)
+        .change("copy/add_history", queues, fromMinute, toMinute);
   }
 }

@@ -1,10 +1,13 @@
 package dev.queencell.broker.move;
 
+import dev.queencell.broker.move.CopyHead.Part;
+import dev.queencell.broker.store.HistoryTiers;
 import dev.queencell.broker.store.Ring;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
 import java.sql.SQLException;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -37,14 +40,17 @@ record TenantTable(String name, List<String> columns, List<String> types) {
           "entry_marks",
           "safe_time",
           "tenant_moves",
+          "absent_tenants",
           "transaction_keys",
           "key_marks",
           "dead_letter_sums",
           "dead_letter_changes");
 
+  /** The tables that move; the logs come behind the partitions whose numbers they need. */
   static List<TenantTable> all(Tx tx) throws SQLException {
     return tx.list("tables/all", TenantTable.class).stream()
         .filter(table -> !STAYING.contains(table.name))
+        .sorted(Comparator.comparing(TenantTable::isLog))
         .toList();
   }
 
@@ -54,6 +60,36 @@ record TenantTable(String name, List<String> columns, List<String> types) {
 
   String columnList() {
     return String.join(", ", columns);
+  }
+
+  /** Whether rows are only appended to a partition, and never change. */
+  boolean isLog() {
+    return name.equals("segments") || name.equals("transaction_hashes");
+  }
+
+  boolean isHistory() {
+    return HistoryTiers.ADDING.containsKey(name);
+  }
+
+  boolean isIn(Part part) {
+    return switch (part) {
+      case AHEAD -> isLog() || name.equals("partitions");
+      case REST -> !isHistory();
+      case HISTORY -> isHistory() || name.equals("queues");
+      case WHOLE -> true;
+    };
+  }
+
+  /** The statement that sends the rows of the session's tenant; of a log, those of its span. */
+  String copyOut() {
+    if (!isLog()) {
+      return SQL.named("copy/out").formatted(name, columnList(), condition());
+    }
+    var rows = name.equals("segments") ? "tables/new_segments" : "tables/new_transaction_hashes";
+    // The target truncates its table slots at other times.
+    var values = columns.stream().map(one -> one.equals("bucket") ? Ring.KEPT + "::smallint" : one);
+    return SQL.named("copy/out_of_log")
+        .formatted(values.collect(Collectors.joining(", ")), SQL.named(rows));
   }
 
   boolean namesTenant() {
@@ -74,7 +110,7 @@ record TenantTable(String name, List<String> columns, List<String> types) {
       return SQL.named("tables/by_queue");
     }
     if (columns.contains("partition_id")) {
-      return SQL.named(name.equals("segments") ? "tables/kept_segments" : "tables/by_partition");
+      return SQL.named("tables/by_partition");
     }
     throw refusal("a move can't tell whose rows the table queen.%s holds".formatted(name));
   }
@@ -94,8 +130,6 @@ record TenantTable(String name, List<String> columns, List<String> types) {
           types.get(columns.indexOf(column)).equals("uuid")
               ? SQL.named("copy/new_uuid")
               : number.formatted("partitions", column);
-      // This cell truncates its table slots at other times.
-      case "bucket" -> Short.toString(Ring.KEPT);
       default -> column;
     };
   }

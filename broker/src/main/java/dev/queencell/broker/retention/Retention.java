@@ -149,9 +149,10 @@ public final class Retention implements Runnable {
         break;
       }
     }
+    // In every cycle, since a tenant that was loaded for this may leave again within seconds.
+    inSteps(() -> cleanUp(store));
     if (term.clock.nanoTime() - nextCleanupNanos >= 0) {
-      boolean more = inSteps(() -> cleanUp(store));
-      more |= inSteps(() -> store.tidy(config.batchSize()));
+      boolean more = inSteps(() -> store.tidy(config.batchSize()));
       more |= inSteps(() -> oldHashes.step(session, term.nowMicros(), config.batchSize()));
       nextCleanupNanos = term.clock.nanoTime() + (more ? 0 : CLEANUP_INTERVAL_NANOS);
       store.expireDeletedNames(config.batchSize());
@@ -186,7 +187,7 @@ public final class Retention implements Runnable {
   }
 
   /** Deletes the expired segments of some partitions; false when there were none. */
-  private boolean expire(RetentionStore store) throws SQLException {
+  private boolean expire(RetentionStore store) throws SQLException, InterruptedException {
     var due = writer.takeDue(PARTITIONS_MAX);
     if (due.isEmpty()) {
       return false;
@@ -194,8 +195,9 @@ public final class Retention implements Runnable {
     try {
       int headsMax = Math.max(2, config.batchSize() / due.size());
       var starts = writer.expire(store.heads(due, headsMax));
-      while (!starts.isEmpty() && store.sweep(starts, config.batchSize()) == config.batchSize()) {
-        disk.limitWal();
+      boolean more = !starts.isEmpty();
+      while (more) {
+        more = inSteps(() -> store.sweep(starts, config.batchSize()) == config.batchSize());
       }
       writer.swept();
       return true;

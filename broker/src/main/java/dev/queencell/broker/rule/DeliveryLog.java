@@ -16,6 +16,7 @@ public final class DeliveryLog {
   public static final DeliveryLog EMPTY = new DeliveryLog(new long[0]);
 
   private static final int SLICES = 16;
+  private static final int OBJECTS_BYTES = 32;
 
   /** Pairs of a time in microseconds and a number of deliveries, oldest first. */
   private final long[] entries;
@@ -32,6 +33,11 @@ public final class DeliveryLog {
       entries[at] = Math.min(entries[at], nowMicros);
     }
     return new DeliveryLog(entries);
+  }
+
+  /** The heap that the log takes. */
+  public int heapBytes() {
+    return entries.length == 0 ? 0 : OBJECTS_BYTES + entries.length * Long.BYTES;
   }
 
   public byte[] toBytes() {

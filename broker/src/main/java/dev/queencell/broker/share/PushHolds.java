@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
 
 /**
  * Slows the producers of some queues to a rate, by holding the answers to their pushes. A push is
@@ -67,7 +68,7 @@ public final class PushHolds {
   /** Where the further pushes of a slowed tenant wait. */
   public final PushAdmission unread = new PushAdmission();
 
-  private final long bytesMax;
+  private final LongSupplier bytesMax;
 
   /** Changed under this object's monitor; read without it, so that other pushes take no lock. */
   private final Map<Key, SlowedQueue> queues = new ConcurrentHashMap<>();
@@ -78,7 +79,7 @@ public final class PushHolds {
   /**
    * @param bytesMax the heap that all held answers may take together
    */
-  public PushHolds(long bytesMax) {
+  public PushHolds(LongSupplier bytesMax) {
     this.bytesMax = bytesMax;
   }
 
@@ -121,7 +122,7 @@ public final class PushHolds {
       slowed.held.add(new Held(turn, messages, cost, untilNanos));
       bytes += cost;
       heldEver++;
-      while (bytes > bytesMax && !slowed.held.isEmpty()) {
+      while (bytes > bytesMax.getAsLong() && !slowed.held.isEmpty()) {
         early.add(takeOldest(slowed).turn);
       }
     }
@@ -198,7 +199,7 @@ public final class PushHolds {
 
   /** The heap that held pushes keep. */
   public synchronized BudgetUse use() {
-    return new BudgetUse(bytes, bytesMax);
+    return new BudgetUse(bytes, bytesMax.getAsLong());
   }
 
   /** Answers that are held now. */

@@ -1,5 +1,6 @@
 package dev.queencell.broker.share;
 
+import dev.queencell.broker.share.HeapPlan.Part;
 import dev.queencell.platform.HttpProblem;
 import java.util.UUID;
 import java.util.function.LongSupplier;
@@ -7,7 +8,7 @@ import java.util.function.LongSupplier;
 /** What the tenants of one broker share. Outlives terms, as answers under way do. Thread-safe. */
 public final class Shares {
   /** The default budget of answers. */
-  public static final long ANSWER_BYTES = Runtime.getRuntime().maxMemory() / 8;
+  public static final long ANSWER_BYTES = HeapPlan.ofThisProcess().wholeBytes(Part.ANSWERS);
 
   /** A large answer of which its client takes nothing for so long is cut. */
   public static final long STALL_MS_MAX = 30_000;
@@ -17,13 +18,15 @@ public final class Shares {
   private static final int LISTINGS = 32;
   private static final int LISTINGS_OF_ONE = 2;
 
+  public final HeapPlan heap;
+
   /** Answers from their first read until their client has taken them. */
   public final TenantShares answers;
 
   public final WorkPace pace;
 
   /** The answers to pushes that are held in a full cell. */
-  public final PushHolds pushHolds = new PushHolds(Runtime.getRuntime().maxMemory() / 8);
+  public final PushHolds pushHolds;
 
   /** The sessions for reads on the threads of requests. */
   public final Turns sessions;
@@ -31,16 +34,36 @@ public final class Shares {
   /** Lists and searches while their answers are put together. */
   public final Turns listings;
 
+  private volatile long ledgerBytes;
+
   public Shares(long answerBytes) {
-    this(answerBytes, System::nanoTime);
+    this(HeapPlan.ofThisProcess(), answerBytes, System::nanoTime);
   }
 
-  /** Shares that measure long work by another clock. */
-  public Shares(long answerBytes, LongSupplier nanoTime) {
+  /** Shares of another heap, which measure long work by another clock. */
+  public Shares(HeapPlan heap, long answerBytes, LongSupplier nanoTime) {
+    this.heap = heap;
+    pushHolds = new PushHolds(budget(Part.HELD_PUSHES));
     pace = new WorkPace(Runtime.getRuntime().availableProcessors(), nanoTime);
     sessions = new Turns(READ_SESSIONS, READ_SESSIONS - 1, pace);
     listings = new Turns(LISTINGS, LISTINGS_OF_ONE, pace);
-    answers = new TenantShares(answerBytes, "too many large answers are under way");
+    answers =
+        new TenantShares(budget(Part.ANSWERS, answerBytes), "too many large answers are under way");
+  }
+
+  /** Tells the present size of a part of the heap. */
+  public LongSupplier budget(Part part) {
+    return budget(part, heap.wholeBytes(part));
+  }
+
+  /** The same for a part whose whole size is a setting. */
+  public LongSupplier budget(Part part, long wholeBytes) {
+    return () -> heap.bytes(part, wholeBytes, ledgerBytes);
+  }
+
+  /** Lets all budgets follow the bytes that the ledger holds now. */
+  public void ledgerHolds(long bytes) {
+    ledgerBytes = bytes;
   }
 
   /**

@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
  * A {@link Budget} of heap for requests under way. Each request holds a {@link Share} of it, and
@@ -42,7 +43,7 @@ public final class TenantShares {
   /**
    * @param refusal tells a client what there is too much of
    */
-  public TenantShares(long budgetBytes, String refusal) {
+  public TenantShares(LongSupplier budgetBytes, String refusal) {
     this.budget = new Budget<>(budgetBytes);
     this.refusal = refusal;
   }
@@ -149,7 +150,8 @@ public final class TenantShares {
     return waiting.poll(
         waiter ->
             (!newcomerWaits || isNewcomer(waiter))
-                && budget.allows(waiter.tenant(), waiter.bytesMin));
+                // A request for the whole budget must still fit when the budget has shrunk.
+                && budget.allows(waiter.tenant(), Math.min(waiter.bytesMin, budget.capacity())));
   }
 
   private boolean isNewcomer(RoomRequest waiter) {

@@ -227,7 +227,7 @@ public final class Pushes implements AutoCloseable {
     }
     boolean elsewhere =
         e.isForMove() || e.ownerUrl() != null || engine.role() == Engine.Role.STANDBY;
-    if (stopping || elsewhere || e.isForDisk()) {
+    if (stopping || elsewhere || e.isForDisk() || e.isForLoad()) {
       throw e;
     }
     var reason = e.inDoubt() ? PushOutcome.IN_DOUBT : PushOutcome.NOT_COMMITTED;

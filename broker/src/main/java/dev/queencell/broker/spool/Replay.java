@@ -125,6 +125,8 @@ final class Replay implements Runnable {
       if (e.hasMoved()) {
         LOG.warn("spooled messages belong to tenant {}, which has left this cell", tenant);
         entries.forEach(entry -> entry.attempts = ATTEMPTS_MAX);
+      } else if (e.isForFailedLoad()) {
+        entries.forEach(entry -> entry.attempts++);
       }
     } catch (RuntimeException e) {
       if (entries.size() == 1) {

@@ -10,6 +10,7 @@ import dev.queencell.api.sqs.SqsProtocol;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.http.Exchange;
+import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.platform.HttpProblem;
 import java.util.Objects;
@@ -144,7 +145,12 @@ final class ActionCall {
 
   void answer(Result result) {
     var body = finish(result);
-    exchange.send(body.array(), body.length(), engine.shares().answers.open(tenant), () -> {});
+    exchange.send(body.array(), body.length(), newAnswerShare(), () -> {});
+  }
+
+  /** A share of the tenant's memory for answers, without bytes yet. */
+  Share newAnswerShare() {
+    return engine.shares().answers.open(tenant);
   }
 
   /** Sets the header fields of a successful answer, and returns its body. */
@@ -162,7 +168,7 @@ final class ActionCall {
   }
 
   static boolean isTemporary(RuntimeException failure) {
-    return (failure instanceof EngineUnavailableException e && !e.isForDisk())
+    return (failure instanceof EngineUnavailableException e && !e.isForRoom())
         || (failure instanceof HttpProblem problem
             && (problem.status() == 429 || problem.status() == 503));
   }

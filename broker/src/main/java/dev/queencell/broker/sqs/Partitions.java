@@ -1,7 +1,7 @@
 package dev.queencell.broker.sqs;
 
+import dev.queencell.broker.engine.DelayPartitions;
 import dev.queencell.broker.engine.PushItem;
-import dev.queencell.broker.engine.SqsCommands;
 import dev.queencell.broker.http.Names;
 
 /** Which partition of its queue a message goes to. Pure. */
@@ -18,8 +18,7 @@ final class Partitions {
    * The partition of a message.
    *
    * @param groupId null for none, which only a standard queue allows
-   * @param delaySeconds of a standard queue's message. Messages of one delay fall due in their
-   *     order, so the head of their partition hides none that is due
+   * @param delaySeconds of a standard queue's message
    */
   static String of(boolean fifo, String groupId, int delaySeconds) {
     if (fifo) {
@@ -27,7 +26,7 @@ final class Partitions {
       return Names.problemOf(groupId) == null ? groupId : groupId.replace('.', ESCAPED_DOT);
     }
     if (delaySeconds > 0) {
-      return SqsCommands.DELAY_PARTITION_PREFIX + delaySeconds;
+      return DelayPartitions.exact(delaySeconds);
     }
     return groupId == null
         ? PushItem.DEFAULT_PARTITION

@@ -13,7 +13,7 @@ import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.http.LongPoll;
 import dev.queencell.broker.http.SelectorExchange;
 import dev.queencell.broker.message.Pops;
-import dev.queencell.broker.message.Pops.Pop;
+import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.SqsCalls;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -97,7 +97,7 @@ record Receives(SqsCalls calls, Pops pops, PayloadCipher cipher) {
 
     void start() {
       var found = calls.find(call.tenant, queueName);
-      if (found.isDone()) {
+      if (found.isDone() || calls.isServing()) {
         call.exchange.then(found, this::begin, this::fail);
       } else {
         // Between terms the queue's ReceiveMessageWaitTimeSeconds is unknown.
@@ -145,20 +145,33 @@ record Receives(SqsCalls calls, Pops pops, PayloadCipher cipher) {
       } else if (attemptId == null || !queue.isFifo()) {
         pop(queue, waitMs, leaseId);
       } else {
-        // The lease id derives from the attempt id, so an attempt needs no state of its own.
-        var attempt = queueName + " " + attemptId;
-        var attemptLease = UUID.nameUUIDFromBytes(attempt.getBytes(StandardCharsets.UTF_8));
-        call.exchange.then(
-            calls.repeat(queue, attemptLease, leaseSeconds(queue), ATTEMPT_SECONDS),
-            repeated -> {
-              if (repeated.result().claims().isEmpty()) {
-                pop(queue, waitMs, repeated.leaseIdFree() ? attemptLease : leaseId);
-              } else {
-                deliver(null, repeated.result());
-              }
-            },
-            this::fail);
+        repeatOrPop(queue, waitMs, leaseId);
       }
+    }
+
+    private void repeatOrPop(SqsQueue queue, long waitMs, UUID leaseId) {
+      // The lease id derives from the attempt id, so an attempt needs no state of its own.
+      var attempt = queueName + " " + attemptId;
+      var attemptLease = UUID.nameUUIDFromBytes(attempt.getBytes(StandardCharsets.UTF_8));
+      var share = call.newAnswerShare();
+      call.exchange.then(
+          calls.repeat(queue, attemptLease, leaseSeconds(queue), ATTEMPT_SECONDS, share),
+          repeated -> {
+            if (repeated.result().claims().isEmpty()) {
+              share.close();
+              pop(queue, waitMs, repeated.leaseIdFree() ? attemptLease : leaseId);
+            } else {
+              // A repeat's messages are not given back: the first answer may have arrived.
+              deliver(
+                  repeated.result(),
+                  body -> call.exchange.send(body.array(), body.length(), share, () -> {}),
+                  share::close);
+            }
+          },
+          failure -> {
+            share.close();
+            fail(failure);
+          });
     }
 
     /** The visibility timeout; always explicit, as the engine's default lease is at least 1 s. */
@@ -185,16 +198,19 @@ record Receives(SqsCalls calls, Pops pops, PayloadCipher cipher) {
       if (leftMs > 0) {
         pop.endWaitAfter(leftMs + OVERDUE_MS);
       }
-      pop.then(popped -> deliver(pop, popped), this::fail);
+      pop.then(
+          popped -> deliver(popped, body -> pop.send(body.array(), body.length()), pop::abandon),
+          this::fail);
     }
 
     /**
      * Answers with a result. A large one is written on a thread, not by the selector.
      *
-     * @param pop null for the repeat of an attempt, whose messages are not given back
      * @param popped null when the client has left
+     * @param send sends the answer's body under the share that the result holds
+     * @param giveUp runs when the answer can't be written
      */
-    private void deliver(Pop pop, PopResult popped) {
+    private void deliver(PopResult popped, Consumer<Slice> send, Runnable giveUp) {
       if (popped == null) {
         answerNothing();
         return;
@@ -208,12 +224,11 @@ record Receives(SqsCalls calls, Pops pops, PayloadCipher cipher) {
           CompletableFuture.supplyAsync(() -> write(popped, region), thread),
           written -> {
             call.count(written.messages());
-            answer(pop, written.result());
+            forbidCaching();
+            send.accept(call.finish(written.result()));
           },
           failure -> {
-            if (pop != null) {
-              pop.abandon();
-            }
+            giveUp.run();
             call.refuse(failure);
           });
     }
@@ -232,18 +247,13 @@ record Receives(SqsCalls calls, Pops pops, PayloadCipher cipher) {
     }
 
     private void answerNothing() {
-      answer(null, call.result());
+      forbidCaching();
+      call.answer(call.result());
     }
 
-    private void answer(Pop pop, Result result) {
-      // An HTTP cache must not deliver these messages again.
+    /** An HTTP cache must not deliver a receive's messages again. */
+    private void forbidCaching() {
       call.exchange.answerHeader("Cache-Control", "no-store");
-      if (pop == null) {
-        call.answer(result);
-      } else {
-        var body = call.finish(result);
-        pop.send(body.array(), body.length());
-      }
     }
 
     private void fail(RuntimeException failure) {

@@ -65,11 +65,8 @@ public record SqsFront(
           SqsHeaders.SENDER,
           SqsHeaders.BATCH_MAX,
           SqsHeaders.WAIT_MS_MAX,
-          SqsHeaders.QUEUES_MAX,
           SqsHeaders.PAYLOAD_BYTES_MAX,
-          SqsHeaders.RETENTION_SECONDS_MAX,
-          SqsHeaders.MESSAGE_GROUPS_MAX,
-          SqsHeaders.OPEN_MESSAGES_MAX);
+          SqsHeaders.RETENTION_SECONDS_MAX);
 
   /** The routes without a thread: those of the native API, and then those of SQS. */
   public AsyncRoutes<AsyncExchange> beside(AsyncRoutes<AsyncExchange> nativeRoutes) {

@@ -19,6 +19,7 @@ public record Caller(String origin, String userAgent) {
 
   private static final int ORIGIN_CHARS_MAX = 300;
   private static final int USER_AGENT_CHARS_MAX = 120;
+  private static final int TEXT_OVERHEAD_BYTES = 48;
   private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cs}]");
 
   /** A caller as answers show it; each part is null when it is unknown. */
@@ -27,6 +28,15 @@ public record Caller(String origin, String userAgent) {
   public Caller {
     origin = cut(origin, ORIGIN_CHARS_MAX);
     userAgent = cut(userAgent, USER_AGENT_CHARS_MAX);
+  }
+
+  /** An estimate of the heap that the caller takes. */
+  public int heapBytes() {
+    return heapBytes(origin) + heapBytes(userAgent);
+  }
+
+  private static int heapBytes(String text) {
+    return text == null ? 0 : TEXT_OVERHEAD_BYTES + text.length();
   }
 
   public Shown shown() {

@@ -4,7 +4,7 @@ import dev.queencell.broker.store.Rows.OpenRow;
 import java.sql.SQLException;
 import java.util.List;
 
-/** The durable rows of one cursor's deferred messages, without their copies. */
+/** The durable rows of one cursor's deferred and shelved messages, without their copies. */
 public interface DeferredRows {
   /** The order in which deferred messages fall due. */
   record DueKey(long dueMicros, long offset) implements Comparable<DueKey> {
@@ -22,12 +22,18 @@ public interface DeferredRows {
     }
   }
 
-  /** The first rows after a key that are due at a time, and the first row that is not due. */
+  /** The first deferred rows after a key that are due at a time, and the first that is not due. */
   List<OpenRow> byTime(DueKey after, long nowMicros, int dueRowsMax) throws SQLException;
 
   /** The rows at some offsets, by offset. */
   List<OpenRow> byOffsets(List<Long> offsets) throws SQLException;
 
-  /** For each transaction key, given as its halves, the first row that has the key; by offset. */
+  /**
+   * For each transaction key, given as its halves, the first deferred row that has it; by offset.
+   */
   List<OpenRow> byKeys(List<Long> highs, List<Long> lows) throws SQLException;
+
+  /** The same among all rows in some ranges of offsets, each given by its first and last offset. */
+  List<OpenRow> byKeysIn(List<Long> highs, List<Long> lows, List<Long> firsts, List<Long> lasts)
+      throws SQLException;
 }

@@ -4,6 +4,7 @@ import dev.queencell.platform.series.Tier;
 import dev.queencell.platform.sql.Statements;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The tables of history, and how long each keeps its rows. The journal's statements that write
@@ -26,16 +27,12 @@ public final class HistoryTiers {
       Tier.ring("queen.queue_days", MINUTE, Duration.ofDays(400), Duration.ofDays(100));
 
   private static final Tier HOURS =
-      folded(
-          Tier.ring("queen.queue_hours", MINUTE, Duration.ofDays(90), Duration.ofDays(23)),
-          DAYS,
-          Duration.ofDays(1));
+      Tier.ring("queen.queue_hours", MINUTE, Duration.ofDays(90), Duration.ofDays(23))
+          .foldedBy(adding(DAYS, Duration.ofDays(1)), Duration.ofDays(1));
 
   private static final Tier MINUTES =
-      folded(
-          Tier.ring("queen.queue_minutes", MINUTE, MINUTES_KEPT, Duration.ofHours(6)),
-          HOURS,
-          Duration.ofHours(1));
+      Tier.ring("queen.queue_minutes", MINUTE, MINUTES_KEPT, Duration.ofHours(6))
+          .foldedBy(adding(HOURS, Duration.ofHours(1)), Duration.ofHours(1));
 
   /** One row a minute however many tenants there are, so these need not get coarser. */
   private static final Tier CELL_MINUTES =
@@ -44,12 +41,17 @@ public final class HistoryTiers {
   /** The finest first. */
   public static final List<Tier> ALL = List.of(MINUTES, HOURS, DAYS, CELL_MINUTES);
 
+  /** For each table of the queues' history, the statement that adds the rows of {@code due}. */
+  public static final Map<String, String> ADDING =
+      Map.of(
+          "queue_minutes", adding(MINUTES, Duration.ofMinutes(1)),
+          "queue_hours", MINUTES.fold().statement(),
+          "queue_days", HOURS.fold().statement());
+
   private HistoryTiers() {}
 
-  private static Tier folded(Tier fine, Tier coarse, Duration grain) {
-    var statement =
-        SQL.named("fold_history")
-            .formatted(coarse.table(), grain.toMinutes(), coarse.period().toMinutes());
-    return fine.foldedBy(statement, grain);
+  private static String adding(Tier tier, Duration grain) {
+    return SQL.named("fold_history")
+        .formatted(tier.table(), grain.toMinutes(), tier.period().toMinutes());
   }
 }

@@ -15,7 +15,7 @@ public @interface Option {
   /** The default: the text itself for a string, JSON for every other type. */
   String byDefault();
 
-  /** The unit of a number, as docs/queue-options.md writes it. */
+  /** The unit of a number, as docs/developers/queue-options.md writes it. */
   String unit() default "";
 
   /** The least accepted number. */

@@ -4,8 +4,8 @@ import dev.queencell.platform.Json;
 
 /**
  * The options of a queue, and the one table of them: a component with {@link Option} is parsed,
- * checked, stored and shown by that declaration alone. docs/queue-options.md states each option's
- * effect. {@code namespace} and {@code task} belong to the queue itself.
+ * checked, stored and shown by that declaration alone. docs/developers/queue-options.md states each
+ * option's effect. {@code namespace} and {@code task} belong to the queue itself.
  *
  * <p>A number without bounds is stored as given, as Queen MQ does, and its rule clamps it. A
  * component without {@link Option} is a fact that the broker records about the queue.

@@ -1,20 +1,32 @@
 package dev.queencell.broker.store;
 
+import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
 import java.util.function.Predicate;
+import org.postgresql.PGStatement;
 
 /** Searches the stored payloads of whole tables, with a few rows in memory at a time. */
 public final class StoredPayloads {
-  private static final int FETCH_ROWS = 16;
+  private static final Statements SQL = Statements.beside(StoredPayloads.class);
+
+  /** A segment may have many MiB, so rows beyond this size come singly, in a pass of their own. */
+  private static final int SMALL_BYTES_MAX = 32 * 1024;
+
+  private static final int SMALL_FETCH_ROWS = 32;
+
+  /**
+   * This threshold has the driver ask for binary values at once; as text they take twice the heap.
+   */
+  private static final int BINARY_AT_ONCE = -1;
 
   private StoredPayloads() {}
 
   /**
-   * Reads the first row that has a wanted payload. Leaves the session in a transaction, since only
-   * there are rows fetched in pieces.
+   * Reads one row that has a wanted payload. Leaves the session in a transaction, since only there
+   * are rows fetched in pieces.
    *
    * @param query gives {@code bytes}, and the {@code codec} of a segment or null for a single value
    */
@@ -22,9 +34,20 @@ public final class StoredPayloads {
       Connection session, String query, Predicate<Slice> wanted, Tx.Row<T> row)
       throws SQLException {
     session.setAutoCommit(false);
-    try (var statement = session.createStatement()) {
-      statement.setFetchSize(FETCH_ROWS);
-      var rows = statement.executeQuery(query);
+    var found = firstOfSize(session, query, false, wanted, row);
+    return found.isPresent() ? found : firstOfSize(session, query, true, wanted, row);
+  }
+
+  private static <T> Optional<T> firstOfSize(
+      Connection session, String query, boolean large, Predicate<Slice> wanted, Tx.Row<T> row)
+      throws SQLException {
+    var ofSize = SQL.named("payloads_of_size").formatted(query.replaceFirst(";$", ""));
+    try (var statement = session.prepareStatement(ofSize)) {
+      statement.unwrap(PGStatement.class).setPrepareThreshold(BINARY_AT_ONCE);
+      statement.setInt(1, SMALL_BYTES_MAX);
+      statement.setBoolean(2, large);
+      statement.setFetchSize(large ? 1 : SMALL_FETCH_ROWS);
+      var rows = statement.executeQuery();
       while (rows.next()) {
         var bytes = rows.getBytes("bytes");
         if (rows.getObject("codec") == null

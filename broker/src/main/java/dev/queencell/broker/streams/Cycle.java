@@ -89,7 +89,11 @@ final class Cycle implements Rider {
   public boolean decide(RiderContext context) {
     misuse = queue == null ? null : context.cycleRefusal(queue);
     error = body.problem() == null ? refusal(context) : body.problem();
-    return error == null && misuse == null;
+    if (error != null || misuse != null) {
+      return false;
+    }
+    context.requireRoom(List.of(), body.pushes());
+    return true;
   }
 
   private String refusal(RiderContext context) {

@@ -20,15 +20,18 @@ import java.util.stream.Stream;
  * removes its timer, or stores its schedule's next run, so that a crash neither loses nor doubles
  * the message. A timer that was cancelled or replaced since it was read stays as it is.
  *
- * <p>A timer's message was promised and paid for, so no limit refuses it; a timer whose payload
- * can't be opened is tried again, and becomes a dead letter in the end. A schedule's run is a new
- * push: whatever would refuse a push skips the run.
+ * <p>A timer's message was promised and paid for, so no limit refuses it, and it waits for room in
+ * the ledger; a timer whose payload can't be opened is tried again, and becomes a dead letter in
+ * the end. A schedule's run is a new push: whatever would refuse a push skips the run.
  */
 public final class Firing implements Rider {
   private static final int ATTEMPTS_MAX = 5;
 
   /** Doubles with each attempt. */
   private static final long RETRY_MICROS = 500_000;
+
+  /** How long a timer waits when the ledger has no room for its queue or partition. */
+  private static final long ROOM_WAIT_MICROS = 10_000_000;
 
   /** Unpacked payloads of one tenant in one commit; the other timers stay due. */
   private static final long BATCH_BYTES = 2L * 1024 * 1024;
@@ -38,6 +41,7 @@ public final class Firing implements Rider {
   private final List<DueTimer> timers = new ArrayList<>();
   private final boolean hasSchedules;
   private long bytes;
+  private int postponed;
 
   /** The tenant's totals with what {@link #apply} has done so far; null without schedules. */
   private ScheduleTotals totals;
@@ -112,6 +116,12 @@ public final class Firing implements Rider {
 
   private void fire(RiderContext context, DueTimer due) {
     var key = due.entry().key();
+    if (!context.hasRoomFor(due.message())) {
+      // A microsecond apart, so that the timers keep their order.
+      long retryAt = context.nowMicros() + ROOM_WAIT_MICROS + postponed++;
+      context.put(key, retryAt, due.entry().attributes(), due.entry().value());
+      return;
+    }
     var problem = due.problem(context);
     if (problem == null) {
       context.remove(key);
@@ -160,7 +170,7 @@ public final class Firing implements Rider {
     var last = schedule.rule().skipsOverlap() ? schedule.lastRun() : null;
     if (due.runs().tooLate()) {
       return Skip.MISSED;
-    } else if (totals.blocked() || context.isDiskFull()) {
+    } else if (totals.blocked() || context.isDiskFull() || !context.hasRoomFor(due.message())) {
       return Skip.BLOCKED;
     } else if (due.problem(context) != null) {
       return Skip.FAILED;

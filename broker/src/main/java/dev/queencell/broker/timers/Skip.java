@@ -8,7 +8,7 @@ enum Skip {
   OVERLAP("overlap"),
   QUEUE_FULL("queueFull"),
   QUEUE_PAUSED("queuePaused"),
-  /** The tenant may not push, by its plan or for want of disk space. */
+  /** The tenant may not push, by its plan or for want of disk space or memory. */
   BLOCKED("blocked"),
   /** The payload can't be opened, or can't be encrypted. */
   FAILED("failed");

@@ -116,6 +116,13 @@ public final class TimerBatch implements Rider {
               "schedule limit reached (%d); replace a schedule that exists, or cancel one"
                   .formatted(schedulesMax));
     }
+    if (refusal == null) {
+      var queues =
+          operations.stream()
+              .filter(one -> one instanceof Put put && put.rule() != null)
+              .map(one -> one.key().space());
+      context.requireRoom(queues.distinct().toList(), List.of());
+    }
     return refusal == null;
   }
 

@@ -22,8 +22,7 @@ import java.util.function.Supplier;
 public record DeadLetterCalls(Term term) {
   private static final long TURN_MS_MAX = 15_000;
 
-  /** Whether a queue of this number exists. Does not wait for the writer. */
-  public boolean hasQueue(long queueId) {
+  private boolean hasQueue(long queueId) {
     return term.queues.find(queueId) != null;
   }
 
@@ -86,12 +85,14 @@ public record DeadLetterCalls(Term term) {
     term.deadLetterTurns.holders().forEach(tenant -> inTurn(tenant, () -> true));
   }
 
-  /**
-   * Returns when the writer has done all work that a tenant has queued, unless the tenant moves.
-   */
+  /** Returns when the writer has done or refused all work that a tenant has queued. */
   public void awaitQueuedWork(UUID tenant) {
-    if (term.moving.refusal(tenant) == null) {
+    try {
       term.call(tenant, _ -> true);
+    } catch (EngineUnavailableException e) {
+      if (!e.isForMove() && !e.isForLoad()) {
+        throw e;
+      }
     }
   }
 

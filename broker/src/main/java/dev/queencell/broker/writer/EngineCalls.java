@@ -165,7 +165,7 @@ public abstract class EngineCalls implements Engine {
       if (id == null) {
         places.forEach(i -> outcomes[i] = AckOutcome.refused(AckOutcome.noUuid(text)));
       } else {
-        var decided = calls.start(tenant, term -> decided(term, tenant, group, own, id, failed));
+        var decided = calls.submit(tenant, () -> new AckWork(tenant, group, id, own, failed));
         parts.add(decided.handle((known, failure) -> place(places, known, failure, outcomes)));
       }
     }
@@ -225,20 +225,6 @@ public abstract class EngineCalls implements Engine {
       ofLast.add(i);
     }
     return places.values();
-  }
-
-  private static CompletableFuture<AckOutcome[]> decided(
-      Term term,
-      UUID tenant,
-      String group,
-      List<AckItem> items,
-      PartitionId named,
-      FailedBatches failed) {
-    var partitionId = term.moving.present(tenant, named);
-    if (term.queues.find(tenant, partitionId.queue()) == null) {
-      return CompletableFuture.completedFuture(AckWork.refused(items.size(), AckOutcome.NOT_OWNED));
-    }
-    return term.start(new AckWork(tenant, group, partitionId, items, failed));
   }
 
   /** Fills in the outcomes of a part, if known; returns the refusal when nothing of it was done. */

@@ -3,7 +3,11 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.EntrySum;
 import dev.queencell.broker.store.EntryKey;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 
 /**
  * The sums of a term's entries, and the schedule by which timers fire and keys expire. Entries
@@ -31,6 +35,18 @@ public record EntryCalls(Term term) {
       EntryKey.Kind kind, int tenantsMax, long lateMicros, long waitMicrosMax)
       throws InterruptedException {
     return term.writer.entries.schedule(kind).take(tenantsMax, lateMicros, waitMicrosMax);
+  }
+
+  /** Has the absent ones of some tenants loaded; returns those that are not there after a time. */
+  public Set<UUID> stillAbsent(List<UUID> tenants, long waitMs) {
+    var presence = term.queues.presence;
+    var loads =
+        tenants.stream()
+            .filter(presence::isAbsent)
+            .map(tenant -> term.tell(tenant, _ -> {}).exceptionally(_ -> null))
+            .toArray(CompletableFuture[]::new);
+    CompletableFuture.allOf(loads).completeOnTimeout(null, waitMs, TimeUnit.MILLISECONDS).join();
+    return tenants.stream().filter(presence::isAbsent).collect(Collectors.toSet());
   }
 
   /** Notes when a tenant that has had its turn may have a due entry again. */

@@ -7,6 +7,7 @@ import dev.queencell.broker.engine.GroupCommands.Outcome;
 import dev.queencell.broker.engine.GroupCommands.QueueBacklog;
 import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.store.SegmentReader;
+import dev.queencell.broker.store.TenantSummary;
 import dev.queencell.broker.writer.admin.DeferredSweep;
 import dev.queencell.broker.writer.admin.GroupStates;
 import dev.queencell.broker.writer.delivery.Cursors;
@@ -74,8 +75,8 @@ public record GroupCalls(WriterCalls calls) {
   }
 
   /**
-   * Gives the backlog of every queue to a consumer, on the caller's thread. The writer counts in
-   * short steps, and serves requests between them.
+   * Gives the backlog of every queue in memory to a consumer, on the caller's thread. The writer
+   * counts in short steps, and serves requests between them.
    */
   public static void forEachBacklog(Term term, Consumer<QueueBacklog> consumer) {
     var queues = term.call(null, writer -> List.copyOf(writer.directory.queues()));
@@ -85,6 +86,11 @@ public record GroupCalls(WriterCalls calls) {
       step.forEach(consumer);
       done += step.size();
     }
+  }
+
+  /** The summaries of the tenants whose queues are not in memory. Does not wait for the writer. */
+  public static Map<UUID, TenantSummary> summaries(Term term) {
+    return Map.copyOf(term.queues.presence.absent());
   }
 
   /**
@@ -152,13 +158,15 @@ public record GroupCalls(WriterCalls calls) {
     }
     var seek =
         new Seek(since, ends.stream().anyMatch(end -> starts.get(end.partition) <= end.passed));
-    var _ =
-        sweepDeferred(
-            tenant,
-            queue,
-            group,
-            found -> starts.containsKey(found.id) ? starts.get(found.id) - 1 : null,
-            seek);
+    return move(key, starts, seek, groupsMax);
+  }
+
+  /** The steps of a seek, given the next offset to deliver for each partition's number. */
+  int move(CursorKey key, Map<Long, Long> starts, Seek seek, int groupsMax) {
+    var tenant = key.tenant();
+    Function<Partition, Long> committed =
+        found -> starts.containsKey(found.id) ? starts.get(found.id) - 1 : null;
+    var _ = sweepDeferred(tenant, key.queue(), key.group(), committed, seek, Long.MAX_VALUE);
     var all = List.copyOf(starts.entrySet());
     int moved = 0;
     // Some partitions at a time, so that others are served between.
@@ -172,29 +180,40 @@ public record GroupCalls(WriterCalls calls) {
       done += step.taken();
       moved += step.found();
     }
+    if (seek.isByTime()) {
+      // Messages that were shelved since the first sweep have escaped both it and the move.
+      var _ = sweepDeferred(tenant, key.queue(), key.group(), committed, seek, 0);
+    }
     return moved;
   }
 
   /**
    * Ends deferred messages before a seek or a purge, in one commit for each {@link DeferredSweep}.
    *
+   * @param end sweeps the deferred messages below this offset
    * @return the messages that are gone by this, since only their copies were stored
    */
   long sweepDeferred(
-      UUID tenant, String queue, String group, Function<Partition, Long> committed, Seek seek) {
+      UUID tenant,
+      String queue,
+      String group,
+      Function<Partition, Long> committed,
+      Seek seek,
+      long end) {
     var targets =
         calls.onQueue(tenant, queue, found -> DeferredSweep.targets(found, group, committed));
     var copies = new HashMap<Long, Long>();
     for (var target : targets.orElse(List.of())) {
       long ofCursor = 0;
-      for (long below = Long.MAX_VALUE; below > 0; ) {
+      long below = end;
+      do {
         long from = below;
         var step =
             WriterCalls.joined(
                 calls.submit(tenant, () -> new DeferredSweep(tenant, target, seek, from)));
         below = step.below();
         ofCursor += step.copies();
-      }
+      } while (below > 0);
       copies.merge(target.partitionId(), ofCursor, Math::max);
     }
     return copies.values().stream().mapToLong(Long::longValue).sum();

@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.engine.History;
 import dev.queencell.broker.engine.History.Activity;
 import dev.queencell.broker.engine.History.Liveness;
 import dev.queencell.broker.engine.History.Pending;
@@ -9,7 +10,9 @@ import dev.queencell.broker.engine.History.Unwritten;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.Scope;
 import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.share.Payer;
 import dev.queencell.broker.store.Rows.TraceRow;
+import dev.queencell.broker.store.TenantSummary;
 import dev.queencell.broker.writer.admin.QueueViews;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Queue;
@@ -88,10 +91,13 @@ public record HistoryCalls(WriterCalls calls) {
     return LongStream.of(times).filter(micros -> micros >= sinceMicros).count();
   }
 
-  /** Maps each queue of a scope, with the writer's time. */
+  /**
+   * Maps each queue of a scope, with the writer's time. The whole cell's queues are those in
+   * memory, and the caller's own.
+   */
   private <T> List<T> ofEach(Scope scope, BiFunction<Long, Queue, T> value) {
     return calls.onWriter(
-        scope.tenant(),
+        scope.tenant() == null ? Payer.tenant() : scope.tenant(),
         writer -> {
           var directory = writer.directory;
           var queues =
@@ -103,7 +109,28 @@ public record HistoryCalls(WriterCalls calls) {
         });
   }
 
-  /** The queues of all tenants that have a backlog. The writer walks over every partition. */
+  /** The sums of the tenants whose queues are not in memory. Does not wait for the writer. */
+  public History.Absent absent() {
+    var term = calls.term();
+    return new History.Absent(
+        term.ofAbsent(TenantSummary::queues),
+        term.ofAbsent(TenantSummary::partitions),
+        term.ofAbsent(TenantSummary::messages),
+        term.ofAbsent(TenantSummary::pending),
+        term.ofAbsent(summary -> summary.deadLetters().count()));
+  }
+
+  /** When a tenant came back into memory with a backlog, in message time; else 0. */
+  public long returnedMicros(UUID tenant) {
+    return calls.onWriter(
+        tenant,
+        writer -> {
+          var resident = writer.queues.presence.use(tenant, writer.commit.nowMicros());
+          return resident == null ? 0 : resident.returnedMicros;
+        });
+  }
+
+  /** The queues in memory that have a backlog. The writer walks over every partition. */
   public static List<Pending> backlogs(Term term) {
     return term.call(
         null,
@@ -122,25 +149,19 @@ public record HistoryCalls(WriterCalls calls) {
   public Optional<UUID> record(UUID tenant, Trace trace, boolean owned) {
     var place = PartitionId.parse(trace.partitionId());
     var term = calls.term();
-    var queue = term.queues.find(tenant, place.queue());
-    if (owned && queue == null) {
-      return Optional.empty();
-    }
     if (term.disk.refuses(tenant)) {
       throw EngineUnavailableException.diskFull();
     }
     return term.call(
         tenant,
-        writer ->
-            owned && !queue.partitionsById.containsKey(place.partition())
-                ? Optional.empty()
-                : Optional.of(
-                    write(
-                        writer.commit,
-                        term.queues.sums,
-                        tenant,
-                        trace,
-                        queue == null ? 0 : queue.id)));
+        writer -> {
+          if (owned && writer.directory.find(tenant, place) == null) {
+            return Optional.empty();
+          }
+          var queue = writer.directory.find(tenant, place.queue());
+          long queueId = queue == null ? 0 : queue.id;
+          return Optional.of(write(writer.commit, term.queues.sums, tenant, trace, queueId));
+        });
   }
 
   private static UUID write(

@@ -9,7 +9,7 @@ import dev.queencell.broker.engine.Readers;
 import dev.queencell.broker.engine.Scope;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.intake.AppendWatch;
-import dev.queencell.broker.writer.state.MovingTenants;
+import dev.queencell.broker.writer.state.FormerIds;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
@@ -86,7 +86,9 @@ public record LogCalls(WriterCalls calls) {
         tenant,
         writer ->
             Optional.ofNullable(writer.directory.find(tenant, id))
-                .map(found -> new PartitionState.WithReaders(stateOf(found), readersOf(found))));
+                .map(
+                    found ->
+                        new PartitionState.WithReaders(stateOf(found), readersOf(writer, found))));
   }
 
   /** Whether a tenant has a partition. */
@@ -103,7 +105,7 @@ public record LogCalls(WriterCalls calls) {
           for (var id : ids) {
             var partition = writer.directory.find(tenant, id);
             if (partition != null) {
-              readers.computeIfAbsent(partition.id, _ -> readersOf(partition));
+              readers.computeIfAbsent(partition.id, _ -> readersOf(writer, partition));
             }
           }
           return readers;
@@ -124,8 +126,8 @@ public record LogCalls(WriterCalls calls) {
         partition.nextOffset);
   }
 
-  private static Readers readersOf(Partition partition) {
-    var positions = Stream.of(partition.cursors()).map(cursor -> cursor.position());
+  private static Readers readersOf(Writer writer, Partition partition) {
+    var positions = writer.cursors.views(partition).map(cursor -> cursor.position());
     return new Readers(Readers.Mode.of(partition.queue.groups.keySet()), positions.toList());
   }
 
@@ -145,7 +147,12 @@ public record LogCalls(WriterCalls calls) {
           long bytesLeft = bytesMax;
           for (var entry : entries) {
             var partition = writer.directory.find(tenant, entry.queue(), entry.partition());
-            views.add(view(writer.moving, partition, entry, Math.min(bytesLeft, entry.bytesMax())));
+            views.add(
+                view(
+                    writer.directory.formerIds,
+                    partition,
+                    entry,
+                    Math.min(bytesLeft, entry.bytesMax())));
             for (var segment : views.getLast().cached()) {
               bytesLeft -= segment.frames().length;
             }
@@ -161,7 +168,7 @@ public record LogCalls(WriterCalls calls) {
   }
 
   private static LogView view(
-      MovingTenants moving, Partition partition, LogView.Entry entry, long bytesMax) {
+      FormerIds former, Partition partition, LogView.Entry entry, long bytesMax) {
     if (partition == null) {
       return new LogView(entry, null, null, false, 0, 0, List.of());
     }
@@ -177,17 +184,17 @@ public record LogCalls(WriterCalls calls) {
         entry,
         partition.source(),
         partition.uuid(),
-        entry.partitionId() != null && !isNamed(moving, entry.partitionId(), partition),
+        entry.partitionId() != null && !isNamed(former, entry.partitionId(), partition),
         partition.firstOffset,
         partition.sealedEnd(),
         cached);
   }
 
   /** Whether an id is that of a partition, also from before its cluster has moved. */
-  private static boolean isNamed(MovingTenants moving, String id, Partition partition) {
+  private static boolean isNamed(FormerIds former, String id, Partition partition) {
     var named = PartitionId.parse(id);
     return named != null
-        && moving.present(partition.queue.key.tenant(), named).toUuid().equals(partition.uuid());
+        && former.present(partition.queue.key.tenant(), named).toUuid().equals(partition.uuid());
   }
 
   /**

@@ -1,11 +1,17 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.journal.Snapshot;
 import dev.queencell.broker.store.Rows.HighestIds;
+import dev.queencell.platform.Interrupts;
+import dev.queencell.platform.sql.Tx;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.UUID;
 
 /** The commands of a tenant's move between cells, in one term. Thread-safe. */
 public record MoveCalls(Term term) {
+  private static final long RETRY_MS = 10;
 
   /**
    * Refuses a tenant's work from here on, and commits all that the writer knows of the tenant.
@@ -24,6 +30,7 @@ public record MoveCalls(Term term) {
   /** Serves a tenant again. */
   public void open(UUID tenant) {
     term.moving.open(tenant);
+    var _ = term.tell(null, writer -> writer.residency.wakeAt(tenant, 0));
   }
 
   /** The refusal of a tenant's work; null for a tenant that is served. Does not wait. */
@@ -31,18 +38,43 @@ public record MoveCalls(Term term) {
     return term.moving.refusal(tenant);
   }
 
-  /** Deletes one of a tenant's queues; false when none is left. */
-  public boolean deleteQueue(UUID tenant) {
-    return term.call(
-        null,
+  /**
+   * Takes the queues of a tenant that is shut out of memory, with its summary. After {@link #open}
+   * the tenant is loaded from whatever its rows are then.
+   */
+  public void unload(UUID tenant) {
+    repeat(writer -> writer.unload(tenant));
+  }
+
+  /**
+   * Reads anew what memory keeps of a shut tenant beside its queues, after its rows came or went.
+   */
+  public void refresh(UUID tenant, Connection session) throws SQLException {
+    var tx = new Tx(session, QueueCalls.SQL);
+    var sums = tx.list("moved/entry_sums", Snapshot.EntrySum.class, tenant);
+    var seconds = tx.one("moved/default_retention", Integer.class, tenant);
+    long traceBytes = tx.one("moved/trace_bytes", Long.class, tenant).orElse(0L);
+    term.queues.sums.addTraceBytes(tenant, traceBytes - term.totals(tenant).traceBytes());
+    repeat(
         writer -> {
-          var queue = writer.directory.poppedOf(tenant).stream().findAny().orElse(null);
-          if (queue != null && queue.awaited) {
-            writer.directory.forget(queue);
-            return true;
-          }
-          return queue != null && writer.deleteQueue(tenant, queue.key.name());
+          writer.plans.replace(tenant, seconds.orElse(null));
+          return writer.entries.replace(tenant, sums);
         });
+  }
+
+  /** Deletes the queues of a tenant that is shut. */
+  public void deleteQueues(UUID tenant) {
+    repeat(writer -> writer.unload(tenant) && writer.deleteStoredQueues(tenant));
+  }
+
+  /** Repeats a step until the reads that are under way for its tenant let it succeed. */
+  private void repeat(WriterTask.Body<Boolean> step) {
+    long deadlineNanos = WriterCalls.deadlineNanos(term.clock);
+    while (!term.call(null, step)) {
+      if (term.clock.nanoTime() - deadlineNanos >= 0 || !Interrupts.sleep(RETRY_MS)) {
+        throw new EngineUnavailableException("the cluster's reads don't end", null);
+      }
+    }
   }
 
   /** The time that the writer gives to messages now. */

@@ -5,6 +5,9 @@ import static java.util.stream.Collectors.toMap;
 import dev.queencell.broker.engine.Inventory;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.Seek;
+import dev.queencell.platform.sql.Statements;
+import dev.queencell.platform.sql.Tx;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -12,12 +15,15 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * The commands on queues beyond the engine's own: purge, and the inventories of tenants.
  * Thread-safe; throws like {@link Engine}.
  */
 public record QueueCalls(WriterCalls calls) {
+  static final Statements SQL = Statements.beside(QueueCalls.class);
+
   /** A purge of more partitions, or of many open messages, is several commits. */
   private static final int PARTITIONS_PER_COMMIT = 1_000;
 
@@ -51,7 +57,8 @@ public record QueueCalls(WriterCalls calls) {
                 null,
                 found ->
                     partition == null || partition.equals(found.name) ? found.nextOffset - 1 : null,
-                Seek.TO_THE_END);
+                Seek.TO_THE_END,
+                Long.MAX_VALUE);
     for (int from = 0; from < names.size(); ) {
       var some = names.subList(from, Math.min(names.size(), from + PARTITIONS_PER_COMMIT));
       var step =
@@ -77,13 +84,59 @@ public record QueueCalls(WriterCalls calls) {
   }
 
   /**
-   * The inventories of the first tenants of a list.
+   * The inventories of the first tenants of a list. That of an absent tenant comes from the row of
+   * its summary. A tenant is loaded if it has no summary, or if names are asked for: a push is
+   * waiting then. The call waits only for small tenants; the inventory of any other then has no
+   * names, or without a summary no queues.
    *
    * @param namesMax a queue with more partitions is listed without their names
    * @param rowsMax the result ends with the tenant that brings it to so many queues and names
    */
   public List<Inventory> inventories(List<UUID> tenants, int namesMax, int rowsMax) {
-    return calls.onWriter(null, writer -> writer.inventories.list(tenants, namesMax, rowsMax));
+    return calls.inOneTerm(
+        term -> {
+          load(term, tenants, namesMax >= 0);
+          var listed =
+              term.call(null, writer -> writer.inventories.list(tenants, namesMax, rowsMax));
+          var absent =
+              listed.stream()
+                  .filter(one -> one.queues() == null && term.moving.refusal(one.tenant()) == null)
+                  .map(Inventory::tenant)
+                  .toList();
+          var stored = absent.isEmpty() ? Map.<UUID, Inventory>of() : stored(term, absent);
+          return listed.stream().map(one -> stored.getOrDefault(one.tenant(), one)).toList();
+        });
+  }
+
+  /** Loads the absent ones of some tenants, or only those without a summary, if that is quick. */
+  private static void load(Term term, List<UUID> tenants, boolean all) {
+    var absent = new ArrayList<UUID>();
+    for (var tenant : tenants) {
+      var summary = term.queues.presence.summary(tenant);
+      if (summary != null && (all || !summary.isKnown())) {
+        absent.add(tenant);
+      }
+    }
+    if (!absent.isEmpty()) {
+      var loads =
+          term.call(null, writer -> absent.stream().map(writer.residency::loadIfQuick).toList());
+      WriterCalls.joined(CompletableFuture.allOf(loads.toArray(CompletableFuture[]::new)));
+    }
+  }
+
+  private Map<UUID, Inventory> stored(Term term, List<UUID> tenants) {
+    Tx.Row<Inventory> inventory =
+        row -> term.writer.inventories.ofAbsent(row.getObject(1, UUID.class), row.getString(2));
+    return calls.read(SQL, tx -> tx.list("absent/inventories", inventory, tenants)).stream()
+        .collect(toMap(Inventory::tenant, one -> one));
+  }
+
+  /** Deletes all queues of a tenant that can't be loaded; does nothing to any other tenant. */
+  public void deleteIfNotLoadable(UUID tenant) {
+    var term = calls.term();
+    WriterCalls.joined(term.tell(tenant, _ -> {}).exceptionally(_ -> null));
+    term.call(
+        null, writer -> writer.residency.hasFailed(tenant) && writer.deleteStoredQueues(tenant));
   }
 
   /** The bytes that each tenant stores. */
@@ -97,6 +150,7 @@ public record QueueCalls(WriterCalls calls) {
   public static Set<UUID> tenants(Term term) {
     var tenants = new HashSet<>(term.queues.sums.tenants());
     term.queues.all().forEach(queue -> tenants.add(queue.key.tenant()));
+    tenants.addAll(term.queues.presence.absent().keySet());
     term.writer.entries.tenants().forEach(tenants::add);
     return tenants;
   }

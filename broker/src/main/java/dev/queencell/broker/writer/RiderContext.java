@@ -40,6 +40,9 @@ public final class RiderContext {
   private final WriterWork<?> work;
   private final UUID tenant;
 
+  /** What the transaction's riders and pushes have asked of the ledger so far. */
+  private long requiredBytes;
+
   RiderContext(
       WriterWork<?> work,
       OpenCommit commit,
@@ -191,6 +194,23 @@ public final class RiderContext {
     return appends.isDiskFull(tenant);
   }
 
+  /**
+   * Ends the transaction unless the ledger has room for some queues and for the partitions of some
+   * items, as far as they are missing. For {@link Rider#decide}.
+   */
+  public void requireRoom(List<String> queueNames, List<PushItem> items) {
+    for (var name : queueNames) {
+      requiredBytes += directory.bytesToMake(tenant, name);
+    }
+    requiredBytes += directory.bytesToAppend(tenant, items);
+    directory.requireRoom(tenant, requiredBytes);
+  }
+
+  /** Whether an item's partition exists, or the ledger has room for it. */
+  public boolean hasRoomFor(PushItem item) {
+    return directory.admits(tenant, item);
+  }
+
   /** Whether a tenant moves or has moved; a rider in the broker's own turn leaves its entries. */
   public boolean isMoving(UUID other) {
     return moving.refusal(other) != null;
@@ -208,9 +228,9 @@ public final class RiderContext {
     if (partition == null || partition.createdAtMicros > appendedAtMicros) {
       return false;
     }
-    return partition.cursors().length == 0
-        ? offset >= partition.firstOffset
-        : Stream.of(partition.cursors()).anyMatch(cursor -> cursor.isPending(offset));
+    boolean isAllPending = partition.cursors().length == 0 || partition.isUnread();
+    return (isAllPending && offset >= partition.firstOffset)
+        || Stream.of(partition.cursors()).anyMatch(cursor -> cursor.isPending(offset));
   }
 
   /** Creates a queue as a push would, unless it exists. */

@@ -1,8 +1,10 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.Answers;
+import dev.queencell.broker.engine.DelayPartitions;
 import dev.queencell.broker.engine.HandleOutcome;
 import dev.queencell.broker.engine.PopResult.Repeated;
+import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.engine.Received.Handle;
 import dev.queencell.broker.engine.Received.VisibilityChange;
@@ -14,11 +16,13 @@ import dev.queencell.broker.engine.SqsCommands.Send;
 import dev.queencell.broker.engine.SqsCommands.Sent;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.rule.OptionsJson;
+import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.broker.writer.sqs.HandleWork;
 import dev.queencell.broker.writer.sqs.PopRepeat;
 import dev.queencell.broker.writer.sqs.SqsCounts;
 import dev.queencell.broker.writer.sqs.SqsMoveWork;
 import dev.queencell.broker.writer.sqs.SqsSendWork;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -31,12 +35,21 @@ import java.util.concurrent.CompletableFuture;
  * {@code Engine}. Native queues don't exist here. Thread-safe.
  */
 public record SqsCalls(WriterCalls calls) {
-  /** A queue as it is now. While a term serves, this asks neither writer nor database. */
+  /** A queue as it is now. For a queue that is in memory, this asks neither writer nor database. */
   public CompletableFuture<Optional<SqsQueue>> find(UUID tenant, String name) {
     return calls.start(
         tenant,
-        term ->
-            CompletableFuture.completedFuture(Optional.ofNullable(term.queues.sqs(tenant, name))));
+        term -> {
+          var queue = term.queues.sqs(tenant, name);
+          return queue == null
+              ? term.ask(tenant, writer -> Optional.ofNullable(writer.queues.sqs(tenant, name)))
+              : CompletableFuture.completedFuture(Optional.of(queue));
+        });
+  }
+
+  /** Whether a term serves now. */
+  public boolean isServing() {
+    return calls.termNow() != null;
   }
 
   /** A tenant's queues, in no order. */
@@ -113,7 +126,15 @@ public record SqsCalls(WriterCalls calls) {
     if (sends.isEmpty() || queue.isFifo() || !PushTag.isRepeat(sends.getFirst().item().tag())) {
       return send(queue, sends, groupsMax, Map.of());
     }
-    var items = sends.stream().map(Send::item).toList();
+    var items = new ArrayList<PushItem>();
+    for (var send : sends) {
+      var item = send.item();
+      items.add(item);
+      // The earlier try may have put a delayed message into either of its partitions.
+      if (item.delaySeconds() > 0) {
+        items.add(item.inPartition(DelayPartitions.shared(item.delaySeconds())));
+      }
+    }
     return CompletableFuture.supplyAsync(
             () -> calls.terms.repeatedPushes.findStored(calls, queue.tenant(), items),
             Thread::startVirtualThread)
@@ -162,12 +183,18 @@ public record SqsCalls(WriterCalls calls) {
         () -> new HandleWork.DeadlineChange(queue.tenant(), queue.name(), changes, secondsMax));
   }
 
-  /** Returns the messages of a recent lease again, unless one was deleted or changed. */
+  /**
+   * Returns the messages of a recent lease again, unless one was deleted or changed.
+   *
+   * @param share of the memory for answers; takes the messages' bytes, and the caller closes it
+   */
   public CompletableFuture<Repeated> repeat(
-      SqsQueue queue, UUID leaseId, int leaseSeconds, int withinSeconds) {
+      SqsQueue queue, UUID leaseId, int leaseSeconds, int withinSeconds, Share share) {
     return calls.submit(
         queue.tenant(),
-        () -> new PopRepeat(queue.tenant(), queue.name(), leaseId, leaseSeconds, withinSeconds));
+        () ->
+            new PopRepeat(
+                queue.tenant(), queue.name(), leaseId, leaseSeconds, withinSeconds, share));
   }
 
   /** Does a step of a move task; false when some of the messages are left in the source. */

@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.TenantTotals;
 import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.host.Host;
@@ -14,6 +15,7 @@ import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.FencedSession;
 import dev.queencell.broker.store.Ring;
 import dev.queencell.broker.store.Rows.HighestIds;
+import dev.queencell.broker.store.TenantSummary;
 import dev.queencell.broker.writer.inbox.Work;
 import dev.queencell.broker.writer.inbox.WriterWork;
 import dev.queencell.broker.writer.state.EngineCounters;
@@ -30,6 +32,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -139,6 +142,16 @@ public final class Term {
     var _ = tell(null, _ -> task.run());
   }
 
+  /**
+   * The present id of a partition that a client may know from before a move; null for null. Waits
+   * for the load of an absent tenant.
+   */
+  PartitionId present(UUID tenant, PartitionId named) {
+    var former = writer.directory.formerIds;
+    var table = queues.presence.isAbsent(tenant) ? null : former.of(tenant);
+    return table != null ? table.present(named) : call(tenant, _ -> former.present(tenant, named));
+  }
+
   /** A session that may write for as long as this term owns the database. */
   public Connection openFenced(String duty) throws SQLException {
     return FencedSession.enter(database, duty, epoch);
@@ -174,9 +187,11 @@ public final class Term {
     return ended.await(waitMs, TimeUnit.MILLISECONDS);
   }
 
-  /** Sessions to the database that are open for the ownership, the journal and cold reads. */
+  /**
+   * Sessions to the database that are open for the ownership, the journal, cold reads and loads.
+   */
   int sessions() {
-    return writer.reader.isOpen() ? 3 : 2;
+    return 2 + (writer.reader.isOpen() ? 1 : 0) + writer.residency.sessions();
   }
 
   /** The time by which messages and entries are due; no later message is older. */
@@ -204,6 +219,16 @@ public final class Term {
     return writer.budget.use();
   }
 
+  /** The bytes that all tenants are charged. */
+  public BudgetUse ledger() {
+    return writer.ledger.use();
+  }
+
+  /** The ledger's bytes for cursors that don't exist yet. */
+  public long prepaidBytes() {
+    return writer.ledger.prepaidBytes.get();
+  }
+
   /** The heap of the leases that are kept after their end. */
   public BudgetUse endedLeases() {
     return writer.ended.use();
@@ -217,5 +242,25 @@ public final class Term {
   /** Partitions in memory, as of the writer's last pass. */
   public long partitionCount() {
     return writer.partitionCount;
+  }
+
+  /** The partitions of all tenants, as far as memory and summaries tell. */
+  public long storedPartitionCount() {
+    return partitionCount() + ofAbsent(TenantSummary::partitions);
+  }
+
+  /** The number of tenants whose queues are not in memory. */
+  public int absentTenants() {
+    return queues.presence.absent().size();
+  }
+
+  /** The number of tenants whose last load has failed. */
+  public long unloadableTenants() {
+    return writer.residency.failedCount();
+  }
+
+  /** The sum of a figure over the absent tenants. */
+  long ofAbsent(ToLongFunction<TenantSummary> figure) {
+    return queues.presence.absent().values().stream().mapToLong(figure).sum();
   }
 }

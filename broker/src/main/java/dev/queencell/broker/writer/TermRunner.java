@@ -89,10 +89,11 @@ public final class TermRunner {
 
   /** Starts the loaded term's writer, and lets the waiting requests in. */
   public void serve() {
+    int tenants = current.term.absentTenants();
     repeated.handOver(current.term);
     current.startWriter();
     admitRequests();
-    LOG.info("owner in epoch {}: {} queues", current.term.epoch, current.term.queues.all().size());
+    LOG.info("owner in epoch {}: {} tenants", current.term.epoch, tenants);
   }
 
   /** The same without a thread, for a caller that steps the writer itself. */
@@ -159,7 +160,8 @@ public final class TermRunner {
     terms.become(Role.OWNER, term, config.ownUrl());
     return () -> {
       try (var _ = term.writer.journal;
-          AutoCloseable _ = term.writer.reader::close) {
+          AutoCloseable _ = term.writer.reader::close;
+          AutoCloseable _ = term.writer.residency::close) {
         term.writer.stop();
         writing.get();
       }

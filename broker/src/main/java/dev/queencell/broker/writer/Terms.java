@@ -5,6 +5,7 @@ import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PlanTerms;
 import dev.queencell.broker.host.Clock;
+import dev.queencell.broker.share.HeapPlan;
 import dev.queencell.broker.writer.state.EngineCounters;
 import dev.queencell.broker.writer.state.MovingTenants;
 import dev.queencell.platform.process.BudgetUse;
@@ -24,11 +25,6 @@ import java.util.concurrent.ConcurrentHashMap;
  * Thread-safe.
  */
 public final class Terms {
-  private static final int REQUESTS_MAX = 20_000;
-
-  /** Heap for each request that may wait: its connection, its thread and a small body. */
-  private static final int HEAP_PER_REQUEST_BYTES = 64 * 1024;
-
   private static final String LOADING = "the broker is loading";
 
   /** Consumers of the published client libraries go on only after a refusal that says timeout. */
@@ -50,9 +46,7 @@ public final class Terms {
   private final Set<Request> waiting = new LinkedHashSet<>();
 
   /** Guarded by this: one place for each waiting request that is not a parked pop. */
-  private final Budget<UUID> places =
-      new Budget<>(
-          Math.min(REQUESTS_MAX, Runtime.getRuntime().maxMemory() / HEAP_PER_REQUEST_BYTES));
+  private final Budget<UUID> places = new Budget<>(HeapPlan.ofThisProcess().waitingRequestsMax());
 
   /** Written under this. */
   private volatile boolean closed;

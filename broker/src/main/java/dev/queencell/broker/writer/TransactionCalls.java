@@ -95,7 +95,7 @@ public record TransactionCalls(WriterCalls calls) {
     Map<AckKey, Map<Integer, AckItem>> acks = new LinkedHashMap<>();
     for (int i = 0; i < request.operations().size(); i++) {
       if (request.operations().get(i) instanceof Ack(var group, var item)) {
-        var id = term.moving.present(work.tenant, PartitionId.parse(item.partitionId()));
+        var id = term.present(work.tenant, PartitionId.parse(item.partitionId()));
         var key = new AckKey(id, group);
         acks.computeIfAbsent(key, none -> new LinkedHashMap<>()).put(i, item);
       }
@@ -114,9 +114,8 @@ public record TransactionCalls(WriterCalls calls) {
       var items = List.copyOf(entry.getValue().values());
       var text = items.getFirst().partitionId();
       var id = entry.getKey().partitionId();
-      if (id == null || term.queues.find(work.tenant, id.queue()) == null) {
-        return TransactionWork.rejected(
-            indices.getFirst(), id == null ? AckOutcome.noUuid(text) : AckOutcome.NOT_OWNED);
+      if (id == null) {
+        return TransactionWork.rejected(indices.getFirst(), AckOutcome.noUuid(text));
       }
       var batch = new AckBatch(id, entry.getKey().group(), unnamed, items, failed);
       batch.inTransaction = true;

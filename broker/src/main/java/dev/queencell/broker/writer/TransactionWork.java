@@ -253,6 +253,7 @@ final class TransactionWork extends WriterWork<Outcome> {
         return Step.REFUSED;
       }
     }
+    context.requireRoom(List.of(), pushes().toList());
     return Step.READY;
   }
 

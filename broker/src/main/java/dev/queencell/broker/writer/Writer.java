@@ -7,13 +7,17 @@ import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.journal.Journal;
 import dev.queencell.broker.journal.Snapshot;
 import dev.queencell.broker.journal.Storage;
+import dev.queencell.broker.share.HeapPlan.Part;
+import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.store.Disk;
+import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.HashRow;
 import dev.queencell.broker.store.Rows.HighestIds;
 import dev.queencell.broker.store.Rows.SegmentRow;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentCodec;
+import dev.queencell.broker.store.TenantSummary;
 import dev.queencell.broker.writer.ack.AckByCount;
 import dev.queencell.broker.writer.ack.AckWork;
 import dev.queencell.broker.writer.ack.Acknowledgements;
@@ -58,18 +62,19 @@ import dev.queencell.broker.writer.sqs.PopRepeat;
 import dev.queencell.broker.writer.sqs.SqsMoveWork;
 import dev.queencell.broker.writer.sqs.SqsQueues;
 import dev.queencell.broker.writer.sqs.SqsSendWork;
-import dev.queencell.broker.writer.state.CacheBudget;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.Encryption;
 import dev.queencell.broker.writer.state.EngineCounters;
+import dev.queencell.broker.writer.state.FormerIds;
 import dev.queencell.broker.writer.state.Group;
-import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.state.Ledger;
 import dev.queencell.broker.writer.state.MovingTenants;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.QueueIndex;
 import dev.queencell.broker.writer.state.QueueMinutes;
+import dev.queencell.broker.writer.state.StorageQuota;
 import dev.queencell.broker.writer.state.TailCache;
 import dev.queencell.broker.writer.state.TenantPlans;
 import dev.queencell.broker.writer.state.WriterClock;
@@ -77,14 +82,18 @@ import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * The thread that owns all queues, decides everything about them in memory, and makes its decisions
@@ -103,6 +112,13 @@ import java.util.function.LongSupplier;
 final class Writer implements WriterWork.Processor {
   private static final int COMMIT_WORKS_MAX = 4_096;
   private static final long COMMIT_BYTES_MAX = 8L * 1024 * 1024;
+
+  /** The partitions of a checkpoint in a commit that requests wait for. */
+  private static final int CHECKPOINT_STEP_ROWS = 128;
+
+  /** The partitions of a checkpoint in a commit at a start or stop. */
+  private static final int CHECKPOINT_ROWS_MAX = 10_000;
+
   private static final long CHECKPOINT_INTERVAL_NANOS = 5_000_000_000L;
   private static final long WAIT_NANOS_MAX = 3_600_000_000_000L;
 
@@ -113,6 +129,7 @@ final class Writer implements WriterWork.Processor {
   final OpenCommit commit;
   final Encryption encryption;
   final TenantPlans plans;
+  final Ledger ledger;
   final QueueIndex queues = new QueueIndex();
   final MovingTenants moving = new MovingTenants();
   final QueueMinutes history;
@@ -133,8 +150,13 @@ final class Writer implements WriterWork.Processor {
   final GroupStates groupStates;
   final BacklogRanking backlogs;
   final Inventories inventories;
+  final Residency residency;
+  final Eviction eviction;
+  final TenantUnloader unloader;
 
+  private final Shares shares;
   private final Disk disk;
+  private final int loadStepRows;
   private final CommitPace pace;
   private final TailCache cache;
   private final DedupWindows dedup;
@@ -149,14 +171,18 @@ final class Writer implements WriterWork.Processor {
       new SegmentPacker(Runtime.getRuntime().availableProcessors());
   private final EngineCounters counters;
   private final Consumer<Runnable> answering;
+  private final Consumer<Runnable> later;
   private final ArrayDeque<Work> repeated = new ArrayDeque<>();
   private final List<Work> gathered = new ArrayList<>();
 
   /** Index of the gathered work that is being processed; the list's size once all are done. */
   private int turn;
 
-  /** The works that wait for a read, so that they can be refused if the term ends before. */
+  /** The works that wait for a read or for room, so that the end of the term can refuse them. */
   private final Set<Work> held = new LinkedHashSet<>();
+
+  /** The checkpoints that the last term has left to write. A load reads a partition's row alone. */
+  private final SequencedMap<Long, Contents> rolledForward = new LinkedHashMap<>();
 
   private long nextCheckpointNanos;
   private volatile boolean stopping;
@@ -165,57 +191,58 @@ final class Writer implements WriterWork.Processor {
 
   Writer(Term term, Storage storage, Journal journal, HighestIds ids, EngineConfig config) {
     this.journal = journal;
-    var shares = config.shares();
+    shares = config.shares();
     var host = config.host();
-    long heapBytes = Runtime.getRuntime().maxMemory();
 
     counters = term.counters;
     plans = term.plans;
-
+    ledger = new Ledger(shares.heap.ledgerBytes(), plans::capsPartitions);
     disk = term.disk;
+    loadStepRows = host.loadStepRows();
     answers = shares.answers;
     answering = config.answering();
+    later = term::later;
     clock = new WriterClock(term.clock, ids.createdAtMicros());
     pace = new CommitPace(config.pace(), clock.nanoTime());
-    inbox = new Inbox(term.clock, counters.works, shares.pace::active);
+    inbox = new Inbox(term.clock, counters.works, tenant -> admits(tenant, shares));
     commit = new OpenCommit(term::later, new IdMint(host.randomSeed()));
     encryption = new Encryption(config.cipher());
     history = new QueueMinutes(clock, commit, counters, term.sampler);
     var touched = new LinkedHashSet<GroupPops>();
     Function<Group, Group.Consumers> consumers = group -> new GroupPops(group, touched, discovery);
+    var former = new FormerIds(clock, ledger);
     directory =
-        new QueueDirectory(queues, ids, plans, commit, history, counters.tenants, consumers);
-    LongSupplier partitions = directory::partitionCount;
-    cache = new TailCache(config.tailCacheBytes(), partitions, shares.pushHolds.unread::waiting);
-    Callable<Storage.Reader> opener = () -> storage.reader(term.epoch);
-    reader =
-        new ColdReader(
-            opener, host.newReadExecutor(), term::readFailed, term::later, cache, counters, shares);
+        new QueueDirectory(
+            queues, ids, plans, ledger, former, commit, history, counters.tenants, consumers);
+    var tailBudget = shares.budget(Part.TAIL_CACHE, config.tailCacheBytes());
+    cache = new TailCache(config.tailCacheBytes(), tailBudget, shares.pushHolds.unread::waiting);
+    reader = newReader(term, storage, config, counters);
 
-    var dedupBudget = new CacheBudget(config.dedupBytes(), heapBytes, partitions);
+    var dedupBudget = shares.budget(Part.DEDUP, config.dedupBytes());
     dedup = new DedupWindows(commit, reader, dedupBudget);
-    var entryBudget = new CacheBudget(config.entryCacheBytes(), heapBytes, partitions);
+    var entryBudget = shares.budget(Part.ENTRY_CACHE, config.entryCacheBytes());
     entries = new Entries(term.epoch, commit, clock, new EntryCache(reader, entryBudget));
-    appends = new Appends(clock, commit, encryption, directory, dedup, history, disk);
+    inventories = new Inventories(directory, queues.presence, queues.sums, entries, moving);
+    var quota = new StorageQuota(commit, plans, inventories::bytesOf);
+    appends = new Appends(clock, commit, encryption, directory, dedup, history, disk, quota);
     var load = new CellLoad(host.newCpuGauge(), counters.works);
     overload = new Overload(term.clock, clock, shares.pushHolds, load, answering, config.pace());
 
     var deadLetters = new DeadLetterFiling(commit, encryption, directory, reader, history, appends);
     var errors = new RecentErrors(commit, history);
-    ended = new EndedLeases(clock);
-    leases = new Leases(clock, reader, history, deadLetters, ended);
-    budget = new OpenBudget(clock, commit, disk::refuses, heapBytes);
+    ended = new EndedLeases(clock, shares.budget(Part.ENDED_LEASES));
+    leases = new Leases(clock, ledger, reader, history, deadLetters, ended);
+    LongSupplier openBytes = () -> shares.heap.openMessageBytes(ledger.openMessageBytes());
+    budget = new OpenBudget(clock, commit, disk::refuses, openBytes);
     var timeouts = new MessageTimeouts(clock, commit, reader, leases, history, deadLetters);
     cursors = new Cursors(commit, reader, budget, leases, timeouts);
     parked = new ParkedPops(clock, commit, reader, discovery, answers, history, counters);
-    var offers = new Offers(reader, leases, budget, timeouts);
+    var offers = new Offers(cursors, reader, leases, budget, timeouts);
     var server =
         new PopServer(commit, reader, offers, parked, answers, history, counters, overload);
     int holdMs = config.pace().pollHoldMs();
     match = new PopMatch(touched, holdMs, clock, directory, cursors, discovery, parked, server);
-    acks =
-        new Acknowledgements(
-            commit, directory, reader, leases, ended, history, errors, deadLetters, answers);
+    acks = newAcknowledgements(errors, deadLetters);
     streamAcks = new AckByCount(directory, leases, history);
 
     int cleanupDays = config.retention().partitionCleanupDays();
@@ -223,14 +250,64 @@ final class Writer implements WriterWork.Processor {
     queueAdmin = new QueueAdmin(directory, encryption, cursors, discovery, retention);
     groupAdmin = new GroupAdmin(directory, cursors, parked, errors, deadLetters, retention);
     sqsQueues = new SqsQueues(commit, directory, entries, queueAdmin);
-    groupStates = new GroupStates(clock, commit, directory, discovery, errors);
-    backlogs = new BacklogRanking(commit, directory, plans, groupStates);
-    inventories = new Inventories(directory, queues.sums, entries, moving);
+    groupStates = new GroupStates(clock, commit, directory, cursors, discovery, errors);
+    backlogs = new BacklogRanking(commit, directory, queues.presence, plans, groupStates);
+    unloader = newUnloader();
+    residency = newResidency(() -> newReader(term, storage, config, new EngineCounters()));
+    eviction = new Eviction(clock, commit, queues.presence, ledger, unloader, residency);
   }
 
-  /** Fills the empty memory, before the writer starts. */
+  private Acknowledgements newAcknowledgements(RecentErrors errors, DeadLetterFiling deadLetters) {
+    return new Acknowledgements(
+        commit, directory, cursors, reader, leases, ended, history, errors, deadLetters, answers);
+  }
+
+  private ColdReader newReader(
+      Term term, Storage storage, EngineConfig config, EngineCounters counted) {
+    Callable<Storage.Reader> opener = () -> storage.reader(term.epoch);
+    var executor = config.host().newReadExecutor();
+    return new ColdReader(opener, executor, term::readFailed, term::later, cache, counted, shares);
+  }
+
+  private TenantUnloader newUnloader() {
+    return new TenantUnloader(
+        inbox,
+        commit,
+        directory,
+        reader,
+        cache,
+        dedup.budget,
+        ended,
+        retention,
+        backlogs,
+        this::isWaitedFor);
+  }
+
+  /**
+   * Loads have readers of their own: they hold up no cold read, and no metric counts them as one.
+   */
+  private Residency newResidency(Supplier<ColdReader> newReader) {
+    Function<TenantRows, TenantLoader> build =
+        rows -> new TenantLoader(directory, cursors, retention, clock, rows);
+    return new Residency(
+        clock, commit, inbox, queues.presence, moving, newReader, ledger::use, build, unloader);
+  }
+
+  private boolean admits(UUID tenant, Shares shares) {
+    shares.pace.active(tenant);
+    return residency.admits(tenant);
+  }
+
+  private boolean isWaitedFor(UUID tenant) {
+    return discovery.hasWaiting(tenant)
+        || Stream.concat(held.stream(), repeated.stream())
+            .anyMatch(work -> work.tenant.equals(tenant));
+  }
+
+  /** Reads what a term needs of all tenants, before the writer starts; loads no queue. */
   void load(Snapshot snapshot) throws SQLException {
-    new TermLoader(directory, cursors, retention, clock, commit).load(snapshot);
+    residency.begin(snapshot);
+    snapshot.rolledForward(rolledForward::put);
     snapshot.traceSums().forEach(sum -> queues.sums.addTraceBytes(sum.tenant(), sum.bytes()));
     entries.load(snapshot);
     moving.load(snapshot);
@@ -253,9 +330,16 @@ final class Writer implements WriterWork.Processor {
     try {
       if (stopping) {
         stopInOrder();
+      } else if (!rolledForward.isEmpty()) {
+        writeRolledForward();
+        goesOn = true;
       } else {
         gather(waits);
         pass();
+        if (eviction.review(ledger.takeLack())) {
+          flush();
+        }
+        residency.loadNext();
         goesOn = true;
       }
       return goesOn;
@@ -267,9 +351,34 @@ final class Writer implements WriterWork.Processor {
     }
   }
 
+  private void writeRolledForward() throws SQLException {
+    long now = clock.nanoTime();
+    commit.stamp(clock.stamp(now));
+    for (int i = 0; i < CHECKPOINT_ROWS_MAX && !rolledForward.isEmpty(); i++) {
+      var row = rolledForward.pollFirstEntry();
+      commit.rows().contents(row.getKey(), row.getValue());
+    }
+    if (rolledForward.isEmpty()) {
+      commit.rows().checkpointMicros = commit.nowMicros() + 1;
+    }
+    flush(now);
+  }
+
+  /** The first work to repeat whose tenant need not be loaded first; null for none. */
+  private Work nextRepeated() {
+    for (var work : repeated) {
+      if (residency.admits(work.tenant)) {
+        return work;
+      }
+    }
+    return null;
+  }
+
   private void gather(boolean waits) throws InterruptedException {
-    if (!repeated.isEmpty()) {
-      gathered.add(repeated.remove());
+    var again = repeated.isEmpty() ? null : nextRepeated();
+    if (again != null) {
+      repeated.remove(again);
+      gathered.add(again);
     } else if (waits) {
       inbox.pause(pace);
       inbox.gather(gathered, untilAlarmNanos(), COMMIT_WORKS_MAX, COMMIT_BYTES_MAX);
@@ -280,12 +389,14 @@ final class Writer implements WriterWork.Processor {
 
   /** How long the writer has nothing to do, unless work arrives; between two steps. */
   long idleNanos() {
-    return repeated.isEmpty() && inbox.isEmpty() ? untilAlarmNanos() : 0;
+    return rolledForward.isEmpty() && nextRepeated() == null && inbox.isEmpty()
+        ? untilAlarmNanos()
+        : 0;
   }
 
   private long untilAlarmNanos() {
     long now = clock.nanoTime();
-    return clock.untilAlarmNanos(now, untilCheckpointNanos(now));
+    return residency.hasNews() ? 0 : clock.untilAlarmNanos(now, untilCheckpointNanos(now));
   }
 
   /**
@@ -309,6 +420,7 @@ final class Writer implements WriterWork.Processor {
     for (turn = 0; turn < gathered.size(); turn++) {
       process(gathered.get(turn));
     }
+    residency.build(loadStepRows);
     clock.runDueAlarms(now);
     sealSegments();
     match.run(now);
@@ -318,16 +430,46 @@ final class Writer implements WriterWork.Processor {
 
   private void process(Work work) throws SQLException {
     var refusal = moving.refusal(work.tenant);
+    refusal = refusal == null ? residency.refusal(work.tenant) : refusal;
     if (refusal != null || work.lacksRoom(disk)) {
       dedup.release(work);
       work.refuse(refusal != null ? refusal : EngineUnavailableException.diskFull());
-    } else if (work instanceof PopWork pop) {
-      if (pop.request.leaseId() != null) {
-        leases.releaseRepeated(pop.request);
+      return;
+    }
+    try {
+      if (work instanceof PopWork pop) {
+        if (pop.request.leaseId() != null) {
+          leases.releaseRepeated(pop.request);
+        }
+        match.arrive(pop);
+      } else {
+        decide((WriterWork<?>) work);
       }
-      match.arrive(pop);
+    } catch (EngineUnavailableException e) {
+      if (!e.isForMemory()) {
+        throw e;
+      }
+      lacksMemory(work, e);
+    }
+  }
+
+  /**
+   * Holds a work that the ledger has no room for until the next pass, before which silent tenants
+   * are unloaded. The work is refused once no further tenant can leave.
+   */
+  private void lacksMemory(Work work, EngineUnavailableException why) throws SQLException {
+    if (work.lackedAtStep != eviction.steps()) {
+      work.lackedAtStep = eviction.steps();
+      held.add(work);
+      later.accept(() -> processHeld(work));
+      return;
+    }
+    counters.memoryRefusals.increment();
+    if (work.settleForLess()) {
+      process(work);
     } else {
-      decide((WriterWork<?>) work);
+      dedup.release(work);
+      work.refuse(why);
     }
   }
 
@@ -349,9 +491,9 @@ final class Writer implements WriterWork.Processor {
   private void dispatch(WriterWork<?> work) throws SQLException {
     switch (work) {
       case PushWork push -> push.process(appends, directory, reader);
-      case AckWork ack -> ack.process(acks);
+      case AckWork ack -> ack.process(acks, directory.formerIds);
       case SqsSendWork send -> send.process(appends, directory, entries, commit.nowMicros());
-      case HandleWork byHandles -> byHandles.process(directory, moving, history);
+      case HandleWork byHandles -> byHandles.process(directory, history);
       case WriterTask<?> task -> task.process(this);
       case TransactionWork transaction -> {
         var context =
@@ -359,7 +501,7 @@ final class Writer implements WriterWork.Processor {
                 work, commit, encryption, directory, entries, appends, streamAcks, moving);
         transaction.process(context, appends, directory, acks, history, answers);
       }
-      case PopRepeat repeat -> repeat.process(commit, leases, reader);
+      case PopRepeat repeat -> repeat.process(commit, leases, reader, answers);
       case SqsMoveWork move -> move.process(appends, directory);
       case ReplayWork replay -> replay.process(appends, directory, commit);
       case DeferredSweep sweep -> sweep.process(directory, cursors);
@@ -390,6 +532,7 @@ final class Writer implements WriterWork.Processor {
     }
     cacheBytes = cache.bytes();
     partitionCount = directory.partitionCount();
+    shares.ledgerHolds(ledger.use().used());
     dedup.budget.trim();
     entries.committed();
     reader.start();
@@ -442,13 +585,15 @@ final class Writer implements WriterWork.Processor {
     commit.checkpointDue(partition);
     retention.watch(partition);
     overload.appended(partition.queue, segment);
-    cursors.appended(partition);
+    cursors.appended(partition, segment.base() == 0);
     discovery.mark(partition.queue);
     appendWatch.appended(partition);
   }
 
   private void addCheckpoint(long nanoTime) {
-    if (commit.isCheckpointDue() && nanoTime - nextCheckpointNanos >= 0 && commit.checkpoint()) {
+    if (commit.isCheckpointDue()
+        && nanoTime - nextCheckpointNanos >= 0
+        && commit.checkpoint(stopping ? CHECKPOINT_ROWS_MAX : CHECKPOINT_STEP_ROWS)) {
       commit.rows().checkpointMicros = commit.nowMicros() + 1;
       nextCheckpointNanos = nanoTime + CHECKPOINT_INTERVAL_NANOS;
     }
@@ -472,14 +617,9 @@ final class Writer implements WriterWork.Processor {
     // What was decided before is committed first; the deletion is a commit of its own.
     flush();
     queue.groups.values().forEach(parked::endEmpty);
-    for (var partition : queue.partitions.values()) {
-      Arrays.stream(partition.cursors()).forEach(GroupCursor::discard);
-      dedup.budget.remove(partition);
-    }
+    unloader.forget(Set.of(queue));
     commit.drop(queue);
-    cache.drop(queue);
     appendWatch.drop(queue);
-    retention.drop(queue);
     directory.remove(queue);
     flush();
     queues.rowsLeft.set(true);
@@ -491,6 +631,7 @@ final class Writer implements WriterWork.Processor {
    */
   void shut(UUID tenant, boolean gone) throws SQLException {
     moving.shut(tenant, gone);
+    appendWatch.wakeAll(tenant);
     history.flush();
     leases.writeAll();
     flush();
@@ -500,6 +641,36 @@ final class Writer implements WriterWork.Processor {
         pop.refuse(EngineUnavailableException.moving(gone));
       }
     }
+  }
+
+  /**
+   * Takes a tenant whose works are refused out of memory, with its summary, so that it is next
+   * loaded from whatever its rows are then. False while something of the tenant is under way.
+   */
+  boolean unload(UUID tenant) throws SQLException {
+    leases.writeAll();
+    flush();
+    if (residency.isInTransit(tenant) || unloader.isAtWork(tenant)) {
+      return false;
+    }
+    unloader.unload(List.of(tenant));
+    residency.leave(tenant, TenantSummary.UNKNOWN);
+    commit.rows().summariesGone.add(tenant);
+    flush();
+    return true;
+  }
+
+  /** Deletes the queues of an absent tenant by their rows; false while it is in transit. */
+  boolean deleteStoredQueues(UUID tenant) throws SQLException {
+    if (residency.isInTransit(tenant)) {
+      return false;
+    }
+    commit.change(QueueCalls.SQL, "absent/delete_queues", tenant);
+    commit.rows().summariesGone.add(tenant);
+    flush();
+    residency.leave(tenant, null);
+    queues.rowsLeft.set(true);
+    return true;
   }
 
   List<PopWork> parkedPops() {
@@ -536,11 +707,15 @@ final class Writer implements WriterWork.Processor {
 
   @Override
   public void resume(WriterWork<?> work) {
+    processHeld(work);
+  }
+
+  private void processHeld(Work work) {
     held.remove(work);
     try {
       process(work);
     } catch (SQLException e) {
-      throw new IllegalStateException("a work that waited for a read has flushed", e);
+      throw new IllegalStateException("a work that has waited has flushed", e);
     }
   }
 
@@ -549,6 +724,7 @@ final class Writer implements WriterWork.Processor {
    */
   List<Work> close() {
     reader.close();
+    residency.close();
     overload.end();
     var waiting = new ArrayList<Work>(repeated);
     waiting.addAll(held);

@@ -16,6 +16,7 @@ import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.ReadSessions;
 import dev.queencell.broker.store.SegmentReader;
 import dev.queencell.broker.store.SqlFunction;
+import dev.queencell.broker.store.TenantSummary;
 import dev.queencell.broker.writer.inbox.WriterWork;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.platform.process.BudgetUse;
@@ -97,7 +98,10 @@ public final class WriterCalls {
     }
     var writer = now.writer;
     return terms.counters.snapshot(
-        now.queues.all().size(), writer.partitionCount, writer.cacheBytes, writer.inbox.bytes());
+        now.queues.all().size() + now.ofAbsent(TenantSummary::queues),
+        now.storedPartitionCount(),
+        writer.cacheBytes,
+        writer.inbox.bytes());
   }
 
   public Shares shares() {
@@ -128,6 +132,11 @@ public final class WriterCalls {
     return terms.waitingRequests();
   }
 
+  /** The works that the ledger had no room for, in whole or in part, since the process started. */
+  public long memoryRefusals() {
+    return terms.counters.memoryRefusals.sum();
+  }
+
   /** The pops that wait for messages. */
   public BudgetUse parkedPops() {
     return new BudgetUse(terms.counters.parked.sum(), Limits.PARKED_CONSUMERS_MAX);
@@ -148,7 +157,7 @@ public final class WriterCalls {
   /** The id in this cell of a partition that a client may know from before a move. */
   public UUID presentPartition(UUID tenant, UUID named) {
     var id = PartitionId.of(named);
-    var present = term().moving.present(tenant, id);
+    var present = inOneTerm(term -> term.present(tenant, id));
     return present.equals(id) ? named : present.toUuid();
   }
 

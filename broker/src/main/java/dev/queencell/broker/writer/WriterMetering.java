@@ -5,9 +5,12 @@ import dev.queencell.broker.engine.Metering;
 import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.ReadSessions;
+import dev.queencell.broker.store.TenantSummary;
 import dev.queencell.broker.writer.state.EngineCounters;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 
 /** Reads the writer's counters, and the gauges of the term that serves. */
 final class WriterMetering implements Metering {
@@ -34,12 +37,28 @@ final class WriterMetering implements Metering {
   @Override
   public List<QueueDepth> deadLetters() {
     var term = calls.termNow();
-    return term == null
-        ? List.of()
-        : term.queues.all().stream()
-            .filter(queue -> queue.deadLetters.get() > 0)
-            .map(q -> new QueueDepth(q.key.tenant(), q.key.name(), q.deadLetters.get()))
-            .toList();
+    var depths = new ArrayList<QueueDepth>();
+    if (term != null) {
+      var absent = Map.copyOf(term.queues.presence.absent());
+      for (var queue : term.queues.all()) {
+        // A tenant that is being loaded or unloaded has both queues and a summary.
+        if (queue.deadLetters.get() > 0 && !absent.containsKey(queue.key.tenant())) {
+          depths.add(new QueueDepth(queue.key.tenant(), queue.key.name(), queue.deadLetters.get()));
+        }
+      }
+      absent.forEach((tenant, summary) -> addDepths(tenant, summary.deadLetters(), depths));
+    }
+    return depths;
+  }
+
+  private static void addDepths(
+      UUID tenant, TenantSummary.DeadLetters letters, List<QueueDepth> into) {
+    if (letters.deepestCount() > 0) {
+      into.add(new QueueDepth(tenant, letters.deepestQueue(), letters.deepestCount()));
+    }
+    if (letters.count() > letters.deepestCount()) {
+      into.add(new QueueDepth(tenant, "", letters.count() - letters.deepestCount()));
+    }
   }
 
   @Override

@@ -27,7 +27,6 @@ LATERAL (
   FROM queen.open_messages
   WHERE partition_id = ?1 AND group_id = ?2 AND message_offset = asked.id
   ORDER BY generation DESC LIMIT 1) found
-WHERE found.deferred
 ORDER BY found.message_offset
 
 -- name: by_keys
@@ -42,3 +41,19 @@ LATERAL (
     AND deferred_until_micros IS NOT NULL
   ORDER BY message_offset LIMIT 1) found
 ORDER BY found.message_offset
+
+-- name: by_keys_in
+-- A range of the primary key for each run of shelved messages, whose keys have no index.
+SELECT * FROM (
+  SELECT DISTINCT ON (key_high, key_low) ranged.* FROM unnest(?5::bigint[], ?6::bigint[]) AS run (first, last),
+  LATERAL (
+    SELECT partition_id, group_id, message_offset, key_high, key_low, created_at_micros, opened_at_micros, lease_high,
+      lease_low, leased, leased_at_micros, due_at_micros, deliveries, failures, first_delivered_micros,
+      coalesce(octet_length(frame), 0) AS copy_bytes, deferred_until_micros IS NOT NULL AS deferred
+    FROM queen.open_messages
+    WHERE partition_id = ?1 AND group_id = ?2 AND message_offset BETWEEN run.first AND run.last
+    OFFSET 0) ranged
+  -- IS TRUE makes the keys a hashed subplan, whatever the planner believes of their number.
+  WHERE ((key_high, key_low) IN (SELECT unnest(?3::bigint[]), unnest(?4::bigint[]))) IS TRUE
+  ORDER BY key_high, key_low, message_offset) found
+ORDER BY message_offset

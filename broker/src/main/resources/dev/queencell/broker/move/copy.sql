@@ -1,7 +1,6 @@
 -- name: hold_slots
 -- TRUNCATE would take rows from under a snapshot. Writers don't wait for this lock.
-LOCK queen.segments, queen.transaction_hashes, queen.queue_minutes, queen.queue_hours, queen.queue_days
-  IN ACCESS SHARE MODE;
+LOCK %s IN ACCESS SHARE MODE;
 
 -- name: now
 SELECT (extract(epoch FROM now()) * 1000000)::bigint;
@@ -9,20 +8,47 @@ SELECT (extract(epoch FROM now()) * 1000000)::bigint;
 -- name: out
 COPY (SELECT %2$s FROM queen.%1$s t WHERE %3$s) TO STDOUT (FORMAT binary)
 
+-- name: out_of_log
+COPY (SELECT %1$s FROM (%2$s) t) TO STDOUT (FORMAT binary)
+
 -- name: stage
 CREATE TEMPORARY TABLE in_%1$s ON COMMIT DROP AS SELECT %2$s FROM queen.%1$s WITH NO DATA;
 
 -- name: in
-COPY in_%s FROM STDIN (FORMAT binary)
+COPY %s (%s) FROM STDIN (FORMAT binary)
 
 -- name: analyze
 ANALYZE in_%s;
 
--- name: highest_partition
-SELECT coalesce(max(id), 0) FROM in_partitions;
+-- name: count_unplaced
+-- The staged partitions without a placeholder. The unique index on queue and name.
+SELECT count(*) FROM in_partitions i
+WHERE NOT EXISTS (SELECT FROM queen.partitions WHERE queue_id = -?::bigint AND name = i.id::text OFFSET 0);
+
+-- name: place
+-- The numbers of the staged partitions in this cell; those without a placeholder get one. The same index.
+CREATE TEMPORARY TABLE new_partitions (former bigint PRIMARY KEY, id bigint NOT NULL) ON COMMIT DROP;
+WITH known AS MATERIALIZED (
+  SELECT i.id AS former, (SELECT id FROM queen.partitions WHERE queue_id = -?1::bigint AND name = i.id::text) AS id
+  FROM in_partitions i
+), added AS (
+  INSERT INTO queen.partitions (id, queue_id, name, created_at_micros)
+  SELECT ?2 + row_number() OVER (ORDER BY former), -?1::bigint, former::text, 0 FROM known WHERE id IS NULL
+  RETURNING name::bigint, id
+)
+INSERT INTO new_partitions SELECT * FROM known WHERE id IS NOT NULL UNION ALL SELECT * FROM added;
+ANALYZE new_partitions;
+
+-- name: placed
+SELECT former, id FROM new_partitions ORDER BY former;
+
+-- name: drop_placeholders
+-- Primary key. The placeholders that remain are those of partitions that were deleted during the move.
+DELETE FROM queen.partitions WHERE id = ANY (ARRAY(SELECT id FROM new_partitions));
+INSERT INTO queen.queue_reclaims (queue_id) VALUES (-?::bigint) ON CONFLICT DO NOTHING;
 
 -- name: number
--- The numbers of queues, partitions or groups in this cell.
+-- The numbers of queues or groups in this cell.
 CREATE TEMPORARY TABLE new_%1$s (former bigint PRIMARY KEY, id bigint NOT NULL) ON COMMIT DROP;
 INSERT INTO new_%1$s SELECT id, ? + row_number() OVER (ORDER BY id) FROM in_%1$s;
 ANALYZE new_%1$s;
@@ -42,12 +68,18 @@ SET next_offset = s.next_offset, segment_count = least(p.segment_count + s.segme
   retained_bytes = p.retained_bytes + s.bytes, newest_at_micros = s.newest,
   oldest_at_micros = CASE WHEN p.first_offset < p.next_offset THEN p.oldest_at_micros ELSE s.oldest END
 FROM (
-  SELECT n.partition_id, max(n.base_offset + n.message_count) AS next_offset, count(*) AS segments,
-    sum(octet_length(n.frames)) AS bytes, min(n.created_at_micros) AS oldest, max(n.created_at_micros) AS newest
-  FROM in_segments n JOIN in_partitions c ON c.id = n.partition_id AND n.base_offset >= c.next_offset
-  GROUP BY n.partition_id
+  SELECT n.former, later.*
+  FROM in_partitions c JOIN new_partitions n ON n.former = c.id, LATERAL (
+    SELECT max(base_offset + message_count) AS next_offset, count(*) AS segments, sum(octet_length(frames)) AS bytes,
+      min(created_at_micros) AS oldest, max(created_at_micros) AS newest
+    FROM queen.segments_0 WHERE partition_id = n.id AND base_offset >= c.next_offset) later
 ) s
-WHERE s.partition_id = p.id;
+WHERE s.former = p.id AND s.segments > 0;
+-- Segments that were copied ahead may have expired since. Primary key.
+UPDATE in_partitions p SET sweep_due = true
+FROM new_partitions n
+WHERE n.former = p.id
+  AND (SELECT base_offset FROM queen.segments_0 WHERE partition_id = n.id ORDER BY base_offset LIMIT 1) < p.first_offset;
 -- Deleted groups leave their cursors for a while.
 DELETE FROM in_cursors c WHERE NOT EXISTS (SELECT FROM new_groups WHERE former = c.group_id);
 DELETE FROM in_open_messages o WHERE NOT EXISTS (SELECT FROM new_groups WHERE former = o.group_id);
@@ -70,7 +102,7 @@ INSERT INTO queen.%1$s (%2$s) SELECT %3$s FROM in_%1$s t;
 -- A lease keeps the time that it had left in the snapshot. Primary key of cursors.
 UPDATE queen.cursors SET lease_until = clock_timestamp() + (lease_until - to_timestamp(? / 1000000.0))
 WHERE lease_until IS NOT NULL AND partition_id IN (SELECT id FROM new_partitions);
--- The next term stamps messages and versions above all those of the former cell.
+-- A later term, too, stamps messages and versions above all those of the former cell.
 UPDATE queen.safe_time SET told_micros = greatest(told_micros, ?);
 
 -- name: resume_open_messages
@@ -78,3 +110,32 @@ UPDATE queen.safe_time SET told_micros = greatest(told_micros, ?);
 UPDATE queen.open_messages
 SET due_at_micros = due_at_micros + greatest(0, (extract(epoch FROM clock_timestamp()) * 1000000)::bigint - ?)
 WHERE leased AND partition_id IN (SELECT id FROM new_partitions);
+
+-- name: find_queues
+-- The numbers that the staged queues have got in this cell. A queue that was deleted and made anew is another one.
+-- The unique index on tenant and name.
+CREATE TEMPORARY TABLE new_queues (former bigint PRIMARY KEY, id bigint NOT NULL) ON COMMIT DROP;
+INSERT INTO new_queues
+SELECT i.id, q.id FROM in_queues i JOIN queen.queues q USING (tenant, name, created_at)
+WHERE q.tenant = current_setting('queen.tenant')::uuid;
+ANALYZE new_queues;
+
+-- name: found_queues
+SELECT former FROM new_queues ORDER BY id;
+
+-- name: index_history
+CREATE INDEX ON in_%s (queue_id, minute);
+
+-- name: add_history
+-- Some queues' rows of a range of minutes, by that index. The last argument adds them to their table.
+WITH due (%2$s) AS (
+  SELECT %3$s FROM in_%1$s t WHERE t.queue_id = ANY (?::bigint[]) AND t.minute >= ? AND t.minute < ?)
+%4$s
+
+-- name: give_way
+-- The wait for a lock is shorter than deadlock_timeout, so a deadlock never ends the writer's commit.
+SET LOCAL lock_timeout = '100ms';
+
+-- name: hold_queues
+-- Keeps the queues from being deleted until the commit, and counts those that are left. Primary key.
+SELECT count(*) FROM (SELECT FROM queen.queues WHERE id = ANY (ARRAY(SELECT id FROM new_queues)) FOR KEY SHARE) held;

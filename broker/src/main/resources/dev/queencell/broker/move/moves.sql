@@ -3,15 +3,32 @@
 SELECT move, state FROM queen.tenant_moves WHERE tenant = ?;
 
 -- name: set_state
-INSERT INTO queen.tenant_moves (tenant, move, state) VALUES (?, ?, ?)
+-- Primary keys. A move that is no longer expected leaves its placeholders to retention.
+WITH given_up AS (
+  INSERT INTO queen.queue_reclaims (queue_id)
+  SELECT -move FROM queen.tenant_moves WHERE tenant = ?1 AND state = 'expected' AND (move <> ?2 OR state <> ?3)
+  ON CONFLICT DO NOTHING
+)
+INSERT INTO queen.tenant_moves (tenant, move, state) VALUES (?1, ?2, ?3)
 ON CONFLICT (tenant) DO UPDATE SET move = excluded.move, state = excluded.state;
 
 -- name: arrive
-UPDATE queen.tenant_moves SET state = 'arrived' WHERE tenant = ? AND move = ? AND state = 'expected';
+UPDATE queen.tenant_moves SET state = 'arrived', history_move = CASE WHEN ? THEN move END
+WHERE tenant = ? AND move = ? AND state = 'expected';
+
+-- name: awaits_history
+SELECT EXISTS (SELECT FROM queen.tenant_moves WHERE tenant = ? AND history_move = ?);
+
+-- name: history_arrived
+UPDATE queen.tenant_moves SET history_move = NULL WHERE tenant = ? AND history_move = ?;
 
 -- name: name_tenant
 -- COPY takes no parameters, so the statements of a move read their tenant from the session.
 SELECT set_config('queen.tenant', ?, false), set_config('jit', 'off', false);
+
+-- name: name_span
+-- The times between which the statements of a move read segments.
+SELECT set_config('queen.from_micros', ?::bigint::text, false), set_config('queen.until_micros', ?::bigint::text, false);
 
 -- name: allow_time
 -- The source's transaction is idle while the target stores what it has got, and the other way round.

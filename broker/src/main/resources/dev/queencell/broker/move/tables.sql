@@ -1,8 +1,8 @@
 -- name: all
--- The tables of the schema with the columns that can be written.
+-- The tables of the schema with the columns that can be written; partition_id comes first.
 SELECT quote_ident(c.relname) AS name,
-  array_agg(quote_ident(a.attname) ORDER BY a.attname) AS columns,
-  array_agg(format_type(a.atttypid, NULL) ORDER BY a.attname) AS types
+  array_agg(quote_ident(a.attname) ORDER BY a.attname <> 'partition_id', a.attname) AS columns,
+  array_agg(format_type(a.atttypid, NULL) ORDER BY a.attname <> 'partition_id', a.attname) AS types
 FROM pg_class c
 JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped AND a.attgenerated = ''
 WHERE c.relnamespace = 'queen'::regnamespace AND c.relkind IN ('r', 'p') AND NOT c.relispartition
@@ -20,13 +20,45 @@ t.partition_id IN (
   SELECT p.id FROM queen.partitions p JOIN queen.queues q ON q.id = p.queue_id
   WHERE q.tenant = current_setting('queen.tenant')::uuid)
 
--- name: kept_segments
--- Segments below the first offset only wait for their table slot to be truncated. The array keeps the planner
--- from reading all tenants' segments.
-t.partition_id = ANY (ARRAY(
-  SELECT p.id FROM queen.partitions p JOIN queen.queues q ON q.id = p.queue_id
-  WHERE q.tenant = current_setting('queen.tenant')::uuid))
-AND t.base_offset + t.message_count > (SELECT first_offset FROM queen.partitions WHERE id = t.partition_id)
+-- name: new_segments
+-- The tenant's segments of the session's span of time. Times rise with offsets, so the primary key is read backwards to
+-- the last older segment. "+ 0" keeps the planner from the index on time, and OFFSET from reading all tenants' segments.
+-- Segments below the first offset only wait for their table slot to be truncated.
+SELECT t.*
+FROM queen.queues q
+JOIN queen.partitions p ON p.queue_id = q.id
+CROSS JOIN LATERAL (
+  SELECT * FROM queen.segments
+  WHERE partition_id = p.id AND base_offset + message_count > p.first_offset
+    AND created_at_micros + 0 >= current_setting('queen.from_micros')::bigint
+    AND created_at_micros + 0 < current_setting('queen.until_micros')::bigint
+    AND base_offset > coalesce((
+      SELECT base_offset FROM queen.segments
+      WHERE partition_id = p.id
+        AND current_setting('queen.from_micros')::bigint > 0
+        AND created_at_micros + 0 < current_setting('queen.from_micros')::bigint
+      ORDER BY base_offset DESC LIMIT 1), -9223372036854775807)
+  OFFSET 0) t
+WHERE q.tenant = current_setting('queen.tenant')::uuid
+
+-- name: new_transaction_hashes
+-- The same for the transaction keys, which outlive their segments.
+SELECT t.*
+FROM queen.queues q
+JOIN queen.partitions p ON p.queue_id = q.id
+CROSS JOIN LATERAL (
+  SELECT * FROM queen.transaction_hashes
+  WHERE partition_id = p.id
+    AND created_at_micros + 0 >= current_setting('queen.from_micros')::bigint
+    AND created_at_micros + 0 < current_setting('queen.until_micros')::bigint
+    AND base_offset > coalesce((
+      SELECT base_offset FROM queen.transaction_hashes
+      WHERE partition_id = p.id
+        AND current_setting('queen.from_micros')::bigint > 0
+        AND created_at_micros + 0 < current_setting('queen.from_micros')::bigint
+      ORDER BY base_offset DESC LIMIT 1), -9223372036854775807)
+  OFFSET 0) t
+WHERE q.tenant = current_setting('queen.tenant')::uuid
 
 -- name: has_rows
 SELECT count(*) FROM (SELECT FROM queen.%s t WHERE %s LIMIT 1) one;

@@ -1,8 +1,8 @@
 -- Deletes rows of a slot below the first offsets of their partitions; a bounded number, by primary key. Nobody
 -- reads them any more, so that it matters to nobody when it happens, or whether twice. Deleting a value can write its
--- size in WAL, so the statement ends behind 16 MiB. Returns the rows, or the bound if the bytes have ended it.
+-- size in WAL, so the statement ends behind 2 MiB. Returns the rows, or the bound if the bytes have ended it.
 WITH dead AS (
-  SELECT s.ctid, sum(s.bytes) OVER (ROWS UNBOUNDED PRECEDING) - s.bytes < 16777216 AS goes
+  SELECT s.ctid, sum(s.bytes) OVER (ROWS UNBOUNDED PRECEDING) - s.bytes < 2097152 AS goes
   FROM unnest(?::bigint[], ?::bigint[]) AS p (id, first_offset)
   CROSS JOIN LATERAL (
     SELECT ctid, octet_length(frames) AS bytes FROM queen.segments_%1$d

@@ -1,4 +1,4 @@
--- Adds the rows of "due" to a coarser table of history, in the order of its primary key. The arguments are that table,
+-- Adds the rows of "due" to a table of history, in the order of its primary key. The arguments are that table,
 -- the minutes of one of its rows, and the minutes of its period.
 INSERT INTO %1$s AS m
 SELECT queue_id, minute / %2$s * %2$s,

@@ -9,6 +9,7 @@ import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.WireClient;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.ReplayJob;
+import dev.queencell.broker.writer.WriterMemory;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
@@ -123,6 +124,22 @@ class ReplayJobsIT {
     giveUp(client, "e");
     assertEquals("done 2 1 0", progress(ended(job)));
     assertEquals(List.of("b", "a"), letters(""));
+  }
+
+  @Test
+  void theJobOfATenantThatCannotBeLoadedWaitsAndHoldsUpNoOther() {
+    bury(client, "e", "a", "b");
+    var stuck = startUntilFull("q");
+    var options = "UPDATE queen.queues SET options = '%s' WHERE tenant = '" + client.tenant() + "'";
+    sql(options.formatted("{\"leaseTime\":[]}"));
+    Await.until("the tenant has left", () -> WriterMemory.unload(engine.calls(), client.tenant()));
+    Await.until("the job waits", () -> client.get(stuck).body().contains("can't load"));
+
+    var other = new WireClient(api, UUID.randomUUID());
+    bury(other, "e", "theirs");
+    assertEquals(202, other.post(JOBS, order()).status());
+    assertEquals(List.of("theirs"), texts(other.pop("q", "wait=true")));
+    assertEquals(200, client.delete("/api/v1/system/state?force=true").status());
   }
 
   @Test

@@ -222,7 +222,8 @@ final class MessageModelHistory {
   }
 
   private void pass() {
-    long millis = 100L * random.nextInt(20) + 1;
+    // A long wait shelves the messages that have come back.
+    long millis = 100L * random.nextInt(random.nextInt(3) == 0 ? 100 : 20) + 1;
     cell.pass(millis);
     nowMs += millis;
     steps.add("at " + nowMs);

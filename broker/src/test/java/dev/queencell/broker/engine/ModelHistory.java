@@ -9,6 +9,7 @@ import dev.queencell.broker.engine.EngineFixture.Got;
 import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.Simulation;
+import dev.queencell.broker.writer.WriterMemory;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import java.sql.SQLException;
@@ -51,6 +52,7 @@ final class ModelHistory {
     CONFIGURE(3, 2),
     RETAIN(1, 1),
     RESTART(1, 1),
+    UNLOAD(4, 4),
     CUT(1, 1),
     FIRE(0, 2),
     WAIT(10, 0),
@@ -135,6 +137,11 @@ final class ModelHistory {
       case RESTART -> {
         cell.restart();
         model.restart();
+      }
+      case UNLOAD -> {
+        if (WriterMemory.unload(cell.engine.calls(), TENANT)) {
+          model.restart();
+        }
       }
       case CUT -> cut();
       case FIRE -> fire();

@@ -15,6 +15,7 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryType;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -24,14 +25,21 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a partition costs that is caught up and to which nothing happens. */
+/** What a partition costs while it is idle, and with one leased message. */
 @Timeout(300)
 class PartitionMemoryIT {
   private static final int PARTITIONS = 50_000;
 
   /** Fewer do here: they give back megabytes more than is asked, and each costs a read. */
   private static final int DELETED_PARTITIONS = 10_000;
+
+  /** Enough that {@link #NOISE_BYTES}, by which the rest of the heap varies, do not decide. */
+  private static final int LONE_MESSAGES = 10_000;
+
+  private static final int NOISE_BYTES = 2 << 20;
 
   private static final int BYTES_MAX = 512;
 
@@ -100,37 +108,69 @@ class PartitionMemoryIT {
   }
 
   /** The worst case: each message is the only one of its partition, its lease and its caller. */
-  @Test
-  void anOpenMessageKeepsItsBudget() throws Exception {
-    // Enough that the few megabytes by which the rest of the heap varies do not decide.
-    int messages = 10_000;
+  @ParameterizedTest
+  @ValueSource(strings = {"span", "shared"})
+  void theLedgerCountsALoneMessageWhileItIsLeasedAndAfterwards(String delivery) throws Exception {
     // All messages are cached before the first weighing, so that no pop reads.
     try (var cell = new EngineFixture(DATABASE, 64 << 20)) {
-      var shared = Json.object().put("delivery", "shared");
-      cell.engine.configure(TENANT, "open", null, null, shared, false);
+      var options = Json.object().put("delivery", delivery).put("leaseTime", 3_000);
+      cell.engine.configure(TENANT, "open", null, null, options, false);
       var items =
-          IntStream.range(0, messages)
+          IntStream.range(0, LONE_MESSAGES)
               .mapToObj(i -> new PushItem("open", "p" + i, null, null, Slice.utf8("1")));
       cell.engine.push(TENANT, items.toList());
       cell.neighbour.push("open", "p1");
       cell.neighbour.pop("open", PopRequest.QUEUE_MODE);
-      // The first pop places the cursors.
       popOne(cell).get(60, TimeUnit.SECONDS);
+      // Cursors are paid beforehand, and a call that names one makes it.
+      for (int i = 0; i < LONE_MESSAGES; i++) {
+        var cursor = new GroupCommands.CursorKey(TENANT, PopRequest.QUEUE_MODE, "open", "p" + i);
+        var _ = cell.groupCalls().endLease(cursor, UUID.randomUUID());
+      }
       // The checkpoint of so many partitions takes megabytes, which must fall into no weighing.
       Await.until("the checkpoint is written", PartitionMemoryIT::isCheckpointed);
-      long before = usedAfterCollection();
-      for (int left = messages - 1; left > 0; ) {
+      var before = Weight.of(cell);
+      for (int left = LONE_MESSAGES - 1; left > 0; ) {
         var pops = Stream.generate(() -> popOne(cell)).limit(Math.min(left, 500)).toList();
         for (var pop : pops) {
           left -= pop.get(60, TimeUnit.SECONDS).claims().size();
         }
       }
-      long perMessage = (usedAfterCollection() - before) / messages;
-      System.out.printf("%d open messages: %d bytes each%n", messages, perMessage);
+      var leased = Weight.of(cell).less(before);
+      cell.pass(3_001_000);
+      Await.until(
+          "the messages have come back and are shelved",
+          () -> {
+            cell.pass(6_000);
+            return cell.engine.calls().term().openMessages().used() == 0;
+          });
+      var returned = Weight.of(cell).less(before);
       cell.engine.deleteQueue(TENANT, "open");
+
+      leased.assertCounted(delivery + ", leased");
+      returned.assertCounted(delivery + ", returned");
+      long perMessage = leased.heapBytes / LONE_MESSAGES;
       assertTrue(
           perMessage >= BYTES_MIN && perMessage <= Limits.OPEN_MESSAGE_BYTES,
           perMessage + " bytes");
+    }
+  }
+
+  private record Weight(long heapBytes, long ledgerBytes) {
+    static Weight of(EngineFixture cell) {
+      return new Weight(usedAfterCollection(), cell.engine.calls().term().ledger().used());
+    }
+
+    Weight less(Weight before) {
+      return new Weight(heapBytes - before.heapBytes, ledgerBytes - before.ledgerBytes);
+    }
+
+    void assertCounted(String what) {
+      var told =
+          "%s: %d bytes a message, %d in the ledger"
+              .formatted(what, heapBytes / LONE_MESSAGES, ledgerBytes / LONE_MESSAGES);
+      System.out.println(told);
+      assertTrue(Math.abs(ledgerBytes - heapBytes) <= heapBytes / 4 + NOISE_BYTES, told);
     }
   }
 

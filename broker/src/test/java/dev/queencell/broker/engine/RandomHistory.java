@@ -21,8 +21,8 @@ import java.util.function.Supplier;
 
 /**
  * One history of a simulated broker: two tenants' {@link RandomClients} send overlapping requests,
- * while commits fail, the broker restarts or dies, the database goes away and the clocks jump. At
- * the end the faults stop, and the clients drain their queues.
+ * while commits fail, tenants leave memory, the broker restarts or dies, the database goes away and
+ * the clocks jump. At the end the faults stop, and the clients drain their queues.
  */
 final class RandomHistory implements Simulation.Listener {
   private static final int EVENTS = 200;
@@ -43,7 +43,9 @@ final class RandomHistory implements Simulation.Listener {
     RESTART(1),
     KILL(1),
     OUTAGE(1),
-    JUMP(1);
+    JUMP(1),
+    UNLOAD(8),
+    RELOAD(2);
 
     private static final List<Event> DRAWN =
         Arrays.stream(values())
@@ -70,6 +72,12 @@ final class RandomHistory implements Simulation.Listener {
   private long jumpedMs;
 
   private long skippedMs;
+
+  /**
+   * The same jumps shorten the leases of spans at a load, which reads them by the database's clock.
+   */
+  private long skippedByLoadsMs;
+
   private long lastCommitMs;
   private boolean faulty = true;
   private Throwable failure;
@@ -87,9 +95,8 @@ final class RandomHistory implements Simulation.Listener {
     try (var simulation = history.simulation) {
       simulation.listen(history);
       simulation.plant(planted);
-      for (int tenant = 1; tenant <= 2; tenant++) {
-        history.tenants.add(
-            new RandomClients(history, history.random, new UUID(1, tenant), delivery));
+      for (int index = 0; index < 2; index++) {
+        history.tenants.add(new RandomClients(history, history.random, tenantId(index), delivery));
       }
       for (int i = 0; i < EVENTS; i++) {
         simulation.hold();
@@ -101,9 +108,14 @@ final class RandomHistory implements Simulation.Listener {
     return history.answers;
   }
 
+  private static UUID tenantId(int index) {
+    return new UUID(1, index + 1);
+  }
+
   private void happen(Event event) {
     // Most of the work is one tenant's, so that its requests meet each other.
-    var clients = tenants.get(random.nextInt(4) == 0 ? 1 : 0);
+    int index = random.nextInt(4) == 0 ? 1 : 0;
+    var clients = tenants.get(index);
     switch (event) {
       case PUSH -> clients.push();
       case POP -> clients.pop();
@@ -114,7 +126,11 @@ final class RandomHistory implements Simulation.Listener {
         clients.renew();
       }
       case STEP -> simulation.step();
-      case TICK -> simulation.clock().advance(random.nextLong(1, 1_500) * 1_000_000);
+      case TICK -> {
+        // Now and then long enough for returned messages to be shelved amid requests and reads.
+        long millisMax = random.nextInt(4) == 0 ? 8_000 : 1_500;
+        simulation.clock().advance(random.nextLong(1, millisMax) * 1_000_000);
+      }
       case WAIT -> {
         endFaults();
         // Now and then long enough for open messages to become stragglers.
@@ -124,6 +140,8 @@ final class RandomHistory implements Simulation.Listener {
       case FAULT -> simulation.failNextCommit(FAULTS.get(random.nextInt(FAULTS.size())));
       case RESTART -> simulation.restart();
       case KILL -> simulation.kill();
+      case UNLOAD -> simulation.unload(tenantId(index));
+      case RELOAD -> simulation.reload(tenantId(index));
       case OUTAGE -> simulation.loseDatabase(Duration.ofSeconds(random.nextBoolean() ? 1 : 30));
       case JUMP -> {
         long byMs = random.nextLong(-20_000, 20_000);
@@ -212,7 +230,7 @@ final class RandomHistory implements Simulation.Listener {
 
   /** The most time that the engine may take as passed. */
   long nowMs() {
-    return (simulation.clock().nanoTime() - startNanos) / 1_000_000 + skippedMs;
+    return (simulation.clock().nanoTime() - startNanos) / 1_000_000 + skippedMs + skippedByLoadsMs;
   }
 
   /** When the last commit was decided; an answer in doubt comes later than that. */
@@ -229,6 +247,12 @@ final class RandomHistory implements Simulation.Listener {
   public void termBegan() {
     skippedMs = jumpedMs;
     note("a new term");
+  }
+
+  @Override
+  public void tenantLoaded() {
+    skippedByLoadsMs = jumpedMs;
+    note("a tenant is loaded");
   }
 
   @Override

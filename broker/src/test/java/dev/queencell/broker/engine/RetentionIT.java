@@ -379,7 +379,7 @@ class RetentionIT {
     assertEquals(0, got.offset());
   }
 
-  /** A cleanup runs once a minute, and a batch has seven partitions. */
+  /** A batch has seven partitions. */
   @Test
   void oneCleanupTakesMoreThanOneBatchOfEmptyPartitions() {
     var items =

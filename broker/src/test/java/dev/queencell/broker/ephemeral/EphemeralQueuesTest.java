@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class EphemeralQueuesTest {
   private final UUID tenant = UUID.randomUUID();
   private final AtomicLong clock = new AtomicLong();
-  private final EphemeralQueues queues = new EphemeralQueues(150_000, 100_000, clock::get);
+  private final EphemeralQueues queues = new EphemeralQueues(() -> 150_000, 100_000, clock::get);
 
   private void push(UUID who, int bytes) {
     queues.use(

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -27,7 +28,7 @@ class BodyBudgetTest {
       var body =
           "{\"items\":[{\"queue\":\"q\",\"payload\":\"" + "x".repeat(BUDGET_BYTES - 1000) + "\"}]}";
       send(slow, head(body.length()) + body.substring(0, 1000));
-      Await.until("the slow body holds its share", () -> freeBytes(api) < 2000);
+      Await.until("the slow body holds its share", () -> freeBytes(api) < BUDGET_BYTES);
       send(waiting, head(body.length()) + body);
       // A small body never waits behind large ones.
       assertEquals(201, api.post("/api/v1/push", "{\"items\":[]}").status());
@@ -49,10 +50,29 @@ class BodyBudgetTest {
       var body =
           "{\"items\":[{\"queue\":\"q\",\"payload\":\"" + "x".repeat(budgetBytes - 1000) + "\"}]}";
       send(stalled, head(body.length()) + body.substring(0, 1000));
-      Await.until("the stalled body holds its share", () -> freeBytes(api) < 2000);
+      Await.until("the stalled body holds its share", () -> freeBytes(api) < budgetBytes);
       send(waiting, head(body.length()) + body);
       assertEquals("HTTP/1.1 201 Created", firstLine(waiting));
       assertEquals(-1, stalled.getInputStream().read());
+    }
+  }
+
+  @Test
+  void aSlowUploadOfTheLargestBodyLeavesRoomForAnotherTenant() throws Exception {
+    int budgetBytes = 16 * BUDGET_BYTES;
+    try (var api = new ApiFixture(new FixtureEngine(), true, budgetBytes, budgetBytes, null);
+        var slow = connect(api)) {
+      var push = "{\"items\":[{\"queue\":\"q\",\"payload\":\"%s\"}]}";
+      var body = push.formatted("x".repeat(budgetBytes - 1000));
+      var tenant = "\r\n%s: %s\r\n\r\n".formatted(Tenancy.HEADER, new UUID(1, 1));
+      send(slow, head(body.length()).strip() + tenant + body.substring(0, 1000));
+      Await.until("the slow body holds its share", () -> freeBytes(api) < budgetBytes);
+
+      var other = push.formatted("x".repeat(budgetBytes / 3));
+      assertEquals(201, api.postAs(new UUID(2, 2), "/api/v1/push", other).status());
+
+      send(slow, body.substring(1000));
+      assertEquals("HTTP/1.1 201 Created", firstLine(slow));
     }
   }
 

@@ -9,15 +9,18 @@ import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** One cursor's deferred rows in {@link MemoryTables}. */
+/** One cursor's open rows in {@link MemoryTables}. */
 record MemoryDeferredRows(MemoryTables tables, long partitionId, long groupId)
     implements DeferredRows {
   private static final Comparator<OpenRow> BY_OFFSET = Comparator.comparingLong(OpenRow::offset);
 
-  private Stream<OpenRow> all() {
+  private Stream<OpenRow> ofCursor() {
     return tables.openMessages.values().stream()
-        .filter(
-            row -> row.deferred() && row.partitionId() == partitionId && row.groupId() == groupId);
+        .filter(row -> row.partitionId() == partitionId && row.groupId() == groupId);
+  }
+
+  private Stream<OpenRow> all() {
+    return ofCursor().filter(OpenRow::deferred);
   }
 
   @Override
@@ -37,7 +40,6 @@ record MemoryDeferredRows(MemoryTables tables, long partitionId, long groupId)
     return offsets.stream()
         .map(offset -> tables.openMessages.get(new OpenKey(partitionId, groupId, offset)))
         .filter(Objects::nonNull)
-        .filter(OpenRow::deferred)
         .sorted(BY_OFFSET)
         .map(tables::withCopyBytes)
         .toList();
@@ -45,11 +47,28 @@ record MemoryDeferredRows(MemoryTables tables, long partitionId, long groupId)
 
   @Override
   public List<OpenRow> byKeys(List<Long> highs, List<Long> lows) {
+    return firstOfEach(all().toList(), highs, lows);
+  }
+
+  @Override
+  public List<OpenRow> byKeysIn(
+      List<Long> highs, List<Long> lows, List<Long> firsts, List<Long> lasts) {
+    var ranged =
+        ofCursor()
+            .filter(
+                row ->
+                    IntStream.range(0, firsts.size())
+                        .anyMatch(
+                            i -> firsts.get(i) <= row.offset() && row.offset() <= lasts.get(i)));
+    return firstOfEach(ranged.toList(), highs, lows);
+  }
+
+  private List<OpenRow> firstOfEach(List<OpenRow> rows, List<Long> highs, List<Long> lows) {
     return IntStream.range(0, highs.size())
         .boxed()
         .flatMap(
             i ->
-                all()
+                rows.stream()
                     .filter(row -> row.keyHigh() == highs.get(i) && row.keyLow() == lows.get(i))
                     .min(BY_OFFSET)
                     .stream())

@@ -4,28 +4,19 @@ import dev.queencell.broker.journal.MemoryTables.CursorKey;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.CursorRow;
-import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Rows.HighestIds;
-import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
-import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
-import dev.queencell.broker.store.SegmentReader.Source;
+import dev.queencell.broker.store.TenantSummary;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 
-/**
- * A snapshot of tables in memory. No tenant moves in them.
- *
- * @param wallMicros the database's wall clock
- */
-record MemorySnapshot(MemoryTables tables, long wallMicros) implements Snapshot {
+/** A snapshot of tables in memory. No tenant moves in them. */
+record MemorySnapshot(MemoryTables tables) implements Snapshot {
   @Override
   public HighestIds ids() {
     long newest = tables.checkpointMicros;
@@ -37,21 +28,27 @@ record MemorySnapshot(MemoryTables tables, long wallMicros) implements Snapshot 
   }
 
   @Override
-  public List<QueueRow> queues() {
-    return List.copyOf(tables.queues.values());
+  public void tenants(BiConsumer<UUID, TenantSummary> each) {
+    tables.queues.values().stream()
+        .map(QueueRow::tenant)
+        .distinct()
+        .forEach(
+            tenant ->
+                each.accept(tenant, tables.summaries.getOrDefault(tenant, TenantSummary.UNKNOWN)));
   }
 
   @Override
-  public List<GroupRow> groups() {
-    return List.copyOf(tables.groups.values());
+  public void rolledForward(BiConsumer<Long, Contents> each) {
+    for (var row : tables.partitions.values()) {
+      var contents = rolledForward(row);
+      if (tables.queues.containsKey(row.queueId())
+          && contents.nextOffset() > tables.checkpoints.get(row.id()).nextOffset()) {
+        each.accept(row.id(), contents);
+      }
+    }
   }
 
-  @Override
-  public void partitions(Consumer<StoredPartition> each) {
-    tables.partitions.values().forEach(row -> each.accept(rolledForward(row)));
-  }
-
-  private StoredPartition rolledForward(PartitionRow row) {
+  private Contents rolledForward(PartitionRow row) {
     var checkpoint = tables.checkpoints.get(row.id());
     boolean kept = checkpoint.firstOffset() < checkpoint.nextOffset();
     long oldest = kept ? checkpoint.oldestAtMicros() : 0;
@@ -69,68 +66,8 @@ record MemorySnapshot(MemoryTables tables, long wallMicros) implements Snapshot 
       }
     }
     int segments = checkpoint.segments() + later;
-    var contents =
-        new Contents(
-            checkpoint.firstOffset(), next, segments, bytes, oldest, newest, checkpoint.sweepDue());
-    return new StoredPartition(row, contents, later > 0);
-  }
-
-  @Override
-  public void cursors(long leaseMsMax, Consumer<CursorRow> each) {
-    for (var stored : tables.cursors.values()) {
-      var row = stored.row();
-      long leftMs = row.leaseMs() - Math.round((wallMicros - stored.writtenAtMicros()) / 1_000.0);
-      each.accept(
-          new CursorRow(
-              row.partitionId(),
-              row.groupId(),
-              row.revision(),
-              row.committed(),
-              row.leaseHigh(),
-              row.leaseLow(),
-              row.leaseEnd(),
-              row.leaseMs() == 0 ? 0 : Math.clamp(leftMs, 0, leaseMsMax),
-              row.attempts(),
-              row.attemptBase(),
-              row.retries()));
-    }
-  }
-
-  @Override
-  public void openMessages(Consumer<OpenRow> each) {
-    tables.openMessages.values().stream().map(tables::withCopyBytes).forEach(each);
-  }
-
-  @Override
-  public void rates(Consumer<RateRow> each) {
-    tables.rates.values().forEach(each);
-  }
-
-  @Override
-  public Map<Long, Long> messageTimes(Map<Long, Long> offsets) {
-    var times = new HashMap<Long, Long>();
-    offsets.forEach(
-        (id, offset) ->
-            new MemorySegments(tables)
-                .forward(Source.of(id), offset, Long.MAX_VALUE, 2, Long.MAX_VALUE).stream()
-                    .filter(segment -> segment.end() > offset)
-                    .findFirst()
-                    .ifPresent(segment -> times.put(id, segment.createdAtMicros())));
-    return times;
-  }
-
-  @Override
-  public List<DeadLetterSum> deadLetterSums() {
-    var sums = new TreeMap<Long, DeadLetterSum>();
-    for (var row : tables.deadLetters.values()) {
-      sums.merge(
-          row.partitionId(),
-          new DeadLetterSum(row.queueId(), row.partitionId(), 1, row.storedBytes()),
-          (a, b) ->
-              new DeadLetterSum(
-                  a.queueId(), a.partitionId(), a.count() + 1, a.bytes() + b.bytes()));
-    }
-    return List.copyOf(sums.values());
+    return new Contents(
+        checkpoint.firstOffset(), next, segments, bytes, oldest, newest, checkpoint.sweepDue());
   }
 
   @Override
@@ -170,11 +107,6 @@ record MemorySnapshot(MemoryTables tables, long wallMicros) implements Snapshot 
 
   @Override
   public List<MovingTenant> movingTenants() {
-    return List.of();
-  }
-
-  @Override
-  public List<FormerPartition> formerPartitions() {
     return List.of();
   }
 

@@ -5,6 +5,7 @@ import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.OwnershipLostException;
 import dev.queencell.broker.store.Rows.DeadLetterRow;
+import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
 import dev.queencell.broker.store.SegmentReader.Source;
 import dev.queencell.broker.store.StoredKeys;
@@ -15,7 +16,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.function.LongSupplier;
+import java.util.function.UnaryOperator;
 
 /**
  * The twin of {@link PostgresStorage} in memory; {@link StorageContract} holds both to the same
@@ -53,12 +56,22 @@ public final class MemoryStorage implements Storage {
 
   @Override
   public Snapshot snapshot() {
-    return new MemorySnapshot(tables.copy(), wallMicros.getAsLong());
+    return new MemorySnapshot(tables.copy());
   }
 
   /** A view that follows later commits, and so costs no copy. */
   public Snapshot view() {
-    return new MemorySnapshot(tables, wallMicros.getAsLong());
+    return new MemorySnapshot(tables);
+  }
+
+  /** The rows of tenants, without a session. */
+  public StoredQueues queues() {
+    return new MemoryQueues(tables, wallMicros.getAsLong());
+  }
+
+  /** Changes the rows of a tenant's queues behind the writer's back. */
+  public void changeQueues(UUID tenant, UnaryOperator<QueueRow> change) {
+    tables.queues.replaceAll((_, row) -> row.tenant().equals(tenant) ? change.apply(row) : row);
   }
 
   /** All entries with their values, by key. */
@@ -107,6 +120,12 @@ public final class MemoryStorage implements Storage {
     public StoredSegments segments() throws SQLException {
       requireAlive();
       return new MemorySegments(tables);
+    }
+
+    @Override
+    public StoredQueues queues() throws SQLException {
+      requireAlive();
+      return MemoryStorage.this.queues();
     }
 
     @Override

@@ -14,6 +14,7 @@ import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
 import dev.queencell.broker.store.Rows.TraceRow;
+import dev.queencell.broker.store.TenantSummary;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -49,6 +50,7 @@ final class MemoryTables {
   final Map<EntryKey, Entry> entries = new TreeMap<>();
   final Map<EntryKey, EntryRows.Growth> entrySpaces = new TreeMap<>();
   final Map<Long, Long> entryMarks = new HashMap<>();
+  final Map<UUID, TenantSummary> summaries = new HashMap<>();
 
   /** By partition, then by first offset. */
   final Map<Long, NavigableMap<Long, SegmentRow>> segments = new TreeMap<>();
@@ -115,6 +117,8 @@ final class MemoryTables {
     commit.deadLetters.forEach(row -> deadLetters.put(row.id(), row));
     commit.deadLettersGone.forEach(deadLetters::remove);
     commit.traces.forEach(row -> traces.put(row.id(), row));
+    commit.summariesGone.forEach(summaries::remove);
+    commit.summaries.forEach(row -> summaries.put(row.tenant(), row.summary()));
     if (commit.checkpointMicros != 0) {
       checkpointMicros = commit.checkpointMicros;
     }
@@ -205,6 +209,11 @@ final class MemoryTables {
     for (var row : commit.hashes) {
       require(!hashesOf(row.partitionId()).containsKey(row.base()), UNIQUE_VIOLATION, row);
     }
+    for (var row : commit.summaries) {
+      boolean free =
+          !summaries.containsKey(row.tenant()) || commit.summariesGone.contains(row.tenant());
+      require(free, UNIQUE_VIOLATION, row);
+    }
     requireUnique(commit.newCursors, CursorKey::of);
     for (var row : commit.newCursors) {
       require(!cursors.containsKey(CursorKey.of(row)), UNIQUE_VIOLATION, row);
@@ -237,18 +246,14 @@ final class MemoryTables {
     }
   }
 
-  /** A copy that later commits leave alone; without transaction keys, which no snapshot shows. */
+  /** A copy that later commits leave alone; only of the tables that a snapshot shows. */
   MemoryTables copy() {
     var copy = new MemoryTables();
     copy.queues.putAll(queues);
-    copy.groups.putAll(groups);
     copy.partitions.putAll(partitions);
     copy.checkpoints.putAll(checkpoints);
     copy.cursors.putAll(cursors);
-    copy.openMessages.putAll(openMessages);
-    copy.copies.putAll(copies);
-    copy.rates.putAll(rates);
-    copy.deadLetters.putAll(deadLetters);
+    copy.summaries.putAll(summaries);
     copy.traces.putAll(traces);
     copy.entrySpaces.putAll(entrySpaces);
     copy.entryMarks.putAll(entryMarks);

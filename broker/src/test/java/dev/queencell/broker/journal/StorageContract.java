@@ -8,10 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.journal.Snapshot.DeadLetterSum;
 import dev.queencell.broker.journal.Snapshot.EntrySum;
-import dev.queencell.broker.journal.Snapshot.StoredPartition;
 import dev.queencell.broker.journal.Snapshot.TraceSum;
+import dev.queencell.broker.journal.StoredQueues.DeadLetterSum;
+import dev.queencell.broker.journal.StoredQueues.StoredPartition;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.DeferredRows;
 import dev.queencell.broker.store.Entry;
@@ -34,6 +34,7 @@ import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentCodec;
 import dev.queencell.broker.store.SegmentReader.Source;
 import dev.queencell.broker.store.StoredKeys.Mark;
+import dev.queencell.broker.store.TenantSummary;
 import java.nio.ByteBuffer;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -58,10 +59,22 @@ abstract class StorageContract extends StorageFixture {
         new QueueRow(id, tenant, "q", "space", "task", "{\"ttl\": 5}", start, SLOT, SLOT, false);
     var subscribed = new GroupRow(id, id, "g", true, "timestamp", start - 7, true, true, start);
     write(commit -> commit.queues.add(changed), commit -> commit.groups.add(subscribed));
-    try (var snapshot = storage().snapshot()) {
-      assertTrue(snapshot.queues().containsAll(List.of(changed, queue(neighbour))));
-      assertTrue(snapshot.groups().containsAll(List.of(subscribed, group(neighbour))));
-    }
+    assertEquals(List.of(changed, subscribed), queuesAndGroups());
+  }
+
+  @Test
+  void aTenantWithQueuesIsListedWithItsSummaryUntilThatIsDeleted() throws SQLException {
+    var lag = new TenantSummary.Lag(9, 10, 11);
+    var summary =
+        new TenantSummary(
+            1, 15, 2, 3, 4, 5, 6, 7, 8, lag, new TenantSummary.DeadLetters(12, 13, "q", 14));
+    write(commit -> commit.summaries.add(new Commit.SummaryRow(tenant, summary, "[]")));
+    assertEquals(summary, tenants().get(tenant));
+    assertEquals(TenantSummary.UNKNOWN, tenants().get(queue(neighbour).tenant()));
+    write(commit -> commit.summariesGone.add(tenant));
+    assertEquals(TenantSummary.UNKNOWN, tenants().get(tenant));
+    write(commit -> commit.deletedQueues.add(id));
+    assertNull(tenants().get(tenant));
   }
 
   @Test
@@ -73,25 +86,26 @@ abstract class StorageContract extends StorageFixture {
         commit -> commit.segment(segment(0, 1, 9)));
     try (var snapshot = storage().snapshot()) {
       assertEquals(new HighestIds(neighbour, neighbour, neighbour, start + 9), snapshot.ids());
-      assertFalse(snapshot.queues().contains(queue(id)));
-      assertFalse(snapshot.groups().contains(group(id)));
     }
+    assertEquals(List.of(), queuesAndGroups());
     assertNull(partition());
     write(commit -> commit.queues.add(namesake()));
   }
 
   @Test
   void aPartitionIsItsCheckpointRolledForwardByLaterSegments() throws SQLException {
-    assertEquals(new StoredPartition(partition(id), Contents.NONE, false), partition());
+    assertEquals(new StoredPartition(partition(id), Contents.NONE), partition());
+    assertNull(rolledForward());
     writeThreeSegments();
     var all = new Contents(0, 6, 3, 3 * FRAME_BYTES, start + 10, start + 30, false);
-    assertEquals(new StoredPartition(partition(id), all, true), partition());
+    assertEquals(all, rolledForward());
     var kept = new Contents(2, 6, 2, 2 * FRAME_BYTES, start + 20, start + 30, true);
     write(commit -> commit.contents(id, kept), commit -> commit.checkpointMicros = start + 31);
-    assertEquals(new StoredPartition(partition(id), kept, false), partition());
+    assertEquals(new StoredPartition(partition(id), kept), partition());
+    assertNull(rolledForward());
     write(commit -> commit.segment(segment(6, 4, 40)));
     var grown = new Contents(2, 10, 3, 3 * FRAME_BYTES, start + 20, start + 40, true);
-    assertEquals(new StoredPartition(partition(id), grown, true), partition());
+    assertEquals(grown, rolledForward());
   }
 
   @Test
@@ -105,11 +119,11 @@ abstract class StorageContract extends StorageFixture {
   }
 
   @Test
-  void aSnapshotTellsWhenAMessageWasWritten() throws SQLException {
+  void aLoadReadsWhenAMessageWasWritten() throws SQLException {
     writeThreeSegments();
-    try (var snapshot = storage().snapshot()) {
-      assertEquals(Map.of(id, start + 20), snapshot.messageTimes(Map.of(id, 2L, neighbour, 0L)));
-      assertEquals(Map.of(), snapshot.messageTimes(Map.of(id, 6L)));
+    try (var stored = reader.queues()) {
+      assertEquals(Map.of(id, start + 20), stored.messageTimes(Map.of(id, 2L, neighbour, 0L)));
+      assertEquals(Map.of(), stored.messageTimes(Map.of(id, 6L)));
     }
   }
 
@@ -171,7 +185,7 @@ abstract class StorageContract extends StorageFixture {
         assertThrows(SQLException.class, () -> write(commit -> commit.segment(segment(0, 1, 1))));
     var read = assertThrows(SQLException.class, () -> reader.segments().newest(id, 1, start));
     assertTrue(Database.sessionLost(write) && Database.sessionLost(read));
-    assertEquals(Contents.NONE, partition().contents());
+    assertNull(rolledForward());
     assertThrows(OwnershipLostException.class, () -> storage().journal(epoch));
     assertThrows(OwnershipLostException.class, () -> storage().reader(epoch));
   }
@@ -240,8 +254,15 @@ abstract class StorageContract extends StorageFixture {
         stored.byTime(DeferredRows.DueKey.START, 300, 2));
     assertEquals(
         List.of(rows.get(2), rows.get(0)), stored.byTime(new DeferredRows.DueKey(100, 2), 299, 5));
-    assertEquals(List.of(rows.get(0), rows.get(3)), stored.byOffsets(List.of(4L, 0L, 1L, 6L)));
+    assertEquals(
+        List.of(open(0, 1, 0), rows.get(0), rows.get(3)),
+        stored.byOffsets(List.of(4L, 0L, 1L, 6L)));
     assertEquals(List.of(rows.get(0)), stored.byKeys(List.of(7L, 1L), List.of(7L, 2L)));
+    var highs = List.of(9L, open(5, 1, 0).keyHigh(), 7L, 8L);
+    var lows = List.of(9L, open(5, 1, 0).keyLow(), 7L, 0L);
+    assertEquals(
+        List.of(rows.get(2), open(5, 1, 0)),
+        stored.byKeysIn(highs, lows, List.of(2L, 5L), List.of(3L, 5L)));
 
     write(
         commit -> commit.cursor(cursor(2, -1, 0)),
@@ -279,10 +300,9 @@ abstract class StorageContract extends StorageFixture {
         commit -> commit.open.rates.add(new RateRow(id, id, keys(5))));
     write(commit -> commit.cursor(cursor(2, 0, 0)));
     var logs = new ArrayList<RateRow>();
-    try (var snapshot = storage().snapshot()) {
-      snapshot.rates(logs::add);
+    try (var stored = reader.queues()) {
+      stored.cursors(new long[] {id}, LEASE_MS_MAX, _ -> {}, logs::add);
     }
-    logs.removeIf(row -> row.partitionId() != id);
     assertEquals(1, logs.size());
     assertArrayEquals(keys(5), logs.getFirst().log());
   }
@@ -434,9 +454,10 @@ abstract class StorageContract extends StorageFixture {
     var letters = List.of(deadLetter(), deadLetter(), deadLetter());
     write(commit -> commit.deadLetters.addAll(letters), commit -> commit.traces.add(trace()));
     write(commit -> commit.deadLettersGone.add(letters.getFirst().id()));
-    try (var snapshot = storage().snapshot()) {
+    try (var snapshot = storage().snapshot();
+        var stored = reader.queues()) {
       var sum = new DeadLetterSum(id, id, 2, 2 * letters.getFirst().storedBytes());
-      assertTrue(snapshot.deadLetterSums().contains(sum));
+      assertEquals(List.of(sum), stored.deadLetterSums(new long[] {id}));
       assertTrue(snapshot.traceSums().contains(new TraceSum(tenant, trace().storedBytes())));
     }
   }

@@ -1,6 +1,7 @@
 package dev.queencell.broker.journal;
 
-import dev.queencell.broker.journal.Snapshot.StoredPartition;
+import dev.queencell.broker.journal.StoredQueues.StoredPartition;
+import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Rows.OpenRow;
@@ -8,12 +9,14 @@ import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
 import dev.queencell.broker.store.SegmentCodec;
+import dev.queencell.broker.store.TenantSummary;
 import java.nio.ByteBuffer;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -109,13 +112,40 @@ abstract class StorageFixture {
     return new PartitionRow(partitionId, partitionId, "p", start);
   }
 
-  /** The test's partition as a new term would load it; null when it is gone. */
+  /** The test's partition as a load reads it; null when it is gone. */
   StoredPartition partition() throws SQLException {
     var all = new HashMap<Long, StoredPartition>();
-    try (var snapshot = storage().snapshot()) {
-      snapshot.partitions(stored -> all.put(stored.row().id(), stored));
+    try (var stored = reader.queues()) {
+      stored.partitions(new long[] {id}, one -> all.put(one.row().id(), one));
     }
     return all.get(id);
+  }
+
+  /** The checkpoint that a new term would write for the test's partition; null for none. */
+  Contents rolledForward() throws SQLException {
+    var all = new HashMap<Long, Contents>();
+    try (var snapshot = storage().snapshot()) {
+      snapshot.rolledForward(all::put);
+    }
+    return all.get(id);
+  }
+
+  /** The queues and then the groups that a load of the test's tenant reads. */
+  List<Record> queuesAndGroups() throws SQLException {
+    var rows = new ArrayList<Record>();
+    try (var stored = reader.queues()) {
+      stored.queues(List.of(tenant), rows::add);
+      stored.groups(new long[] {id}, rows::add);
+    }
+    return rows;
+  }
+
+  Map<UUID, TenantSummary> tenants() throws SQLException {
+    var all = new HashMap<UUID, TenantSummary>();
+    try (var snapshot = storage().snapshot()) {
+      snapshot.tenants(all::put);
+    }
+    return all;
   }
 
   SegmentRow segment(long base, int count, long afterMicros) {
@@ -129,8 +159,9 @@ abstract class StorageFixture {
 
   CursorRow storedCursor() throws SQLException {
     var all = new HashMap<Long, CursorRow>();
-    try (var snapshot = storage().snapshot()) {
-      snapshot.cursors(LEASE_MS_MAX, row -> all.put(row.partitionId(), row));
+    try (var queues = reader.queues()) {
+      queues.cursors(
+          new long[] {id}, LEASE_MS_MAX, row -> all.put(row.partitionId(), row), _ -> {});
     }
     return all.get(id);
   }
@@ -166,12 +197,9 @@ abstract class StorageFixture {
 
   List<OpenRow> storedOpen() throws SQLException {
     var rows = new ArrayList<OpenRow>();
-    try (var snapshot = storage().snapshot()) {
-      snapshot.openMessages(rows::add);
+    try (var stored = reader.queues()) {
+      stored.openMessages(new long[] {id}, rows::add);
     }
-    return rows.stream()
-        .filter(row -> row.partitionId() == id)
-        .sorted(Comparator.comparingLong(OpenRow::offset))
-        .toList();
+    return rows.stream().sorted(Comparator.comparingLong(OpenRow::offset)).toList();
   }
 }

@@ -27,7 +27,7 @@ import tools.jackson.databind.node.ObjectNode;
 class OptionTableTest {
   private static final Path OPEN_API =
       Path.of("src/main/resources/dev/queencell/broker/system/openapi.json");
-  private static final Path PAGE = Path.of("../docs/queue-options.md");
+  private static final Path PAGE = Path.of("../docs/developers/queue-options.md");
   private static final Map<Class<?>, String> JSON_TYPES =
       Map.of(int.class, "integer", boolean.class, "boolean", String.class, "string");
 

@@ -19,7 +19,7 @@ class PushHoldsTest {
   /** The clock wraps around during each test. */
   private long nanoTime = Long.MAX_VALUE - 20 * MS;
 
-  private final PushHolds holds = new PushHolds(1 << 20);
+  private final PushHolds holds = new PushHolds(() -> 1 << 20);
 
   @Test
   void answersLeaveAtTheRateOldestFirst() {

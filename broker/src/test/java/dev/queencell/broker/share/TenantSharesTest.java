@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class TenantSharesTest {
   private static final long MIB = 1 << 20;
   private static final long PATIENCE_MS = 60_000;
-  private final TenantShares shares = new TenantShares(16 * MIB, "full");
+  private final TenantShares shares = new TenantShares(() -> 16 * MIB, "full");
   private final UUID heavy = UUID.randomUUID();
   private final UUID quiet = UUID.randomUUID();
 

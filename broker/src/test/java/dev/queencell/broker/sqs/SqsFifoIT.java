@@ -140,6 +140,15 @@ class SqsFifoIT extends SqsCase {
   }
 
   @Test
+  void aLargeRepeatGivesItsMemoryBack() {
+    sqs.send(FIFO, "a".repeat(300_000), "'MessageGroupId':'a','MessageDeduplicationId':'a'");
+    var attempt = "'VisibilityTimeout':600,'ReceiveRequestAttemptId':'try'";
+    assertEquals(sqs.receive(FIFO, attempt), sqs.receive(FIFO, attempt));
+    var answers = cell.engine.shares().answers;
+    Await.until("the memory is back", () -> answers.freeBytes() == answers.budgetBytes());
+  }
+
+  @Test
   void anAttemptIdWithoutATimeoutOfItsOwnHidesForTheQueues() {
     send("a1");
     var attempt = "'ReceiveRequestAttemptId':'try'";

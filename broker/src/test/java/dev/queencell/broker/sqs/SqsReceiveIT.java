@@ -15,6 +15,7 @@ import dev.queencell.broker.FixtureEngine;
 import dev.queencell.broker.GatesFixture;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.http.SelectorExchange;
+import dev.queencell.broker.writer.WriterMemory;
 import dev.queencell.testsupport.Await;
 import java.util.List;
 import java.util.Map;
@@ -44,6 +45,14 @@ class SqsReceiveIT extends SqsCase {
 
   private static void awaitParked(int receives) {
     Await.until(receives + " wait", () -> cell.engine.stats().parkedConsumers() == receives);
+  }
+
+  @Test
+  void aShortPollWaitsForItsTenantToBeLoaded() {
+    sqs.send(Q, "a", "");
+    Await.until(
+        "the tenant has left", () -> WriterMemory.unload(cell.engine.calls(), sqs.tenant()));
+    assertEquals(List.of("a"), sqs.bodies(Q, ""));
   }
 
   @Test

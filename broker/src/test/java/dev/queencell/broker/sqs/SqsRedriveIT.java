@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.testsupport.Await;
 import java.util.ArrayList;
 import java.util.List;
@@ -83,6 +84,27 @@ class SqsRedriveIT extends SqsCase {
     Await.until("the message is back", () -> sqs.counts("dlq.fifo").equals("0 0 0"));
     assertEquals(
         2, IntStream.of(0, 1).map(i -> Integer.parseInt(sqs.counts(FIFO).split(" ", -1)[i])).sum());
+  }
+
+  @Test
+  void aChainOfDeadLetterQueuesEndsAtTwiceThePlansMessageGroups() {
+    var planned =
+        sqs.with(PlanHeaders.DEFAULT_RETENTION_SECONDS, 0).with(PlanHeaders.MESSAGE_GROUPS_MAX, 1);
+    sqs.create("second.fifo", "");
+    sqs.create("third.fifo", "");
+    sqs.redrive(FIFO, "second.fifo", 1);
+    sqs.redrive("second.fifo", "third.fifo", 1);
+    planned.sendInGroup(FIFO, "g", "m");
+    assertEquals(List.of("m"), planned.bodies(FIFO, AT_ONCE));
+    assertEquals(List.of(), planned.bodies(FIFO, AT_ONCE));
+
+    for (int receive = 0; receive < 3; receive++) {
+      assertEquals(List.of("m"), planned.bodies("second.fifo", AT_ONCE));
+    }
+
+    var raised = planned.with(PlanHeaders.MESSAGE_GROUPS_MAX, 2);
+    assertEquals(List.of(), raised.bodies("second.fifo", AT_ONCE));
+    assertEquals("1 0 0", sqs.counts("third.fifo"));
   }
 
   /** Pops a message with the native API, and acknowledges it with the status {@code dlq}. */
@@ -188,6 +210,20 @@ class SqsRedriveIT extends SqsCase {
             "DeadLetterQueueSourceArn"));
     assertEquals(List.of("of two"), sqs.bodies("two", ""));
     assertEquals("0 0 0", sqs.counts(DLQ));
+  }
+
+  @Test
+  void aMoveTaskFailsWhileItsTenantIsOverTheStorageQuota() {
+    var planned = sqs.with(PlanHeaders.DEFAULT_RETENTION_SECONDS, 0);
+    sqs.send(DLQ, "m", "");
+    planned.with(PlanHeaders.RETAINED_BYTES_MAX, 1).call(START, null, TO_Q);
+    assertTrue(fields(awaitStatus("FAILED"), "FailureReason").contains("max_retained_bytes"));
+    Await.until("the message is visible again", () -> sqs.counts(DLQ).equals("1 0 0"));
+
+    planned.with(PlanHeaders.RETAINED_BYTES_MAX, 1_000_000).call(START, null, TO_Q);
+
+    awaitStatus("COMPLETED");
+    assertEquals(List.of("m"), sqs.bodies(Q, ""));
   }
 
   @Test

@@ -9,8 +9,10 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.api.route.Repeat;
 import dev.queencell.api.sqs.SqsHeaders;
+import dev.queencell.broker.engine.DelayPartitions;
 import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.store.Disk;
 import dev.queencell.platform.Json;
@@ -295,6 +297,47 @@ class SqsSendIT extends SqsCase {
     assertEquals("1 0 2", sqs.counts("late"));
     cell.pass(300);
     assertEquals("2 0 1", sqs.counts("late"));
+  }
+
+  @Test
+  void allLengthsOfDelayFitThePlansPartitionsAndNoMessageIsEarlyOrVeryLate() {
+    var planned = underCap(200);
+    for (int longest = 900; longest > 0; longest -= 10) {
+      var parameters = sqs.on(Q, "");
+      var entries = parameters.putArray("Entries");
+      for (int seconds = longest; seconds > longest - 10; seconds--) {
+        var entry = entries.addObject().put("Id", "m" + seconds);
+        entry.put("MessageBody", "" + seconds).put("DelaySeconds", seconds);
+      }
+      assertEquals(10, planned.call("SendMessageBatch", parameters).get("Successful").size());
+    }
+
+    int partitions = cell.engine.queue(sqs.tenant(), Q, null).orElseThrow().partitionCount();
+    assertTrue(partitions + 65 <= 200, "no room for group ids beside " + partitions);
+    for (int seconds = 1; seconds <= 900; seconds++) {
+      var name = DelayPartitions.shared(seconds);
+      int lateSeconds = Integer.parseInt(name.substring(DelayPartitions.PREFIX.length())) - seconds;
+      assertTrue(lateSeconds >= 0 && 16 * lateSeconds < seconds, seconds + " s in " + name);
+    }
+  }
+
+  @Test
+  void aRepeatFindsItsMessageInASharedPartitionWhichKeepsTheMessagesOwnDelay() {
+    var name = UUID.randomUUID();
+    var first = underCap(1).with(OwnerForward.LEASE_HEADER, name);
+    var again = underCap(1_000).with(OwnerForward.LEASE_HEADER, name + Repeat.AGAIN);
+
+    assertEquals(
+        first.send(Q, "m", "'DelaySeconds':833"), again.send(Q, "m", "'DelaySeconds':833"));
+
+    assertEquals(List.of(), sqs.bodies(Q, ""));
+    cell.pass(833);
+    assertEquals(List.of("m"), sqs.bodies(Q, ""));
+  }
+
+  private SqsClient underCap(int partitionsMax) {
+    return sqs.with(PlanHeaders.DEFAULT_RETENTION_SECONDS, 0)
+        .with(PlanHeaders.PARTITIONS_MAX, partitionsMax);
   }
 
   @Test

@@ -103,6 +103,7 @@ class ScheduleSimulationTest {
           simulation.jumpWallClock(
               Duration.ofMinutes(random.nextInt(-120, 150)), random.nextBoolean());
       case 5, 6 -> cell.set(some.name, some.fields);
+      case 7, 8, 9, 10 -> simulation.unload(cell.tenant());
       default -> {}
     }
   }

@@ -17,6 +17,7 @@ import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
+import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.store.Slice;
 import java.time.Duration;
 import java.util.List;
@@ -149,7 +150,35 @@ class HandleWorkTest {
   }
 
   private PopResult.Repeated repeat(UUID leaseId) {
-    return sqs().repeat(named(tenant, "ordered"), leaseId, 10, 300).join();
+    try (var share = answers().open(tenant)) {
+      return repeat(leaseId, share);
+    }
+  }
+
+  private PopResult.Repeated repeat(UUID leaseId, TenantShares.Share share) {
+    return sqs().repeat(named(tenant, "ordered"), leaseId, 10, 300, share).join();
+  }
+
+  private TenantShares answers() {
+    return simulation.engine().shares().answers;
+  }
+
+  @Test
+  void aRepeatCountsInTheMemoryForAnswersAndIsLeftOutWithoutRoom() {
+    int payloadBytes = 100_000;
+    ordered.push("a".repeat(payloadBytes), "b".repeat(payloadBytes));
+    var leaseId = UUID.randomUUID();
+    ordered.pop(10, leaseId, lease(10));
+    simulation.kill();
+
+    try (var unread = answers().open(tenant)) {
+      assertEquals(1, repeat(leaseId, unread).result().claims().size());
+      assertEquals(2, unread.bytes() / payloadBytes);
+
+      unread.resize(answers().budgetBytes() / 2 + 1);
+      assertEquals(new PopResult.Repeated(PopResult.EMPTY, false), repeat(leaseId));
+    }
+    assertEquals(1, repeat(leaseId).result().claims().size());
   }
 
   @Test

@@ -1,20 +1,24 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.journal.Snapshot;
+import dev.queencell.broker.journal.MemoryStorage;
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.store.TenantSummary;
 import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.OpenMessage;
+import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import java.sql.SQLException;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.UUID;
 
 /** What holds for the writer's memory between any two passes. */
 final class Invariants {
@@ -26,25 +30,67 @@ final class Invariants {
   private final Map<List<Long>, Map<Long, OpenRow>> storedOpen = new HashMap<>();
   private int openMessages;
 
-  private Invariants(Term term, Snapshot durable) throws SQLException {
+  private Invariants(Term term, MemoryStorage storage) throws SQLException {
     this.term = term;
     this.writer = term.writer;
-    durable.partitions(stored -> storedPartitions.put(stored.row().id(), stored.contents()));
+    var durable = storage.queues();
+    var queueIds = writer.directory.queues().stream().mapToLong(queue -> queue.id).toArray();
+    durable.partitions(queueIds, one -> storedPartitions.put(one.row().id(), one.contents()));
+    var partitionIds = storedPartitions.keySet().stream().mapToLong(Long::longValue).toArray();
+    storage.view().rolledForward(storedPartitions::put);
     durable.cursors(
-        Long.MAX_VALUE, row -> storedCursors.put(List.of(row.partitionId(), row.groupId()), row));
+        partitionIds,
+        Long.MAX_VALUE,
+        row -> storedCursors.put(List.of(row.partitionId(), row.groupId()), row),
+        _ -> {});
     durable.openMessages(
+        partitionIds,
         row ->
             storedOpen
                 .computeIfAbsent(List.of(row.partitionId(), row.groupId()), _ -> new HashMap<>())
                 .put(row.offset(), row));
-    durable.deadLetterSums().forEach(sum -> storedDeadLetters.put(sum.partitionId(), sum.count()));
+    durable
+        .deadLetterSums(queueIds)
+        .forEach(sum -> storedDeadLetters.put(sum.partitionId(), sum.count()));
   }
 
   /** Checks the memory in itself, and against what the next term would load. */
-  static void check(Term term, Snapshot durable) throws SQLException {
-    var invariants = new Invariants(term, durable);
+  static void check(Term term, MemoryStorage storage) throws SQLException {
+    var invariants = new Invariants(term, storage);
     term.writer.directory.queues().forEach(invariants::check);
     invariants.checkCounts();
+    invariants.checkLedger();
+    storage.view().tenants(invariants::checkPresence);
+  }
+
+  private void checkPresence(UUID tenant, TenantSummary stored) {
+    var summary = term.queues.presence.summary(tenant);
+    if (summary != null
+        && writer.residency.isInTransit(tenant)
+        && writer.unloader.hasQueues(tenant)) {
+      require(!stored.isKnown(), "a summary is stored once all queues have left", tenant);
+      return;
+    }
+    require(
+        (summary == null) != writer.directory.poppedOf(tenant).isEmpty(),
+        "a stored tenant is absent or resident",
+        tenant);
+    require(
+        stored.equals(summary == null ? TenantSummary.UNKNOWN : summary),
+        "only an absent tenant has a stored summary, and that is the one in memory",
+        tenant);
+  }
+
+  /** The ledger holds what the queues in memory and their leases cost, and nothing else. */
+  private void checkLedger() {
+    var queues = new HashSet<>(writer.directory.queues());
+    writer.directory.groups().forEach(group -> queues.add(group.queue));
+    long bytes = writer.leases.recounted();
+    for (var queue : queues) {
+      require(queue.charge.bytes() == queue.charge.recounted(), "a charge adds up", queue.key);
+      bytes += queue.charge.bytes();
+    }
+    require(bytes == writer.ledger.use().used(), "the ledger adds up", bytes);
   }
 
   /** Checks a writer that has no work, no read under way and no alarm that is due. */
@@ -61,10 +107,38 @@ final class Invariants {
                 ? partition.queue.options.minPopWaitTime() == 0
                 : pinned.equals(partition.name);
         require(
-            !wanted || cursor == null || !isReady(cursor),
+            !wanted || !(cursor == null ? isOffered(pop.group, partition) : isReady(cursor)),
             "no pop waits beside a ready partition",
             partition);
       }
+    }
+  }
+
+  private static boolean isUnread(Group group, Partition partition) {
+    return group.subscribes()
+        && partition.cursor(group) == null
+        && partition.firstOffset < partition.nextOffset;
+  }
+
+  private static boolean isOffered(Group group, Partition partition) {
+    return isUnread(group, partition) && !group.seeding && !group.queue.options.paused().pops();
+  }
+
+  /** A group without a cursor on a partition has no row there, and will find its messages. */
+  private void checkUnread(Group group) {
+    var unread =
+        group.queue.partitions.values().stream().filter(one -> isUnread(group, one)).toList();
+    require(unread.size() == group.unread, "a group's unread partitions add up", group.name);
+    require(
+        unread.isEmpty() ? group.firstUnread == null : unread.contains(group.firstUnread),
+        "a group knows an unread partition",
+        group.name);
+    for (var partition : group.queue.partitions.values()) {
+      require(
+          partition.cursor(group) != null
+              || !storedCursors.containsKey(List.of(partition.id, group.id)),
+          "a stored cursor is in memory",
+          partition);
     }
   }
 
@@ -76,14 +150,17 @@ final class Invariants {
     }
     require(deadLetters == queue.deadLetters.get(), "a queue's dead letters add up", queue.key);
     for (var group : queue.groups.values()) {
+      checkUnread(group);
       int fetching = group.seeding ? 1 : 0;
       int open = 0;
+      int shelved = 0;
       for (var partition : queue.partitions.values()) {
         var cursor = partition.cursor(group);
         fetching += cursor != null && cursor.fetching ? 1 : 0;
         open += cursor instanceof MessageCursor messages ? messages.open.size() : 0;
+        shelved += cursor instanceof MessageCursor messages ? messages.shelvedCount() : 0;
       }
-      require(open == group.openMessages, "a group's open messages add up", group.name);
+      require(open + shelved == group.openMessages, "a group's open messages add up", group.name);
       openMessages += open;
       require(fetching == group.fetching, "a group counts the reads of its cursors", group.name);
     }
@@ -92,6 +169,16 @@ final class Invariants {
   private void check(Partition partition) {
     require(partition.open == null, "no segment stays open", partition);
     require(partition.firstOffset <= partition.nextOffset, "offsets are in order", partition);
+    require(
+        partition.isFilled() == (partition.firstOffset < partition.nextOffset),
+        "a partition with messages is listed as filled",
+        partition);
+    require(
+        partition.isUnread()
+            == partition.queue.groups.values().stream()
+                .anyMatch(group -> group.subscribes() && partition.cursor(group) == null),
+        "a partition knows of the groups without a cursor",
+        partition);
     var stored = storedPartitions.get(partition.id);
     require(
         stored != null
@@ -150,9 +237,15 @@ final class Invariants {
     int due = 0;
     for (var row : stored.values()) {
       boolean isDeferred = cursor.isDeferred(row.offset());
+      boolean isShelved = cursor.isShelved(row.offset());
       require(
-          isDeferred == (cursor.open.at(row.offset()) == null),
-          "an open message is in memory or deferred",
+          (isDeferred ? 1 : 0) + (isShelved ? 1 : 0)
+              == (cursor.open.at(row.offset()) == null ? 1 : 0),
+          "an open message is in memory, deferred or shelved",
+          row);
+      require(
+          !isShelved || (!row.leased() && (row.copyBytes() > 0 || row.offset() > cursor.committed)),
+          "a shelved message has no lease, and keeps its segment or has a copy",
           row);
       require(
           !isDeferred || (row.deferred() && row.copyBytes() > 0 && row.offset() <= cursor.passed()),

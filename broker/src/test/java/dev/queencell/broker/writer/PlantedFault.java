@@ -8,6 +8,7 @@ import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.Seek;
 import java.util.Arrays;
 import java.util.List;
+import java.util.UUID;
 
 /**
  * A defect that a {@link Simulation} puts into the writer's memory from outside, to show that its
@@ -35,11 +36,11 @@ public enum PlantedFault {
     }
   },
 
-  /** A new term forgets the leases that it has loaded, and so gives them again. */
+  /** A load forgets the leases that it has read, and so gives them again. */
   LEASE_GIVEN_TWICE {
     @Override
-    void afterLoad(Term term) {
-      for (var cursor : cursors(term.writer)) {
+    void afterLoad(Term term, UUID tenant) {
+      for (var cursor : cursors(term.writer, tenant)) {
         if (cursor.processing() > 0) {
           term.writer.cursors.move(cursor, cursor.committed, Seek.TO_THE_END);
         }
@@ -47,11 +48,11 @@ public enum PlantedFault {
     }
   },
 
-  /** A new term forgets the recent deliveries that count towards {@code partitionRate}. */
+  /** A load forgets the recent deliveries that count towards {@code partitionRate}. */
   RATE_FORGOTTEN {
     @Override
-    void afterLoad(Term term) {
-      for (var cursor : cursors(term.writer)) {
+    void afterLoad(Term term, UUID tenant) {
+      for (var cursor : cursors(term.writer, tenant)) {
         if (cursor instanceof MessageCursor messages) {
           messages.load(new RateRow(cursor.partition.id, cursor.group.id, new byte[0]), 0);
         }
@@ -67,7 +68,7 @@ public enum PlantedFault {
     }
   };
 
-  void afterLoad(Term term) {}
+  void afterLoad(Term term, UUID tenant) {}
 
   void beforeCommit(Writer writer) {}
 
@@ -75,6 +76,10 @@ public enum PlantedFault {
 
   private static boolean skips(GroupCursor cursor) {
     return cursor.committed == 6 && cursor.processing() == 0 && cursor.hasPending();
+  }
+
+  private static List<GroupCursor> cursors(Writer writer, UUID tenant) {
+    return cursors(writer).stream().filter(cursor -> cursor.tenant().equals(tenant)).toList();
   }
 
   private static List<GroupCursor> cursors(Writer writer) {

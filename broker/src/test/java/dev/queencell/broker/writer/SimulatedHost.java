@@ -49,6 +49,12 @@ final class SimulatedHost implements Host {
     return () -> cpu.wasFull();
   }
 
+  /** So few that requests and faults come in the middle of most loads. */
+  @Override
+  public int loadStepRows() {
+    return 7;
+  }
+
   @Override
   public void workArrived() {
     onWork.run();

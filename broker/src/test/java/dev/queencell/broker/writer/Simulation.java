@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.EngineSetup;
+import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.VirtualClock;
 import dev.queencell.broker.host.CpuGauge;
 import dev.queencell.broker.journal.Commit;
@@ -12,12 +13,17 @@ import dev.queencell.broker.journal.FaultyStorage;
 import dev.queencell.broker.journal.FaultyStorage.Fault;
 import dev.queencell.broker.journal.MemoryStorage;
 import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.broker.share.HeapPlan;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Ring;
+import dev.queencell.broker.store.Slice;
 import dev.queencell.platform.sql.DatabaseAddress;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
 import java.util.function.UnaryOperator;
 
 /**
@@ -39,10 +45,15 @@ public final class Simulation implements AutoCloseable {
   /** More steps without an end are a loop. */
   private static final int SETTLE_STEPS_MAX = 100_000;
 
+  private static final int FILL_PARTITIONS_MAX = 2_000;
+
   /** Hears of what no client sees. */
   public interface Listener {
     /** A term has loaded, and has answered the requests whose commit was in doubt. */
     default void termBegan() {}
+
+    /** A tenant has been loaded. */
+    default void tenantLoaded() {}
 
     /** The broker is dead: none of its open requests will be answered. */
     default void killed() {}
@@ -59,6 +70,7 @@ public final class Simulation implements AutoCloseable {
   private final UnaryOperator<EngineSetup> settings;
   private final long tailCacheBytes;
   private final long dedupBytes;
+  private HeapPlan heap = HeapPlan.ofThisProcess();
   private Listener listener = new Listener() {};
   private PlantedFault planted = PlantedFault.NONE;
   private volatile SteppedOwner broker;
@@ -116,6 +128,26 @@ public final class Simulation implements AutoCloseable {
   /** Sets what tells the writer whether the cell is full; without this it never is. */
   public synchronized void gaugeCpu(CpuGauge gauge) {
     host.cpu = gauge;
+  }
+
+  /** Restarts the broker with a heap whose ledger has so many bytes. */
+  public synchronized void restartWithLedger(long bytes) {
+    heap = new HeapPlan(0);
+    while (heap.ledgerBytes() < bytes) {
+      heap = new HeapPlan(heap.heapBytes() + bytes - heap.ledgerBytes());
+    }
+    restart();
+  }
+
+  /** Gives a queue partitions until the ledger refuses one; returns their number. */
+  public synchronized int fillLedger(UUID tenant, String queue) {
+    for (int made = 0; ; made++) {
+      var item = new PushItem(queue, Integer.toString(made, 36), null, null, Slice.utf8("m"));
+      if (engine().push(tenant, List.of(item)).getFirst().failure() != null) {
+        return made;
+      }
+      assertTrue(made < FILL_PARTITIONS_MAX, "the ledger refuses a partition");
+    }
   }
 
   public synchronized void plant(PlantedFault fault) {
@@ -205,7 +237,6 @@ public final class Simulation implements AutoCloseable {
     for (var ring : Ring.values()) {
       term.writer.slots.moveOn(ring, ring.firstSlot);
     }
-    planted.afterLoad(term);
     listener.termBegan();
     return true;
   }
@@ -213,8 +244,12 @@ public final class Simulation implements AutoCloseable {
   private void stepWriter() {
     try {
       try {
+        var absent = Set.copyOf(term.queues.presence.absent().keySet());
         if (term.writer.step(false)) {
-          Invariants.check(term, storage.view());
+          if (!term.writer.residency.isBuilding()) {
+            Invariants.check(term, storage);
+          }
+          absent.stream().filter(this::isResident).sorted().forEach(this::loaded);
           planted.afterPass(term);
         } else {
           endTerm(null);
@@ -226,6 +261,41 @@ public final class Simulation implements AutoCloseable {
       }
     } catch (InterruptedException e) {
       throw new AssertionError(e);
+    }
+  }
+
+  private void loaded(UUID tenant) {
+    planted.afterLoad(term, tenant);
+    listener.tenantLoaded();
+  }
+
+  /** Whether a term serves, and has a tenant's queues in memory. */
+  public synchronized boolean isResident(UUID tenant) {
+    return term != null
+        && !term.queues.presence.isAbsent(tenant)
+        && !term.writer.directory.poppedOf(tenant).isEmpty();
+  }
+
+  /** Unloads a tenant between two passes, however recent its last request, unless it is in use. */
+  public synchronized void unload(UUID tenant) {
+    if (term != null && WriterMemory.unload(term.writer, tenant)) {
+      // A pass commits the summary.
+      term.later(() -> {});
+    }
+  }
+
+  /** Has the writer unload a tenant as a move does, also in the middle of its leases. */
+  public synchronized void reload(UUID tenant) {
+    if (term != null) {
+      var _ =
+          term.ask(
+              null,
+              writer -> {
+                writer.shut(tenant, false);
+                boolean unloaded = writer.unload(tenant);
+                writer.moving.open(tenant);
+                return unloaded;
+              });
     }
   }
 
@@ -244,7 +314,7 @@ public final class Simulation implements AutoCloseable {
   private void startBroker() {
     var config = new EngineSetup(NO_DATABASE, "http://127.0.0.1:1", tailCacheBytes, dedupBytes);
     // Reads take no time, so that no tenant's reads are paced by a timer's thread.
-    var shares = new Shares(Shares.ANSWER_BYTES, () -> 0);
+    var shares = new Shares(heap, Shares.ANSWER_BYTES, () -> 0);
     broker = new SteppedOwner(settings.apply(config.with(host).with(shares)).config());
     term = null;
     databaseBackNanos = clock.nanoTime();

@@ -3,11 +3,43 @@ package dev.queencell.broker.writer;
 import java.lang.ref.WeakReference;
 import java.util.UUID;
 
-/** Lets tests of other packages see whether the writer has let go of a queue. */
+/** Lets tests of other packages see and change what the writer keeps in memory. */
 public final class WriterMemory {
   private WriterMemory() {}
 
   public static WeakReference<Object> weakQueue(WriterCalls calls, UUID tenant, String queue) {
     return calls.onQueue(tenant, queue, WeakReference<Object>::new).orElseThrow();
+  }
+
+  /** What the ledger holds for a tenant; does not load it. */
+  public static long chargedBytes(WriterCalls calls, UUID tenant) {
+    return calls.onWriter(null, writer -> writer.ledger.bytes(tenant));
+  }
+
+  /** Charges a tenant as if it had that much more in memory; less for a negative number. */
+  public static void charge(WriterCalls calls, UUID tenant, long moreBytes) {
+    calls.tell(null, writer -> writer.ledger.charge(tenant, moreBytes));
+  }
+
+  /**
+   * Unloads a tenant as a short memory would; false if it is in use. None of its calls may be under
+   * way.
+   */
+  public static boolean unload(WriterCalls calls, UUID tenant) {
+    return calls.onWriter(
+        null,
+        writer -> {
+          writer.flush();
+          return unload(writer, tenant);
+        });
+  }
+
+  /** The same between two commits; the next commit stores the summary. */
+  static boolean unload(Writer writer, UUID tenant) {
+    if (writer.queues.presence.isAbsent(tenant) || writer.unloader.isInUse(tenant)) {
+      return false;
+    }
+    writer.eviction.unload(tenant);
+    return true;
   }
 }

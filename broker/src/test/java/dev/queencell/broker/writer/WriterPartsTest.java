@@ -25,7 +25,8 @@ import dev.queencell.broker.writer.inbox.Work;
 import dev.queencell.broker.writer.inbox.WorkMeters;
 import dev.queencell.broker.writer.intake.PushWork;
 import dev.queencell.broker.writer.state.Alarms;
-import dev.queencell.broker.writer.state.CacheBudget;
+import dev.queencell.broker.writer.state.FormerIds;
+import dev.queencell.broker.writer.state.Ledger;
 import dev.queencell.broker.writer.state.WriterClock;
 import dev.queencell.testsupport.Await;
 import java.time.Duration;
@@ -50,6 +51,29 @@ class WriterPartsTest {
     assertEquals(5_002, clock.stamp(0));
     assertEquals(8_001, clock.stamp(3_000_000));
     assertEquals(8_002, clock.stamp(2_000_000));
+  }
+
+  @Test
+  void formerPartitionIdsLeaveMemorySevenDaysAfterTheirLastLoad() {
+    var time = new VirtualClock(0, 1_000);
+    var clock = new WriterClock(time, 0);
+    var ledger = new Ledger(1 << 20, _ -> false);
+    var ids = new FormerIds(clock, ledger);
+    var tenant = new UUID(1, 1);
+    var former = new PartitionId(1, 1);
+    var table = new FormerIds.Table();
+    table.add(former, new PartitionId(3, 3));
+    ids.load(tenant, table);
+    time.advance(Duration.ofDays(1).toNanos());
+    ids.unload(tenant);
+    ids.load(tenant, table);
+
+    clock.runDueAlarms(Duration.ofDays(8).toNanos() - 1);
+    assertEquals(new PartitionId(3, 3), ids.present(tenant, former));
+    assertEquals(former, ids.present(new UUID(2, 2), former));
+    clock.runDueAlarms(Duration.ofDays(8).toNanos());
+    assertEquals(former, ids.present(tenant, former));
+    assertEquals(0, ledger.use().used());
   }
 
   @Test
@@ -157,13 +181,6 @@ class WriterPartsTest {
   }
 
   @Test
-  void aCacheMakesRoomForAMillionPartitions() {
-    long heap = 800L << 20;
-    assertEquals(1_000, new CacheBudget(1_000, heap, () -> 500_000).bytes());
-    assertEquals(250, new CacheBudget(1_000, heap, () -> 1_000_000).bytes());
-  }
-
-  @Test
   void alarmsFireInOrderAndCancelledOnesNever() {
     var alarms = new Alarms<String>();
     alarms.at(30, "late");
@@ -210,7 +227,7 @@ class WriterPartsTest {
 
   @Test
   void theWriterIsToldOfABurstAtItsEndAndTakesAllOfIt() throws InterruptedException {
-    var inbox = new Inbox(Host.system().clock(), new WorkMeters(), _ -> {});
+    var inbox = new Inbox(Host.system().clock(), new WorkMeters(), _ -> true);
     var taken = new ArrayList<Work>();
     var writer =
         Thread.ofPlatform()
@@ -235,7 +252,7 @@ class WriterPartsTest {
 
   @Test
   void aCommitTakesOneLargeBodyOfATenantAndTheWorkOfTheOthers() throws InterruptedException {
-    var inbox = new Inbox(Host.system().clock(), new WorkMeters(), _ -> {});
+    var inbox = new Inbox(Host.system().clock(), new WorkMeters(), _ -> true);
     var heavy = UUID.randomUUID();
     inbox.put(new Item(heavy, "large", 2 << 20));
     inbox.put(new Item(heavy, "next large", 2 << 20));
@@ -250,7 +267,7 @@ class WriterPartsTest {
   @Test
   void anAcknowledgementPassesAFloodOfItsTenantsPushesWhichKeepTheirOrder()
       throws InterruptedException {
-    var inbox = new Inbox(Host.system().clock(), new WorkMeters(), _ -> {});
+    var inbox = new Inbox(Host.system().clock(), new WorkMeters(), _ -> true);
     var tenant = UUID.randomUUID();
     var item = new PushItem("q", "p", null, null, Slice.of(new byte[100_000]));
     var pushes = new ArrayList<Work>();
@@ -270,7 +287,7 @@ class WriterPartsTest {
 
   @Test
   void aFloodOfOneTenantDoesNotKeepAnotherWaiting() throws InterruptedException {
-    var inbox = new Inbox(Host.system().clock(), new WorkMeters(), _ -> {});
+    var inbox = new Inbox(Host.system().clock(), new WorkMeters(), _ -> true);
     var flooding = UUID.randomUUID();
     for (int i = 0; i < 1_000; i++) {
       inbox.put(new Item(flooding, "flood" + i));

@@ -1,7 +1,5 @@
 package dev.queencell.cell.plan;
 
-import static dev.queencell.cell.plan.Budget.MIB;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,8 +18,6 @@ import java.util.TreeMap;
  */
 public record CellPlan(
     Budget budget, PostgresPlan messages, PostgresPlan tenantState, List<JvmPlan> jvms) {
-  /** The share of the broker's heap that may hold recent segments. */
-  private static final double TAIL_CACHE_SHARE = 0.25;
 
   /** glibc gives every thread an arena of its own otherwise, which a cap is charged for. */
   private static final String MALLOC_ARENAS = "2";
@@ -89,16 +85,7 @@ public record CellPlan(
     var arenas =
         new Setting(
             "MALLOC_ARENA_MAX", MALLOC_ARENAS, "one arena per thread would count against the cap");
-    if (!name.equals("broker")) {
-      jvm(name);
-      return List.of(arenas);
-    }
-    long tailCache = (long) (jvm("broker").heapBytes() * TAIL_CACHE_SHARE) / MIB * MIB;
-    return List.of(
-        arenas,
-        new Setting(
-            "QUEENCELL_TAIL_CACHE_BYTES",
-            Long.toString(tailCache),
-            "a quarter of the broker's heap holds recent segments; the rest is for partitions"));
+    var _ = jvm(name); // Refuses an unknown name.
+    return List.of(arenas);
   }
 }

@@ -96,7 +96,7 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
   List<Setting> flags() {
     var flags = new ArrayList<Setting>();
     add(flags, "-Xmx", mib(heapBytes), "the heap's ceiling: " + name + "'s part of the memory");
-    addInitialHeap(flags);
+    addGenerations(flags);
     add(
         flags,
         "-XX:MaxDirectMemorySize=",
@@ -122,9 +122,10 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
           "rarely called: saves the CPU and memory of the optimising compiler");
     } else if (processors <= LEAN_COMPILER_PROCESSORS_MAX) {
       addLeanCompiler(flags);
-      // The proxy's warm-up is quick enough to get its code compiled before the tenants come.
       if (name.equals("broker")) {
         addLateCompiler(flags);
+      } else {
+        addCompilingOnce(flags);
       }
     }
     add(
@@ -141,8 +142,12 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
     return List.copyOf(flags);
   }
 
-  /** Each young collection of a proxy copies all waiting pops, so it should come seldom. */
-  private void addInitialHeap(List<Setting> flags) {
+  /**
+   * Each young collection of a proxy copies all waiting pops, so it should come seldom. A broker's
+   * young generation would grow to a third of the heap, and leave the old one too small for a full
+   * ledger: most collections would then be full ones.
+   */
+  private void addGenerations(List<Setting> flags) {
     boolean needsYoung = name.equals("proxy") && isSerial();
     add(
         flags,
@@ -151,6 +156,8 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
         "starts small, so that an idle cell stays small, and needs no growing at once");
     if (needsYoung) {
       add(flags, "-XX:NewSize=", mib(heapBytes / 4), "most waiting pops end before a collection");
+    } else if (name.equals("broker") && isSerial()) {
+      add(flags, "-Xmn", mib(heapBytes / 6), "the old generation holds the whole ledger");
     }
   }
 
@@ -175,6 +182,13 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
     add(flags, "-XX:Tier4MinInvocationThreshold=", "2000", later);
     add(flags, "-XX:Tier4CompileThreshold=", "60000", later);
     add(flags, "-XX:Tier4BackEdgeThreshold=", "400000", later);
+  }
+
+  /** Keeps the code that the proxy's warm-up has compiled, whichever branches the tenants take. */
+  private static void addCompilingOnce(List<Setting> flags) {
+    var once = "few CPUs: a branch that the warm-up has not taken discards no compiled code";
+    add(flags, "-XX:PerMethodTrapLimit=", "0", once);
+    add(flags, "-XX:PerBytecodeTrapLimit=", "0", once);
   }
 
   private void addCollector(List<Setting> flags) {

@@ -102,6 +102,11 @@ record PostgresPlan(long sharedBytes, long privateBytes, List<Setting> settings)
     settings.add("work_mem", "2MB", "reads by key only");
     settings.add("maintenance_work_mem", "16MB", "small tables");
     settings.add("autovacuum_max_workers", "1", "small tables");
+    settings.add("autovacuum_vacuum_cost_delay", "20ms", "a vacuum leaves the CPU to the tenants");
+    settings.add(
+        "default_statistics_target",
+        "10",
+        "reads by key need few statistics, and ANALYZE sorts its sample without a pause");
     settings.add("max_wal_size", "256MB", "few writes");
     settings.add("min_wal_size", "64MB", "few writes");
     addAgeBounds(settings, GIB);

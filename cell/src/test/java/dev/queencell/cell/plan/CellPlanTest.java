@@ -80,6 +80,10 @@ class CellPlanTest {
           jvm.name().equals("broker") && processors <= 3,
           flags.contains("-XX:Tier4CompileThreshold=60000"),
           flags::toString);
+      assertEquals(
+          jvm.name().equals("broker") && jvm.isSerial(),
+          flags.contains("-Xmn" + ((jvm.heapBytes() / 6) >> 20) + "m"),
+          flags::toString);
       assertEquals(quick, flags.contains("-XX:TieredStopAtLevel=1"), flags::toString);
       assertTrue(jvm.heapBytes() >= 48 * (1L << 20), jvm::toString);
     }

@@ -1,5 +1,6 @@
 package dev.queencell.http.server;
 
+import dev.queencell.platform.process.BudgetUse;
 import dev.queencell.platform.share.Pace;
 import java.io.IOException;
 import java.nio.channels.SocketChannel;
@@ -119,6 +120,10 @@ public final class ConnectionShares implements Connection.Listener {
   /** Connections of clients that are open. */
   public int open() {
     return holders.size();
+  }
+
+  public BudgetUse use() {
+    return new BudgetUse(open(), connectionsMax);
   }
 
   /** Connections that were closed to make room. */

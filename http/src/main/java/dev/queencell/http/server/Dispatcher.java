@@ -7,6 +7,7 @@ import dev.queencell.http.selector.SelectorThread;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.HttpProblem.Done;
 import dev.queencell.platform.process.BudgetUse;
+import dev.queencell.platform.process.ServerHeapPlan;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -33,15 +34,6 @@ final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
   /** One for each selector of each proxy, and some that are about to end. */
   private static final int LINKS_MAX = 512;
 
-  /**
-   * Heap that a request under way over a link takes, without its body, which whoever reads it
-   * answers for: a parked pop takes 800 bytes.
-   */
-  private static final long HEAP_PER_LINKED_REQUEST_BYTES = 4 * 1024;
-
-  /** As many pops as an engine lets wait, and room for what wakes them. */
-  private static final int LINKED_REQUESTS_MAX = 120_000;
-
   /** The threadless routes for HTTP connections; null for none. */
   private final AsyncRoutes<? super HttpExchange> overHttp;
 
@@ -49,9 +41,7 @@ final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
   private final AsyncRoutes<AsyncExchange> overLinks;
 
   /** Requests that may be under way over links, together with those over HTTP. */
-  private final long requestsMax =
-      Math.min(
-          LINKED_REQUESTS_MAX, Runtime.getRuntime().maxMemory() / HEAP_PER_LINKED_REQUEST_BYTES);
+  private final long requestsMax = ServerHeapPlan.OWN.requestsMax();
 
   /** The {@code x-queen-done} value of a refusal during shutdown; null leaves the header out. */
   private final Done undone;

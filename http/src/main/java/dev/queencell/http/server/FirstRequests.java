@@ -22,8 +22,14 @@ import java.util.concurrent.Executor;
  * <p>Holds at most one request for each connection. Confined to the selector's thread.
  */
 final class FirstRequests {
-  /** After a round of so many requests the sockets have their turn. */
-  private static final int ROUND_MAX = 16;
+  /**
+   * A round has one request for each waiting sender, within these bounds, and then the sockets have
+   * their turn. A busy selector makes few rounds, while its late answers make clients open further
+   * connections.
+   */
+  private static final int ROUND_MIN = 16;
+
+  private static final int ROUND_MAX = 256;
 
   /** A round ends when one sender has had so many turns. */
   private static final int SENDER_TURNS_MAX = 8;
@@ -88,8 +94,9 @@ final class FirstRequests {
   private void serveRound() {
     var first = waiting.peek().sender;
     int turns = 0;
+    int requests = Math.clamp(waiting.tenants(), ROUND_MIN, ROUND_MAX);
     try {
-      for (int served = 0; served < ROUND_MAX && !waiting.isEmpty(); served++) {
+      for (int served = 0; served < requests && !waiting.isEmpty(); served++) {
         if (waiting.peek().sender.equals(first) && ++turns > SENDER_TURNS_MAX) {
           break;
         }

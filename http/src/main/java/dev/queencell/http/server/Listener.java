@@ -3,7 +3,7 @@ package dev.queencell.http.server;
 import dev.queencell.http.link.AsyncClient;
 import dev.queencell.http.selector.ClientProbes;
 import dev.queencell.http.selector.SelectorConnector;
-import dev.queencell.platform.process.Descriptors;
+import dev.queencell.platform.process.ServerHeapPlan;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -44,20 +44,7 @@ public record Listener(
   /** Longer than load balancers keep an idle connection by default. */
   public static final long IDLE_TIMEOUT_MS_DEFAULT = 300_000;
 
-  /**
-   * Heap that a request under way takes, buffers, stack and all: an estimate from a heap histogram.
-   */
-  private static final long HEAP_PER_CONNECTION_BYTES = 32 * 1024;
-
-  /** The same with two buffers of a TLS record each. */
-  private static final long HEAP_PER_TLS_CONNECTION_BYTES = 64 * 1024;
-
   private static final int ACCEPT_QUEUE = 4096;
-
-  private static final int CONNECTIONS_MAX = 110_000;
-
-  /** An eighth of the descriptors, and at most so many, stay free for files and the database. */
-  private static final int SPARE_DESCRIPTORS_MAX = 256;
 
   /**
    * The buffer that Jetty reads a request into. On the heap, and small: thousands of clients may
@@ -69,8 +56,6 @@ public record Listener(
 
   /** Beyond so many connections a request gets the small buffer, whatever the heap. */
   private static final int CROWD = 1_024;
-
-  private static final long SMALL_HEAP_BYTES = 512L * 1024 * 1024;
 
   /**
    * Header fields that a connection remembers: none. Jetty keeps them in a trie that takes a
@@ -84,11 +69,7 @@ public record Listener(
 
   /** Takes as many connections as the heap and the file descriptors have room for. */
   public Listener(ServerSocketChannel socket, Tls tls, ClientProbes probes) {
-    long each = tls == null ? HEAP_PER_CONNECTION_BYTES : HEAP_PER_TLS_CONNECTION_BYTES;
-    long fitting = Runtime.getRuntime().maxMemory() / each;
-    long descriptors = Descriptors.max();
-    long openable = descriptors - Math.min(SPARE_DESCRIPTORS_MAX, descriptors / 8);
-    this(socket, tls, probes, (int) Math.min(CONNECTIONS_MAX, Math.min(fitting, openable)));
+    this(socket, tls, probes, ServerHeapPlan.OWN.connectionsMax(tls != null));
   }
 
   /** Takes so many connections, first come first served. */
@@ -165,9 +146,8 @@ public record Listener(
     http.setSendDateHeader(true);
     http.setRequestHeaderSize(REQUEST_HEADER_BYTES_MAX);
     var factory = new Connections(http, dispatcher);
-    long heapBytes = Runtime.getRuntime().maxMemory();
     factory.setInputBufferSize(
-        heapBytes < SMALL_HEAP_BYTES ? SMALL_INPUT_BUFFER_BYTES : INPUT_BUFFER_BYTES);
+        ServerHeapPlan.OWN.isSmall() ? SMALL_INPUT_BUFFER_BYTES : INPUT_BUFFER_BYTES);
     http.setHeaderCacheSize(HEADER_CACHE_BYTES);
     // A signature covers the values of headers as they were sent, not as the cache spells them.
     http.setHeaderCacheCaseSensitive(true);

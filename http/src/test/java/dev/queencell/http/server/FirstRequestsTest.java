@@ -7,7 +7,10 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 class FirstRequestsTest {
   private final Queue<Runnable> rounds = new ArrayDeque<>();
@@ -35,5 +38,42 @@ class FirstRequestsTest {
       rounds.remove().run();
     }
     assertEquals(3_001, served.size());
+  }
+
+  @Test
+  void manyTenantsThatOpenOneConnectionEachAreServedInOneRound() {
+    for (int i = 0; i < 200; i++) {
+      add("tenant " + i, "Bearer qk_" + i);
+    }
+
+    rounds.remove().run();
+    assertEquals(200, served.size());
+  }
+
+  @Test
+  @Timeout(60)
+  void virtualThreadsThatNeverYieldHoldUpNoBacklog() throws Exception {
+    var selector = new LinkedBlockingQueue<Runnable>();
+    var paused = new FirstRequests(selector::add);
+    var isOver = new AtomicBoolean();
+    for (int i = 0; i < Runtime.getRuntime().availableProcessors(); i++) {
+      Thread.startVirtualThread(
+          () -> {
+            while (!isOver.get()) {
+              Thread.onSpinWait();
+            }
+          });
+    }
+    try {
+      for (int i = 0; i < 9; i++) {
+        paused.add("Bearer qk_flood", null, () -> served.add("flood"));
+      }
+      while (served.size() < 9) {
+        selector.take().run();
+      }
+    } finally {
+      isOver.set(true);
+    }
+    assertEquals(List.of(), List.copyOf(selector), "no round is left");
   }
 }

@@ -21,7 +21,10 @@ final class Events {
   private final Stage stage;
   private final List<Event> events = new ArrayList<>();
 
-  /** A row of docs/measurement-files.md; {@code ms} is null where no time belongs to the event. */
+  /**
+   * A row of docs/contributors/measurement-files.md; {@code ms} is null where no time belongs to
+   * the event.
+   */
   record Event(long epochMs, String fault, String event, Long ms, String note) {}
 
   /** Prints times as seconds since {@code beganEpochMs}. */

@@ -4,6 +4,7 @@ import dev.queencell.platform.process.BudgetUse;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongSupplier;
 
 /**
  * An amount that tenants share, such as bytes of heap. A tenant may hold as much as stays free, so
@@ -16,7 +17,7 @@ import java.util.Map;
  * @param <K> names a tenant
  */
 public final class Budget<K> {
-  private final long capacity;
+  private final LongSupplier capacity;
   private final Map<K, Account> accounts = new HashMap<>();
   private volatile long used;
 
@@ -25,6 +26,11 @@ public final class Budget<K> {
   }
 
   public Budget(long capacity) {
+    this(() -> capacity);
+  }
+
+  /** A budget whose capacity changes. Tenants keep what they hold when it falls. */
+  public Budget(LongSupplier capacity) {
     this.capacity = capacity;
   }
 
@@ -97,15 +103,15 @@ public final class Budget<K> {
   }
 
   public long capacity() {
-    return capacity;
+    return capacity.getAsLong();
   }
 
   /** What nobody holds; negative while the budget is overdrawn. */
   public long free() {
-    return capacity - used;
+    return capacity() - used;
   }
 
   public BudgetUse use() {
-    return new BudgetUse(used, capacity);
+    return new BudgetUse(used, capacity());
   }
 }

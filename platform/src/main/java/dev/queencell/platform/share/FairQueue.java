@@ -16,7 +16,7 @@ import java.util.function.Predicate;
  * to the tenant that has been charged least, and among equals to the one whose last turn is longest
  * ago. Without charges that is round robin.
  *
- * <p>A tenant joins at the cost of the tenant that was served last, so idling earns no credit
+ * <p>A tenant joins at no less than the cost of the tenant served last, so idling earns no credit
  * (start-time fair queueing). Its cost is forgotten with its last item.
  *
  * <p>Allocates only for items that wait, so a caller on a hot path asks {@link #isEmpty} first. The
@@ -119,6 +119,16 @@ public final class FairQueue<K, T> {
     }
   }
 
+  /**
+   * Raises the cost at which tenants join, up to that of the costliest waiting tenant. Without
+   * this, a stream of tenants with one item each stays ahead of every tenant that has been charged.
+   */
+  public void raiseJoiningCost(long more) {
+    if (size > 0) {
+      joiningCost = Math.max(joiningCost, Math.min(joiningCost + more, turns.last().cost));
+    }
+  }
+
   /** Removes an item without using up a turn; false when the item does not wait. */
   public boolean remove(T item) {
     var line = lines.get(tenantOf.apply(item));
@@ -154,6 +164,11 @@ public final class FairQueue<K, T> {
     return size == 0 ? null : turns.first().items.element();
   }
 
+  /** The item that {@link #poll} would return, which stays; null when there is none. */
+  public T peek(Predicate<T> ready) {
+    return turns.stream().map(line -> line.items.element()).filter(ready).findFirst().orElse(null);
+  }
+
   /** Each tenant's oldest item, in the order of the turns. */
   public List<T> heads() {
     return size == 0 ? List.of() : turns.stream().map(line -> line.items.element()).toList();
@@ -162,6 +177,11 @@ public final class FairQueue<K, T> {
   /** Whether any item of a tenant waits. */
   public boolean waits(K tenant) {
     return lines.containsKey(tenant);
+  }
+
+  /** The number of tenants whose items wait. */
+  public int tenants() {
+    return lines.size();
   }
 
   public boolean isEmpty() {

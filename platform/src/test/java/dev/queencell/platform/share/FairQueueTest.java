@@ -37,6 +37,7 @@ class FairQueueTest {
 
     for (var expected : added) {
       assertEquals(expected, queue.peek());
+      assertEquals(expected, queue.peek(_ -> true));
       assertEquals(expected, queue.poll(_ -> true));
     }
     assertTrue(queue.isEmpty());

@@ -10,15 +10,16 @@ import java.io.InputStream;
 import java.net.SocketTimeoutException;
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
  * The memory that request bodies take together. A body takes it as its bytes come, so that a client
  * which announces much and sends little holds little, and keeps it until its request is done.
  *
  * <p>Tenants share it as a {@link Budget}, so that a tenant's stalled uploads hold up that tenant
- * alone. A body that gets no memory waits. One waiting body at a time goes on without being
- * counted, tenants in turn: so there is always a body that ends and gives its memory back. A body
- * that stands still is given up.
+ * alone. A body that gets no memory waits. One waiting body of each tenant may take all that it
+ * still needs from an <em>overflow</em>, tenants in turn: so there is always a body that ends and
+ * gives its memory back, and a slow one leaves room for others. A stalled body is given up.
  *
  * <p>Tiny bodies are not counted: connections bound them. Thread-safe.
  */
@@ -40,23 +41,23 @@ public final class BodyMemory {
   private static final long BYTES_PER_SECOND_MIN = 64 * 1024;
 
   private final long waitMsMax;
+  private final LongSupplier overflow;
 
   // Guarded by this object's monitor.
   private final Budget<String> budget;
-  private Share lastResort;
+  private long overflowUsedBytes;
 
-  /** The bodies that wait. The last resort stays among them, since its turn lasts until its end. */
+  /** The bodies that wait. One in the overflow stays first in its tenant's line until it ends. */
   private final FairQueue<String, Share> waiting = new FairQueue<>(share -> share.tenant);
 
-  /**
-   * @param bytes for all bodies but one
-   */
-  public BodyMemory(long bytes) {
-    this(bytes, WAIT_MS_MAX);
+  /** Takes the bytes of the budget and of the overflow, which always has room for one body. */
+  public BodyMemory(long bytes, LongSupplier overflow) {
+    this(bytes, overflow, WAIT_MS_MAX);
   }
 
-  BodyMemory(long bytes, long waitMsMax) {
+  BodyMemory(long bytes, LongSupplier overflow, long waitMsMax) {
     this.budget = new Budget<>(bytes);
+    this.overflow = overflow;
     this.waitMsMax = waitMsMax;
   }
 
@@ -64,7 +65,8 @@ public final class BodyMemory {
   public final class Share implements AutoCloseable {
     private String tenant;
     private long heldBytes;
-    private boolean uncounted;
+    private boolean overflows;
+    private long overflowBytes;
     private long waitLeftNs = TimeUnit.MILLISECONDS.toNanos(waitMsMax);
 
     /** Only the time spent reading is the client's; a wait for memory is not. */
@@ -95,28 +97,30 @@ public final class BodyMemory {
 
     /** Counts what is held for another tenant from now on. */
     public void passTo(String owner) {
-      if (heldBytes == 0 && !uncounted) {
-        tenant = owner;
-      } else {
-        recount(this, owner);
+      if (heldBytes > 0) {
+        synchronized (BodyMemory.this) {
+          budget.giveBack(tenant, heldBytes);
+          budget.take(owner, heldBytes);
+          BodyMemory.this.notifyAll();
+        }
       }
-    }
-
-    /** Whether this is the one body that goes on uncounted; other bodies may wait for its end. */
-    boolean isLastResort() {
-      return uncounted;
+      tenant = owner;
     }
 
     /** Takes memory for so many bytes more, and may wait; 503 when there is none in time. */
     public void take(long bytes) {
-      if (!uncounted && !tryTake(bytes) && !Interrupts.await(() -> await(this, bytes))) {
+      take(bytes, bytes);
+    }
+
+    private void take(long bytes, long restBytes) {
+      if (!overflows && !tryTake(bytes) && !Interrupts.await(() -> await(this, bytes, restBytes))) {
         throw HttpProblem.unavailable("too many request bytes in flight", "overloaded", null);
       }
     }
 
     @Override
     public void close() {
-      if (heldBytes > 0 || uncounted) {
+      if (heldBytes > 0 || overflows) {
         release(this);
       }
     }
@@ -142,15 +146,17 @@ public final class BodyMemory {
     return granted;
   }
 
-  /** Waits for memory or for the last resort; false when neither came in time. */
-  private synchronized boolean await(Share share, long bytes) throws InterruptedException {
+  /** Waits for bytes of the budget, or for the body's rest in the overflow; false when too late. */
+  private synchronized boolean await(Share share, long bytes, long rest)
+      throws InterruptedException {
     long endNs = System.nanoTime() + share.waitLeftNs;
+    share.overflowBytes = rest;
     waiting.add(share);
     try {
       while (!grant(share, bytes)) {
-        if (lastResort == null && share.equals(waiting.peek())) {
-          lastResort = share;
-          share.uncounted = true;
+        if (fitsOverflow(share) && share.equals(waiting.peek(this::fitsOverflow))) {
+          overflowUsedBytes += share.overflowBytes;
+          share.overflows = true;
           return true;
         }
         long leftNs = endNs - System.nanoTime();
@@ -162,13 +168,16 @@ public final class BodyMemory {
       return true;
     } finally {
       share.waitLeftNs = endNs - System.nanoTime();
-      if (!share.uncounted) {
+      if (!share.overflows) {
         waiting.remove(share);
       }
-      if (lastResort == null) {
-        notifyAll();
-      }
+      notifyAll();
     }
+  }
+
+  private boolean fitsOverflow(Share share) {
+    long freeBytes = overflow.getAsLong() - overflowUsedBytes;
+    return !share.overflows && (overflowUsedBytes == 0 || share.overflowBytes <= freeBytes);
   }
 
   /** Shrinks a share to so many bytes. */
@@ -182,19 +191,12 @@ public final class BodyMemory {
 
   private synchronized void release(Share share) {
     keep(share, 0);
-    if (share.uncounted) {
-      share.uncounted = false;
-      lastResort = null;
+    if (share.overflows) {
+      share.overflows = false;
+      overflowUsedBytes -= share.overflowBytes;
       waiting.poll(share::equals);
       notifyAll();
     }
-  }
-
-  private synchronized void recount(Share share, String owner) {
-    budget.giveBack(share.tenant, share.heldBytes);
-    budget.take(owner, share.heldBytes);
-    share.tenant = owner;
-    notifyAll();
   }
 
   /**
@@ -228,21 +230,19 @@ public final class BodyMemory {
         throw new SocketTimeoutException("the body comes too slowly");
       }
     }
-    if (length == body.length) {
-      return body;
+    if (length < body.length) {
+      body = Arrays.copyOf(body, length);
+      keep(share, length);
     }
-    var exact = Arrays.copyOf(body, length);
-    keep(share, length);
-    return exact;
+    return body;
   }
 
   private byte[] grown(byte[] body, long whole, boolean isAnnounced, Share share) {
-    long wanted = Math.min(whole, Math.max(FIRST_BYTES, (long) GROWTH * body.length));
-    if (body.length >= PROVEN_BYTES) {
-      // For a chunked body the whole is only an upper bound, so the buffer doubles.
-      wanted = isAnnounced ? whole : Math.min(whole, 2L * body.length);
-    }
-    share.take(wanted - body.length);
+    // For a chunked body the whole is only an upper bound, so the buffer doubles.
+    long proven = isAnnounced ? whole : 2L * body.length;
+    long next = body.length >= PROVEN_BYTES ? proven : (long) GROWTH * body.length;
+    long wanted = Math.min(whole, Math.max(FIRST_BYTES, next));
+    share.take(wanted - body.length, whole - body.length);
     return Arrays.copyOf(body, (int) wanted);
   }
 }

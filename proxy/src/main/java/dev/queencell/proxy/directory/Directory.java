@@ -4,6 +4,7 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Ticker;
 import dev.queencell.platform.process.BudgetUse;
+import dev.queencell.proxy.heap.ProxyHeapPlan;
 import dev.queencell.proxy.upstream.Batcher;
 import java.util.List;
 import java.util.Map;
@@ -39,9 +40,7 @@ public final class Directory {
   /** The {@link #revision} while the change feed is not followed: nothing may be remembered. */
   public static final long NO_REVISION = -1;
 
-  /** A cluster with two keys takes 1.7 KB, so a full directory takes a good half of the heap. */
-  private static final long CLUSTERS_MAX = Runtime.getRuntime().maxMemory() / 3_000;
-
+  private static final long CLUSTERS_MAX = ProxyHeapPlan.OWN.clustersMax();
   private static final long KEYS_MAX = 2 * CLUSTERS_MAX;
   private static final long SESSIONS_MAX = 20_000;
   private static final long TERMS_MAX = 1_000;

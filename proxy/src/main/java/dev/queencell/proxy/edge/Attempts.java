@@ -159,10 +159,10 @@ final class Attempts {
     var tenant = edge.headersOf(cluster, exchange.limits.use());
     head.lines(tenant.ofAll());
     if (leaseId != null) {
-      head.lines(tenant.ofPop());
+      head.lines(tenant.ofPlan());
       head.header(ForwardedHeaders.LEASE, leaseId);
     } else if (!exchange.reads() && !exchange.route.is(Operation.ACK)) {
-      head.lines(tenant.ofWrite());
+      head.lines(tenant.ofPlan());
     }
     if (exchange.route.is(Operation.TIMERS_BATCH) || exchange.route.is(Operation.TRANSACTION)) {
       edge.tellLimit(cluster, PlanLimit.MAX_SCHEDULES, PlanHeaders.SCHEDULES_MAX, head);

@@ -57,6 +57,10 @@ final class CallGate {
 
   private final Budget<Lane> lists = new Budget<>(CALLS_MAX);
   private final FairQueue<Lane, Waiter> waiting = new FairQueue<>(Waiter::lane);
+
+  /** Those of the waiting calls that are no pushes, so that a full gate need not search them. */
+  private final FairQueue<Lane, Waiter> others = new FairQueue<>(Waiter::lane);
+
   private int othersRunning;
   private boolean sweeping;
 
@@ -94,8 +98,7 @@ final class CallGate {
 
   /** Takes a permit if the call need not wait for it. */
   synchronized boolean tryEnter(Lane lane) {
-    boolean isFirst = waiting.isEmpty() || !waiting.waits(lane);
-    if (!isFirst || !mayRun(lane)) {
+    if ((!waiting.isEmpty() && waiting.waits(lane)) || !mayRun(lane)) {
       return false;
     }
     run(lane);
@@ -114,7 +117,11 @@ final class CallGate {
       return true;
     }
     long deadlineNanos = nanoTime.getAsLong() + TimeUnit.MILLISECONDS.toNanos(waitMs);
-    waiting.add(new Waiter(lane, deadlineNanos, permitted, late));
+    var waiter = new Waiter(lane, deadlineNanos, permitted, late);
+    waiting.add(waiter);
+    if (!lane.isPush()) {
+      others.add(waiter);
+    }
     if (!sweeping) {
       afterInterval.execute(this::sweep);
       sweeping = true;
@@ -135,13 +142,11 @@ final class CallGate {
       charge(lane.tenant, tookNs + bytes * BYTE_COST_NS);
       next = next();
     }
-    // The end of a call that is no push may make room for one call of each kind.
-    for (; next != null; next = lane.isPush() ? null : next()) {
+    for (; next != null; next = next()) {
       next.permitted().run();
     }
   }
 
-  /** A full gate asks this of every waiting lane, so the checks without a look-up come first. */
   private boolean mayRun(Lane lane) {
     boolean hasPermit =
         permits.free() > 0
@@ -161,8 +166,13 @@ final class CallGate {
 
   /** Gives a permit to the call whose turn it is; null when none may run. */
   private synchronized Waiter next() {
-    var next = waiting.poll(call -> mayRun(call.lane));
+    boolean isFull = permits.free() <= -SPARE_CALLS;
+    if (isFull && othersRunning >= OTHER_CALLS_MIN) {
+      return null;
+    }
+    var next = (isFull ? others : waiting).poll(call -> mayRun(call.lane));
     if (next != null) {
+      (isFull ? waiting : others).remove(next);
       run(next.lane);
       charge(next.lane.tenant, TURN_COST_NS);
     }
@@ -172,14 +182,19 @@ final class CallGate {
   private void charge(String tenant, long costNs) {
     for (var kind : Kind.values()) {
       waiting.charge(new Lane(tenant, kind), costNs);
+      others.charge(new Lane(tenant, kind), costNs);
     }
+    // Newcomers catch up with a charged tenant in one round of all permits or all waiting lanes.
+    long meanCostNs = costNs / Math.max(CALLS_MAX, waiting.tenants());
+    waiting.raiseJoiningCost(meanCostNs);
+    others.raiseJoiningCost(meanCostNs);
   }
 
   private void sweep() {
     List<Waiter> late;
     synchronized (this) {
-      long now = nanoTime.getAsLong();
-      late = waiting.removeAll(call -> now - call.deadlineNanos >= 0);
+      late = waiting.removeAll(call -> nanoTime.getAsLong() - call.deadlineNanos >= 0);
+      late.forEach(others::remove);
       sweeping = !waiting.isEmpty();
       if (sweeping) {
         afterInterval.execute(this::sweep);
@@ -188,14 +203,9 @@ final class CallGate {
     late.forEach(call -> call.late().run());
   }
 
-  /** Spare permits let the use exceed the capacity. */
+  /** The calls that run; spare permits let them exceed the capacity. */
   BudgetUse use() {
     return permits.use();
-  }
-
-  /** Calls that run. */
-  int running() {
-    return (int) permits.use().used();
   }
 
   /** Calls that wait for a permit. */

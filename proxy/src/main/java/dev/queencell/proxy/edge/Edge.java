@@ -1,8 +1,9 @@
 package dev.queencell.proxy.edge;
 
+import static dev.queencell.proxy.heap.ProxyHeapPlan.OWN;
+
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.api.plan.PlanLimit;
-import dev.queencell.api.sqs.SqsHeaders;
 import dev.queencell.http.link.AsyncClient;
 import dev.queencell.http.link.RequestBytes;
 import dev.queencell.http.server.ConnectionShares;
@@ -31,15 +32,6 @@ import java.util.concurrent.atomic.LongAdder;
 /** The parts that all requests of one listener share, and their gauges. Thread-safe. */
 public final class Edge implements ChangeFollower.Listener {
 
-  /**
-   * What waits for a broker that is away may hold so much of the heap: half of what bodies may
-   * take, so that those for other brokers are read meanwhile.
-   */
-  private static final int ROOM_SHARE = 16;
-
-  /** All bodies but one may take so much of the heap. */
-  private static final int BODIES_SHARE = 8;
-
   public final EdgePolicy policy;
   final StateClient state;
   public final Directory directory;
@@ -58,7 +50,7 @@ public final class Edge implements ChangeFollower.Listener {
   final Visitors visitors = new Visitors(System::nanoTime);
   final LongAdder heldRefusals = new LongAdder();
   final CallGate gate = new CallGate();
-  public final BodyMemory memory = new BodyMemory(Runtime.getRuntime().maxMemory() / BODIES_SHARE);
+  public final BodyMemory memory = new BodyMemory(OWN.bodyBytes(), this::overflowBytes);
   final LongAdder directRequests = new LongAdder();
   final LongAdder lateAcknowledgements = new LongAdder();
 
@@ -91,7 +83,8 @@ public final class Edge implements ChangeFollower.Listener {
     gatekeeper = new Gatekeeper(directory, usedKeys, cell, policy);
     connections = new ConnectionShares(policy.connectionsMax());
     parkedPops = new ParkedPops(gatekeeper);
-    room = new WaitingRoom(owners, Runtime.getRuntime().maxMemory() / ROOM_SHARE);
+    // Half of the bodies may wait for a broker, so that those for other brokers are still read.
+    room = new WaitingRoom(owners, OWN.bodyBytes() / 2);
     showGauges();
     showBudgets();
   }
@@ -120,9 +113,8 @@ public final class Edge implements ChangeFollower.Listener {
     boolean isEnforced = enforcement.isOn();
     if (known == null || known.isEnforced() != isEnforced || !known.cluster().equals(cluster)) {
       var ofAll = RequestBytes.encode(head -> tellTenant(cluster, head));
-      var ofPop = RequestBytes.encode(head -> tellBounds(cluster, head));
-      var ofWrite = RequestBytes.encode(head -> tellPlan(cluster, head));
-      known = new TenantHeaders(cluster, isEnforced, ofAll, ofPop, ofWrite);
+      var ofPlan = RequestBytes.encode(head -> tellPlan(cluster, head));
+      known = new TenantHeaders(cluster, isEnforced, ofAll, ofPlan);
       use.headers = known;
     }
     return known;
@@ -134,17 +126,15 @@ public final class Edge implements ChangeFollower.Listener {
     tellLimit(cluster, PlanLimit.MAX_GROUPS, ForwardedHeaders.GROUPS_MAX, head);
   }
 
-  /** What bounds a tenant's open messages, in memory and in their rows. */
-  private void tellBounds(ClusterView cluster, RequestBytes head) {
-    tellLimit(cluster, PlanLimit.MAX_OPEN_MESSAGES, SqsHeaders.OPEN_MESSAGES_MAX, head);
-    tellLimit(cluster, PlanLimit.MAX_RETAINED_BYTES, PlanHeaders.RETAINED_BYTES_MAX, head);
-  }
-
   private void tellPlan(ClusterView cluster, RequestBytes head) {
     long seconds = Math.max(0, cluster.limits().get(PlanLimit.DEFAULT_RETENTION_SECONDS));
     head.header(PlanHeaders.CODE, cluster.planCode());
     head.header(PlanHeaders.DEFAULT_RETENTION_SECONDS, seconds);
     tellLimit(cluster, PlanLimit.MAX_PARTITIONS_PER_QUEUE, PlanHeaders.PARTITIONS_MAX, head);
+    tellLimit(cluster, PlanLimit.MAX_QUEUES, PlanHeaders.QUEUES_MAX, head);
+    tellLimit(cluster, PlanLimit.MAX_MESSAGE_GROUPS, PlanHeaders.MESSAGE_GROUPS_MAX, head);
+    tellLimit(cluster, PlanLimit.MAX_OPEN_MESSAGES, PlanHeaders.OPEN_MESSAGES_MAX, head);
+    tellLimit(cluster, PlanLimit.MAX_RETAINED_BYTES, PlanHeaders.RETAINED_BYTES_MAX, head);
   }
 
   /** Tells a broker a limit that it applies, if the cluster has the limit and it is in force. */
@@ -161,11 +151,14 @@ public final class Edge implements ChangeFollower.Listener {
     enforcement.repeatMissedRead(state::enforce);
   }
 
+  private long overflowBytes() {
+    return OWN.overflowBytes(connections.use(), directory.clusters());
+  }
+
   private void showBudgets() {
-    int connectionsMax = connections.connectionsMax();
     metrics.budget("heap_bytes", BudgetUse::ofHeap);
     metrics.budget("body_bytes", memory::use);
-    metrics.budget("connections", () -> new BudgetUse(connections.open(), connectionsMax));
+    metrics.budget("connections", connections::use);
     metrics.budget("parked_pops", () -> new BudgetUse(cell.parked(), policy.cellParkedMax()));
     metrics.budget("broker_calls", gate::use);
     metrics.budget("broker_waits", room::requestUse);
@@ -181,7 +174,7 @@ public final class Edge implements ChangeFollower.Listener {
         "connections_max", "The most connections there may be", connections::connectionsMax);
     metrics.gauge("connections_closed", "Connections closed to make room", connections::closed);
     metrics.gauge("refusals_held", "Refusals that were answered slowly", heldRefusals::sum);
-    metrics.gauge("calls_running", "Calls at a broker, parked pops aside", gate::running);
+    metrics.gauge("calls_running", "Calls at a broker, parked pops aside", () -> gate.use().used());
     metrics.gauge("calls_waiting", "Calls that wait for their turn", gate::waiting);
     metrics.gauge("direct_requests", "Requests that took no thread", directRequests::sum);
     metrics.gauge("body_free_bytes", "Memory for bodies that is not taken", memory::freeBytes);

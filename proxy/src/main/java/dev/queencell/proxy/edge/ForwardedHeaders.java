@@ -1,7 +1,6 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.api.plan.PlanHeaders;
-import dev.queencell.api.sqs.SqsHeaders;
 import dev.queencell.http.server.BrowserHeaders;
 import dev.queencell.platform.HttpProblem;
 import java.util.Set;
@@ -55,7 +54,9 @@ final class ForwardedHeaders {
           PlanHeaders.PARTITIONS_MAX,
           PlanHeaders.RETAINED_BYTES_MAX,
           PlanHeaders.SCHEDULES_MAX,
-          SqsHeaders.OPEN_MESSAGES_MAX,
+          PlanHeaders.OPEN_MESSAGES_MAX,
+          PlanHeaders.QUEUES_MAX,
+          PlanHeaders.MESSAGE_GROUPS_MAX,
           Gatekeeper.ACT_CLUSTER,
           "x-queen-cp-token",
           "x-queen-edge-token");

@@ -14,10 +14,10 @@ import dev.queencell.proxy.directory.StateClient;
 import dev.queencell.proxy.limit.CellUse;
 import dev.queencell.proxy.limit.Inventory;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
@@ -48,11 +48,13 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
   private static final Logger LOG = LoggerFactory.getLogger(Reconciler.class);
 
   /** A pause between two batches is so many times as long as the batch took, up to a second. */
-  private static final long PAUSE_FACTOR = 4;
+  private static final long PAUSE_FACTOR = 15;
 
   private static final long PAUSE_MS_MAX = 1_000;
-
   private static final long CHANGES_PAUSE_MS = 1_000;
+
+  /** After a start of broker or proxy, the idle clusters are read over so many rounds. */
+  private static final int IDLE_ROUNDS = 5;
 
   private final StateClient state;
   private final Directory directory;
@@ -136,14 +138,25 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
   private void reconcile(Cell cell, List<ClusterView> clusters) {
     try {
       var changes = inventory.changes(cell, cursors.get(cell)).orElse(null);
-      if (changes != null) {
-        clusters.stream()
-            .filter(one -> changes.reset() || changes.tenants().contains(one.brokerTenantUuid()))
-            .forEach(one -> reported.remove(one.id()));
-        cursors.put(cell, changes.next());
+      if (changes == null) {
+        read(cell, clusters.stream().filter(Reconciler::isCapped), false);
+        return;
       }
-      var due = clusters.stream().filter(changes == null ? Reconciler::isCapped : this::isDue);
-      read(cell, due, changes != null);
+      var due = new ArrayList<ClusterView>();
+      var idle = new ArrayList<ClusterView>();
+      for (var cluster : clusters) {
+        boolean hasChanged = changes.tenants().contains(cluster.brokerTenantUuid());
+        if (hasChanged || changes.reset()) {
+          reported.remove(cluster.id());
+        }
+        if (isDue(cluster)) {
+          boolean isKnown = use.ofKnown(cluster.id()) != null || reported.containsKey(cluster.id());
+          (hasChanged || isKnown || BrokerInventory.isBlocked(cluster) ? due : idle).add(cluster);
+        }
+      }
+      cursors.put(cell, changes.next());
+      int idleMax = BrokerInventory.BATCH_MAX + clusters.size() / IDLE_ROUNDS;
+      read(cell, Stream.concat(due.stream(), idle.stream().limit(idleMax)), true);
     } catch (IOException e) {
       LOG.debug("no inventories of {}: {}", cell, e.toString());
     }
@@ -171,7 +184,7 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
     ids.forEach(changedIds::remove);
     var byCell =
         ids.stream()
-            .flatMap(id -> held(id).stream())
+            .flatMap(this::held)
             .filter(cluster -> BrokerInventory.isBlocked(cluster) != wasBlocked(cluster.id()))
             .collect(Collectors.groupingBy(Cell::of));
     // A cursor shows that the broker offers the call.
@@ -185,11 +198,11 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
     }
   }
 
-  private Optional<ClusterView> held(String id) {
+  private Stream<ClusterView> held(String id) {
     try {
-      return directory.clusterById(id, false);
+      return directory.clusterById(id, false).stream();
     } catch (NotRememberedException e) {
-      return Optional.empty();
+      return Stream.empty();
     }
   }
 
@@ -203,16 +216,13 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
   }
 
   private static boolean isCapped(ClusterView cluster) {
-    var limits = cluster.limits();
     return cluster.status() != ClusterStatus.SUSPENDED
-        && (limits.has(PlanLimit.MAX_RETAINED_BYTES) || limits.capsQueues());
+        && (cluster.limits().has(PlanLimit.MAX_RETAINED_BYTES) || cluster.limits().capsQueues());
   }
 
   private Map<ClusterView, Inventory.Queues> oneByOne(List<ClusterView> clusters) {
     var found = new HashMap<ClusterView, Inventory.Queues>();
-    for (var cluster : clusters) {
-      inventory.ofOne(cluster).ifPresent(queues -> found.put(cluster, queues));
-    }
+    clusters.forEach(one -> inventory.ofOne(one).ifPresent(queues -> found.put(one, queues)));
     return found;
   }
 

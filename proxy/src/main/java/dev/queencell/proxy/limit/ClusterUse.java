@@ -6,6 +6,7 @@ import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.share.Pace;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
+import java.lang.ref.SoftReference;
 import java.util.UUID;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -50,7 +51,7 @@ public final class ClusterUse {
   private final ConsumerCredit credit = new ConsumerCredit();
   private final AtomicInteger parked = new AtomicInteger();
   private final AtomicInteger over = new AtomicInteger();
-  private final QueueRegistry queues = new QueueRegistry();
+  private SoftReference<QueueRegistry> queues = new SoftReference<>(null);
   private final StorageUse storage = new StorageUse();
   private final UUID uuid;
   private volatile ClusterView cluster;
@@ -262,8 +263,14 @@ public final class ClusterUse {
     (own ? cell.parked : cell.over).decrementAndGet();
   }
 
-  public QueueRegistry queues() {
-    return queues;
+  /** The names of all clusters may not fit into the heap; the broker can list them again. */
+  public synchronized QueueRegistry queues() {
+    var known = queues.get();
+    if (known == null) {
+      known = new QueueRegistry();
+      queues = new SoftReference<>(known);
+    }
+    return known;
   }
 
   public StorageUse storage() {
@@ -272,12 +279,12 @@ public final class ClusterUse {
 
   /** True while the broker's inventory is needed even if it has not changed. */
   public boolean holdsEstimate() {
-    return queues.isUnsettled() || storage.countsState();
+    return queues().isUnsettled() || storage.countsState();
   }
 
   /** Takes in the queues and bytes that the broker reports. */
   public void take(Inventory.Queues found) {
-    queues.take(found);
+    queues().take(found);
     if (found.retainedBytes() != StorageUse.UNKNOWN) {
       storage.measured(found.retainedBytes(), limits.get(PlanLimit.MAX_RETAINED_BYTES));
       holdings = !limits.has(PlanLimit.MAX_RETAINED_BYTES) ? null : found.holdings();

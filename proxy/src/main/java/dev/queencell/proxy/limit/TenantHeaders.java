@@ -7,8 +7,6 @@ import dev.queencell.proxy.directory.ClusterView;
  * the cluster and one state of the enforcement.
  *
  * @param ofAll for every call
- * @param ofPop in addition for a pop
- * @param ofWrite in addition for a call that may make a queue or a partition
+ * @param ofPlan in addition for a pop, and for a call that may make a queue or a partition
  */
-public record TenantHeaders(
-    ClusterView cluster, boolean isEnforced, byte[] ofAll, byte[] ofPop, byte[] ofWrite) {}
+public record TenantHeaders(ClusterView cluster, boolean isEnforced, byte[] ofAll, byte[] ofPlan) {}

@@ -209,11 +209,9 @@ final class SqsWire implements Wire {
       if (signature != null) {
         head.header(SqsHeaders.SENDER, signature.accessKeyId());
       }
-      edge.tellLimit(cluster, PlanLimit.MAX_QUEUES, SqsHeaders.QUEUES_MAX, head);
       edge.tellLimit(cluster, PlanLimit.MAX_PAYLOAD_BYTES, SqsHeaders.PAYLOAD_BYTES_MAX, head);
       edge.tellLimit(
           cluster, PlanLimit.MAX_RETENTION_SECONDS, SqsHeaders.RETENTION_SECONDS_MAX, head);
-      edge.tellLimit(cluster, PlanLimit.MAX_MESSAGE_GROUPS, SqsHeaders.MESSAGE_GROUPS_MAX, head);
     }
   }
 

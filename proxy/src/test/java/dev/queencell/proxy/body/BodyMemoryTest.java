@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 class BodyMemoryTest {
   private static final long BYTES = 1024 * 1024;
 
-  private final BodyMemory memory = new BodyMemory(BYTES);
+  private final BodyMemory memory = new BodyMemory(BYTES, () -> 2 * BYTES);
 
   private static byte[] bytes(int length) {
     var bytes = new byte[length];
@@ -61,11 +61,10 @@ class BodyMemoryTest {
 
   @Test
   void aBodyThatWasNotAnnouncedHoldsNoMoreThanItsLength() throws Exception {
-    var large = new BodyMemory(8 * BYTES);
+    var large = new BodyMemory(8 * BYTES, () -> 16 * BYTES);
     try (var share = large.share("a")) {
       var body = bytes(1_200_000);
       assertArrayEquals(body, large.read(new ByteArrayInputStream(body), -1, 4 * BYTES, share));
-      assertFalse(share.isLastResort());
       assertEquals(8 * BYTES - 1_200_000, large.freeBytes());
     }
     assertEquals(8 * BYTES, large.freeBytes());
@@ -116,7 +115,6 @@ class BodyMemoryTest {
       var body = bytes(3_000_000);
       var in = new ByteArrayInputStream(body);
       assertArrayEquals(body, memory.read(in, body.length, body.length, first));
-      assertTrue(first.isLastResort());
       var waiting = new CompletableFuture<byte[]>();
       Thread.ofVirtual()
           .start(
@@ -135,7 +133,27 @@ class BodyMemoryTest {
   }
 
   @Test
-  void aTenantThatCameDuringAnothersUncountedBodyGoesOnNext() throws Exception {
+  void aBodyInTheOverflowHoldsUpItsOwnTenantAlone() throws Exception {
+    var impatient = new BodyMemory(BYTES, () -> 2 * BYTES, 1);
+    var body = bytes((int) BYTES);
+    try (var slow = impatient.share("a");
+        var behind = impatient.share("a");
+        var tooLarge = impatient.share("b");
+        var other = impatient.share("c")) {
+      // The first bytes of an upload whose rest is yet to come.
+      impatient.read(new ByteArrayInputStream(body, 0, 200_000), BYTES, BYTES, slow);
+
+      assertThrows(HttpProblem.class, () -> behind.take(BYTES));
+      assertThrows(HttpProblem.class, () -> tooLarge.take(2 * BYTES));
+      assertArrayEquals(body, impatient.read(new ByteArrayInputStream(body), BYTES, BYTES, other));
+    }
+    try (var largest = impatient.share("b")) {
+      largest.take(3 * BYTES);
+    }
+  }
+
+  @Test
+  void aTenantThatCameDuringAnothersLargestBodyGoesOnNext() throws Exception {
     var first = memory.share("a");
     first.take(2 * BYTES);
     var order = new CopyOnWriteArrayList<String>();
@@ -169,7 +187,7 @@ class BodyMemoryTest {
       assertFalse(more.tryTake(20_000));
       var body = bytes(60_000);
       assertArrayEquals(body, memory.read(new ByteArrayInputStream(body), 60_000, BYTES, quiet));
-      assertFalse(quiet.isLastResort());
+      assertEquals(BYTES / 4 - body.length, memory.freeBytes());
     }
   }
 
@@ -187,7 +205,7 @@ class BodyMemoryTest {
 
   @Test
   void aWaitThatEndsIs503WithRetryAfter() {
-    var impatient = new BodyMemory(BYTES, 1);
+    var impatient = new BodyMemory(BYTES, () -> 2 * BYTES, 1);
     try (var first = impatient.share("a");
         var second = impatient.share("a")) {
       first.take(2 * BYTES);

@@ -7,7 +7,9 @@ import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.queencell.proxy.edge.CallGate.Kind;
 import dev.queencell.proxy.edge.CallGate.Lane;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
@@ -40,7 +42,7 @@ class CallGateTest {
       gate.leave(lane("busy", true), 0, 0);
     }
     assertEquals(List.of("ack 1", "ack 2", "push 1", "push 2"), permitted);
-    assertEquals(PERMITS, gate.running());
+    assertEquals(PERMITS, gate.use().used());
     assertEquals(0, gate.waiting());
   }
 
@@ -58,6 +60,56 @@ class CallGateTest {
     gate.leave(lane("busy", false), 0, 0);
     gate.leave(lane("busy", false), 0, 0);
     assertEquals(List.of("ack"), permitted);
+  }
+
+  @Test
+  void anAcknowledgementPassesTheWaitingPushesOfACrowdOnceAndNotAfterItsDeadline() {
+    for (int i = 0; i < 2 * PERMITS; i++) {
+      var _ = gate.enter(lane("t" + i, true), 30_000, () -> permitted.add("push"), () -> {});
+    }
+    for (int i = 0; i < OTHER_CALLS; i++) {
+      assertTrue(gate.tryEnter(lane("busy", false)));
+    }
+    var _ = gate.enter(lane("late", false), 1_000, () -> fail("is late"), () -> {});
+    waits(false, "ack");
+    passSeconds(2);
+
+    gate.leave(lane("busy", false), 0, 0);
+    gate.leave(lane("busy", false), 0, 0);
+    assertEquals(List.of("ack"), permitted);
+    assertEquals(2 * PERMITS + OTHER_CALLS - 1, gate.use().used() + gate.waiting());
+  }
+
+  @Test
+  void atAFullGateTheCheaperTenantsAcknowledgementGoesFirst() {
+    for (int i = 0; i < 2 * PERMITS; i++) {
+      var _ = gate.enter(lane("t" + i, true), 30_000, () -> {}, () -> {});
+    }
+    for (int i = 0; i < OTHER_CALLS; i++) {
+      assertTrue(gate.tryEnter(lane("busy", false)));
+    }
+    waits(false, "costly");
+    assertFalse(gate.enter(lane("quiet", false), 30_000, () -> permitted.add("cheap"), () -> {}));
+
+    gate.leave(lane("busy", false), TimeUnit.SECONDS.toNanos(1), 0);
+    assertEquals(List.of("cheap"), permitted);
+  }
+
+  @Test
+  void aTenantWithTwoWaitingCallsIsNotStarvedByACrowdWithOneEach() {
+    var running = new ArrayDeque<CallGate.Lane>();
+    for (int i = 0; i < 8 * PERMITS; i++) {
+      var lane = lane(i / 2 == PERMITS ? "twice" : "t" + i, true);
+      if (gate.enter(lane, 30_000, () -> running.add(lane), () -> {})) {
+        running.add(lane);
+      }
+      if (gate.waiting() > PERMITS) {
+        permitted.add(running.element().tenant());
+        gate.leave(running.remove(), TimeUnit.MILLISECONDS.toNanos(100), 0);
+      }
+    }
+
+    assertEquals(2, Collections.frequency(permitted, "twice"));
   }
 
   @Test
@@ -85,7 +137,7 @@ class CallGateTest {
       }
     }
     assertTrue(most.get() <= PERMITS + OTHER_CALLS, most + " at once");
-    assertEquals(0, gate.running());
+    assertEquals(0, gate.use().used());
   }
 
   @Test
@@ -107,7 +159,7 @@ class CallGateTest {
     passSeconds(30);
     assertEquals(List.of("transaction", "ack", "push"), late);
     assertEquals(0, gate.waiting());
-    assertEquals(PERMITS, gate.running());
+    assertEquals(PERMITS, gate.use().used());
   }
 
   @Test
@@ -145,7 +197,7 @@ class CallGateTest {
     for (int i = 0; i < 2 * PERMITS; i++) {
       gate.enter(lists, 30_000, () -> permitted.add("list"), () -> fail("is not late"));
     }
-    assertEquals(4, gate.running());
+    assertEquals(4, gate.use().used());
     for (var kind : List.of(Kind.PUSH, Kind.OTHER, Kind.LIST_OF_PERSON)) {
       assertTrue(gate.tryEnter(new Lane("busy", kind)), kind::name);
     }

@@ -12,9 +12,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
+import java.util.Arrays;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
+@Isolated("one test has the collector clear all soft references")
 class ClusterUseTest {
   private final ManualClock clock = new ManualClock();
   private final CellUse cell = new CellUse(clock, null);
@@ -59,6 +63,22 @@ class ClusterUseTest {
     clock.pass(Duration.ofHours(1));
     cell.of(cluster("other", limits));
     assertNotSame(owing, cell.of(cluster("owing", limits)));
+  }
+
+  @Test
+  void aFullHeapDropsTheNamesOfQueuesAndKeepsTheDebts() {
+    var limits = limits(UNLIMITED, 1, UNLIMITED, UNLIMITED);
+    var use = cell.of(cluster("a", limits));
+    use.debitDelivered(3600);
+    var names = new WeakReference<>(use.queues());
+    System.gc();
+    assertSame(names.get(), use.queues(), "kept while there is room");
+
+    assertThrows(OutOfMemoryError.class, () -> Arrays.fill(new long[Integer.MAX_VALUE - 8], 1));
+
+    assertNull(names.get());
+    assertFalse(use.queues().isKnown("orders", null, limits));
+    assertEquals(60, use.takeMessages(1));
   }
 
   @Test

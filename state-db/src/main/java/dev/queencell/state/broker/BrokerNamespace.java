@@ -106,7 +106,16 @@ public final class BrokerNamespace implements AutoCloseable {
    * @return true when nothing of them is left
    */
   public boolean deleteState() throws IOException {
-    return ofFamily("DELETE", "/api/v1/system/state")
+    try {
+      return deleteState("");
+    } catch (IOException e) {
+      // The broker may be unable to load the tenant. An older broker refuses the parameter.
+      return deleteState("?force=true");
+    }
+  }
+
+  private boolean deleteState(String query) throws IOException {
+    return ofFamily("DELETE", "/api/v1/system/state" + query)
         .map(answer -> answer.path("complete").asBoolean(false))
         .orElse(true);
   }

@@ -50,6 +50,12 @@ public final class Cells {
   /** The capacity by which a cell without one is compared with others. */
   private static final int CAPACITY_ASSUMED = 1000;
 
+  /** Stored bytes that take as much of a cell's room as one more cluster. */
+  private static final long BYTES_PER_PLACE = 100L << 20;
+
+  /** The same for the mean of requests and messages a second. */
+  private static final int TRAFFIC_PER_PLACE = 10;
+
   private Cells() {}
 
   /**
@@ -116,7 +122,8 @@ public final class Cells {
   }
 
   static Optional<String> roomiestSlug(Tx tx, UUID plan) throws SQLException {
-    return tx.one("cells/roomiest", String.class, plan, CAPACITY_ASSUMED);
+    return tx.one(
+        "cells/roomiest", String.class, plan, CAPACITY_ASSUMED, BYTES_PER_PLACE, TRAFFIC_PER_PLACE);
   }
 
   /** A cell at a new address loses its standbys: they may serve another database. */

@@ -1,5 +1,8 @@
 package dev.queencell.state.move;
 
+import static java.net.URLEncoder.encode;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.queencell.http.BlockingClient;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.Json;
@@ -12,6 +15,7 @@ import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The calls of one move to one cell. Every failure is an {@link IOException} that names the cell.
@@ -19,6 +23,11 @@ import tools.jackson.databind.JsonNode;
 final class MoveCalls implements AutoCloseable {
   private static final Duration QUESTION_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration STEP_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration HISTORY_TIMEOUT = Duration.ofHours(1);
+
+  /** Work that a broker paces beside its tenants may take so many times the move's time. */
+  private static final int PACED_FACTOR = 4;
+
   private static final Duration SPOOL_WAIT = Duration.ofSeconds(5);
   private static final long SPOOL_POLL_MS = 100;
   private static final int ANSWER_BYTES_MAX = 16 * 1024 * 1024;
@@ -38,20 +47,48 @@ final class MoveCalls implements AutoCloseable {
   }
 
   JsonNode take(String step, JsonNode body) throws IOException {
-    return json(send(step(step).POST(BodyPublishers.ofByteArray(Json.bytes(body)))));
+    return json(send(step(step, "").POST(BodyPublishers.ofByteArray(Json.bytes(body)))));
   }
 
-  /** What a target must fit. The broker may read all of the cluster's data for that. */
-  JsonNode describe() throws IOException {
-    var timeout = STEP_TIMEOUT.plusSeconds(move.maxSeconds());
-    return json(send(step("describe").timeout(timeout).POST(BodyPublishers.noBody())));
+  /**
+   * What a target must fit. The broker may read all of the cluster's data for that.
+   *
+   * @param sinceMicros the clock of an earlier description, or 0
+   */
+  JsonNode describe(long sinceMicros) throws IOException {
+    var request = step("describe", "&since=" + sinceMicros);
+    return json(send(request.timeout(STEP_TIMEOUT.plus(paced())).POST(BodyPublishers.noBody())));
   }
 
-  /** Streams the cluster's rows to another cell; answers their numbers by table. */
-  JsonNode copyTo(MoveCalls target) throws IOException {
-    var timeout = Duration.ofSeconds(move.maxSeconds());
-    try (var rows = send(step("export").timeout(timeout).POST(BodyPublishers.noBody()))) {
-      var request = target.step("import").timeout(timeout);
+  /**
+   * Streams the segments of a cluster that is being served to another cell.
+   *
+   * @param after the mark that the copy before has answered, or null
+   * @return the numbers of rows by table, and the next mark as {@code after}
+   */
+  ObjectNode copyAhead(MoveCalls target, String after) throws IOException {
+    return copy(target, "ahead", after, paced());
+  }
+
+  /** The same for the other rows of a cluster that is shut out, but for its history. */
+  ObjectNode copyRest(MoveCalls target, String after) throws IOException {
+    return copy(target, "rest", after, Duration.ofSeconds(move.maxSeconds()));
+  }
+
+  /** The same for the history; the target stores it only once. */
+  ObjectNode copyHistory(MoveCalls target) throws IOException {
+    return copy(target, "history", null, HISTORY_TIMEOUT);
+  }
+
+  private Duration paced() {
+    return Duration.ofSeconds((long) PACED_FACTOR * move.maxSeconds());
+  }
+
+  private ObjectNode copy(MoveCalls target, String part, String after, Duration timeout)
+      throws IOException {
+    var query = "&part=" + part + (after == null ? "" : "&after=" + encode(after, UTF_8));
+    try (var rows = send(step("export", query).timeout(timeout).POST(BodyPublishers.noBody()))) {
+      var request = target.step("import", "").timeout(timeout);
       return json(target.send(request.POST(BodyPublishers.ofInputStream(() -> rows))));
     }
   }
@@ -76,10 +113,10 @@ final class MoveCalls implements AutoCloseable {
     return !json(send(list)).path("queues").isEmpty();
   }
 
-  private HttpRequest.Builder step(String step) throws IOException {
+  private HttpRequest.Builder step(String step, String query) throws IOException {
     return request(
-            "%s/internal/api/moves/%s?tenant=%s&move=%d"
-                .formatted(owner(), step, move.brokerTenantUuid(), move.id()))
+            "%s/internal/api/moves/%s?tenant=%s&move=%d%s"
+                .formatted(owner(), step, move.brokerTenantUuid(), move.id(), query))
         .timeout(STEP_TIMEOUT);
   }
 
@@ -126,7 +163,7 @@ final class MoveCalls implements AutoCloseable {
     return answer.body();
   }
 
-  private static JsonNode json(InputStream body) throws IOException {
+  private static ObjectNode json(InputStream body) throws IOException {
     try (body) {
       return Json.readObjectOrEmpty(body.readNBytes(ANSWER_BYTES_MAX));
     }

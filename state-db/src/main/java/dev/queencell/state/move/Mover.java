@@ -13,15 +13,16 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Carries moves through their states.
  *
  * <pre>
  * waiting     nothing was done
- * copying     the source shuts the cluster out, and the target stores a copy
+ * copying     the target stores the segments; the source shuts the cluster out; the rest follows
  * switched    the tenant state names the target, which lets the cluster in
- * releasing   the source deletes the cluster; then done
+ * releasing   the history follows, and the source deletes the cluster; then done
  * undoing     the source lets the cluster in again
  * discarding  the target deletes the copy; then undone
  * </pre>
@@ -35,6 +36,14 @@ public final class Mover {
 
   /** A move whose process gives no sign for so long is taken over. */
   private static final double CLAIM_SECONDS = 8;
+
+  /** The cluster is shut out after a copy ahead that was so short, or after so many. */
+  private static final long SHORT_COPY_NANOS = 500_000_000;
+
+  private static final int COPIES_AHEAD_MAX = 6;
+
+  /** A move's numbers of copied rows lack this table while the history is at the source. */
+  private static final String HISTORY_TABLE = "queue_minutes";
 
   private final Ledger ledger;
   private final Set<Long> running = ConcurrentHashMap.newKeySet();
@@ -89,7 +98,10 @@ public final class Mover {
             target.take("admit").path("lost").asBoolean(false)
                 ? undo(move, "the database of cell %s has lost the copy".formatted(move.target()))
                 : advance(move, "releasing");
-        case "releasing" -> take(source, "release", move, "done");
+        case "releasing" ->
+            move.copied().has(HISTORY_TABLE)
+                ? take(source, "release", move, "done")
+                : copyHistory(move, source, target);
         case "undoing" -> take(source, "reopen", move, "discarding");
         case "discarding" -> take(target, "discard", move, "undone");
         default -> Optional.empty();
@@ -109,23 +121,69 @@ public final class Mover {
 
   private Optional<Move> copy(Move move, MoveCalls source, MoveCalls target) {
     try {
-      if (!move.dropEphemeral() && source.hasEphemeralQueues()) {
-        return undo(
-            move,
-            "the cluster has ephemeral queues, whose messages a move loses; --drop-ephemeral accepts that");
-      }
-      target.take("expect", source.describe());
-      source.awaitEmptySpools();
+      var copied = Json.object();
+      var after = copyAhead(move, source, target, copied);
+      requireNoLoss(move, source);
       source.take("close");
       // The cluster may have got its first encrypted queue meanwhile.
       target.take("expect", source.take("describe"));
-      var copied = source.copyTo(target);
+      add(copied, source.copyRest(target, after));
       // A push of this cluster that was spooled meanwhile stays there, and undoes the move.
       source.awaitEmptySpools();
       return ledger.write(tx -> decide(tx, move, copied.toString(), null));
     } catch (IOException e) {
       return undo(move, String.valueOf(e.getMessage()));
     }
+  }
+
+  /**
+   * Copies segments while the source serves the cluster, each time those that came during the copy
+   * before. Returns the mark from which the rest goes on; null if the brokers copy all at once.
+   */
+  private static String copyAhead(Move move, MoveCalls source, MoveCalls target, ObjectNode copied)
+      throws IOException {
+    requireNoLoss(move, source);
+    String after = null;
+    long describedMicros = 0;
+    for (int round = 0; round < COPIES_AHEAD_MAX; round++) {
+      long beganNanos = System.nanoTime();
+      var description = source.describe(describedMicros);
+      describedMicros = description.path("clockMicros").asLong(0);
+      target.take("expect", description);
+      if (!description.has("copiesAhead")) {
+        break;
+      }
+      var stored = source.copyAhead(target, after);
+      after = stored.remove("after").asString();
+      add(copied, stored);
+      if (System.nanoTime() - beganNanos < SHORT_COPY_NANOS) {
+        break;
+      }
+    }
+    return after;
+  }
+
+  private static void requireNoLoss(Move move, MoveCalls source) throws IOException {
+    if (!move.dropEphemeral() && source.hasEphemeralQueues()) {
+      throw new IOException(
+          "the cluster has ephemeral queues, whose messages a move loses; --drop-ephemeral accepts that");
+    }
+    source.awaitEmptySpools();
+  }
+
+  private Optional<Move> copyHistory(Move move, MoveCalls source, MoveCalls target)
+      throws IOException {
+    var copied = ((ObjectNode) move.copied()).deepCopy().put(HISTORY_TABLE, 0);
+    add(copied, source.copyHistory(target));
+    var state = move.state();
+    return ledger.write(
+        tx ->
+            tx.one("moves/advance", Move.class, state, copied.toString(), null, move.id(), state));
+  }
+
+  /** Adds numbers of rows by table. */
+  private static void add(ObjectNode sums, ObjectNode rows) {
+    rows.forEachEntry((table, more) -> sums.put(table, sums.path(table).asLong(0) + more.asLong()));
   }
 
   private Optional<Move> undo(Move move, String why) {

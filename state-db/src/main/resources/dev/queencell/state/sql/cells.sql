@@ -35,17 +35,31 @@ FROM queen_proxy.cells
 WHERE slug = ?1 OR id::text = lower(?1);
 
 -- name: roomiest
--- clusters_cell. Among the cells of the plan's class, or among all where that class has none. A cell
--- without a capacity is never full, and compares as one of the given capacity. The clusters of a lone cell
--- without a capacity are not counted.
+-- clusters_cell, usage_days_day. Among the cells of the plan's class, or among all where that class has none. A cell
+-- without a capacity is never full, and compares as one of the given capacity. The given stored bytes take the room of
+-- one more cluster, and so do the given requests and messages a second since the beginning of yesterday. Neither is
+-- read where there is only one cell, and the clusters of a lone cell without a capacity are not counted.
+WITH loads AS (
+  SELECT c.cell_id, sum(measured.places) AS places
+  FROM (
+    SELECT cluster_id, retained_bytes / ?3::float8 AS places FROM queen_proxy.storage_states WHERE retained_bytes > 0
+    UNION ALL
+    SELECT cluster_id, (reqs + msgs) / ?4::float8 / (86400 + mod(extract(epoch FROM now()), 86400))::float8
+    FROM queen_proxy.usage_days WHERE day >= (now() AT TIME ZONE 'UTC')::date - 1
+  ) measured
+  JOIN queen_proxy.clusters c ON c.id = measured.cluster_id
+  WHERE (SELECT count(*) FROM queen_proxy.cells) > 1
+  GROUP BY c.cell_id
+)
 SELECT l.slug
 FROM queen_proxy.cells l
-JOIN queen_proxy.plans p ON p.id = ?
+JOIN queen_proxy.plans p ON p.id = ?1
 CROSS JOIN LATERAL (
   SELECT count(*) AS clusters FROM queen_proxy.clusters c
   WHERE c.cell_id = l.id AND (l.capacity_slots IS NOT NULL OR (SELECT count(*) FROM queen_proxy.cells) > 1)
 ) used
+LEFT JOIN loads ON loads.cell_id = l.id
 WHERE (l.class = p.cell_class OR NOT EXISTS (SELECT FROM queen_proxy.cells o WHERE o.class = p.cell_class))
   AND (l.capacity_slots IS NULL OR used.clusters < l.capacity_slots)
-ORDER BY coalesce(l.capacity_slots, ?) - used.clusters DESC, l.created_at
+ORDER BY coalesce(l.capacity_slots, ?2) - used.clusters - floor(coalesce(loads.places, 0)) DESC, l.created_at
 LIMIT 1;

@@ -12,7 +12,7 @@ ORDER BY id DESC
 LIMIT 1;
 
 -- name: rival
--- moves_due. A move makes both brokers reload, which would break another move's copy.
+-- moves_due. A second copy would lengthen the first one's pause.
 SELECT slug
 FROM queen_proxy.moves
 WHERE state NOT IN ('done', 'undone') AND last_error IS NULL AND ARRAY[source, target] && ?::text[]

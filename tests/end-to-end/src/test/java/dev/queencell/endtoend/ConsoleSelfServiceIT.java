@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -281,17 +282,18 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
         Await.value(
             "the mail '%s' reaches %s".formatted(subject, to),
             Duration.ofMinutes(1),
+            // GreenMail's own search fails while a mail arrives; this list is a copy.
             () ->
-                smtp.findReceivedMessages(
-                        user -> user.getEmail().equals(to), mail -> hasSubject(mail, subject))
+                Stream.of(smtp.getReceivedMessages())
+                    .filter(mail -> is(mail, to, subject))
                     .toList(),
             found -> !found.isEmpty());
     return mails.getFirst().getContent().toString();
   }
 
-  private static boolean hasSubject(MimeMessage mail, String subject) {
+  private static boolean is(MimeMessage mail, String to, String subject) {
     try {
-      return mail.getSubject().equals(subject);
+      return mail.getSubject().equals(subject) && to.equals(mail.getHeader("To", ","));
     } catch (MessagingException e) {
       throw new IllegalStateException(e);
     }

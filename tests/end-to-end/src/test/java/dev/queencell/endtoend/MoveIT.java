@@ -1,6 +1,8 @@
 package dev.queencell.endtoend;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.store.QueueCount;
@@ -17,11 +19,14 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -39,6 +44,7 @@ import tools.jackson.databind.node.ObjectNode;
 class MoveIT {
   private static final Duration DEADLINE = Duration.ofMinutes(3);
   private static final int MESSAGES_BETWEEN_MOVES = 50;
+  private static final String EPOCH = "SELECT epoch FROM queen.owner";
   private static final String KEY = "ab".repeat(32);
   private static final String OTHER_KEY = "cd".repeat(32);
   private static final Map<String, Integer> PORTS =
@@ -100,10 +106,31 @@ class MoveIT {
     }
   }
 
+  private static String tenantOf(String cluster) {
+    return cell.control("GET", "/api/cp/clusters/" + cluster, "")
+        .get("broker_tenant_uuid")
+        .asString();
+  }
+
+  /** The end of a query for a cluster's rows of a table. */
+  private static String rowsOf(String cluster, String table) {
+    return " FROM queen.%s WHERE tenant = '%s'".formatted(table, tenantOf(cluster));
+  }
+
   private static long queuesAt(String database, String cluster) {
-    var tenant =
-        cell.control("GET", "/api/cp/clusters/" + cluster, "").get("broker_tenant_uuid").asString();
-    return sql(database, "SELECT count(*) FROM queen.queues WHERE tenant = '" + tenant + "'");
+    return sql(database, "SELECT count(*)" + rowsOf(cluster, "queues"));
+  }
+
+  /** The body of a broker's answer to a request that must succeed. */
+  private static byte[] ask(String broker, String method, String path, byte[] body) {
+    var request =
+        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + PORTS.get(broker) + path))
+            .method(method, BodyPublishers.ofByteArray(body));
+    try (var http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
+      var answer = http.sendAsync(request.build(), BodyHandlers.ofByteArray()).join();
+      assertEquals(200, answer.statusCode(), () -> new String(answer.body(), UTF_8));
+      return answer.body();
+    }
   }
 
   private static void move(String cluster, String to) throws IOException {
@@ -115,6 +142,13 @@ class MoveIT {
   private static void assertStays(String words, String why) throws IOException {
     var said = cell.tenantCommand("move " + words);
     assertTrue(said.startsWith("1 ") && said.contains(why), said);
+  }
+
+  /** Two of these fill one COPY at the target. */
+  private static String largeText() {
+    var bytes = new byte[300_000];
+    ThreadLocalRandom.current().nextBytes(bytes);
+    return Base64.getEncoder().encodeToString(bytes);
   }
 
   private static JsonNode pop(ProxiedTenant tenant) {
@@ -177,13 +211,20 @@ class MoveIT {
     List.of("held", "done", "third", "beyond the rate").forEach(text -> acme.push("jobs", text));
     var jobs = acme.get("/api/v1/pop/queue/jobs?batch=2").get("messages");
     acknowledge(acme, jobs.get(1), "completed");
+    var files = Stream.generate(MoveIT::largeText).limit(4).toList();
+    for (var text : files) {
+      acme.post("/api/v1/push", "{'items':[{'queue':'files','payload':'%s'}]}".formatted(text));
+    }
 
+    var epochs = List.of(sql("left", EPOCH), sql("right", EPOCH));
     for (var to : List.of("right", "left", "right")) {
       move("acme", to);
     }
 
+    assertEquals(epochs, List.of(sql("left", EPOCH), sql("right", EPOCH)), "no term has ended");
     assertTrue(pop(acme).isMissingNode(), "the lease holds");
     acknowledge(acme, leased, "completed");
+    assertEquals(files, acme.take("files"));
     assertEquals(List.of("third"), acme.take("jobs"));
     acknowledge(acme, jobs.get(0), "completed");
     assertEquals("duplicate", acme.push("orders", "done"));
@@ -193,6 +234,51 @@ class MoveIT {
     assertEquals(List.of("of the neighbour"), neighbour.take("orders"));
     assertEquals(
         7, neighbour.get("/api/v1/ephemeral/pop?queue=e").at("/messages/0/payload").asInt());
+  }
+
+  @Test
+  void aClusterIsServedWhileItsSegmentsAreCopiedAndArrivesAsItIsAfterwards() throws SQLException {
+    var tenant = ProxiedTenant.create(cell, "served", "left");
+    tenant.post("/api/v1/configure", "{'queue':'orders','options':{'dedupWindowSeconds':3600}}");
+    List.of("orders", "purged", "deleted").forEach(queue -> tenant.push(queue, "ahead"));
+    long highest = sql("right", "SELECT coalesce(max(partition_id), 0) FROM queen.segments");
+    try (var session = cell.messages.dataSource("right").getConnection();
+        var statement = session.createStatement()) {
+      statement.execute("BEGIN; LOCK queen.segments_0 IN SHARE MODE");
+      cell.control("POST", "/api/cp/clusters/served/move", "{\"cell\":\"right\"}");
+      awaitWaiterFor("right", "segments_0");
+      assertEquals("queued", tenant.push("orders", "meanwhile"));
+      assertEquals("queued", tenant.push("created", "meanwhile"));
+      tenant.post("/api/v1/purge", "{'queue':'purged'}");
+      assertEquals("queued", tenant.push("purged", "meanwhile"));
+      tenant.send("DELETE", "/api/v1/resources/queues/deleted", "");
+    }
+    Await.value("the move ends", DEADLINE, () -> stateOfMove("served"), "done"::equals);
+
+    assertEquals("duplicate", tenant.push("orders", "ahead"));
+    assertEquals("duplicate", tenant.push("orders", "meanwhile"));
+    assertEquals(List.of("ahead", "meanwhile"), tenant.take("orders"));
+    assertEquals(List.of("meanwhile"), tenant.take("created"));
+    assertEquals(List.of("meanwhile"), tenant.take("purged"));
+    assertEquals(3, queuesAt("right", "served"));
+    Await.value(
+        "the purged and the deleted segment go",
+        DEADLINE,
+        () -> sql("right", "SELECT count(*) FROM queen.segments WHERE partition_id > " + highest),
+        segments -> segments == 4);
+  }
+
+  private static String stateOfMove(String cluster) {
+    return cell.control("GET", "/api/cp/clusters/" + cluster + "/move", "").get("state").asString();
+  }
+
+  private static void awaitWaiterFor(String database, String table) {
+    var waiters =
+        """
+        SELECT count(*) FROM pg_locks JOIN pg_stat_activity USING (pid)
+        WHERE NOT granted AND relation = 'queen.%s'::regclass AND application_name = 'queencell-move'"""
+            .formatted(table);
+    Await.until("the move stands", DEADLINE, () -> sql(database, waiters) > 0);
   }
 
   @Test
@@ -238,7 +324,120 @@ class MoveIT {
   }
 
   @Test
-  void minutesHoursAndDaysOfHistoryComeAlongAndTheNeighbourKeepsItsOwn() throws IOException {
+  void theSourceForgetsAClusterAndTakesItBackAsItHasBecome() throws IOException {
+    var sums = "entries|entries_bytes|trace_bytes|ephemeral_queues";
+    var before = gauges("left", sums);
+    var tenant = ProxiedTenant.create(cell, "returning", "left");
+    var key = "{'value':'%s','ttlSeconds':3600}";
+    List.of("changed", "deleted")
+        .forEach(name -> tenant.send("PUT", "/api/v1/kv/ns/" + name, key.formatted("old")));
+    assertFalse(tenant.get("/api/v1/kv/ns/added").get("found").asBoolean());
+    tenant.post("/api/v1/ephemeral/configure", "{'queue':'old','options':{}}");
+    pushAndTrace(tenant, "first");
+    assertMovesWithItsInventory("returning", "left", "right");
+    assertEquals(before, gauges("left", sums));
+
+    pushAndTrace(tenant, "second");
+    tenant.send("DELETE", "/api/v1/kv/ns/deleted", "");
+    List.of("changed", "added")
+        .forEach(name -> tenant.send("PUT", "/api/v1/kv/ns/" + name, key.formatted("newer")));
+    tenant.send("DELETE", "/api/v1/ephemeral/queue/old", "");
+    tenant.post("/api/v1/ephemeral/configure", "{'queue':'new','options':{}}");
+    assertMovesWithItsInventory("returning", "right", "left");
+
+    assertEquals(
+        List.of("new"), tenant.get("/api/v1/ephemeral/queues").findValuesAsString("queue"));
+    // A conditional write is decided by the writer, from the keys that it has in memory.
+    var ifAbsent = "{'value':1,'ttlSeconds':3600,'expect':0}";
+    assertFalse(tenant.send("PUT", "/api/v1/kv/ns/added", ifAbsent).get("applied").asBoolean());
+    assertTrue(tenant.send("PUT", "/api/v1/kv/ns/deleted", ifAbsent).get("applied").asBoolean());
+    assertEquals("newer", tenant.get("/api/v1/kv/ns/changed").get("value").asString());
+    assertEquals(1, sql("left", "SELECT count(*)" + rowsOf("returning", "entry_spaces")));
+    assertEquals(3, sql("left", "SELECT entries" + rowsOf("returning", "entry_spaces")));
+  }
+
+  private static void pushAndTrace(ProxiedTenant tenant, String text) {
+    tenant.push("orders", text);
+    var message = pop(tenant);
+    acknowledge(tenant, message, "completed");
+    var trace = ((ObjectNode) message).retain("transactionId", "partitionId");
+    trace.putObject("data");
+    tenant.post("/api/v1/traces", trace.toString());
+  }
+
+  /** The lines of a broker's metrics page whose names match. */
+  private static List<String> gauges(String broker, String names) {
+    var gauges =
+        new String(ask(broker, "GET", "/metrics/prometheus", new byte[0]), UTF_8)
+            .lines()
+            .filter(line -> line.matches("queencell_(" + names + ")[ {].*"))
+            .toList();
+    assertFalse(gauges.isEmpty(), names);
+    return gauges;
+  }
+
+  private static void assertMovesWithItsInventory(String cluster, String from, String to)
+      throws IOException {
+    var body = "{\"tenants\":[\"%s\"]}".formatted(tenantOf(cluster)).getBytes(UTF_8);
+    Function<String, JsonNode> inventory =
+        broker ->
+            JsonMapper.shared().readTree(ask(broker, "POST", "/internal/api/inventory", body));
+    var before = inventory.apply(from);
+    assertEquals(
+        "0 %s is on cell %s".formatted(cluster, to),
+        cell.tenantCommand("move %s %s --drop-ephemeral".formatted(cluster, to)));
+    assertEquals(before, inventory.apply(to));
+  }
+
+  @Test
+  void aClusterThatItsBrokerCannotLoadMovesAway() throws IOException {
+    var tenant = ProxiedTenant.create(cell, "absent", "left");
+    tenant.push("absent", "kept");
+    var options = "UPDATE queen.queues SET options = '%s' WHERE name = 'absent'";
+    sql("left", options.formatted("{\"leaseTime\":[]}"));
+    move("absent", "right");
+    Await.until(
+        "the load has failed",
+        () -> gauges("right", "unloadable_tenants").getFirst().endsWith(" 1.0"));
+    move("absent", "left");
+    sql("left", options.formatted("{}"));
+    move("absent", "right");
+    assertEquals(List.of("kept"), tenant.take("absent"));
+  }
+
+  @Test
+  void aMoveIsUndoneWhenATermEndsBetweenItsCopies() throws SQLException, IOException {
+    var tenant = ProxiedTenant.create(cell, "between", "left");
+    var path = "/api/cp/clusters/between/move";
+    tenant.push("orders", "before");
+    try (var session = cell.messages.dataSource("right").getConnection();
+        var statement = session.createStatement()) {
+      statement.execute("BEGIN; LOCK queen.segments_0 IN SHARE MODE");
+      cell.control("POST", path, "{\"cell\":\"right\"}");
+      awaitWaiterFor("right", "segments_0");
+      long epoch = sql("left", EPOCH);
+      endSessions("left", "queencell-%");
+      Await.until("the next term begins", DEADLINE, () -> sql("left", EPOCH) > epoch);
+      tenant.get("/api/v1/pop/queue/other");
+    }
+    Await.value("the move ends", DEADLINE, () -> stateOfMove("between"), "undone"::equals);
+    var why = cell.control("GET", path, "").get("undone_because").asString();
+    assertTrue(why.contains("a broker has restarted"), why);
+    move("between", "right");
+    assertEquals(List.of("before"), tenant.take("orders"));
+  }
+
+  private static void endSessions(String database, String names) {
+    sql(
+        database,
+        """
+        SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity
+        WHERE datname = current_database() AND application_name LIKE '%s' AND pid <> pg_backend_pid()"""
+            .formatted(names));
+  }
+
+  @Test
+  void minutesHoursAndDaysOfHistoryComeAlongOnceAndTheNeighbourKeepsItsOwn() throws SQLException {
     var tenants = new ArrayList<ProxiedTenant>();
     for (var name : List.of("historic", "staying")) {
       var tenant = ProxiedTenant.create(cell, name, "left");
@@ -255,7 +454,21 @@ class MoveIT {
       }
       tenants.add(tenant);
     }
-    move("historic", "right");
+    String step;
+    byte[] copy;
+    try (var session = cell.messages.dataSource("right").getConnection();
+        var statement = session.createStatement()) {
+      statement.execute("BEGIN; LOCK queen.queue_hours IN SHARE MODE");
+      cell.control("POST", "/api/cp/clusters/historic/move", "{\"cell\":\"right\"}");
+      awaitWaiterFor("right", "queue_hours");
+      assertEquals(1, tenants.getFirst().get("/api/v1/resources/queues").get("queues").size());
+      long move = sql("right", "SELECT move" + rowsOf("historic", "tenant_moves"));
+      step = "?part=history&tenant=%s&move=%d".formatted(tenantOf("historic"), move);
+      copy = ask("left", "POST", "/internal/api/moves/export" + step, new byte[0]);
+      endSessions("right", "queencell-move");
+    }
+    Await.value("the move ends", DEADLINE, () -> stateOfMove("historic"), "done"::equals);
+    ask("right", "POST", "/internal/api/moves/import" + step, copy);
     for (var tenant : tenants) {
       var history = tenant.get("/api/v1/analytics/queue-ops?from=2020-01-01");
       assertEquals(3, history.at("/series/0/pushMessages").asInt(), history::toString);
@@ -372,7 +585,7 @@ class MoveIT {
       throws SQLException, IOException {
     var tenant = ProxiedTenant.create(cell, killed, "left");
     var path = "/api/cp/clusters/" + killed + "/move";
-    Supplier<String> state = () -> cell.control("GET", path, "").get("state").asString();
+    Supplier<String> state = () -> stateOfMove(killed);
     tenant.push("orders", "before");
     try (var session = cell.messages.dataSource(locked).getConnection();
         var statement = session.createStatement()) {
@@ -385,19 +598,16 @@ class MoveIT {
         Await.value(
             "the copy is given up", DEADLINE, state, Set.of("discarding", "undone")::contains);
       } else {
-        Await.until(
-            "the move stands",
-            DEADLINE,
-            () ->
-                sql(
-                        locked,
-                        "SELECT count(*) FROM pg_locks WHERE NOT granted AND relation = 'queen.traces'::regclass")
-                    > 0);
+        awaitWaiterFor(locked, "traces");
         killAndStart(killed);
       }
     }
     Await.value("the move ends", DEADLINE, state, end::equals);
     assertEquals(0, queuesAt(locked, killed));
+    Await.until(
+        "what was copied ahead goes",
+        DEADLINE,
+        () -> sql("right", "SELECT count(*) FROM queen.partitions WHERE queue_id < 0") == 0);
     tenant.push("orders", "after");
     move(killed, "right");
     assertEquals(List.of("before", "after"), tenant.take("orders"));

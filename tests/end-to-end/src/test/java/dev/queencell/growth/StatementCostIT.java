@@ -93,6 +93,9 @@ class StatementCostIT {
       execute(filler, Resources.text("/dev/queencell/growth/rows.sql"));
       cases(filler).forEach(one -> costs.put(one, new ArrayList<>()));
       execute(session, "SET queen.tenant = '00000007-0000-0000-0000-000000000000'");
+      execute(
+          session,
+          "SET queen.from_micros = 1; SET queen.until_micros = '%d'".formatted(Long.MAX_VALUE));
       execute(session, "SET random_page_cost = 1.1; SET queencell.announces = 'on'");
       var meter = new Meter(session, sources);
       for (var step : STEPS) {

@@ -11,7 +11,10 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Holds {@code docs/bounds.md} to both schemas; {@code cell.bats} holds it to a home's files. */
+/**
+ * Holds {@code docs/contributors/bounds.md} to both schemas; {@code cell.bats} holds it to a home's
+ * files.
+ */
 class TableBoundsIT {
   @RegisterExtension static final TestDatabase DATABASE = Schemas.migrated();
 
@@ -23,7 +26,8 @@ class TableBoundsIT {
   void theManualNamesTheBoundOfEveryTableAndOfNoOther() throws Exception {
     var listed = new ArrayList<String>();
     for (var section :
-        Files.readString(Sources.root().resolve("docs/bounds.md")).split("\n## ", -1)) {
+        Files.readString(Sources.root().resolve("docs/contributors/bounds.md"))
+            .split("\n## ", -1)) {
       var schema = SCHEMA.matcher(section);
       if (schema.find()) {
         tablesOf(section).forEach(table -> listed.add(schema.group(1) + "." + table));
@@ -32,7 +36,7 @@ class TableBoundsIT {
     try (var session = DATABASE.connect()) {
       var unlisted = new ArrayList<>(Schemas.tables(session));
       listed.removeIf(unlisted::remove);
-      assertEquals(List.of(), unlisted, "tables without a bound in docs/bounds.md");
+      assertEquals(List.of(), unlisted, "tables without a bound in docs/contributors/bounds.md");
       assertEquals(List.of(), listed, "listed twice, or in no schema");
     }
   }

@@ -1,6 +1,7 @@
 package dev.queencell.tidy;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static java.util.Map.entry;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -69,6 +70,17 @@ class ModuleDirectionsTest {
                               || others.stream().anyMatch(other -> isIn(other).test(target))))
               .check(own);
         });
+  }
+
+  /** {@code BudgetUse} reports the heap in the metrics, and {@code measure} is no service. */
+  @Test
+  void onlyAPlanOfTheHeapReadsItsSize() {
+    noClasses()
+        .that()
+        .haveNameNotMatching(".*HeapPlan|.*\\.BudgetUse|.*\\.measure\\..*")
+        .should()
+        .callMethod(Runtime.class, "maxMemory")
+        .check(CLASSES);
   }
 
   @Test

@@ -33,7 +33,8 @@ RETURN (lpad(to_hex(tenant), 8, '0') || lpad(to_hex(item - 7), 24, '0'))::uuid;
 
 -- What a move has staged.
 CREATE TABLE in_partitions (LIKE queen.partitions);
-CREATE TABLE in_segments (LIKE queen.segments);
+CREATE TABLE in_queues (LIKE queen.queues);
+CREATE TABLE in_queue_minutes (LIKE queen.queue_minutes);
 CREATE TABLE in_cursors (LIKE queen.cursors);
 CREATE TABLE in_open_messages (LIKE queen.open_messages);
 CREATE TABLE in_entries (LIKE queen.entries);
@@ -81,6 +82,7 @@ BEGIN
   INSERT INTO queen.deleted_queue_names (tenant, name) SELECT id, '7' FROM t;
   INSERT INTO queen.dead_letter_sums SELECT n, n, 1, 7 FROM t;
   INSERT INTO queen.default_retentions SELECT id, 7 FROM t;
+  INSERT INTO queen.absent_tenants SELECT id, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7, '7', 7, '[]' FROM t;
   INSERT INTO queen.trace_sums SELECT id, 7 FROM t;
 
   INSERT INTO queen_proxy.tenants (id, slug, name, status)

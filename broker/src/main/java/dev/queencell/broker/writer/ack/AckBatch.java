@@ -74,7 +74,9 @@ public final class AckBatch {
   /** The decision on a batch that is {@link Step#READY}. */
   public Acks acks;
 
-  final PartitionId partitionId;
+  /** An {@link AckWork} replaces a former id by the present one. */
+  PartitionId partitionId;
+
   final String groupName;
   public GroupCursor cursor;
 

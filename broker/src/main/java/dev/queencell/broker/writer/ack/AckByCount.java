@@ -43,10 +43,9 @@ public record AckByCount(QueueDirectory directory, Leases leases, QueueMinutes h
       return false;
     }
     var key = TransactionKey.of(ack.transactionId());
-    var lease = cursor.lease;
     // A lease that was loaded does not know its completed messages.
-    return lease.find(key, cursor.committed) < 0
-        && (lease.popNumber == 0 || lease.find(key, -1) >= 0);
+    return cursor.findLeased(key, cursor.committed) < 0
+        && (cursor.lease.popNumber == 0 || cursor.findLeased(key, -1) >= 0);
   }
 
   private SpanCursor held(UUID tenant, StreamAck ack) {

@@ -7,6 +7,7 @@ import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.writer.ack.AckBatch.LeaseRule;
 import dev.queencell.broker.writer.ack.AckBatch.Step;
 import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.state.FormerIds;
 import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
@@ -44,7 +45,8 @@ public final class AckWork extends WriterWork<AckOutcome[]> {
     future.complete(refused(messages(), AckOutcome.FLUSH_FAILED));
   }
 
-  public void process(Acknowledgements acks) {
+  public void process(Acknowledgements acks, FormerIds formerIds) {
+    batch.partitionId = formerIds.present(tenant, batch.partitionId);
     var step = acks.prepare(batch, this);
     if (step != Step.READING) {
       var outcomes = step == Step.READY ? batch.acks.apply() : refused(messages(), batch.refusal);

@@ -3,6 +3,7 @@ package dev.queencell.broker.writer.ack;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.writer.ack.AckBatch.Step;
+import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.DeadLetterFiling;
 import dev.queencell.broker.writer.delivery.EndedLeases;
 import dev.queencell.broker.writer.delivery.Leases;
@@ -24,6 +25,7 @@ import java.util.UUID;
 public record Acknowledgements(
     OpenCommit commit,
     QueueDirectory directory,
+    Cursors cursors,
     ColdReader reader,
     Leases leases,
     EndedLeases ended,
@@ -31,13 +33,13 @@ public record Acknowledgements(
     RecentErrors errors,
     DeadLetterFiling deadLetters,
     TenantShares answers) {
-  /** Decides and changes nothing. */
+  /** Decides, and changes nothing that a client could see. */
   public Step prepare(AckBatch batch, WriterWork<?> waiter) {
     var partition = directory.find(waiter.tenant, batch.partitionId);
     if (partition == null) {
       return batch.refused(AckOutcome.NOT_OWNED);
     }
-    var cursor = partition.cursor(batch.groupName);
+    var cursor = cursors.need(partition, batch.groupName);
     if (cursor == null) {
       return batch.refused(AckOutcome.CONSUMER_NOT_FOUND);
     }

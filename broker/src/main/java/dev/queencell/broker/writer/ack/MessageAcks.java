@@ -59,8 +59,8 @@ final class MessageAcks implements Acks {
   /** The messages that become dead letters, by offset; an empty segment for a deleted message. */
   private final Map<Long, Segment> letters = new HashMap<>(0);
 
-  /** The acknowledgements whose message was looked for among the deferred ones, in vain. */
-  private final BitSet notDeferred = new BitSet(0);
+  /** The acknowledgements whose message was looked for outside of memory, in vain. */
+  private final BitSet notInRows = new BitSet(0);
 
   private long letterBytes;
 
@@ -114,7 +114,7 @@ final class MessageAcks implements Acks {
     var lookup = batch.lookedUp;
     var named = new HashMap<Name, OpenMessage>();
     deciding.clear();
-    if (cursor.deferredCount() > 0 && loadsDeferred(waiter, now)) {
+    if (cursor.openCount() > cursor.open.size() && loadsFromRows(waiter, now)) {
       return Step.READING;
     }
     for (int i = 0; i < messages.length; i++) {
@@ -122,6 +122,10 @@ final class MessageAcks implements Acks {
       verdicts[i] = messages[i] == null ? whyNot(i, lookup, now) : Verdict.DONE;
       if (verdicts[i] == null) {
         return Step.SEARCH;
+      }
+      if (messages[i] != null && status(i) != AckStatus.COMPLETED && !cursor.mayHide(messages[i])) {
+        messages[i] = null;
+        verdicts[i] = Verdict.NOT_HELD;
       }
       if (messages[i] != null) {
         deciding.merge(messages[i], i, (a, b) -> status(b).compareTo(status(a)) > 0 ? b : a);
@@ -152,30 +156,28 @@ final class MessageAcks implements Acks {
     return Step.READY;
   }
 
-  /** Loads the deferred messages that the call may name; true when the work waits for that. */
-  private boolean loadsDeferred(WriterWork<?> waiter, long now) {
+  /** Loads deferred and shelved messages that the call may name; true when the work waits. */
+  private boolean loadsFromRows(WriterWork<?> waiter, long now) {
     var offsets = new TreeSet<Long>();
     var byKey = new ArrayList<Integer>(0);
     for (int i = 0; i < messages.length; i++) {
       long offset = items.get(i).offset();
-      boolean mayBeDeferred =
-          offset >= 0 ? cursor.isDeferred(offset) : !notDeferred.get(i) && isNotInMemory(i);
-      if (mayBeDeferred && !isOver(leaseIds[i], now)) {
+      boolean mayBeInRow =
+          offset >= 0 ? cursor.isInRowAlone(offset) : !notInRows.get(i) && isNotInMemory(i);
+      if (mayBeInRow && !isOver(leaseIds[i], now)) {
         var _ = offset >= 0 ? offsets.add(offset) : byKey.add(i);
       }
     }
     if (!offsets.isEmpty()) {
-      cursor.deferred().loadAt(List.copyOf(offsets), waiter::resume);
+      cursor.loadAt(List.copyOf(offsets), waiter::resumeInTime);
     } else if (!byKey.isEmpty()) {
       var keys = byKey.stream().map(index -> batch.keys[index]).distinct().toList();
-      cursor
-          .deferred()
-          .loadByKeys(
-              keys,
-              () -> {
-                byKey.stream().filter(this::isNotInMemory).forEach(notDeferred::set);
-                waiter.resume();
-              });
+      cursor.loadByKeys(
+          keys,
+          () -> {
+            byKey.stream().filter(this::isNotInMemory).forEach(notInRows::set);
+            waiter.resumeInTime();
+          });
     } else {
       return false;
     }
@@ -258,7 +260,7 @@ final class MessageAcks implements Acks {
       return null;
     }
     long found = offset < 0 ? lookup.resolve(key, cursor.passed(), true) : offset;
-    if (found >= 0 && cursor.isDeferred(found)) {
+    if (found >= 0 && cursor.isInRowAlone(found)) {
       return Verdict.NOT_HELD;
     }
     if (found == AckRules.BELOW_CURSOR || (found >= 0 && found <= cursor.passed())) {
@@ -322,7 +324,7 @@ final class MessageAcks implements Acks {
         wanted.add(message.offset);
       }
     }
-    if (wanted.isEmpty()) {
+    if (wanted.isEmpty() || deadLetters.isOverQuota(cursor)) {
       return false;
     }
     if (share == null) {

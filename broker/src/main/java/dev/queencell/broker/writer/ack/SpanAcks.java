@@ -144,7 +144,7 @@ final class SpanAcks implements Acks {
     boolean all = true;
     boolean ascending = true;
     for (int i = 0; i < keys.length; i++) {
-      offsets[i] = lease == null ? AckRules.UNKNOWN : lease.find(keys[i], cursor.committed);
+      offsets[i] = lease == null ? AckRules.UNKNOWN : cursor.findLeased(keys[i], cursor.committed);
       if (offsets[i] < 0 && wasCompleted(keys[i])) {
         offsets[i] = AckRules.BELOW_CURSOR;
       } else if (offsets[i] < 0 && batch.lookedUp != null) {
@@ -211,6 +211,9 @@ final class SpanAcks implements Acks {
   }
 
   private Step findPoison(WriterWork<?> waiter) {
+    if (deadLetters.isOverQuota(cursor)) {
+      return batch.refused(AckOutcome.DLQ_REJECTED);
+    }
     if (deadLetters.reads(poison, cursor, decision.deadLetter(), waiter::resume)) {
       return Step.READING;
     }

@@ -2,21 +2,30 @@ package dev.queencell.broker.writer.admin;
 
 import dev.queencell.broker.engine.GroupCommands.GroupBacklog;
 import dev.queencell.broker.engine.GroupCommands.ListedBacklogs;
+import dev.queencell.broker.engine.GroupState;
+import dev.queencell.broker.store.TenantSummary;
+import dev.queencell.broker.store.TenantSummary.Lag;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.Presence;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.TenantPlans;
+import dev.queencell.broker.writer.state.WriterClock;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
+import java.util.SequencedMap;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -25,10 +34,11 @@ import java.util.stream.Stream;
  * <p>A group is <em>dormant</em> after a day without a pop, an acknowledgement or a message; it
  * only adds to one sum. The other groups with a backlog take turns for the places: first by plan
  * and by whether a consumer is there, then by tenant. So neither many tenants of one plan, nor many
- * groups of one tenant, nor many healthy groups hide a consumer that has died.
+ * groups of one tenant, nor many healthy groups hide a consumer that has died. An absent tenant
+ * takes its turn with the group that was most urgent when the tenant left; its other groups add to
+ * the sums.
  */
-public record BacklogRanking(
-    OpenCommit commit, QueueDirectory directory, TenantPlans plans, GroupStates states) {
+public final class BacklogRanking {
   private static final long DORMANT_MICROS = TimeUnit.DAYS.toMicros(1);
   private static final long ABSENT_MICROS = TimeUnit.SECONDS.toMicros(30);
 
@@ -47,6 +57,31 @@ public record BacklogRanking(
               one -> one.consumer == Consumer.ABSENT ? -one.seenMicros : -one.messages)
           .thenComparingLong(one -> -one.pushedMicros);
 
+  private final OpenCommit commit;
+  private final QueueDirectory directory;
+  private final Presence presence;
+  private final TenantPlans plans;
+  private final GroupStates states;
+
+  /**
+   * The most urgent group of each tenant that has left in this term, until it is dormant; oldest
+   * first.
+   */
+  private final SequencedMap<UUID, Count> ofAbsent = new LinkedHashMap<>();
+
+  public BacklogRanking(
+      OpenCommit commit,
+      QueueDirectory directory,
+      Presence presence,
+      TenantPlans plans,
+      GroupStates states) {
+    this.commit = commit;
+    this.directory = directory;
+    this.presence = presence;
+    this.plans = plans;
+    this.states = states;
+  }
+
   private enum Consumer {
     ABSENT,
     PRESENT,
@@ -56,17 +91,24 @@ public record BacklogRanking(
   /**
    * The backlog of a group, or of a queue that no group reads.
    *
+   * @param group null for a queue that no group reads, and for an absent tenant
+   * @param copy of an absent tenant's group; else null
    * @param seenMicros a consumer's last sign of life; before the first one in this term, when the
    *     group was made
    * @param pushedMicros the time of the queue's newest message
    */
   private record Count(
-      Queue queue,
+      Queue.Key queue,
       Group group,
+      GroupState copy,
       long messages,
       Consumer consumer,
       long seenMicros,
-      long pushedMicros) {}
+      long pushedMicros) {
+    long dormantAtMicros() {
+      return Math.max(seenMicros, pushedMicros) + DORMANT_MICROS;
+    }
+  }
 
   /** The groups that take one turn together. */
   private record Lane(String plan, Consumer consumer) {}
@@ -80,12 +122,13 @@ public record BacklogRanking(
     long nowMicros = commit.nowMicros();
     var counts = new ArrayList<Count>();
     directory.queues().forEach(queue -> count(queue, nowMicros, counts));
+    ofAbsent.values().removeIf(count -> !isShown(count, nowMicros));
+    counts.addAll(ofAbsent.values());
     var lagging = new ArrayList<Count>();
     var dormant = new ArrayList<Count>();
     var caughtUp = new ArrayList<Count>();
     for (var count : counts) {
-      boolean isDormant =
-          nowMicros - Math.max(count.seenMicros, count.pushedMicros) >= DORMANT_MICROS;
+      boolean isDormant = nowMicros >= count.dormantAtMicros();
       if (count.messages > 0) {
         (isDormant ? dormant : lagging).add(count);
       } else if (all || !isDormant) {
@@ -93,8 +136,7 @@ public record BacklogRanking(
       }
     }
     lagging.sort(URGENT_FIRST);
-    var ranked =
-        new ArrayList<>(inTurns(inTurns(lagging, one -> one.queue.key.tenant()), this::lane));
+    var ranked = new ArrayList<>(inTurns(inTurns(lagging, one -> one.queue.tenant()), this::lane));
     if (all) {
       ranked.addAll(dormant);
       dormant.clear();
@@ -106,7 +148,86 @@ public record BacklogRanking(
     for (var count : ranked.subList(0, shown)) {
       listed.add(backlog(count, listed.size() < aged ? AGES_MAX / aged : 0));
     }
-    return new ListedBacklogs(listed, sum(ranked.stream().skip(shown)), sum(dormant.stream()));
+    return new ListedBacklogs(
+        listed,
+        sum(ranked.stream().skip(shown))
+            + sumOfAbsent(lag -> nowMicros < lag.dormantAtMicros())
+            - sum(ofAbsent.values().stream()),
+        sum(dormant.stream()) + sumOfAbsent(lag -> nowMicros >= lag.dormantAtMicros()));
+  }
+
+  private boolean isShown(Count ofAbsentTenant, long nowMicros) {
+    var summary = presence.summary(ofAbsentTenant.queue.tenant());
+    return summary != null && summary.isKnown() && nowMicros < ofAbsentTenant.dormantAtMicros();
+  }
+
+  private long sumOfAbsent(Predicate<Lag> counts) {
+    return presence.absent().values().stream()
+        .map(TenantSummary::lag)
+        .filter(counts)
+        .mapToLong(Lag::backlog)
+        .sum();
+  }
+
+  private List<Count> lagging(Collection<Queue> queues) {
+    var counts = new ArrayList<Count>();
+    queues.forEach(queue -> count(queue, commit.nowMicros(), counts));
+    counts.removeIf(count -> count.messages == 0);
+    return counts;
+  }
+
+  /**
+   * Keeps a copy of a tenant's most urgent group among those that leave memory.
+   *
+   * @return the backlogs of the queues that leave now
+   */
+  public Lag leave(UUID tenant, Collection<Queue> queues) {
+    long nowMicros = commit.nowMicros();
+    if (!presence.isAbsent(tenant)) {
+      ofAbsent.remove(tenant);
+    }
+    while (!ofAbsent.isEmpty() && nowMicros >= ofAbsent.firstEntry().getValue().dormantAtMicros()) {
+      ofAbsent.pollFirstEntry();
+    }
+    var kept = ofAbsent.get(tenant);
+    var counts = lagging(queues);
+    counts.stream()
+        .filter(count -> count.group != null && nowMicros < count.dormantAtMicros())
+        .min(URGENT_FIRST)
+        .filter(count -> kept == null || URGENT_FIRST.compare(count, kept) < 0)
+        .ifPresent(
+            one -> {
+              var copy = states.of(one.group, longest(one.group, 1));
+              ofAbsent.put(
+                  tenant,
+                  new Count(
+                      one.queue,
+                      null,
+                      copy,
+                      one.messages,
+                      Consumer.ABSENT,
+                      one.seenMicros,
+                      one.pushedMicros));
+            });
+    return lag(counts);
+  }
+
+  /** The backlogs of a resident tenant. */
+  public Lag lag(UUID tenant) {
+    return lag(lagging(directory.queuesOf(tenant)));
+  }
+
+  private static Lag lag(List<Count> counts) {
+    return new Lag(
+        sum(counts.stream()),
+        counts.stream().mapToLong(Count::dormantAtMicros).max().orElse(0),
+        counts.stream().filter(BacklogRanking::hasDueMessages).count());
+  }
+
+  private static boolean hasDueMessages(Count count) {
+    return count.group != null
+        && count.messages
+            > count.group.cursors().stream().mapToLong(GroupCursor::waitingCount).sum();
   }
 
   private void count(Queue queue, long nowMicros, List<Count> into) {
@@ -114,11 +235,15 @@ public record BacklogRanking(
     long kept = 0;
     long pushedMicros = 0;
     for (var partition : queue.partitions.values()) {
-      kept += partition.nextOffset - partition.firstOffset;
+      long here = partition.nextOffset - partition.firstOffset;
+      kept += here;
       pushedMicros = Math.max(pushedMicros, partition.newestAtMicros);
       for (var cursor : partition.cursors()) {
-        if (cursor.hasPending()) {
-          pending.merge(cursor.group, cursor.pending(), Long::sum);
+        // A group with unread partitions starts from all kept messages, and its cursors correct
+        // that.
+        long more = cursor.pending() - (cursor.group.unread > 0 ? here : 0);
+        if (more != 0) {
+          pending.merge(cursor.group, more, Long::sum);
         }
       }
     }
@@ -127,16 +252,16 @@ public record BacklogRanking(
       long seenMicros =
           group.consumers.count() > 0 ? nowMicros : Math.max(lastMicros, group.createdAtMicros);
       var consumer = nowMicros - seenMicros < ABSENT_MICROS ? Consumer.PRESENT : Consumer.ABSENT;
-      long messages = pending.getOrDefault(group, 0L);
-      into.add(new Count(queue, group, messages, consumer, seenMicros, pushedMicros));
+      long messages = pending.getOrDefault(group, 0L) + (group.unread > 0 ? kept : 0);
+      into.add(new Count(queue.key, group, null, messages, consumer, seenMicros, pushedMicros));
     }
     if (queue.groups.isEmpty() && kept > 0) {
-      into.add(new Count(queue, null, kept, Consumer.NO_GROUP, 0, pushedMicros));
+      into.add(new Count(queue.key, null, null, kept, Consumer.NO_GROUP, 0, pushedMicros));
     }
   }
 
   private Lane lane(Count count) {
-    return new Lane(plans.code(count.queue.key.tenant()), count.consumer);
+    return new Lane(plans.code(count.queue.tenant()), count.consumer);
   }
 
   /**
@@ -161,20 +286,21 @@ public record BacklogRanking(
   }
 
   private GroupBacklog backlog(Count count, int cursorsMax) {
-    var key = count.queue.key;
+    var key = count.queue;
     var group =
         count.group == null ? null : states.of(count.group, longest(count.group, cursorsMax));
+    if (count.copy != null) {
+      group = count.copy.later(WriterClock.instantOf(commit.nowMicros()), cursorsMax);
+    }
     var plan = plans.code(key.tenant());
     return new GroupBacklog(key.tenant(), plan, key.name(), count.messages, group);
   }
 
-  private static Collection<GroupCursor> longest(Group group, int cursorsMax) {
+  private Collection<GroupCursor> longest(Group group, int cursorsMax) {
     var longest = new PriorityQueue<>(Comparator.comparingLong(GroupCursor::pending));
     if (cursorsMax > 0) {
-      for (var cursor : group.cursors()) {
-        if (cursor.hasPending()) {
-          longest.add(cursor);
-        }
+      for (var cursor : states.lagging(group).toList()) {
+        longest.add(cursor);
         if (longest.size() > cursorsMax) {
           longest.remove();
         }

@@ -18,6 +18,9 @@ import java.util.function.Function;
  * One commit's part of a seek or a purge among the {@code DeferredMessages} of a cursor, which may
  * be millions. The steps go from the highest offset down, and come before the cursor's own move. A
  * crash between two steps leaves a part of the seek, and loses no message that the seek keeps.
+ *
+ * <p>The first step of a seek by time also decides on the shelved messages whose segments are gone.
+ * A step below offset 0 does only that, and follows the move.
  */
 public final class DeferredSweep extends WriterWork<DeferredSweep.Swept> {
   /** For so long after a step its group defers nothing, which would undo a seek back. */
@@ -26,6 +29,7 @@ public final class DeferredSweep extends WriterWork<DeferredSweep.Swept> {
   private final Target target;
   private final Seek seek;
   private final long below;
+  private boolean hasSoughtShelved;
   private Swept swept;
 
   /** A cursor, and the offset behind which it will start. */
@@ -47,7 +51,7 @@ public final class DeferredSweep extends WriterWork<DeferredSweep.Swept> {
   }
 
   /**
-   * The cursors of a queue that have deferred messages.
+   * The cursors of a queue that have deferred messages, or shelved ones without a segment.
    *
    * @param group null for all
    * @param committed gives the offset behind which a partition's cursors will start; null to leave
@@ -65,7 +69,7 @@ public final class DeferredSweep extends WriterWork<DeferredSweep.Swept> {
         if (place != null
             && (group == null || group.equals(cursor.group.name))
             && cursor instanceof MessageCursor messages
-            && messages.deferredCount() > 0) {
+            && (messages.deferredCount() > 0 || messages.shelvedFrom(0) < partition.firstOffset)) {
           targets.add(new Target(queue.key.name(), cursor.group.name, partition.id, place));
         }
       }
@@ -80,12 +84,23 @@ public final class DeferredSweep extends WriterWork<DeferredSweep.Swept> {
     }
     var queue = directory.find(tenant, target.queue);
     var partition = queue == null ? null : queue.partitionsById.get(target.partitionId);
-    if (partition == null
-        || !(partition.cursor(target.group) instanceof MessageCursor cursor)
-        || cursor.deferredCount() == 0) {
+    if (partition == null || !(partition.cursor(target.group) instanceof MessageCursor cursor)) {
       finish(new Swept(0, 0));
-      return;
+    } else if (!hasSoughtShelved
+        && (below == Long.MAX_VALUE || below == 0)
+        && seek.isByTime()
+        && cursor.shelvedCount() > 0) {
+      hasSoughtShelved = true;
+      cursor.shelved().seekCopies(seek, 0, this::resume);
+    } else if (below == 0 || cursor.deferredCount() == 0) {
+      finish(new Swept(0, 0));
+    } else {
+      read(cursors, cursor);
     }
+  }
+
+  private void read(Cursors cursors, MessageCursor cursor) {
+    var partition = cursor.partition;
     var deferred = cursor.deferred();
     long place = Math.max(target.committed, partition.firstOffset - 1);
     long end = deferred.countBelow(below);

@@ -45,8 +45,10 @@ public record GroupAdmin(
       work.finish(Outcome.NO_CURSOR);
     } else if (!cursor.mayGiveUp(offset) || offset >= cursor.partition.nextOffset) {
       work.finish(Outcome.NOT_FIRST);
-    } else if (cursor instanceof MessageCursor messages && messages.isDeferred(offset)) {
-      messages.deferred().loadAt(List.of(offset), work::resume);
+    } else if (deadLetters.isOverQuota(cursor)) {
+      work.finish(Outcome.OVER_QUOTA);
+    } else if (cursor instanceof MessageCursor messages && messages.isInRowAlone(offset)) {
+      messages.loadAt(List.of(offset), work::resume);
     } else if (!deadLetters.reads(lookup, cursor, offset, work::resume)) {
       if (lookup.holds(offset)) {
         giveUp(cursor, lookup.segment, offset, cause);
@@ -77,7 +79,7 @@ public record GroupAdmin(
 
   private GroupCursor find(CursorKey key) {
     var partition = directory.find(key.tenant(), key.queue(), key.partition());
-    return partition == null ? null : partition.cursor(key.group());
+    return partition == null ? null : cursors.need(partition, key.group());
   }
 
   /** Changes since when a group wants messages; returns on how many queues. */
@@ -87,7 +89,7 @@ public record GroupAdmin(
     return subscribed.size();
   }
 
-  /** Deletes a group on a queue, or for null on all; returns the number of its cursors. */
+  /** Deletes a group on a queue, or for null on all; returns how many partitions it read. */
   public int delete(UUID tenant, String name, String queue, boolean deleteMetadata) {
     int deleted = 0;
     for (var group : directory.groupsOf(tenant, name).toList()) {
@@ -110,6 +112,14 @@ public record GroupAdmin(
     if (!directory.admitsGroup(key.tenant(), queue, key.group(), groupsMax)) {
       return null;
     }
+    if (queue != null) {
+      long missing =
+          starts.stream()
+              .map(start -> queue.partitionsById.get(start.getKey()))
+              .filter(partition -> partition != null && partition.cursor(key.group()) == null)
+              .count();
+      directory.requireRoom(key.tenant(), queue.charge.ofCursors(key.group(), missing));
+    }
     int moved = 0;
     int taken = 0;
     for (int ended = 0;
@@ -122,8 +132,11 @@ public record GroupAdmin(
         var cursor = partition.cursor(group);
         long committed = start.getValue() - 1;
         ended += cursor == null ? 0 : cursor.openCount();
-        cursors.move(
-            cursor == null ? cursors.add(group, partition, committed) : cursor, committed, seek);
+        boolean isAtBeginning = cursor == null && group.subscribes() && !group.seeding;
+        if (!isAtBeginning || committed >= partition.firstOffset) {
+          cursors.move(
+              cursor == null ? cursors.add(group, partition, committed) : cursor, committed, seek);
+        }
         moved++;
       }
     }
@@ -132,12 +145,18 @@ public record GroupAdmin(
 
   private int delete(Group group, boolean deleteMetadata) {
     parked.endEmpty(group);
-    var deleted = group.cursors();
-    for (var cursor : deleted) {
-      cursor.discard();
-      cursor.partition.removeCursor(cursor);
-      // What only this group had not completed is wanted by nobody.
-      retention.completed(cursor.partition);
+    int deleted = 0;
+    for (var partition : group.queue.partitions.values()) {
+      var cursor = partition.cursor(group);
+      if (cursor != null) {
+        cursor.discard();
+        partition.removeCursor(cursor);
+      }
+      if (cursor != null || group.subscribes()) {
+        // What only this group had not completed is wanted by nobody.
+        retention.completed(partition);
+        deleted++;
+      }
     }
     group.ready.clear();
     group.seeding = false;
@@ -149,6 +168,6 @@ public record GroupAdmin(
     if (group.queue.awaited && group.queue.groups.isEmpty()) {
       directory.forget(group.queue);
     }
-    return deleted.size();
+    return deleted;
   }
 }

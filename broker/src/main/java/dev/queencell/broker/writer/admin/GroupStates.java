@@ -8,6 +8,7 @@ import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.writer.ack.RecentErrors;
 import dev.queencell.broker.writer.delivery.CursorLag;
+import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.pop.PopDiscovery;
 import dev.queencell.broker.writer.state.Group;
@@ -22,12 +23,14 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /** Copies groups and their backlogs out of the writer's memory, as values for other threads. */
 public record GroupStates(
     WriterClock clock,
     OpenCommit commit,
     QueueDirectory directory,
+    Cursors cursors,
     PopDiscovery discovery,
     RecentErrors errors) {
 
@@ -69,7 +72,7 @@ public record GroupStates(
       var queue = directory.findPopped(tenant, name.queue());
       var group = queue == null ? null : queue.groups.get(name.group());
       if (group != null) {
-        states.add(of(group, group.cursors()));
+        states.add(of(group, cursors.views(group).toList()));
       }
     }
     return states;
@@ -196,9 +199,13 @@ public record GroupStates(
     return new QueueBacklog(queue.key.tenant(), view.pending(), view.deadLetters(), groups);
   }
 
+  /** A cursor for each partition in which a group has a backlog, only to be looked at. */
+  Stream<GroupCursor> lagging(Group group) {
+    return cursors.views(group).filter(GroupCursor::hasPending);
+  }
+
   private List<GroupCursor> judged(Group group) {
-    return group.cursors().stream()
-        .filter(GroupCursor::hasPending)
+    return lagging(group)
         .sorted(Comparator.comparingInt(cursor -> -cursor.head().attempts()))
         .limit(CURSORS_JUDGED_MAX)
         .toList();

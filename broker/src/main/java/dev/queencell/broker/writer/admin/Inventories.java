@@ -1,32 +1,80 @@
 package dev.queencell.broker.writer.admin;
 
+import com.fasterxml.jackson.annotation.JsonFormat;
 import dev.queencell.api.plan.Holdings;
 import dev.queencell.broker.engine.Inventory;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.writer.entries.Entries;
 import dev.queencell.broker.writer.state.MovingTenants;
 import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.state.Presence;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.TenantSums;
+import dev.queencell.platform.Json;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.Function;
 
 /** Sums up what tenants store, for their quotas and bills. */
 public record Inventories(
-    QueueDirectory directory, TenantSums sums, Entries entries, MovingTenants moving) {
+    QueueDirectory directory,
+    Presence presence,
+    TenantSums sums,
+    Entries entries,
+    MovingTenants moving) {
   /** An odd number with well mixed bits, so that two changes hardly cancel each other. */
   private static final long MIX = 0x9E3779B97F4A7C15L;
 
-  /** The inventories of the first tenants of a list, until they hold so many queues and names. */
+  /** The size of a queue; a summary's row has a list of them as JSON. */
+  @JsonFormat(shape = JsonFormat.Shape.ARRAY)
+  public record Size(
+      String name,
+      int partitions,
+      int emptyPartitions,
+      long retainedBytes,
+      long completedBytes,
+      long deadLetterBytes) {
+    public static Size of(Queue queue) {
+      var partitions = queue.partitions.values();
+      return new Size(
+          queue.key.name(),
+          partitions.size(),
+          (int) partitions.stream().filter(Partition::isEmpty).count(),
+          queue.retainedBytes(),
+          partitions.stream().mapToLong(Partition::completedBytes).sum(),
+          queue.deadLetterBytes);
+    }
+
+    Holdings.Queue holding() {
+      return new Holdings.Queue(
+          name, completedBytes, retainedBytes - completedBytes, deadLetterBytes);
+    }
+  }
+
+  /**
+   * The inventories of the first tenants of a list, until they hold so many queues and names. The
+   * inventory of an absent tenant has no queues; see {@link #ofAbsent}.
+   */
   public List<Inventory> list(List<UUID> tenants, int namesMax, int rowsMax) {
     var listed = new ArrayList<Inventory>();
     long rows = 0;
     while (listed.size() < tenants.size() && rows < rowsMax) {
-      var inventory = inventory(tenants.get(listed.size()), namesMax);
-      listed.add(inventory);
-      rows += inventory.queues() == null ? 0 : rowsOf(inventory.queues());
+      var tenant = tenants.get(listed.size());
+      var summary = presence.summary(tenant);
+      if (summary != null || moving.refusal(tenant) != null) {
+        listed.add(new Inventory(tenant, null, 0, null));
+        rows += summary == null ? 0 : summary.queues();
+      } else {
+        listed.add(
+            inventory(
+                tenant,
+                sizes(tenant),
+                size -> size.partitions <= namesMax ? names(tenant, size) : null));
+        rows += rowsOf(listed.getLast().queues());
+      }
     }
     return listed;
   }
@@ -37,24 +85,36 @@ public record Inventories(
         .sum();
   }
 
-  private Inventory inventory(UUID tenant, int namesMax) {
-    if (moving.refusal(tenant) != null) {
-      return new Inventory(tenant, null, 0, null);
-    }
-    var queues = new ArrayList<Inventory.QueueRow>();
-    for (var queue : directory.queuesOf(tenant)) {
-      int partitions = queue.partitions.size();
-      var names = partitions <= namesMax ? List.copyOf(queue.partitions.keySet()) : null;
-      int empty = (int) queue.partitions.values().stream().filter(Partition::isEmpty).count();
-      queues.add(
-          new Inventory.QueueRow(
-              queue.key.name(), partitions, empty, queue.retainedBytes(), names));
-    }
-    return new Inventory(tenant, queues, bytesBesideQueues(tenant), holdings(tenant));
+  private List<Size> sizes(UUID tenant) {
+    return directory.queuesOf(tenant).stream().map(Size::of).toList();
   }
 
-  private Holdings holdings(UUID tenant) {
-    var queues = directory.queuesOf(tenant).stream().map(Inventories::holding).toList();
+  private List<String> names(UUID tenant, Size size) {
+    return List.copyOf(directory.find(tenant, size.name).partitions.keySet());
+  }
+
+  /** An absent tenant's inventory, from the JSON in its summary's row. For any thread. */
+  public Inventory ofAbsent(UUID tenant, String json) {
+    return inventory(tenant, List.of(Json.mapper().readValue(json, Size[].class)), _ -> null);
+  }
+
+  private Inventory inventory(UUID tenant, List<Size> sizes, Function<Size, List<String>> names) {
+    var rows =
+        sizes.stream()
+            .map(
+                size ->
+                    new Inventory.QueueRow(
+                        size.name,
+                        size.partitions,
+                        size.emptyPartitions,
+                        size.retainedBytes,
+                        names.apply(size)))
+            .toList();
+    var holdings = holdings(tenant, sizes.stream().map(Size::holding).toList());
+    return new Inventory(tenant, rows, bytesBesideQueues(tenant), holdings);
+  }
+
+  private Holdings holdings(UUID tenant, List<Holdings.Queue> queues) {
     var sum = sums.of(tenant);
     long timerBytes = entryBytes(tenant, EntryKey.Kind.TIMER, EntryKey.Kind.SCHEDULES);
     return new Holdings(
@@ -65,12 +125,6 @@ public record Inventories(
         timerBytes,
         sum.traceBytes(),
         queues);
-  }
-
-  private static Holdings.Queue holding(Queue queue) {
-    long completed = queue.partitions.values().stream().mapToLong(Partition::completedBytes).sum();
-    return new Holdings.Queue(
-        queue.key.name(), completed, queue.retainedBytes() - completed, queue.deadLetterBytes);
   }
 
   /** What a tenant stores beside the messages of its queues. */
@@ -88,20 +142,32 @@ public record Inventories(
   }
 
   public long bytesOf(UUID tenant) {
+    var summary = presence.summary(tenant);
     return bytesBesideQueues(tenant)
+        + (summary == null ? 0 : summary.storedBytes())
         + directory.queuesOf(tenant).stream().mapToLong(Queue::retainedBytes).sum();
   }
 
   public long fingerprint(UUID tenant) {
-    long print = bytesBesideQueues(tenant) * MIX + entries.schedulesVersion(tenant);
-    for (var queue : directory.queuesOf(tenant)) {
-      print = print * MIX + queue.id;
-      print = print * MIX + queue.retainedBytes();
+    var summary = presence.summary(tenant);
+    long ofQueues =
+        (summary == null ? 0 : summary.fingerprint()) + fingerprintOf(directory.queuesOf(tenant));
+    return (bytesBesideQueues(tenant) * MIX + entries.schedulesVersion(tenant)) * MIX + ofQueues;
+  }
+
+  /** The part of a fingerprint that some queues make: a sum, so that they can leave in steps. */
+  public static long fingerprintOf(Collection<Queue> queues) {
+    long sum = 0;
+    for (var queue : queues) {
+      long print = queue.id * MIX + queue.copyBytes;
       for (var partition : queue.partitions.values()) {
         print = print * MIX + partition.id;
+        print = print * MIX + partition.storedBytes();
         print = print * MIX + partition.completedBytes();
       }
+      // Mixed, so that opposite changes of two queues don't cancel each other.
+      sum += (print ^ (print >>> 32)) * MIX;
     }
-    return print;
+    return sum;
   }
 }

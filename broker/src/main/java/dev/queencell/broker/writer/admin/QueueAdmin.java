@@ -11,6 +11,7 @@ import dev.queencell.broker.writer.pop.PopDiscovery;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.Encryption;
 import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.QueueCharge;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.Seek;
 import java.util.List;
@@ -44,6 +45,7 @@ public record QueueAdmin(
     if (queue == null) {
       queue = create(tenant, name, newNamespace, newTask, options);
     } else {
+      requireRoom(tenant, name, newNamespace, newTask, options);
       change(queue, newNamespace, newTask, options);
     }
     return QueueViews.of(queue);
@@ -51,9 +53,16 @@ public record QueueAdmin(
 
   public Queue create(
       UUID tenant, String name, String namespace, String task, QueueOptions options) {
+    requireRoom(tenant, name, namespace, task, options);
     var queue = directory.create(tenant, name, namespace, task, options);
     discovery.mark(queue);
     return queue;
+  }
+
+  private void requireRoom(
+      UUID tenant, String name, String namespace, String task, QueueOptions options) {
+    var known = directory.findPopped(tenant, name);
+    directory.requireRoom(tenant, QueueCharge.ofConfiguring(known, name, namespace, task, options));
   }
 
   /** Gives a queue that exists other options. */
@@ -68,6 +77,9 @@ public record QueueAdmin(
         cursor.reconsider();
       }
     }
+    queue.groups.values().stream()
+        .filter(group -> group.unread > 0)
+        .forEach(group -> group.consumers.touchAll());
     // A new namespace or task may match other discovery pops.
     discovery.touch(queue.key.tenant());
   }

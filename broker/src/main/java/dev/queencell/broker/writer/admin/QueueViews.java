@@ -64,10 +64,14 @@ public final class QueueViews {
 
   private static PartitionView of(Partition partition, String groupName) {
     long retained = partition.retained();
-    long pending = 0;
+    var group = groupName == null ? null : partition.queue.groups.get(groupName);
+    boolean read =
+        groupName == null
+            ? partition.isUnread()
+            : group != null && group.subscribes() && partition.cursor(group) == null;
+    long pending = read ? partition.nextOffset - partition.firstOffset : 0;
     long processing = 0;
-    long notWaiting = 0;
-    boolean read = false;
+    long notWaiting = pending;
     for (var cursor : partition.cursors()) {
       if (groupName == null || cursor.group.name.equals(groupName)) {
         read = true;

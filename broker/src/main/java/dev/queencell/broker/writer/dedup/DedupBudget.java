@@ -1,13 +1,13 @@
 package dev.queencell.broker.writer.dedup;
 
 import dev.queencell.broker.rule.DedupWindow;
-import dev.queencell.broker.writer.state.CacheBudget;
 import dev.queencell.broker.writer.state.Partition;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
 import java.util.function.ToLongFunction;
 
@@ -25,7 +25,7 @@ public final class DedupBudget {
   /** A window stops growing here: doubling it holds the writer up and needs both sizes at once. */
   private static final long WINDOW_BYTES_MAX = 8_000_000L * DedupWindow.ENTRY_BYTES;
 
-  private final CacheBudget share;
+  private final LongSupplier share;
   private final ToLongFunction<Partition> sinceMicros;
   private final ObjLongConsumer<Partition> forgot;
   private final LinkedHashSet<Partition> byUse = new LinkedHashSet<>();
@@ -40,7 +40,9 @@ public final class DedupBudget {
    * @param forgot hears that a window has forgotten its keys from an offset on
    */
   DedupBudget(
-      CacheBudget share, ToLongFunction<Partition> sinceMicros, ObjLongConsumer<Partition> forgot) {
+      LongSupplier share,
+      ToLongFunction<Partition> sinceMicros,
+      ObjLongConsumer<Partition> forgot) {
     this.share = share;
     this.sinceMicros = sinceMicros;
     this.forgot = forgot;
@@ -48,7 +50,7 @@ public final class DedupBudget {
 
   /** Keys of a window that may be read whole. */
   long readKeysMax() {
-    return Math.min(share.bytes() / 2, WINDOW_BYTES_MAX) / DedupWindow.ENTRY_BYTES;
+    return Math.min(share.getAsLong() / 2, WINDOW_BYTES_MAX) / DedupWindow.ENTRY_BYTES;
   }
 
   /** Takes a partition's new window into the budget. */
@@ -92,7 +94,7 @@ public final class DedupBudget {
 
   /** Evicts down to the budget; between commits, so that every forgotten key is in a row. */
   public void trim() {
-    long budget = share.bytes();
+    long budget = share.getAsLong();
     expireOne();
     holdCrowded(budget);
     while (bytes > budget && !large.isEmpty()) {

@@ -6,7 +6,6 @@ import dev.queencell.broker.rule.DedupWindow;
 import dev.queencell.broker.rule.DedupWindow.Seen;
 import dev.queencell.broker.rule.KeySummary;
 import dev.queencell.broker.writer.inbox.Work;
-import dev.queencell.broker.writer.state.CacheBudget;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Partition;
@@ -16,6 +15,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.LongSupplier;
 
 /**
  * The verdicts of deduplication for the writer's partitions. What memory does not know is read
@@ -69,7 +69,7 @@ public final class DedupWindows {
     }
   }
 
-  public DedupWindows(OpenCommit commit, ColdReader reader, CacheBudget share) {
+  public DedupWindows(OpenCommit commit, ColdReader reader, LongSupplier share) {
     this.commit = commit;
     this.reader = reader;
     this.budget = new DedupBudget(share, this::since, this::forgot);

@@ -18,10 +18,10 @@ public record CursorLag(MessageCursor cursor) {
    */
   private OpenMessage first() {
     if (cursor.keepsOrder()) {
-      return cursor.open.after(-1);
+      return earlier(cursor.open.after(-1), cursor.firstShelved());
     }
     var deferred = cursor.firstDeferred();
-    var first = cursor.open.firstNotWaiting();
+    var first = earlier(cursor.open.firstNotWaiting(), cursor.firstShelved());
     if (deferred != null && deferred.dueMicros <= cursor.nowMicros()) {
       deferred.become(State.VISIBLE);
       first = first == null || since(deferred) < since(first) ? deferred : first;
@@ -39,6 +39,11 @@ public record CursorLag(MessageCursor cursor) {
         : first;
   }
 
+  /** The message with the lower offset; either may be null. */
+  private static OpenMessage earlier(OpenMessage one, OpenMessage other) {
+    return one == null || (other != null && other.offset < one.offset) ? other : one;
+  }
+
   private long since(OpenMessage message) {
     return cursor.keepsOrder()
         ? message.createdAtMicros
@@ -50,11 +55,8 @@ public record CursorLag(MessageCursor cursor) {
    * message that falls due first stands for all deferred ones.
    */
   public OpenMessage oldestBeside(Head head) {
-    var deferred = cursor.firstDeferred();
-    var oldest = cursor.open.after(-1);
-    if (deferred != null && (oldest == null || deferred.offset < oldest.offset)) {
-      oldest = deferred;
-    }
+    var oldest =
+        earlier(earlier(cursor.open.after(-1), cursor.firstShelved()), cursor.firstDeferred());
     boolean retries = oldest != null && !cursor.keepsOrder() && awaitsRetry(oldest);
     return oldest == null || (oldest.offset == head.offset() && !retries) ? null : oldest;
   }

@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer.delivery;
 
 import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
@@ -9,17 +10,21 @@ import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Seek;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
 
 /**
  * Places the cursors of groups: where a group starts, and where a seek or a purge moves it.
  *
- * <p>The first queue-wide pop of a group registers it and places its cursor on every partition that
- * exists then; partitions that come later are read from their beginning. The stored record wins
- * over whatever later pops ask for. A start at an instant is read from PostgreSQL beside the
- * writer; until then the cursors stand, unwritten, at the end.
+ * <p>The first queue-wide pop of a group registers it, and places a cursor on each partition whose
+ * kept messages the group skips. The group reads all other partitions from their beginning, and
+ * gets a cursor there when a pop or a call needs one (see {@code FilledPartitions}). The stored
+ * record wins over whatever later pops ask for. A start at an instant is read from PostgreSQL
+ * beside the writer; until then the cursors stand, unwritten, at the end.
  */
 public record Cursors(
     OpenCommit commit,
@@ -38,11 +43,71 @@ public record Cursors(
 
   /** Gives a group a cursor on a partition, of the queue's mode of delivery. */
   public GroupCursor add(Group group, Partition partition, long committed) {
-    return partition.addCursor(
-        partition.queue.options.leasesSpans()
-            ? new SpanCursor(leases, group, partition, committed)
-            : new MessageCursor(
-                group, partition, committed, commit, reader, budget, leases, timeouts));
+    return partition.addCursor(create(group, partition, committed));
+  }
+
+  private GroupCursor create(Group group, Partition partition, long committed) {
+    return partition.queue.options.leasesSpans()
+        ? new SpanCursor(leases, group, partition, committed)
+        : new MessageCursor(group, partition, committed, commit, reader, budget, leases, timeouts);
+  }
+
+  /** The cursor of a group that reads a partition, which may be made for this; else null. */
+  public GroupCursor need(Partition partition, String groupName) {
+    var group = partition.queue.groups.get(groupName);
+    var cursor = group == null ? null : partition.cursor(group);
+    if (cursor == null && group != null && group.subscribes()) {
+      cursor = add(group, partition, partition.firstOffset - 1);
+      follow(cursor);
+    }
+    return cursor;
+  }
+
+  /** The cursor whose turn it is, at the head of the ready list of a group that has one ready. */
+  public GroupCursor firstReady(Group group) {
+    if (group.isUnreadNext()) {
+      add(group, group.firstUnread, group.firstUnread.firstOffset - 1).lineUp(true);
+    }
+    return group.ready.element();
+  }
+
+  /** A cursor for each partition that a group reads, only to be looked at. */
+  public Stream<GroupCursor> views(Group group) {
+    var partitions = group.queue.partitions.values().stream();
+    return partitions.map(partition -> view(group, partition)).filter(Objects::nonNull);
+  }
+
+  /** The same for each group that reads a partition, oldest group first. */
+  public Stream<GroupCursor> views(Partition partition) {
+    return partition.queue.groups.values().stream()
+        .sorted(Comparator.comparingLong(group -> group.id))
+        .map(group -> view(group, partition))
+        .filter(Objects::nonNull);
+  }
+
+  private GroupCursor view(Group group, Partition partition) {
+    var cursor = partition.cursor(group);
+    return cursor == null && group.subscribes()
+        ? create(group, partition, partition.firstOffset - 1)
+        : cursor;
+  }
+
+  /**
+   * Whether a group needs its cursors before any pop: a {@link LookAhead} moves them, or they are
+   * sorted for the receives of an SQS FIFO queue.
+   */
+  private static boolean needsCursorsAtOnce(Group group) {
+    var options = group.queue.options;
+    return group.queue.isFifo()
+        ? group.isQueueMode()
+        : options.delaysMessages() && QueueOptions.DELIVERY_SHARED.equals(options.delivery());
+  }
+
+  /** Makes a cursor that a group needs at once, after a load or its subscription. */
+  public void addIfNeeded(Group group, Partition partition) {
+    if (partition.isFilled() && needsCursorsAtOnce(group)) {
+      var _ = need(partition, group.name);
+    }
   }
 
   /**
@@ -58,12 +123,16 @@ public record Cursors(
     cursor.markDirty();
   }
 
-  /** Makes a partition with new messages ready for every group that reads it. */
-  public void appended(Partition partition) {
+  /**
+   * Makes a partition with new messages ready for every group that reads it.
+   *
+   * @param isFirst these are the partition's first messages ever
+   */
+  public void appended(Partition partition, boolean isFirst) {
     for (var group : partition.queue.groups.values()) {
       var cursor = partition.cursor(group);
       if (cursor == null && (group.subscribes() || group.consumers.awaits(partition.name))) {
-        cursor = placeNew(group, partition);
+        cursor = placeNew(group, partition, isFirst);
       }
       if (cursor != null) {
         if (cursor.isGathering() && cursor.pending() >= SpanCursor.WINDOW_MESSAGES) {
@@ -94,8 +163,13 @@ public record Cursors(
       subscribe(group, request);
     }
     group.seeded = true;
-    if (group.mode.equals(ALL) || (fresh && group.mode.equals(NEW))) {
-      placeAll(group);
+    group.queue.filled.subscribe(group);
+    if (group.mode.equals(ALL)) {
+      group.queue.partitions.values().forEach(partition -> addIfNeeded(group, partition));
+      place(group, List.of());
+      group.consumers.touch(null);
+    } else if (fresh && group.mode.equals(NEW)) {
+      place(group, addCursorsAtEnds(group));
     } else {
       placeSince(group);
     }
@@ -103,6 +177,7 @@ public record Cursors(
 
   private void subscribe(Group group, PopRequest request) {
     group.registered = true;
+    group.queue.charge.registered(group);
     group.conflation =
         request.conflation() && !group.isQueueMode() && group.queue.options.leasesSpans();
     if (group.isQueueMode() || (request.from() == null && !request.fromNew())) {
@@ -117,20 +192,18 @@ public record Cursors(
     }
   }
 
-  /** Gives a group a cursor on each partition where it has none; returns the new ones. */
-  private List<GroupCursor> addCursors(Group group, boolean atBeginning) {
+  /** Puts a cursor behind the kept messages wherever a group has none; returns the new ones. */
+  private List<GroupCursor> addCursorsAtEnds(Group group) {
     var placed = new ArrayList<GroupCursor>();
     for (var partition : group.queue.partitions.values()) {
-      if (partition.cursor(group) == null) {
-        long nextWanted = atBeginning ? partition.firstOffset : partition.nextOffset;
-        placed.add(add(group, partition, nextWanted - 1));
+      if (partition.firstOffset < partition.nextOffset && partition.cursor(group) == null) {
+        placed.add(add(group, partition, partition.nextOffset - 1));
       }
     }
     return placed;
   }
 
-  private void placeAll(Group group) {
-    var placed = addCursors(group, group.mode.equals(ALL));
+  private void place(Group group, List<GroupCursor> placed) {
     if (placed.size() <= CURSORS_PER_COMMIT) {
       placed.forEach(Cursors::write);
       group.sortReady(Map.of());
@@ -184,7 +257,7 @@ public record Cursors(
   /** Places the cursors by the subscription's instant, once that has been read. */
   private void placeSince(Group group) {
     int seeding = begin(group);
-    addCursors(group, false);
+    var _ = addCursorsAtEnds(group);
     long sinceMicros = group.subscribedFromMicros;
     reader.read(
         group.queue.key.tenant(),
@@ -196,17 +269,34 @@ public record Cursors(
             if (cursor != null && cursor.revision == 0 && !cursor.dirty) {
               cursor.committed =
                   Math.min(cursor.committed, starts.getOrDefault(partition.id, Long.MAX_VALUE) - 1);
-              placed.add(cursor);
+              if (isNeedless(cursor)) {
+                cursor.discard();
+                partition.removeCursor(cursor);
+              } else {
+                placed.add(cursor);
+              }
             }
+          }
+          if (group.seeding) {
+            group.queue.filled.recount(group);
           }
           writeSome(group, seeding, placed.iterator());
         });
   }
 
-  /** Places a cursor for a pop on one partition, if the group has none there yet. */
+  /** Whether an unwritten cursor says no more than its absence would. */
+  private static boolean isNeedless(GroupCursor cursor) {
+    return cursor.committed < cursor.partition.firstOffset
+        && cursor.group.seeding
+        && !(cursor.wasDelivered() || cursor.inReady || cursor.fetching)
+        && cursor.suspension == null
+        && !needsCursorsAtOnce(cursor.group);
+  }
+
+  /** Places a cursor for a pop on one partition, if the group does not read it yet. */
   public void seedPinned(Group group, PopRequest request) {
     var partition = group.queue.partitions.get(request.partition());
-    if (partition == null || partition.cursor(group) != null) {
+    if (partition == null || group.subscribes() || partition.cursor(group) != null) {
       return;
     }
     Instant from = request.from();
@@ -238,13 +328,17 @@ public record Cursors(
         });
   }
 
-  /** Places a cursor on a partition that came after the group did. */
-  private GroupCursor placeNew(Group group, Partition partition) {
-    if (group.registered && commit.nowMicros() < group.subscribedFromMicros) {
+  /** Places a group on a partition with new messages; null where that needs no cursor yet. */
+  private GroupCursor placeNew(Group group, Partition partition, boolean isFirst) {
+    if (isFirst && group.registered && commit.nowMicros() < group.subscribedFromMicros) {
       // The subscription begins in the future, so the group skips this partition's messages.
       var cursor = add(group, partition, partition.nextOffset - 1);
       cursor.markDirty();
       return cursor;
+    }
+    if (group.subscribes() && !needsCursorsAtOnce(group)) {
+      group.consumers.touch(partition.name);
+      return null;
     }
     return add(group, partition, partition.firstOffset - 1);
   }

@@ -2,6 +2,7 @@ package dev.queencell.broker.writer.delivery;
 
 import dev.queencell.broker.engine.MessageTerms.Redrive;
 import dev.queencell.broker.engine.Received;
+import dev.queencell.broker.engine.RedriveHistory;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Rows.DeadLetterRow;
 import dev.queencell.broker.store.Segment;
@@ -10,7 +11,9 @@ import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.Encryption;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.QueueCharge;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.QueueMinutes;
 import java.util.List;
@@ -53,6 +56,11 @@ public record DeadLetterFiling(
       }
       return measuredBytes;
     }
+  }
+
+  /** Whether the storage quota keeps a cursor's messages from being given up. */
+  public boolean isOverQuota(GroupCursor cursor) {
+    return appends.quota().isFarOver(cursor.partition.queue.key.tenant());
   }
 
   /**
@@ -113,6 +121,7 @@ public record DeadLetterFiling(
             producer == null ? null : producer.toBytes(),
             encryption.movedHeaders(frame.headers(), cursor.options()));
     commit.copiedBytes += letter.storedBytes();
+    appends.quota().copied(partition.queue.key.tenant(), letter.storedBytes());
     directory.file(partition, letter);
   }
 
@@ -123,8 +132,9 @@ public record DeadLetterFiling(
   }
 
   /**
-   * The queue of a redrive; null when it is missing or takes no messages. A native queue that has
-   * taken the name of a deleted SQS queue counts as missing, since SQS could not read it.
+   * The queue of a redrive; null when it is missing or takes none of a cursor's messages. A native
+   * queue that has taken the name of a deleted SQS queue counts as missing, since SQS could not
+   * read it.
    */
   Queue target(GroupCursor cursor, Redrive redrive) {
     var source = cursor.partition.queue;
@@ -135,9 +145,16 @@ public record DeadLetterFiling(
             && queue != source
             && (queue.options.sqs() == null) == (source.options.sqs() == null)
             && !queue.options.paused().pushes()
+            && directory.admitsCopy(queue, cursor.partition.name)
             && encryption.refusal(queue.options) == null
             && encryption.refusal(source.options) == null;
-    return takes ? queue : null;
+    return takes && hasRoom(queue, cursor.partition) ? queue : null;
+  }
+
+  private boolean hasRoom(Queue target, Partition from) {
+    var name = RedriveHistory.partitionAfterMove(from.queue.key.name(), from.name);
+    return target.partitions.containsKey(name)
+        || directory.hasRoom(target.key.tenant(), QueueCharge.ofPartition(target, name));
   }
 
   /**

@@ -3,7 +3,6 @@ package dev.queencell.broker.writer.delivery;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.store.DeferredRows;
 import dev.queencell.broker.store.DeferredRows.DueKey;
-import dev.queencell.broker.store.Rows.OpenKey;
 import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.SqlFunction;
 import dev.queencell.broker.writer.state.ColdReader;
@@ -36,6 +35,9 @@ public final class DeferredMessages {
 
   /** What PostgreSQL takes for a row and its three index entries, beside the copy. */
   static final int ROW_OVERHEAD_BYTES = 320;
+
+  /** The heap of this object with a first row and a small bitmap, and of the cursor's alarm. */
+  static final int HEAP_BYTES = 750;
 
   private static final int COUNT_ROWS_MAX = 1_000;
   private static final int EXPIRY_ROWS_MAX = 500;
@@ -88,6 +90,21 @@ public final class DeferredMessages {
     /** Whether a row that was read is the present state of a deferred message. */
     boolean isCurrent(OpenRow row) {
       return contains(row.offset()) && !added.contains(row.offset());
+    }
+  }
+
+  /** What memory keeps of a cursor's stored rows, which may be millions; made beside the writer. */
+  public static final class Stored {
+    private final Roaring64NavigableMap offsets = new Roaring64NavigableMap(false, false);
+    private long bytes;
+    private long oldestMicros = Long.MAX_VALUE;
+    private OpenRow first;
+
+    public void add(OpenRow row) {
+      offsets.addLong(row.offset());
+      bytes += row.copyBytes() + ROW_OVERHEAD_BYTES;
+      oldestMicros = Math.min(oldestMicros, row.createdAtMicros());
+      first = earlier(first, row);
     }
   }
 
@@ -154,6 +171,16 @@ public final class DeferredMessages {
     }
   }
 
+  /** Takes the rows of a cursor that is being loaded. */
+  public void restore(Stored stored) {
+    offsets.or(stored.offsets);
+    offsets.runOptimize();
+    count = offsets.getIntCardinality();
+    charge(stored.bytes);
+    oldestMicros = stored.oldestMicros;
+    upcoming = stored.first;
+  }
+
   private static OpenRow earlier(OpenRow one, OpenRow other) {
     return one == null || (other != null && DueKey.of(other).compareTo(DueKey.of(one)) < 0)
         ? other
@@ -200,13 +227,7 @@ public final class DeferredMessages {
   /** Completes the message of a current row. */
   public void close(OpenRow row) {
     remove(row);
-    deleteRow(row.offset());
-  }
-
-  private void deleteRow(long offset) {
-    var key = new OpenKey(cursor.partition.id, cursor.group.id, offset);
-    commit.rows().open.closed.add(key);
-    cursor.markDirty();
+    cursor.deleteRow(row.offset());
   }
 
   /**
@@ -221,7 +242,7 @@ public final class DeferredMessages {
       offsets.removeLong(each);
       alone.removeLong(each);
       if (hasRow.test(each)) {
-        deleteRow(each);
+        cursor.deleteRow(each);
       }
     }
     count -= closed.size();
@@ -243,12 +264,12 @@ public final class DeferredMessages {
   }
 
   /** Loads the messages at some offsets into the cursor's memory. */
-  public void loadAt(List<Long> wanted, Runnable then) {
+  void loadAt(List<Long> wanted, Runnable then) {
     readAt(wanted, rows -> load(rows, then));
   }
 
   /** Loads the first message of each transaction key into the cursor's memory. */
-  public void loadByKeys(List<TransactionKey> keys, Runnable then) {
+  void loadByKeys(List<TransactionKey> keys, Runnable then) {
     var highs = keys.stream().map(TransactionKey::high).toList();
     var lows = keys.stream().map(TransactionKey::low).toList();
     readCurrent(rows -> rows.byKeys(highs, lows), rows -> load(rows, then));

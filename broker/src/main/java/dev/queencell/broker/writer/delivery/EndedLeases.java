@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongSupplier;
 
 /**
  * The span leases that have ended with messages which only a later message's acknowledgement
@@ -21,8 +22,7 @@ public final class EndedLeases {
   private static final long AFTER_DEADLINE_NANOS = 60_000_000_000L;
   private static final int OF_CURSOR_MAX = 64;
 
-  private final TenantShares budget =
-      new TenantShares(Runtime.getRuntime().maxMemory() / 64, "too many leases have ended");
+  private final TenantShares budget;
 
   /** Oldest first. */
   private final Map<GroupCursor, List<Kept>> byCursor = new HashMap<>();
@@ -31,7 +31,8 @@ public final class EndedLeases {
 
   private record Kept(Lease lease, TenantShares.Share share) {}
 
-  public EndedLeases(WriterClock clock) {
+  public EndedLeases(WriterClock clock, LongSupplier budgetBytes) {
+    this.budget = new TenantShares(budgetBytes, "too many leases have ended");
     this.clock = clock;
   }
 
@@ -63,6 +64,10 @@ public final class EndedLeases {
   /** For any thread. */
   public BudgetUse use() {
     return budget.use();
+  }
+
+  public boolean keepsAnyOf(GroupCursor cursor) {
+    return byCursor.containsKey(cursor);
   }
 
   /** A cursor's kept leases, oldest first; a copy. */

@@ -25,13 +25,22 @@ public final class Lease {
   /** Above so many messages, a map from keys to offsets is cheaper than a scan. */
   private static final int SCAN_MAX = 64;
 
+  // Estimates of the heap: a lease with its alarm, a message's key and offset, its place in the
+  // map.
+  private static final int OWN_BYTES = 150;
+  private static final int MESSAGE_BYTES = 3 * Long.BYTES;
+  private static final int MAPPED_BYTES = 72;
+
   /** The heap of a lease that {@link EndedLeases} keeps, beside its messages. */
-  private static final int OWN_BYTES = 512;
+  private static final int ENDED_BYTES = 512;
 
   public final UUID id;
   public final long end;
   long deadlineNanos;
   Alarms.Alarm<Runnable> alarm;
+
+  /** The {@link #heapBytes} that the ledger knows of. */
+  int chargedBytes;
 
   /** Who popped; null for a lease that was loaded, since no row stores it. */
   public Caller holder;
@@ -117,11 +126,15 @@ public final class Lease {
             || transacted.nextClearBit((int) (end - completed)) <= end - offsets[0]);
   }
 
+  int heapBytes() {
+    return OWN_BYTES + count * (MESSAGE_BYTES + (firstIndex == null ? 0 : MAPPED_BYTES));
+  }
+
   /** Drops what only a live lease needs; returns the bytes of heap that remain. */
   long shrink() {
     firstIndex = null;
     holder = null;
-    return OWN_BYTES + 3L * Long.BYTES * count;
+    return ENDED_BYTES + (long) MESSAGE_BYTES * count;
   }
 
   /** The leased offsets above {@code committed}, in order. */

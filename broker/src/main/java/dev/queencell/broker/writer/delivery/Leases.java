@@ -4,10 +4,12 @@ import dev.queencell.broker.engine.ExtendOutcome;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopResult.Run;
+import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.GroupCursor.Suspension;
+import dev.queencell.broker.writer.state.Ledger;
 import dev.queencell.broker.writer.state.QueueMinutes;
 import dev.queencell.broker.writer.state.WriterClock;
 import java.time.Instant;
@@ -28,20 +30,29 @@ public final class Leases {
   /** The age at which a relaxed lease is written. */
   private static final long YOUNG_NANOS = 500_000_000L;
 
+  /** The heap of an id with its entry in the index, without its caller. */
+  private static final int ID_BYTES = 120;
+
   private final WriterClock clock;
+  private final Ledger ledger;
   private final ColdReader reader;
   private final QueueMinutes history;
   private final DeadLetterFiling deadLetters;
   private final EndedLeases ended;
-  private final Map<UUID, List<GroupCursor>> byId = new HashMap<>();
+  private final Map<UUID, Covered> byId = new HashMap<>();
+
+  /** The cursors under a lease id. The first cursor's tenant is charged the id and its caller. */
+  private record Covered(List<GroupCursor> cursors, int bytes) {}
 
   public Leases(
       WriterClock clock,
+      Ledger ledger,
       ColdReader reader,
       QueueMinutes history,
       DeadLetterFiling deadLetters,
       EndedLeases ended) {
     this.clock = clock;
+    this.ledger = ledger;
     this.reader = reader;
     this.history = history;
     this.deadLetters = deadLetters;
@@ -61,7 +72,8 @@ public final class Leases {
   /** Indexes a span's new or loaded lease, and schedules its expiry. */
   public void watch(SpanCursor cursor) {
     var lease = cursor.lease;
-    add(lease.id, cursor);
+    add(lease.id, lease.holder, cursor);
+    cursor.chargeLease();
     long first =
         lease.unwritten
             ? Math.min(lease.deadlineNanos, clock.nanoTime() + YOUNG_NANOS)
@@ -91,7 +103,7 @@ public final class Leases {
     var options = cursor.options();
     var decision = LeaseExpiry.decide(options, single, cursor.retries, cursor.unanswered);
     history.leaseExpired(cursor.partition.queue);
-    if (decision.givesUp()) {
+    if (decision.givesUp() && !(options.deadLetters() && deadLetters.isOverQuota(cursor))) {
       giveUp(cursor, lease, new DeadLetterFiling.Lookup());
       return;
     }
@@ -132,8 +144,8 @@ public final class Leases {
 
   /** Writes all relaxed leases that are in memory only, before a clean stop or a move. */
   public void writeAll() {
-    for (var holders : byId.values()) {
-      for (var cursor : holders) {
+    for (var covered : byId.values()) {
+      for (var cursor : covered.cursors) {
         if (cursor instanceof SpanCursor span && span.lease.unwritten) {
           cursor.markDirty();
         }
@@ -147,6 +159,7 @@ public final class Leases {
     if (lease != null) {
       cursor.lease = null;
       lease.alarm.cancel();
+      cursor.partition.queue.charge.hold(-lease.chargedBytes);
       remove(lease.id, cursor);
       ended.add(cursor, lease);
     }
@@ -176,6 +189,9 @@ public final class Leases {
           if (!lease.hasKeys()) {
             lease.index(segments.stream().map(segment -> run(segment, from, lease.end)).toList());
           }
+          if (cursor.lease == lease) {
+            cursor.chargeLease();
+          }
           then.run();
         });
   }
@@ -186,23 +202,44 @@ public final class Leases {
     return Run.of(segment, skip, Math.max(0, count));
   }
 
-  /** Indexes a cursor under a lease that holds some of its messages. */
-  void add(UUID leaseId, GroupCursor cursor) {
-    byId.computeIfAbsent(leaseId, _ -> new ArrayList<>(1)).add(cursor);
+  /**
+   * Indexes a cursor under a lease that holds some of its messages.
+   *
+   * @param holder null for a lease that was loaded
+   */
+  void add(UUID leaseId, Caller holder, GroupCursor cursor) {
+    var covered = byId.get(leaseId);
+    if (covered == null) {
+      int bytes = ID_BYTES + (holder == null ? 0 : holder.heapBytes());
+      covered = new Covered(new ArrayList<>(1), bytes);
+      byId.put(leaseId, covered);
+      ledger.charge(cursor.tenant(), bytes);
+    }
+    covered.cursors.add(cursor);
   }
 
   /** Undoes {@link #add}, when the lease holds none of the cursor's messages. */
   void remove(UUID leaseId, GroupCursor cursor) {
-    var holders = byId.get(leaseId);
-    if (holders.remove(cursor) && holders.isEmpty()) {
+    var covered = byId.get(leaseId);
+    ledger.charge(covered.cursors.getFirst().tenant(), -covered.bytes);
+    covered.cursors.remove(cursor);
+    if (covered.cursors.isEmpty()) {
       byId.remove(leaseId);
+    } else {
+      ledger.charge(covered.cursors.getFirst().tenant(), covered.bytes);
     }
+  }
+
+  /** What the ledger holds for all lease ids, by a count. Slow. */
+  public long recounted() {
+    return byId.values().stream().mapToLong(Covered::bytes).sum();
   }
 
   /** The cursors that a lease id covers for a tenant; a copy. */
   public List<GroupCursor> held(UUID tenant, UUID leaseId) {
     var held = new ArrayList<GroupCursor>();
-    for (var cursor : byId.getOrDefault(leaseId, List.of())) {
+    var covered = byId.get(leaseId);
+    for (var cursor : covered == null ? List.<GroupCursor>of() : covered.cursors) {
       if (cursor.tenant().equals(tenant)) {
         held.add(cursor);
       }

@@ -2,6 +2,7 @@ package dev.queencell.broker.writer.delivery;
 
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.ReadPosition;
+import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.rule.DeliveryLog;
 import dev.queencell.broker.store.QueueOptions;
@@ -23,14 +24,14 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.UUID;
-import java.util.function.LongPredicate;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
  * A cursor with a lease for each message. It knows the highest offset that was handed out, and the
- * {@link OpenMessages}, of which those of a {@code shared} queue that wait long are {@link
- * DeferredMessages}; what was handed out and is not open is completed. {@link #committed} stays the
- * offset up to which no segment is needed.
+ * {@link OpenMessages}; what was handed out and is not open is completed. Of a {@code shared}
+ * queue's open messages, those that wait long are {@link DeferredMessages}. Those that came back
+ * and that no pop takes are {@link ShelvedMessages}. {@link #committed} stays the offset up to
+ * which no segment is needed.
  *
  * <p>In a {@code shared} queue any number of consumers work on a partition at once, and messages
  * that came back are delivered before new ones. In an {@code ordered} queue no message is delivered
@@ -41,6 +42,9 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  */
 public final class MessageCursor extends GroupCursor {
   public static final long MICROS = 1_000_000;
+
+  /** The wait between two steps of shelving, and for the end of a read. */
+  private static final long SHELVING_PAUSE_MICROS = 20_000;
 
   public OpenMessages open = OpenMessages.NONE;
 
@@ -65,6 +69,12 @@ public final class MessageCursor extends GroupCursor {
   /** Null while no message is deferred. */
   private DeferredMessages deferred;
 
+  /** Null while no message is shelved. */
+  private ShelvedMessages shelved;
+
+  /** When the visible messages are shelved; the largest number while there are none. */
+  private long shelvesAtMicros = Long.MAX_VALUE;
+
   /** Null until the queue has had a message with a delay. */
   private LookAhead lookAhead;
 
@@ -77,6 +87,9 @@ public final class MessageCursor extends GroupCursor {
   private boolean logChanged;
   private Alarms.Alarm<Runnable> alarm;
   private long alarmMicros;
+
+  /** The {@link #heldBytes} that the ledger knows of. */
+  private int chargedBytes;
 
   private final boolean ordered;
   private final OpenCommit commit;
@@ -108,14 +121,20 @@ public final class MessageCursor extends GroupCursor {
     return commit.nowMicros();
   }
 
-  /** The open messages that a pop may take now, in the order of their delivery. */
+  /** The messages in memory that a pop may take now, in the order of their delivery. */
   public Iterator<OpenMessage> returned() {
-    return ordered ? open.visibleHead() : open.visible().iterator();
+    return open.visibleBelow(shelvedFrom(0), ordered);
+  }
+
+  /** Whether shelved messages follow the last of the {@link #returned} ones; -1 for none. */
+  public boolean reachesShelved(long lastReturned) {
+    var next = ordered ? open.after(lastReturned) : null;
+    return shelvedFrom(0) < (next == null ? Long.MAX_VALUE : next.offset);
   }
 
   /** Whether new messages may follow, once all {@link #returned} ones are taken. */
   public boolean admitsNew() {
-    return !ordered || open.visible().size() == open.size();
+    return shelvedCount() == 0 && (!ordered || open.visible().size() == open.size());
   }
 
   /** Whether no message may overtake another, and no lease act after its deadline. */
@@ -140,12 +159,13 @@ public final class MessageCursor extends GroupCursor {
     while (first != null && first.copyBytes > 0) {
       first = open.after(first.offset);
     }
-    committed = first == null ? passed() : first.offset - 1;
+    long needed = first == null ? passed() + 1 : first.offset;
+    committed = (shelved == null ? needed : shelved.firstWithoutCopy(committed + 1, needed)) - 1;
   }
 
   @Override
   public int openCount() {
-    return open.size() + deferredCount();
+    return open.size() + deferredCount() + shelvedCount();
   }
 
   /** Whether messages that wait long leave memory. In order, a partition has few open messages. */
@@ -164,6 +184,63 @@ public final class MessageCursor extends GroupCursor {
 
   public boolean isDeferred(long offset) {
     return deferred != null && deferred.contains(offset);
+  }
+
+  public int shelvedCount() {
+    return shelved == null ? 0 : shelved.count();
+  }
+
+  /** The first shelved offset from one on; {@link Long#MAX_VALUE} for none. */
+  public long shelvedFrom(long offset) {
+    return shelved == null ? Long.MAX_VALUE : shelved.firstFrom(offset);
+  }
+
+  public boolean isShelved(long offset) {
+    return shelved != null && shelved.contains(offset);
+  }
+
+  /** The first shelved message, as a copy; null without one. */
+  OpenMessage firstShelved() {
+    return shelved == null ? null : shelved.first();
+  }
+
+  public ShelvedMessages shelved() {
+    if (shelved == null) {
+      shelved = new ShelvedMessages(this, commit, reader, budget);
+    }
+    return shelved;
+  }
+
+  /** Whether an open message is deferred or shelved, and must be loaded before it can change. */
+  public boolean isInRowAlone(long offset) {
+    return isDeferred(offset) || isShelved(offset);
+  }
+
+  /** Loads messages that are in their rows alone: the shelved ones, else the deferred ones. */
+  public void loadAt(List<Long> offsets, Runnable then) {
+    if (offsets.stream().anyMatch(this::isShelved)) {
+      shelved.loadAt(offsets, then);
+    } else {
+      deferred().loadAt(offsets, then);
+    }
+  }
+
+  /** Loads the deferred and the shelved messages that have some transaction keys. */
+  public void loadByKeys(List<TransactionKey> keys, Runnable then) {
+    Runnable ofShelved = () -> shelved().loadByKeys(keys, then);
+    if (deferredCount() == 0) {
+      ofShelved.run();
+    } else {
+      deferred.loadByKeys(keys, shelvedCount() == 0 ? then : ofShelved);
+    }
+  }
+
+  /**
+   * Whether a call may lease a message again, or make it wait. Calls load shelved messages whatever
+   * the budget says, and only a visible message leaves memory again.
+   */
+  public boolean mayHide(OpenMessage message) {
+    return message.state() != State.VISIBLE || !budget.isOverdrawn(group);
   }
 
   /** The deferred message that falls due first, as a copy; null without one. */
@@ -187,8 +264,15 @@ public final class MessageCursor extends GroupCursor {
   @Override
   public void addCopiedOffsets(Roaring64NavigableMap offsets) {
     open.below(partition.firstOffset).forEach(offsets::addLong);
+    addOffsetsInRowsAlone(offsets);
+  }
+
+  private void addOffsetsInRowsAlone(Roaring64NavigableMap offsets) {
     if (deferred != null) {
       deferred.addOffsetsTo(offsets);
+    }
+    if (shelved != null) {
+      shelved.addOffsetsTo(offsets);
     }
   }
 
@@ -208,13 +292,15 @@ public final class MessageCursor extends GroupCursor {
   }
 
   private boolean isOpen(long offset) {
-    return open.at(offset) != null || isDeferred(offset);
+    return open.at(offset) != null || isInRowAlone(offset);
   }
 
   @Override
   public boolean needs(Segment segment) {
     var first = open.after(segment.base() - 1);
-    return super.needs(segment) || (first != null && first.offset < segment.end());
+    return super.needs(segment)
+        || (first != null && first.offset < segment.end())
+        || shelvedFrom(segment.base()) < segment.end();
   }
 
   @Override
@@ -230,6 +316,9 @@ public final class MessageCursor extends GroupCursor {
   @Override
   public long deliverable() {
     long messages = returned().hasNext() ? open.visible().size() : 0;
+    if (shelved != null && !starved && (messages > 0 || reachesShelved(-1))) {
+      messages += shelved.count();
+    }
     messages += starved ? 0 : dueDeferredCount();
     if (!starved && headDueMicros == 0 && admitsNew()) {
       messages += undelivered();
@@ -264,6 +353,7 @@ public final class MessageCursor extends GroupCursor {
     if (options().partitionRate() > 0) {
       log = log.plus(nowMicros, messages, rateWindowMicros());
       logChanged = true;
+      charge();
     }
   }
 
@@ -334,12 +424,33 @@ public final class MessageCursor extends GroupCursor {
 
   private void writeCopy(OpenMessage message, Segment alone) {
     message.copyBytes = alone.frames().length;
-    commit
-        .rows()
-        .open
-        .copies
-        .add(new CopyRow(partition.id, group.id, message.offset, alone.frames()));
+    writeCopy(message.offset, alone);
+  }
+
+  void writeCopy(long offset, Segment alone) {
+    commit.rows().open.copies.add(new CopyRow(partition.id, group.id, offset, alone.frames()));
     markDirty();
+  }
+
+  /** Completes a message that is in its row alone. */
+  void deleteRow(long offset) {
+    commit.rows().open.closed.add(new OpenKey(partition.id, group.id, offset));
+    markDirty();
+  }
+
+  /** Shelves some of the visible messages whose rows are durable, unless a read is under way. */
+  void shelveReturned() {
+    shelvesAtMicros = nowMicros() + SHELVING_PAUSE_MICROS;
+    if (gone || fetching || shelved().isReading()) {
+      return;
+    }
+    var durable = open.visible().stream().filter(message -> !message.dirty);
+    for (var message : durable.limit(MessageTimeouts.COMMIT_MESSAGES_MAX).toList()) {
+      shelved.add(message.toRow(this), message.alone, message.unanswered);
+      release(message);
+    }
+    // The bound that the cursor has met may be one that holds only new messages back.
+    budget.unstarve(this);
   }
 
   private void keep(OpenMessage message) {
@@ -359,6 +470,7 @@ public final class MessageCursor extends GroupCursor {
     message.leaseId = leaseId;
     message.dueMicros = dueMicros;
     message.deferred = false;
+    message.holder = state == State.LEASED ? message.holder : null;
     list(message);
     changed(message);
   }
@@ -401,7 +513,7 @@ public final class MessageCursor extends GroupCursor {
 
   private void list(OpenMessage message) {
     if (message.state() == State.LEASED && open.anyOf(message.leaseId) == null) {
-      leases.add(message.leaseId, this);
+      leases.add(message.leaseId, message.holder, this);
     }
     if (message.state() == State.WAITING) {
       budget.waiting(this, 1);
@@ -430,17 +542,19 @@ public final class MessageCursor extends GroupCursor {
     }
   }
 
-  /** After open messages have changed: advances the committed offset, sets alarm and readiness. */
+  /** After open messages have changed: sets committed offset, charge, alarm and readiness. */
   public void settle() {
     if (gone) {
       return;
     }
     advance();
+    charge();
     var nextDue = overdue ? null : open.nextDue();
     long at =
         Math.min(nextDue == null ? Long.MAX_VALUE : nextDue.dueMicros, MessageTimeouts.due(this));
     at = headDueMicros == 0 ? at : Math.min(at, headDueMicros);
     at = defers() ? Math.min(at, deferralDueMicros()) : at;
+    at = Math.min(at, shelvingDueMicros());
     if (at != Long.MAX_VALUE && (alarm == null || at < alarmMicros)) {
       cancelAlarm();
       alarmMicros = at;
@@ -450,6 +564,20 @@ public final class MessageCursor extends GroupCursor {
       open = OpenMessages.NONE;
     }
     markReady();
+  }
+
+  @Override
+  public long heldBytes() {
+    return open.heapBytes()
+        + log.heapBytes()
+        + (deferredCount() == 0 ? 0 : DeferredMessages.HEAP_BYTES)
+        + (shelved == null ? 0 : shelved.heapBytes());
+  }
+
+  private void charge() {
+    int bytes = (int) heldBytes();
+    partition.queue.charge.hold(bytes - chargedBytes);
+    chargedBytes = bytes;
   }
 
   /** When messages are next to be deferred, or the deferred ones reviewed. */
@@ -466,8 +594,23 @@ public final class MessageCursor extends GroupCursor {
     return lookAhead == null ? at : Math.min(at, lookAhead.dueMicros());
   }
 
+  /** When visible messages are next to be shelved, or the shelved ones reviewed. */
+  private long shelvingDueMicros() {
+    shelvesAtMicros =
+        open.visible().isEmpty()
+            ? Long.MAX_VALUE
+            : Math.min(shelvesAtMicros, nowMicros() + DeferredMessages.WAIT_MICROS_MIN);
+    shelved = shelvedCount() > 0 || (shelved != null && shelved.isReading()) ? shelved : null;
+    return shelved == null ? shelvesAtMicros : Math.min(shelvesAtMicros, shelved.dueMicros());
+  }
+
   public static boolean waitsLong(OpenMessage message, long nowMicros) {
     return message.dueMicros > nowMicros + DeferredMessages.WAIT_MICROS_MIN;
+  }
+
+  @Override
+  public long wakeMicros() {
+    return alarm == null ? Long.MAX_VALUE : alarmMicros;
   }
 
   private void cancelAlarm() {
@@ -483,6 +626,12 @@ public final class MessageCursor extends GroupCursor {
     timeouts.begin(this);
     if (deferred != null) {
       deferred.review(nowMicros());
+    }
+    if (shelvesAtMicros <= nowMicros()) {
+      shelveReturned();
+    }
+    if (shelved != null) {
+      shelved.review(nowMicros());
     }
     if (lookAhead != null) {
       lookAhead.look(reader);
@@ -565,23 +714,31 @@ public final class MessageCursor extends GroupCursor {
     long passed = nextWanted() - 1;
     long place = Math.max(newCommitted, partition.firstOffset - 1);
     handedOut = seek.back() ? Math.min(place, passed) : place;
-    for (var message : List.copyOf(open.all())) {
-      boolean scheduled = message.isScheduledAfter(seek.sinceMicros());
-      boolean isCopy = message.offset < partition.firstOffset;
-      if (isCopy && !scheduled && message.createdAtMicros >= seek.sinceMicros()) {
-        message.forgetDeliveries();
-        place(message, State.VISIBLE, null, 0);
-      } else if (message.offset > handedOut || !seek.keeps(scheduled, place > passed)) {
-        close(message);
-      }
+    List.copyOf(open.all()).forEach(message -> seek(message, seek, place > passed));
+    if (shelved != null) {
+      // Of a seek by time, a DeferredSweep decides on the messages whose segments are gone.
+      long from = seek.isByTime() ? partition.firstOffset : 0;
+      shelved.closeBetween(seek.back() ? handedOut + 1 : from, Long.MAX_VALUE);
     }
     if (deferred != null) {
-      boolean keepsNone = !seek.keeps(seek.sinceMicros() != Long.MAX_VALUE, place > passed);
+      boolean keepsNone = !seek.keeps(seek.isByTime(), place > passed);
       deferred.closeAbove(keepsNone ? -1 : handedOut, offset -> !closeUnwritten(offset));
     }
     committed = Math.min(committed, handedOut);
     beforeLookAhead = Long.MAX_VALUE;
     lookAnew();
+  }
+
+  /** Applies a seek to a message in memory; see {@link Seek#keeps} for {@code skips}. */
+  void seek(OpenMessage message, Seek seek, boolean skips) {
+    boolean scheduled = message.isScheduledAfter(seek.sinceMicros());
+    boolean isCopy = message.offset < partition.firstOffset;
+    if (isCopy && !scheduled && message.createdAtMicros >= seek.sinceMicros()) {
+      message.forgetDeliveries();
+      place(message, State.VISIBLE, null, 0);
+    } else if (message.offset > handedOut || !seek.keeps(scheduled, skips)) {
+      close(message);
+    }
   }
 
   /** Completes a deferred message whose row the open commit has yet to write; false for others. */
@@ -611,6 +768,11 @@ public final class MessageCursor extends GroupCursor {
     if (deferred != null) {
       deferred.clear();
     }
+    if (shelved != null) {
+      shelved.clear();
+    }
+    log = DeliveryLog.EMPTY;
+    charge();
     cancelAlarm();
   }
 
@@ -620,6 +782,9 @@ public final class MessageCursor extends GroupCursor {
     while (message != null && message.offset < partition.firstOffset) {
       close(message);
       message = open.after(message.offset);
+    }
+    if (shelved != null) {
+      shelved.closeBetween(committed + 1, partition.firstOffset);
     }
     lookAnew();
   }
@@ -647,13 +812,9 @@ public final class MessageCursor extends GroupCursor {
 
   @Override
   public ReadPosition position() {
-    LongPredicate isDeferred = _ -> false;
-    if (deferred != null) {
-      var offsets = new Roaring64NavigableMap(false, false);
-      deferred.addOffsetsTo(offsets);
-      isDeferred = offsets::contains;
-    }
-    return open.position(group.name, passed(), isDeferred, nowMicros());
+    var inRowsAlone = new Roaring64NavigableMap(false, false);
+    addOffsetsInRowsAlone(inRowsAlone);
+    return open.position(group.name, passed(), inRowsAlone::contains, nowMicros());
   }
 
   @Override
@@ -688,9 +849,17 @@ public final class MessageCursor extends GroupCursor {
   public void load(OpenRow row, long nowMicros) {
     if (row.deferred()) {
       deferred().add(row, false);
+    } else if (isVisible(row, nowMicros)) {
+      shelved().add(row, false, 0);
     } else {
       keep(row, nowMicros);
     }
+  }
+
+  /** An unleased row that still has a lease id was written when that lease expired. */
+  private static boolean isVisible(OpenRow row, long nowMicros) {
+    boolean hasLease = row.leaseHigh() != 0 || row.leaseLow() != 0;
+    return !row.leased() && (row.dueAtMicros() <= nowMicros || hasLease);
   }
 
   /** Takes a row into memory; its deadline is capped, in case the wall clock has gone back. */
@@ -699,8 +868,7 @@ public final class MessageCursor extends GroupCursor {
     if (message.state() == State.LEASED) {
       long latest = nowMicros + Limits.LEASE_SECONDS_MAX * MICROS;
       message.dueMicros = Math.min(message.dueMicros, latest);
-    } else if (message.dueMicros <= nowMicros || message.leaseId != null) {
-      // An unleased row that still has a lease id was written when that lease expired.
+    } else if (isVisible(row, nowMicros)) {
       message.become(State.VISIBLE);
     } else if (row.deferred()) {
       // A transaction needs all of its messages in memory at once.
@@ -712,5 +880,6 @@ public final class MessageCursor extends GroupCursor {
 
   public void load(RateRow row, long nowMicros) {
     log = DeliveryLog.of(row.log(), nowMicros);
+    charge();
   }
 }

@@ -76,7 +76,7 @@ public final class MessageTimeouts {
       return Long.MAX_VALUE;
     }
     return cursor.open.spent().isEmpty()
-        ? Math.min(copyDue(cursor, cursor.open.after(cursor.committed)), copyEnd(cursor))
+        ? Math.min(copyDue(cursor, cursor.open.at(cursor.committed + 1)), copyEnd(cursor))
         : 0;
   }
 
@@ -151,7 +151,7 @@ public final class MessageTimeouts {
     var decision = LeaseExpiry.decide(options, single, message.failures, message.unanswered);
     history.leaseExpired(cursor.partition.queue);
     var state = State.SPENT;
-    if (!decision.givesUp()) {
+    if (!decision.givesUp() || (options.deadLetters() && deadLetters.isOverQuota(cursor))) {
       state = State.VISIBLE;
       message.failures = decision.retries();
       message.unanswered = decision.unanswered();
@@ -200,7 +200,7 @@ public final class MessageTimeouts {
     }
     if (due.isEmpty()) {
       action = cursor::copy;
-      var next = cursor.open.after(cursor.committed);
+      var next = cursor.open.at(cursor.committed + 1);
       while (copyDue(cursor, next) <= now && due.size() < ScatteredRead.MESSAGES_MAX) {
         due.add(next);
         next = cursor.open.after(next.offset);
@@ -224,7 +224,7 @@ public final class MessageTimeouts {
         found -> {
           for (int i = 0; i < found.size(); i++) {
             var message = messages.get(i);
-            // The message may have been closed, or deferred, during the read.
+            // The message may have been closed, deferred or shelved during the read.
             boolean isOpen = message.equals(cursor.open.at(message.offset));
             if (isOpen && found.get(i).count() == 0) {
               cursor.close(message);
@@ -284,7 +284,7 @@ public final class MessageTimeouts {
    * @param redrive null for none
    */
   public boolean redrives(MessageCursor cursor, Redrive redrive, int messagesMax) {
-    if (redrive == null || deadLetters.target(cursor, redrive) == null) {
+    if (redrive == null) {
       return false;
     }
     var due = new ArrayList<OpenMessage>();
@@ -298,12 +298,14 @@ public final class MessageTimeouts {
         kept++;
       }
     }
-    if (!due.isEmpty()) {
-      cursor.beginFetch();
-      read(
-          cursor, due, (message, alone) -> move(cursor, redrive, message, alone), cursor::endFetch);
+    if (due.isEmpty()
+        || deadLetters.target(cursor, redrive) == null
+        || deadLetters.isOverQuota(cursor)) {
+      return false;
     }
-    return !due.isEmpty();
+    cursor.beginFetch();
+    read(cursor, due, (message, alone) -> move(cursor, redrive, message, alone), cursor::endFetch);
+    return true;
   }
 
   private void move(MessageCursor cursor, Redrive redrive, OpenMessage message, Segment alone) {

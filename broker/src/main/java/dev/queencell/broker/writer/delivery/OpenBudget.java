@@ -14,13 +14,15 @@ import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.SequencedSet;
 import java.util.UUID;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * Bounds the number of open messages: of a group, of a tenant by its plan, and of all tenants by an
- * eighth of the heap, which tenants share as a {@link Budget}. A bound only keeps new messages from
- * being opened; open ones are always delivered again and completed. A message that waits for its
- * time does not count towards the plan.
+ * Bounds the number of open messages: of a group, of a tenant by its plan, and of all tenants by
+ * the heap that is left for them, which tenants share as a {@link Budget}. A bound keeps new
+ * messages from being opened; open ones are delivered again and completed. A message that waits for
+ * its time does not count towards the plan. {@link ShelvedMessages} count towards group and plan,
+ * and need room in the heap only when a pop loads them.
  *
  * <p>{@link DeferredMessages} hold no memory. Their rows are bounded by the tenant's storage quota,
  * since each group makes rows of its own, and are written at a pace for each tenant.
@@ -29,8 +31,6 @@ import java.util.function.Predicate;
  * message.
  */
 public final class OpenBudget {
-  private static final int HEAP_PARTS = 8;
-
   /** A tenant may open this many messages even when other tenants have taken the memory. */
   private static final int TENANT_MESSAGES_MIN = 10;
 
@@ -79,7 +79,9 @@ public final class OpenBudget {
     /** Open messages that wait for their time. */
     int waiting;
 
-    /** Deferred messages that are being read into memory. */
+    int shelved;
+
+    /** Deferred and shelved messages that are being read into memory. */
     int loading;
 
     long deferredBytes;
@@ -94,11 +96,11 @@ public final class OpenBudget {
   }
 
   public OpenBudget(
-      WriterClock clock, OpenCommit commit, Predicate<UUID> lacksDisk, long heapBytes) {
+      WriterClock clock, OpenCommit commit, Predicate<UUID> lacksDisk, LongSupplier heapBytes) {
     this.clock = clock;
     this.commit = commit;
     this.lacksDisk = lacksDisk;
-    this.open = new Budget<>(heapBytes / HEAP_PARTS / Limits.OPEN_MESSAGE_BYTES);
+    this.open = new Budget<>(() -> heapBytes.getAsLong() / Limits.OPEN_MESSAGE_BYTES);
   }
 
   /** The open messages of all tenants; for any thread. */
@@ -115,11 +117,27 @@ public final class OpenBudget {
   public int room(Group group, MessageTerms terms) {
     var tenant = group.queue.key.tenant();
     var account = accounts.get(tenant);
-    long ofPlan = terms.openMax() - open.held(tenant) + (account == null ? 0 : account.waiting);
+    long ofPlan =
+        terms.openMax()
+            - open.held(tenant)
+            + (account == null ? 0 : account.waiting - account.shelved);
     long ofTenant =
         Math.min(ofPlan, heapRoom(open, tenant)) - (account == null ? 0 : account.loading);
     int ofGroup = Limits.OPEN_MESSAGES_MAX - group.openMessages;
     return (int) Math.max(0, Math.min(ofGroup, ofTenant));
+  }
+
+  /** How many shelved messages a group may load. */
+  public int roomToLoad(Group group) {
+    var tenant = group.queue.key.tenant();
+    var account = accounts.get(tenant);
+    long room = heapRoom(open, tenant) - (account == null ? 0 : account.loading);
+    return Math.clamp(room, 0, Integer.MAX_VALUE);
+  }
+
+  /** Whether the memory is overdrawn, and a group's tenant holds more than its least share. */
+  boolean isOverdrawn(Group group) {
+    return open.free() < 0 && held(group) > TENANT_MESSAGES_MIN;
   }
 
   /** How many more messages of a tenant the heap takes. */
@@ -156,7 +174,7 @@ public final class OpenBudget {
     return (account == null ? 0 : account.deferredBytes) >= bytesMax || lacksDisk.test(tenant);
   }
 
-  /** Keeps room for deferred messages that are being read; a negative number gives it back. */
+  /** Keeps room for messages that are being read; a negative number gives it back. */
   public void loading(MessageCursor cursor, int more) {
     var account = account(cursor);
     account.loading += more;
@@ -167,6 +185,14 @@ public final class OpenBudget {
   void deferred(MessageCursor cursor, long moreBytes) {
     var account = account(cursor);
     account.deferredBytes += moreBytes;
+    forgetIfEmpty(cursor, account);
+  }
+
+  /** Counts shelved messages; fewer for a negative number. */
+  void shelved(MessageCursor cursor, int more) {
+    var account = account(cursor);
+    account.shelved += more;
+    cursor.group.openMessages += more;
     forgetIfEmpty(cursor, account);
   }
 
@@ -205,6 +231,7 @@ public final class OpenBudget {
 
   private void forgetIfEmpty(MessageCursor cursor, Account account) {
     if (account.loading == 0
+        && account.shelved == 0
         && account.deferredBytes == 0
         && account.starved.isEmpty()
         && held(cursor.group) == 0) {

@@ -2,8 +2,10 @@ package dev.queencell.broker.writer.delivery;
 
 import dev.queencell.broker.engine.ReadPosition;
 import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.writer.state.QueueCharge;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NavigableSet;
@@ -21,6 +23,9 @@ import java.util.function.LongPredicate;
 public final class OpenMessages {
   /** Shared by all cursors without open messages; nothing is ever added to it. */
   static final OpenMessages NONE = new OpenMessages();
+
+  /** The heap of the empty trees, and of the cursor's alarm. */
+  private static final int OWN_BYTES = 480;
 
   private static final TransactionKey LOWEST_KEY =
       new TransactionKey(Long.MIN_VALUE, Long.MIN_VALUE);
@@ -101,6 +106,10 @@ public final class OpenMessages {
     return byOffset.size();
   }
 
+  long heapBytes() {
+    return size() == 0 ? 0 : OWN_BYTES + (long) size() * QueueCharge.OPEN_MESSAGE_BYTES;
+  }
+
   int leasedCount() {
     return leased.size();
   }
@@ -115,14 +124,24 @@ public final class OpenMessages {
     return visible;
   }
 
-  /** The messages in front of the first one that is not visible. */
-  Iterator<OpenMessage> visibleHead() {
+  /**
+   * The visible messages below an offset, ascending.
+   *
+   * @param inOrder ends in front of the first message that is not visible
+   */
+  Iterator<OpenMessage> visibleBelow(long offset, boolean inOrder) {
+    if (visible.isEmpty()) {
+      return Collections.emptyIterator();
+    }
+    if (!inOrder) {
+      return visible.headSet(new OpenMessage(offset, LOWEST_KEY, 0)).iterator();
+    }
     return new Iterator<>() {
       private OpenMessage next = after(-1);
 
       @Override
       public boolean hasNext() {
-        return next != null && next.state() == OpenMessage.State.VISIBLE;
+        return next != null && next.offset < offset && next.state() == OpenMessage.State.VISIBLE;
       }
 
       @Override

@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer.delivery;
 
 import dev.queencell.broker.engine.ReadPosition;
+import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.writer.state.Group;
@@ -159,6 +160,24 @@ public final class SpanCursor extends GroupCursor {
   public void discard() {
     leases.release(this);
     leases.forgetEnded(this);
+  }
+
+  @Override
+  public long heldBytes() {
+    return lease == null ? 0 : lease.heapBytes();
+  }
+
+  /** Charges the live lease as it is now. */
+  void chargeLease() {
+    partition.queue.charge.hold(heldBytes() - lease.chargedBytes);
+    lease.chargedBytes = lease.heapBytes();
+  }
+
+  /** As {@link Lease#find} in the live lease, which may grow by that. */
+  public long findLeased(TransactionKey key, long above) {
+    long offset = lease.find(key, above);
+    chargeLease();
+    return offset;
   }
 
   /** The last leased offset; -1 without a lease. */

@@ -54,11 +54,34 @@ public final class Entries {
   /** Reads the sums and the last version, before the writer starts. Reads no entry. */
   public void load(Snapshot snapshot) throws SQLException {
     version = snapshot.lastEntryVersion();
-    for (var row : snapshot.entrySums()) {
+    add(snapshot.entrySums());
+  }
+
+  /**
+   * Forgets all of a tenant whose rows have come or gone beside the writer, and takes its sums.
+   * Does nothing and returns false while some of its keys are being read.
+   */
+  public boolean replace(UUID tenant, List<Snapshot.EntrySum> rows) {
+    if (!cache.forget(tenant)) {
+      return false;
+    }
+    for (var kind : EntryKey.Kind.values()) {
+      var sum = sum(tenant, kind);
+      if (sum.entries() != 0) {
+        count(tenant, kind, new EntrySum(-sum.entries(), -sum.bytes()));
+      }
+    }
+    schedulesVersions.remove(tenant);
+    add(rows);
+    return true;
+  }
+
+  private void add(List<Snapshot.EntrySum> rows) {
+    for (var row : rows) {
       var kind = EntryKey.Kind.of(row.kind());
       count(row.tenant(), kind, new EntrySum(row.entries(), row.bytes()));
       if (fallsDue(kind)) {
-        // A new term does not know when entries are due, and looks at once.
+        // The sums don't say when entries are due, so the schedule looks at once.
         schedule(kind).notAfter(row.tenant(), clock.now());
       }
     }

@@ -3,7 +3,6 @@ package dev.queencell.broker.writer.entries;
 import dev.queencell.broker.share.Payer;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
-import dev.queencell.broker.writer.state.CacheBudget;
 import dev.queencell.broker.writer.state.ColdReader;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -14,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.LongSupplier;
 
 /**
  * The entries that the writer knows, and the keys that it knows to be absent, under one byte
@@ -32,7 +32,7 @@ public final class EntryCache {
   private static final int OVERHEAD_BYTES = 336;
 
   private final ColdReader reader;
-  private final CacheBudget share;
+  private final LongSupplier share;
 
   /** Least recently used first; null for an absent key. */
   private final Map<EntryKey, Entry> known = new LinkedHashMap<>(16, 0.75f, true);
@@ -50,7 +50,7 @@ public final class EntryCache {
 
   private record PendingRead(List<EntryKey> keys, Runnable then) {}
 
-  public EntryCache(ColdReader reader, CacheBudget share) {
+  public EntryCache(ColdReader reader, LongSupplier share) {
     this.reader = reader;
     this.share = share;
   }
@@ -123,7 +123,7 @@ public final class EntryCache {
     if (pinned.isEmpty() && !waiting.isEmpty()) {
       startRead();
     }
-    if (bytes > share.bytes()) {
+    if (bytes > share.getAsLong()) {
       trim();
     }
     bytesAtCommit = bytes;
@@ -131,13 +131,24 @@ public final class EntryCache {
 
   private void trim() {
     var oldest = known.entrySet().iterator();
-    while (bytes > share.bytes() && oldest.hasNext()) {
+    while (bytes > share.getAsLong() && oldest.hasNext()) {
       var next = oldest.next();
       if (!pinned.contains(next.getKey())) {
         count(next.getKey(), next.getValue(), -1);
         oldest.remove();
       }
     }
+  }
+
+  /** Forgets the keys of a tenant that is shut; false while a read may bring outdated ones. */
+  boolean forget(UUID tenant) {
+    if (pinned.stream().anyMatch(key -> key.tenant().equals(tenant))) {
+      return false;
+    }
+    for (var key : known.keySet().stream().filter(one -> one.tenant().equals(tenant)).toList()) {
+      count(key, known.remove(key), -1);
+    }
+    return true;
   }
 
   private void startRead() {

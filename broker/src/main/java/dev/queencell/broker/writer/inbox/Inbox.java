@@ -5,19 +5,22 @@ import dev.queencell.broker.host.Clock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * The works that wait for the writer. Tenants take turns: each gather takes a share of every
  * tenant's queue in rotation, so that one tenant's flood can't starve another's acknowledgement;
  * within a tenant, {@link TenantWorks} has the order. Thread-safe for many producers and the
  * writer's thread.
+ *
+ * <p>The works of a tenant that is not in memory stay here, in their order, until it is loaded.
  *
  * <p>It is no {@code FairQueue}: a turn takes many works, a tenant's works may overtake its pushes,
  * and every request passes here.
@@ -47,13 +50,16 @@ public final class Inbox {
   private final Clock clock;
   private final WorkMeters meters;
 
-  /** Called with each tenant whose turn is taken. */
-  private final Consumer<UUID> onTurn;
+  /** Is asked before each turn whether the writer can take the tenant's works now. */
+  private final Predicate<UUID> admits;
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition filled = lock.newCondition();
   private final Map<UUID, TenantWorks> byTenant = new HashMap<>();
   private final ArrayDeque<UUID> turns = new ArrayDeque<>();
+
+  /** The works of tenants that were not admitted. They are in no count until {@link #resume}. */
+  private final Map<UUID, TenantWorks> held = new LinkedHashMap<>();
 
   /** For each lagging tenant: until when its pops and acknowledgements end a pause early. */
   private final Map<UUID, Long> expedited = new HashMap<>();
@@ -70,9 +76,9 @@ public final class Inbox {
   /** The number of open bursts, see {@link #beginBurst}. */
   private int openBursts;
 
-  public Inbox(Clock clock, WorkMeters meters, Consumer<UUID> onTurn) {
+  public Inbox(Clock clock, WorkMeters meters, Predicate<UUID> admits) {
     this.clock = clock;
-    this.onTurn = onTurn;
+    this.admits = admits;
     this.meters = meters;
   }
 
@@ -83,6 +89,11 @@ public final class Inbox {
       if (closed) {
         return false;
       }
+      meters.arrived(work, clock.nanoTime());
+      if (!held.isEmpty() && held.containsKey(work.tenant)) {
+        held.get(work.tenant).add(work);
+        return true;
+      }
       var queue = byTenant.get(work.tenant);
       if (queue == null) {
         queue = new TenantWorks();
@@ -90,7 +101,6 @@ public final class Inbox {
         turns.add(work.tenant);
       }
       queue.add(work);
-      meters.arrived(work, clock.nanoTime());
       bytes += work.bytes();
       works++;
       note(work);
@@ -219,8 +229,12 @@ public final class Inbox {
 
   private long takeTurn(List<Work> into, int worksMax) {
     var tenant = turns.remove();
-    onTurn.accept(tenant);
     var queue = byTenant.get(tenant);
+    if (!admits.test(tenant)) {
+      held.put(tenant, byTenant.remove(tenant));
+      count(queue, -1);
+      return 0;
+    }
     long taken = 0;
     for (int i = 0; i < TURN_WORKS && taken < TURN_BYTES && into.size() < worksMax; i++) {
       var work = queue.poll();
@@ -237,6 +251,39 @@ public final class Inbox {
       turns.add(tenant);
     }
     return taken;
+  }
+
+  private void count(TenantWorks queue, int sign) {
+    var all = new ArrayList<Work>();
+    queue.addAllTo(all);
+    works += sign * all.size();
+    bytes += sign * all.stream().mapToLong(Work::bytes).sum();
+  }
+
+  /** Gives a tenant that was not admitted its next turn. For the writer's thread. */
+  public void resume(UUID tenant) {
+    lock.lock();
+    try {
+      var queue = held.remove(tenant);
+      if (queue != null) {
+        byTenant.put(tenant, queue);
+        turns.add(tenant);
+        count(queue, 1);
+        urgent = true;
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Whether works of a tenant wait for its turn. */
+  public boolean hasTurn(UUID tenant) {
+    lock.lock();
+    try {
+      return byTenant.containsKey(tenant);
+    } finally {
+      lock.unlock();
+    }
   }
 
   /** Ends the writer's wait without work. */
@@ -257,6 +304,8 @@ public final class Inbox {
       closed = true;
       var left = new ArrayList<Work>();
       byTenant.values().forEach(queue -> queue.addAllTo(left));
+      held.values().forEach(queue -> queue.addAllTo(left));
+      held.clear();
       left.forEach(meters::refused);
       byTenant.clear();
       turns.clear();

@@ -15,6 +15,9 @@ public abstract class Work {
   /** The number of refused commits that carried the work. */
   public int strikes;
 
+  /** The step of eviction at which the work last lacked room in the ledger; negative for never. */
+  public long lackedAtStep = -1;
+
   /** When the work entered the inbox. */
   long arrivedNanos;
 
@@ -39,6 +42,11 @@ public abstract class Work {
 
   /** Whether a disk in this state has no room for what the work would store. */
   public boolean lacksRoom(Disk disk) {
+    return false;
+  }
+
+  /** Lets the work leave out what the ledger has no room for; false when it is all or nothing. */
+  public boolean settleForLess() {
     return false;
   }
 

@@ -46,6 +46,15 @@ public abstract class WriterWork<T> extends Work {
     processor.resume(this);
   }
 
+  /** The same unless the request has timed out, for a work that may need any number of reads. */
+  public final void resumeInTime() {
+    if (future.isDone()) {
+      abandon();
+    } else {
+      resume();
+    }
+  }
+
   /** Gives up the work, whose request has timed out or was refused. */
   public final void abandon() {
     processor.abandon(this);

@@ -59,6 +59,10 @@ public final class AppendWatch {
         .forEach(this::wake);
   }
 
+  public void wakeAll(UUID tenant) {
+    readers.keySet().stream().filter(name -> name.tenant().equals(tenant)).forEach(this::wake);
+  }
+
   public void wakeAll() {
     readers.keySet().forEach(this::wake);
   }

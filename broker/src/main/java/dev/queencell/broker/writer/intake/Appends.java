@@ -13,6 +13,7 @@ import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.QueueMinutes;
+import dev.queencell.broker.writer.state.StorageQuota;
 import dev.queencell.broker.writer.state.WriterClock;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -31,7 +32,8 @@ public record Appends(
     QueueDirectory directory,
     DedupWindows dedup,
     QueueMinutes history,
-    Disk disk) {
+    Disk disk,
+    StorageQuota quota) {
 
   /** Why a queue can't store messages as its options ask; null when it can. */
   public String refusal(Queue queue) {
@@ -89,6 +91,7 @@ public record Appends(
     var item =
         target.options.encryptionEnabled() ? opened : encryption.stored(opened, source.options);
     append(directory.partition(target, item.partition()), id, item, null, null);
+    quota.copied(target.key.tenant(), item.contentBytes());
     count(target, 1);
   }
 

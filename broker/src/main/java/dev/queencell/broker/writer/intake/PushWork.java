@@ -42,6 +42,9 @@ public final class PushWork extends WriterWork<List<PushOutcome>> {
   private int unreadOriginals;
   private boolean committed;
 
+  /** The ledger has no room for all new partitions, so each item asks for its own. */
+  private boolean asksByItem;
+
   /** Knows the tries of repeated pushes. */
   public interface Tries {
     /** Its cause keeps the item out of the spool. */
@@ -106,7 +109,16 @@ public final class PushWork extends WriterWork<List<PushOutcome>> {
         && (disk.marksPassed() == 2 || items.stream().anyMatch(item -> !item.wasSpooled()));
   }
 
+  @Override
+  public boolean settleForLess() {
+    asksByItem = true;
+    return true;
+  }
+
   public void process(Appends appends, QueueDirectory directory, ColdReader reader) {
+    if (!asksByItem) {
+      directory.requireRoom(tenant, directory.bytesToAppend(tenant, items));
+    }
     originalOffsets = appends.originals(this, items, keys);
     if (originalOffsets == null) {
       return;
@@ -118,6 +130,10 @@ public final class PushWork extends WriterWork<List<PushOutcome>> {
     int run = 0;
     for (int i = 0; i < outcomes.length; i++) {
       var item = items.get(i);
+      if (asksByItem && !fits(directory, item)) {
+        outcomes[i] = PushOutcome.failed(item.transactionId(), PushOutcome.MEMORY_FULL);
+        continue;
+      }
       var partition = directory.partition(tenant, item, previous);
       outcomes[i] = append(appends, reader, partition, item, own, i);
       if (previous != null && partition.queue != previous.queue) {
@@ -135,6 +151,12 @@ public final class PushWork extends WriterWork<List<PushOutcome>> {
     }
 
     finish(Arrays.asList(outcomes));
+  }
+
+  private boolean fits(QueueDirectory directory, PushItem item) {
+    return item.wasSpooled()
+        ? directory.admitsSpooled(tenant, item)
+        : directory.admits(tenant, item);
   }
 
   private PushOutcome append(

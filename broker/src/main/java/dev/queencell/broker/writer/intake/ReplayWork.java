@@ -43,6 +43,9 @@ public final class ReplayWork extends WriterWork<Step> {
     if (source == null) {
       job = job.ended(ReplayJob.State.FAILED, "the queue was deleted");
     } else if (letters.isEmpty()) {
+      if (job.isRunning()) {
+        directory.requireRoom(tenant, directory.bytesToMake(tenant, job.order().destination()));
+      }
       if (job.isRunning() && source.options.encryptionEnabled()) {
         directory.queueForEncrypted(tenant, job.order().destination());
       } else if (job.isRunning()) {
@@ -75,7 +78,10 @@ public final class ReplayWork extends WriterWork<Step> {
       if (removed.contains(letter.mark().id())) {
         continue;
       }
-      waitsFor = obstacle(appends, destination);
+      waitsFor =
+          directory.admits(tenant, letter.item())
+              ? obstacle(appends, directory, destination, letter.item().partition())
+              : "the cell's memory has no room for a new partition";
       if (waitsFor != null) {
         break;
       }
@@ -100,12 +106,16 @@ public final class ReplayWork extends WriterWork<Step> {
     return passed > 0;
   }
 
-  private static String obstacle(Appends appends, Queue destination) {
+  private static String obstacle(
+      Appends appends, QueueDirectory directory, Queue destination, String partition) {
     if (destination.options.paused().pushes()) {
       return "pushes to the destination queue are paused";
     }
     if (appends.isDiskFull(destination.key.tenant())) {
       return "the cell's disk is full";
+    }
+    if (!directory.admitsCopy(destination, partition)) {
+      return "the plan allows the destination queue no more partitions";
     }
     return appends.isFull(destination)
         ? "the destination queue is full (maxSize)"

@@ -1,9 +1,12 @@
 package dev.queencell.broker.writer.pop;
 
 import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.state.Alarms;
 import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.WriterClock;
+import java.util.ArrayList;
 
 /**
  * Holds a long poll back for a fuller batch, where its queue has {@code minPopWaitTime}. The hold
@@ -22,12 +25,12 @@ final class BatchLinger {
   private Alarms.Alarm<Runnable> alarm;
 
   /** Whether the pop is not to be served in this pass. */
-  boolean holds(WriterClock clock, Group group, PopWork pop, long nanoTime) {
+  boolean holds(WriterClock clock, Cursors cursors, Group group, PopWork pop, long nanoTime) {
     long holdMs = Math.clamp(group.queue.options.minPopWaitTime(), 0, HOLD_MS_MAX);
     if (holdMs == 0 || !pop.waits || pop.request.batch() == 1) {
       return false;
     }
-    long there = available(group, pop);
+    long there = available(cursors, group, pop);
     if (there == 0 || there >= pop.request.batch()) {
       end();
       return false;
@@ -66,20 +69,22 @@ final class BatchLinger {
   }
 
   /** Messages that the pop would get now, counted no further than its batch. */
-  private static long available(Group group, PopWork pop) {
+  private static long available(Cursors cursors, Group group, PopWork pop) {
     var request = pop.request;
     boolean narrow = request.width() != PopRequest.Width.AUTOPILOT && request.partitions() > 0;
     int partitionsLeft = narrow ? request.partitions() : request.batch();
     long messages = 0;
-    for (var cursor : group.ready) {
-      if (partitionsLeft == 0 || messages >= request.batch()) {
-        break;
-      }
+    var counted = new ArrayList<GroupCursor>();
+    while (group.readyCount() > 0 && partitionsLeft > 0 && messages < request.batch()) {
+      var cursor = cursors.firstReady(group);
+      counted.add(group.ready.remove());
+      cursor.inReady = false;
       if (cursor.isReady()) {
         messages += cursor.deliverable();
         partitionsLeft--;
       }
     }
+    counted.reversed().forEach(cursor -> cursor.lineUp(true));
     return messages;
   }
 }

@@ -15,11 +15,12 @@ import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.GroupCursor;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiConsumer;
 
 /**
- * What one {@link MessageCursor} has for one pop: first the open messages that came back, then
- * deferred ones that are due, then new ones, within the partition's limits and the {@link
- * OpenBudget}. Nothing is leased before {@link #take}.
+ * What one {@link MessageCursor} has for one pop: first the open messages that came back, shelved
+ * or not, then deferred ones that are due, then new ones, within the partition's limits and the
+ * {@link OpenBudget}. Nothing is leased before {@link #take}.
  */
 public final class MessageOffer implements PopClaims.Offer {
   /** A cold read fetches at least this many messages, because the next pops will want them. */
@@ -31,7 +32,7 @@ public final class MessageOffer implements PopClaims.Offer {
   /** A redelivered message at this index of its segment or beyond gets a copy of its frame. */
   private static final int WALK_FRAMES_MAX = 64;
 
-  /** Due deferred messages that are loaded for the next pops, while half of the room is free. */
+  /** Messages that are loaded from their rows for the next pops, while half of the room is free. */
   private static final int LOAD_AHEAD_MESSAGES = 32;
 
   private final MessageCursor cursor;
@@ -91,11 +92,16 @@ public final class MessageOffer implements PopClaims.Offer {
       return;
     }
     left = Math.min(claims.wanted(), Math.min(cursor.concurrencyRoom(), cursor.rateRoom()));
-    if (left == 0 || timeouts.redrives(cursor, claims.pop.request.terms().redrive(), left)) {
+    if (left == 0
+        || loadsShelved()
+        || timeouts.redrives(cursor, claims.pop.request.terms().redrive(), left)) {
       return;
     }
     var end = addReturned();
     tooOld.forEach(cursor::close);
+    if (end == End.EXHAUSTED && cursor.shelvedCount() > 0) {
+      end = pieces.isEmpty() && loadsShelved() ? End.READING : End.COMPLETE;
+    }
     if (end == End.EXHAUSTED && !cursor.starved && cursor.dueDeferredCount() > 0) {
       end = loadDeferred();
     }
@@ -201,6 +207,32 @@ public final class MessageOffer implements PopClaims.Offer {
     return budget.room(cursor.group, claims.pop.request.terms()) - claims.opening;
   }
 
+  /** Loads shelved messages if the pop will get as far as these; true when it waits for that. */
+  private boolean loadsShelved() {
+    if (cursor.shelvedCount() == 0 || !claims.hasRoom()) {
+      return false;
+    }
+    int missing = left;
+    long last = -1;
+    for (var returned = cursor.returned(); returned.hasNext(); ) {
+      var message = returned.next();
+      last = message.offset;
+      if (--missing == 0 || comesAlone(message) || !claims.waitsForReads()) {
+        return false;
+      }
+    }
+    if (!cursor.reachesShelved(last)) {
+      return false;
+    }
+    int room = budget.roomToLoad(cursor.group) - claims.opening;
+    if (room <= 0 && !autoAck) {
+      starved = missing == left;
+      return false;
+    }
+    load(cursor.shelved()::loadFirst, missing, room);
+    return true;
+  }
+
   /** Loads due deferred messages, which the pop then finds among the returned ones. */
   private End loadDeferred() {
     int room = room();
@@ -208,20 +240,25 @@ public final class MessageOffer implements PopClaims.Offer {
     if (starved || !pieces.isEmpty() || !wantsMore()) {
       return End.COMPLETE;
     }
+    load(cursor.deferred()::loadDue, left, room);
+    return End.READING;
+  }
+
+  /** Holds the cursor while some of its messages are loaded from their rows. */
+  private void load(BiConsumer<Integer, Runnable> rows, int wanted, int room) {
     int ahead =
-        room - left > budget.held(cursor.group) + 2 * LOAD_AHEAD_MESSAGES ? LOAD_AHEAD_MESSAGES : 0;
-    int messages = Math.min(autoAck ? left : Math.min(left, room), READ_AHEAD_MESSAGES) + ahead;
+        room - wanted > budget.held(cursor.group) + 2 * LOAD_AHEAD_MESSAGES
+            ? LOAD_AHEAD_MESSAGES
+            : 0;
+    int messages = Math.min(autoAck ? wanted : Math.min(wanted, room), READ_AHEAD_MESSAGES) + ahead;
     budget.loading(cursor, messages);
     cursor.beginFetch();
-    cursor
-        .deferred()
-        .loadDue(
-            messages,
-            () -> {
-              budget.loading(cursor, -messages);
-              cursor.endFetch();
-            });
-    return End.READING;
+    rows.accept(
+        messages,
+        () -> {
+          budget.loading(cursor, -messages);
+          cursor.endFetch();
+        });
   }
 
   private End addNew() {

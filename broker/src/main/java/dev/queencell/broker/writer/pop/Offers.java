@@ -1,12 +1,14 @@
 package dev.queencell.broker.writer.pop;
 
 import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.Leases;
 import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.MessageTimeouts;
 import dev.queencell.broker.writer.delivery.OpenBudget;
 import dev.queencell.broker.writer.delivery.SpanCursor;
 import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 
 /**
@@ -17,7 +19,16 @@ import dev.queencell.broker.writer.state.GroupCursor;
  * them back.
  */
 public record Offers(
-    ColdReader reader, Leases leases, OpenBudget budget, MessageTimeouts timeouts) {
+    Cursors cursors,
+    ColdReader reader,
+    Leases leases,
+    OpenBudget budget,
+    MessageTimeouts timeouts) {
+  /** The cursor whose turn it is to offer messages to a group that has one ready. */
+  GroupCursor firstReady(Group group) {
+    return cursors.firstReady(group);
+  }
+
   void collect(GroupCursor cursor, PopClaims claims) {
     var visible = claims.visibility(cursor);
     if (cursor.isBehindGap()) {

@@ -91,8 +91,8 @@ public final class PopClaims {
     int before = messages;
     int partitionsMax = partitionsMax(group);
     // Each ready partition is tried once; one that becomes ready meanwhile waits its turn.
-    for (int tries = group.ready.size(); tries > 0 && wantsMore(partitionsMax); tries--) {
-      if (waitsForRoom(group.ready.element())) {
+    for (int tries = group.readyCount(); tries > 0 && wantsMore(partitionsMax); tries--) {
+      if (waitsForRoom(source.firstReady(group))) {
         break;
       }
       var cursor = group.ready.remove();
@@ -132,7 +132,7 @@ public final class PopClaims {
     if (request.width() != Width.AUTOPILOT && request.width() != Width.SHADOW) {
       return sent;
     }
-    int share = Math.ceilDiv(group.ready.size(), Math.max(1, GroupPops.of(group).parked.size()));
+    int share = Math.ceilDiv(group.readyCount(), Math.max(1, GroupPops.of(group).parked.size()));
     width = Math.clamp(share, 1, request.batch());
     return isShadow() ? sent : width;
   }

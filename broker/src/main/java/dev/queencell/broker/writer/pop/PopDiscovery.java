@@ -51,7 +51,7 @@ public final class PopDiscovery {
       }
       // A read that it waited for may be of a queue that has been moved elsewhere since.
       boolean waitsForReads = !pop.waits || pop.reads.haveBegun();
-      return waitsForReads || (!group.ready.isEmpty() && group.queue.matches(pop.request));
+      return waitsForReads || (group.readyCount() > 0 && group.queue.matches(pop.request));
     }
 
     private static boolean isNewTo(Queue queue, PopWork pop) {
@@ -80,6 +80,10 @@ public final class PopDiscovery {
       count += group.name.equals(pop.request.group()) && group.queue.matches(pop.request) ? 1 : 0;
     }
     return count;
+  }
+
+  public boolean hasWaiting(UUID tenant) {
+    return waiting.containsKey(tenant);
   }
 
   /** True when the pop was waiting here. */

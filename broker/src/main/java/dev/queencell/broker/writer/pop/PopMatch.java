@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer.pop;
 
 import dev.queencell.api.plan.PlanHeaders;
+import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.GroupCommands;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.rule.DeliveryOptions;
@@ -8,6 +9,7 @@ import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.QueueCharge;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.WriterClock;
 import dev.queencell.platform.HttpProblem;
@@ -69,11 +71,15 @@ public final class PopMatch {
       pop.reject(GroupCommands.tooManyGroups(request.groupsMax()));
       return;
     }
+    directory.requireRoom(pop.tenant, bytesToSubscribe(request));
     if (request.queue() == null) {
       parked.park(pop, null);
       return;
     }
     var queue = directory.popped(pop.tenant, request.queue());
+    if (!admitsLeases(queue, request)) {
+      throw EngineUnavailableException.memoryFull();
+    }
     var refusal = request.conflation() ? DeliveryOptions.conflationRefusal(queue.options) : null;
     if (refusal != null) {
       pop.reject(HttpProblem.badRequest(refusal));
@@ -87,6 +93,33 @@ public final class PopMatch {
       cursors.seedPinned(group, request);
     }
     parked.park(pop, group);
+  }
+
+  private static boolean admitsLeases(Queue queue, PopRequest request) {
+    return request.autoAck() || queue.charge.admitsLeases();
+  }
+
+  /** What a pop adds to the ledger; for a discovery pop, the least on any of its queues. */
+  private long bytesToSubscribe(PopRequest request) {
+    if (request.queue() == null) {
+      return directory.isShortOfRoom()
+          ? directory.queuesOf(request.tenant()).stream()
+              .filter(queue -> queue.matches(request))
+              .mapToLong(queue -> queue.charge.ofRegistering(request.group()))
+              .min()
+              .orElse(0)
+          : 0;
+    }
+    var queue = directory.findPopped(request.tenant(), request.queue());
+    if (queue == null) {
+      return QueueCharge.ofQueue(request.queue());
+    }
+    if (request.partition() == null || request.conflation()) {
+      return queue.charge.ofRegistering(request.group());
+    }
+    var partition = queue.partitions.get(request.partition());
+    boolean lacksCursor = partition != null && partition.cursor(request.group()) == null;
+    return queue.charge.ofCursors(request.group(), lacksCursor ? 1 : 0);
   }
 
   /** Whether the pop's group exists or may be made; for a discovery pop, on some of its queues. */
@@ -124,6 +157,9 @@ public final class PopMatch {
     for (var name : pops.takePinnedDue()) {
       var partition = group.queue.partitions.get(name);
       var cursor = partition == null ? null : partition.cursor(group);
+      if (cursor == null && partition != null && partition.isFilled()) {
+        cursor = cursors.need(partition, group.name);
+      }
       if (cursor != null) {
         servePinned(pops.pinned.get(name), cursor, nanoTime);
       }
@@ -157,15 +193,15 @@ public final class PopMatch {
   private void matchParked(GroupPops pops, long nanoTime) {
     var group = pops.group;
     boolean held = false;
-    for (int tries = pops.parked.size(); tries > 0 && !held && !group.ready.isEmpty(); tries--) {
+    for (int tries = pops.parked.size(); tries > 0 && !held && group.readyCount() > 0; tries--) {
       var pop = pops.parked.getFirst();
-      held = pops.linger.holds(clock, group, pop, nanoTime);
+      held = pops.linger.holds(clock, cursors, group, pop, nanoTime);
       if (!held) {
         serveParked(pops, pop, nanoTime);
       }
     }
     for (var pop : new ArrayList<>(pops.impatient)) {
-      if (held && !group.ready.isEmpty()) {
+      if (held && group.readyCount() > 0) {
         serveParked(pops, pop, nanoTime);
       }
       boolean foundNothing = !pop.isOver() && group.fetching == 0 && !parked.awaitsRoom(pop);
@@ -209,14 +245,15 @@ public final class PopMatch {
     var candidates = new ArrayList<Group>();
     for (var queue : List.copyOf(directory.queuesOf(pop.tenant))) {
       if (queue.matches(pop.request)
-          && directory.admitsGroup(
-              pop.tenant, queue, pop.request.group(), pop.request.groupsMax())) {
+          && admitsLeases(queue, pop.request)
+          && directory.admitsGroup(pop.tenant, queue, pop.request.group(), pop.request.groupsMax())
+          && directory.hasRoom(pop.tenant, queue.charge.ofRegistering(pop.request.group()))) {
         var group = directory.group(queue, pop.request.group());
         cursors.register(group, pop.request);
         group.popped();
         pop.asks(group);
         fetching |= group.fetching > 0;
-        if (!group.ready.isEmpty()) {
+        if (group.readyCount() > 0) {
           candidates.add(group);
         }
       }

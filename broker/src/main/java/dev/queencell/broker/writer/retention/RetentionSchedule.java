@@ -194,11 +194,24 @@ public final class RetentionSchedule {
     }
   }
 
-  /** Unschedules a deleted queue's partitions, whose alarms may be days away. */
-  public void drop(Queue queue) {
-    due.removeIf(partition -> partition.queue == queue);
-    unused.removeIf(partition -> partition.queue == queue);
+  /** Unschedules the partitions of queues that leave memory, whose alarms may be days away. */
+  public void drop(Set<Queue> queues) {
+    queues.forEach(queue -> queue.partitions.values().forEach(this::cancel));
+    unused.removeIf(partition -> queues.contains(partition.queue));
     publishNext();
+  }
+
+  /** Whether retention's thread works on a partition's segments. */
+  public static boolean isTaken(Partition partition) {
+    return partition.due == TAKEN;
+  }
+
+  /** When retention next needs a partition in memory; the largest number for never. */
+  public long wakeMicros(Partition partition) {
+    if (partition.due != null) {
+      return partition.due.at;
+    }
+    return partition.waitsForGroup ? Long.MAX_VALUE : dueMicros(partition);
   }
 
   private static boolean mayExpire(Partition partition, long now) {
@@ -219,7 +232,7 @@ public final class RetentionSchedule {
       // An SQS queue keeps its messages for queue mode, also before the first receive.
       return 0;
     }
-    long below = partition.cursors().length == 0 ? 0 : Long.MAX_VALUE;
+    long below = partition.cursors().length == 0 || partition.isUnread() ? 0 : Long.MAX_VALUE;
     for (var cursor : partition.cursors()) {
       below = Math.min(below, cursor.committed + 1);
     }
@@ -289,7 +302,7 @@ public final class RetentionSchedule {
       }
       gone++;
       history.add(partition.queue, rule, head.end() - partition.firstOffset);
-      partition.firstOffset = head.end();
+      partition.startAt(head.end());
       partition.segmentCount--;
       partition.retainedBytes -= head.bytes();
     }
@@ -314,7 +327,7 @@ public final class RetentionSchedule {
 
   /** Gives up all segments of a partition that has no open one. */
   public void purge(Partition partition) {
-    partition.firstOffset = partition.nextOffset;
+    partition.startAt(partition.nextOffset);
     partition.segmentCount = 0;
     partition.retainedBytes = 0;
     partition.sweepDue = true;
@@ -337,8 +350,10 @@ public final class RetentionSchedule {
 
   /** Puts a taken partition back on the schedule. */
   public void leave(Partition partition) {
-    partition.due = null;
-    watch(partition);
+    cancel(partition);
+    if (directory.isThere(partition)) {
+      watch(partition);
+    }
   }
 
   /** Removes the partitions that are still unused, and have no dead letters or stream state. */
@@ -354,7 +369,7 @@ public final class RetentionSchedule {
       if (unusedStill) {
         remove(partition);
         removed++;
-      } else {
+      } else if (directory.isThere(partition)) {
         partition.usedAtSeconds = (int) (now / MICROS);
         watch(partition);
       }

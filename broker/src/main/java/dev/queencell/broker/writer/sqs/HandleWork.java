@@ -10,7 +10,6 @@ import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.OpenMessage;
 import dev.queencell.broker.writer.delivery.OpenMessage.State;
 import dev.queencell.broker.writer.inbox.WriterWork;
-import dev.queencell.broker.writer.state.MovingTenants;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.QueueMinutes;
@@ -46,11 +45,14 @@ public abstract class HandleWork extends WriterWork<List<HandleOutcome>> {
     return handles.size();
   }
 
-  public final void process(QueueDirectory directory, MovingTenants moving, QueueMinutes history) {
+  public final void process(QueueDirectory directory, QueueMinutes history) {
     var queue = directory.find(tenant, queueName);
+    if (queue != null && loadsShelved(directory, queue)) {
+      return;
+    }
     var outcomes = new HandleOutcome[handles.size()];
     for (int i = 0; i < outcomes.length; i++) {
-      var cursor = queue == null ? null : cursor(moving, queue, handles.get(i));
+      var cursor = queue == null ? null : cursor(directory, queue, handles.get(i));
       var message = cursor == null ? null : cursor.open.at(handles.get(i).offset());
       outcomes[i] = queue == null ? HandleOutcome.NO_QUEUE : act(history, i, cursor, message);
       if (message != null) {
@@ -61,8 +63,21 @@ public abstract class HandleWork extends WriterWork<List<HandleOutcome>> {
     finish(List.of(outcomes));
   }
 
-  private MessageCursor cursor(MovingTenants moving, Queue queue, Handle handle) {
-    var id = moving.present(tenant, PartitionId.of(handle.partitionId()));
+  /** Loads the shelved messages of one partition that handles name; true when the work waits. */
+  private boolean loadsShelved(QueueDirectory directory, Queue queue) {
+    for (var handle : handles) {
+      var cursor = cursor(directory, queue, handle);
+      if (cursor != null && cursor.isShelved(handle.offset())) {
+        var same = handles.stream().filter(each -> each.partitionId().equals(handle.partitionId()));
+        cursor.loadAt(same.map(Handle::offset).toList(), this::resumeInTime);
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private MessageCursor cursor(QueueDirectory directory, Queue queue, Handle handle) {
+    var id = directory.formerIds.present(tenant, PartitionId.of(handle.partitionId()));
     var partition = id.queue() == queue.id ? queue.partitionsById.get(id.partition()) : null;
 
     return partition != null && partition.cursor(PopRequest.QUEUE_MODE) instanceof MessageCursor c
@@ -132,7 +147,9 @@ public abstract class HandleWork extends WriterWork<List<HandleOutcome>> {
       if (due - message.leasedAtMicros >= sinceDeliveryMicrosMax + MessageCursor.MICROS) {
         return HandleOutcome.TOO_LONG;
       }
-      if (seconds > 0 && message.state() != State.LEASED && cursor.concurrencyRoom() == 0) {
+      if (seconds > 0
+          && message.state() != State.LEASED
+          && (cursor.concurrencyRoom() == 0 || !cursor.mayHide(message))) {
         return HandleOutcome.NOT_HELD;
       }
       message.leaseSize = -1;

@@ -6,6 +6,8 @@ import dev.queencell.broker.engine.PopResult.Claim;
 import dev.queencell.broker.engine.PopResult.Repeated;
 import dev.queencell.broker.engine.PopResult.Run;
 import dev.queencell.broker.engine.WorkKind;
+import dev.queencell.broker.share.TenantShares;
+import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.delivery.Leases;
 import dev.queencell.broker.writer.delivery.MessageCursor;
@@ -27,23 +29,39 @@ import java.util.UUID;
  * Answers a pop once more: the messages of its lease get a new deadline, and no delivery is
  * counted. That a message of the lease was completed or changed is known in memory only; a new term
  * repeats what is left of the lease.
+ *
+ * <p>The messages count in their tenant's memory for answers from before their read. A tenant
+ * without room gets no repeat, and its receive waits for room like any pop.
  */
 public final class PopRepeat extends WriterWork<Repeated> {
+  /** What a message counts until it has been read: the largest that SQS takes. */
+  private static final long UNREAD_BYTES = 1 << 20;
+
   private final String queueName;
   private final UUID leaseId;
   private final int leaseSeconds;
   private final int withinSeconds;
+  private final Share share;
 
   /** The segments of the messages that were not in the cache. */
   private final Map<OpenMessage, Segment> read = new HashMap<>();
 
+  /**
+   * @param share takes the messages' bytes; the caller closes it
+   */
   public PopRepeat(
-      UUID tenant, String queueName, UUID leaseId, int leaseSeconds, int withinSeconds) {
+      UUID tenant,
+      String queueName,
+      UUID leaseId,
+      int leaseSeconds,
+      int withinSeconds,
+      Share share) {
     super(tenant);
     this.queueName = queueName;
     this.leaseId = leaseId;
     this.leaseSeconds = leaseSeconds;
     this.withinSeconds = withinSeconds;
+    this.share = share;
   }
 
   @Override
@@ -51,7 +69,7 @@ public final class PopRepeat extends WriterWork<Repeated> {
     return WorkKind.POP;
   }
 
-  public void process(OpenCommit commit, Leases leases, ColdReader reader) {
+  public void process(OpenCommit commit, Leases leases, ColdReader reader, TenantShares answers) {
     var held = new LinkedHashMap<MessageCursor, List<OpenMessage>>();
     for (var holder : leases.held(tenant, leaseId)) {
       if (holder instanceof MessageCursor cursor
@@ -64,11 +82,18 @@ public final class PopRepeat extends WriterWork<Repeated> {
     }
     var all = held.values().stream().flatMap(List::stream).toList();
     long now = commit.nowMicros();
-    if (all.isEmpty() || !all.stream().allMatch(message -> isIntact(message, all.size(), now))) {
+    boolean lacksRoom = share.bytes() == 0 && answers.allowance(tenant) == 0;
+    if (all.isEmpty()
+        || lacksRoom
+        || !all.stream().allMatch(message -> isIntact(message, all.size(), now))) {
       finish(new Repeated(PopResult.EMPTY, all.isEmpty()));
-    } else if (held.entrySet().stream().noneMatch(e -> reads(reader, e.getKey(), e.getValue()))) {
+    } else if (held.entrySet().stream().anyMatch(e -> reads(reader, e.getKey(), e.getValue()))) {
+      share.resize(all.size() * UNREAD_BYTES);
+    } else {
       all.forEach(message -> message.leaseSize = all.size());
-      finish(new Repeated(renew(held, now), false));
+      var result = renew(held, now);
+      share.resize(result.sharedBytes());
+      finish(new Repeated(result, false));
     }
   }
 
@@ -96,6 +121,11 @@ public final class PopRepeat extends WriterWork<Repeated> {
     return !missing.isEmpty();
   }
 
+  private long answerBytes(OpenMessage message) {
+    return (long) read.get(message).frameAt(message.offset).sizeBytes()
+        + PopResult.MESSAGE_OVERHEAD_BYTES;
+  }
+
   private PopResult renew(Map<MessageCursor, List<OpenMessage>> held, long now) {
     long due = now + leaseSeconds * MessageCursor.MICROS;
     var claims = new ArrayList<Claim>();
@@ -109,6 +139,7 @@ public final class PopRepeat extends WriterWork<Repeated> {
           cursor.settle();
           claims.add(PopClaims.claimOf(cursor, runs));
         });
-    return new PopResult(leaseId, claims);
+    long bytes = held.values().stream().flatMap(List::stream).mapToLong(this::answerBytes).sum();
+    return new PopResult(leaseId, claims, PopResult.Policy.PLAIN, 0, bytes);
   }
 }

@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.sqs;
 
+import dev.queencell.broker.engine.DelayPartitions;
 import dev.queencell.broker.engine.PopRequest;
-import dev.queencell.broker.engine.SqsCommands;
 import dev.queencell.broker.engine.SqsCommands.Counts;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.store.SegmentReader;
@@ -15,8 +15,9 @@ import java.util.regex.Pattern;
 
 /**
  * Counts the messages of an SQS queue from its watermarks, on the writer's thread. All messages of
- * a partition have one delay, so the delayed ones are its tail. Where that tail begins is searched
- * beside the writer, and only in partitions that hold both due and delayed messages.
+ * a partition count with the partition's delay, so the delayed ones are its tail. Where that tail
+ * begins is searched beside the writer, and only in partitions that hold both due and delayed
+ * messages.
  */
 public final class SqsCounts {
   /** The most partitions searched; in the others all undelivered messages count as delayed. */
@@ -24,7 +25,7 @@ public final class SqsCounts {
 
   private static final long MICROS_PER_SECOND = 1_000_000;
   private static final Pattern DELAY_PARTITION =
-      Pattern.compile(SqsCommands.DELAY_PARTITION_PREFIX + "([0-9]{1,3})");
+      Pattern.compile(DelayPartitions.PREFIX + "([0-9]{1,3})");
 
   private final List<Tail> tails = new ArrayList<>();
   private long waiting;

@@ -95,11 +95,18 @@ public final class SqsMoveWork extends WriterWork<Boolean> {
     }
     if (SqsSendWork.obstacle(appends, destination) != null
         || appends.isDiskFull(tenant)
+        || !directory.admits(tenant, item)
         || appends.refusal(source) != null) {
       return null;
     }
+    if (appends.quota().isOver(tenant)) {
+      return failed(task, "The cluster stores more than its plan allows (max_retained_bytes).");
+    }
     if (!directory.admitsMessageGroup(destination, item.partition(), task.groupsMax())) {
       return failed(task, "The plan allows no more message groups (max_message_groups).");
+    }
+    if (!directory.admitsCopy(destination, item.partition())) {
+      return failed(task, "The plan allows no more partitions (max_partitions_per_queue).");
     }
     appends.move(source, destination, null, item);
     cursor.complete(move.handle().offset());

@@ -11,6 +11,7 @@ import dev.queencell.broker.writer.admin.QueueAdmin;
 import dev.queencell.broker.writer.entries.Entries;
 import dev.queencell.broker.writer.inbox.WriterWork;
 import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.QueueCharge;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import java.util.List;
 import java.util.UUID;
@@ -65,6 +66,8 @@ public record SqsQueues(
     if (queue == null || !queue.options.sqs().equals(seen.sqs())) {
       return false;
     }
+    directory.requireRoom(
+        seen.tenant(), QueueCharge.ofSqs(change.sqs()) - QueueCharge.ofSqs(seen.sqs()));
     var withSqs = OptionsJson.withSqs(queue.options, change.sqs());
     if (change.options().isEmpty()) {
       queue.options = withSqs;

@@ -1,5 +1,7 @@
 package dev.queencell.broker.writer.sqs;
 
+import dev.queencell.broker.engine.DelayPartitions;
+import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.engine.SqsCommands;
 import dev.queencell.broker.engine.SqsCommands.Obstacle;
@@ -15,9 +17,11 @@ import dev.queencell.broker.writer.inbox.WriterWork;
 import dev.queencell.broker.writer.intake.Appends;
 import dev.queencell.broker.writer.intake.PushWork.Tries;
 import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.QueueCharge;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.platform.Json;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -123,6 +127,16 @@ public final class SqsSendWork extends WriterWork<List<Sent>> {
       return;
     }
     var queue = directory.find(addressed);
+    if (queue != null) {
+      long newBytes = 0;
+      var missing = new HashSet<String>(0);
+      for (var send : sends) {
+        var name = partitionOf(directory, queue, send.item());
+        boolean isNew = !queue.partitions.containsKey(name) && missing.add(name);
+        newBytes += isNew ? QueueCharge.ofPartition(queue, name) : 0;
+      }
+      directory.requireRoom(tenant, newBytes);
+    }
     var outcomes = new ArrayList<Sent>(sends.size());
     for (var send : sends) {
       outcomes.add(
@@ -167,7 +181,7 @@ public final class SqsSendWork extends WriterWork<List<Sent>> {
     if (obstacle != null) {
       return Sent.refused(obstacle);
     }
-    var partition = directory.partition(queue, send.item().partition());
+    var partition = directory.partition(queue, partitionOf(directory, queue, send.item()));
     long offset = partition.nextOffset;
     var id = appends.append(partition, null, send.item(), null, null);
     if (key != null) {
@@ -179,6 +193,14 @@ public final class SqsSendWork extends WriterWork<List<Sent>> {
       }
     }
     return new Sent(id, now, offset, false, null);
+  }
+
+  private static String partitionOf(QueueDirectory directory, Queue queue, PushItem item) {
+    boolean shares =
+        item.delaySeconds() > 0
+            && !queue.partitions.containsKey(item.partition())
+            && directory.partitionsLeft(queue) <= DelayPartitions.RESERVED;
+    return shares ? DelayPartitions.shared(item.delaySeconds()) : item.partition();
   }
 
   /** A purge and a deletion end all deduplication ids at once, without touching their entries. */

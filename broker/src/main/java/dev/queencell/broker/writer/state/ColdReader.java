@@ -13,6 +13,7 @@ import dev.queencell.broker.store.StoredSegments;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -56,6 +57,7 @@ public final class ColdReader {
   /** The heap of each cursor's {@link GroupCursor#fetched}. */
   private final Map<GroupCursor, Share> fetchedShares = new ConcurrentHashMap<>();
 
+  private final Map<UUID, Integer> underWay = new HashMap<>();
   private final List<Runnable> afterCommit = new ArrayList<>();
   private final Map<Partition, List<WantedId>> wantedIds = new LinkedHashMap<>();
   private final Set<WantedId> unansweredIds = Collections.synchronizedSet(new LinkedHashSet<>());
@@ -197,8 +199,19 @@ public final class ColdReader {
 
   /** Runs a read on the reader's thread, and hands its result to the writer's thread. */
   public <T> void ask(UUID tenant, SqlFunction<Storage.Reader, T> question, Consumer<T> then) {
+    underWay.merge(tenant, 1, Integer::sum);
+    Consumer<T> ended =
+        value -> {
+          underWay.compute(tenant, (_, reads) -> reads == 1 ? null : reads - 1);
+          then.accept(value);
+        };
     afterCommit.add(
-        () -> turns.ask(tenant, turn -> executor.execute(() -> run(question, then, turn))));
+        () -> turns.ask(tenant, turn -> executor.execute(() -> run(question, ended, turn))));
+  }
+
+  /** Whether the result of a tenant's read has yet to reach the writer. */
+  public boolean isReadingFor(UUID tenant) {
+    return underWay.containsKey(tenant);
   }
 
   /**

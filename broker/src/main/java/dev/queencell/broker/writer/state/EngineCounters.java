@@ -19,6 +19,7 @@ public final class EngineCounters {
   public final LongAdder redeliveries = new LongAdder();
   public final LongAdder coldReads = new LongAdder();
 
+  public final LongAdder memoryRefusals = new LongAdder();
   public final LongAdder takeovers = new LongAdder();
   public final LongAdder parked = new LongAdder();
   public final Widths autopilotOn = new Widths();

@@ -53,10 +53,15 @@ public final class Group {
   /** The cursors with messages to deliver, longest ready first; an entry may be stale. */
   public final ArrayDeque<GroupCursor> ready = new ArrayDeque<>();
 
+  /** The number of unread {@link FilledPartitions}, and the first of them or null. */
+  public int unread;
+
+  public Partition firstUnread;
+
   /** Cursors whose next segments are being read. */
   public int fetching;
 
-  /** Open messages in all partitions, see {@code OpenBudget}. */
+  /** Open messages in memory and shelved ones, in all partitions; see {@code OpenBudget}. */
   public int openMessages;
 
   /** Cursors that wait for room in the {@code OpenBudget}. */
@@ -109,9 +114,23 @@ public final class Group {
         createdAtMicros);
   }
 
-  /** Whether the group gets a cursor on each new partition. */
+  /** Whether the group reads every partition, also those on which it has no cursor yet. */
   public boolean subscribes() {
     return registered && seeded;
+  }
+
+  /** How many partitions a pop may try: the ready cursors and the unread partitions. */
+  public int readyCount() {
+    return ready.size() + (offersUnread() ? unread : 0);
+  }
+
+  /** Whether an unread partition has been ready for longer than any cursor. */
+  public boolean isUnreadNext() {
+    return offersUnread() && (ready.isEmpty() || firstUnread.filledAs <= ready.element().readyAs);
+  }
+
+  private boolean offersUnread() {
+    return unread > 0 && !seeding && !queue.options.paused().pops();
   }
 
   /**
@@ -153,7 +172,7 @@ public final class Group {
     commit.serves(this);
   }
 
-  /** The group's cursors, one for each partition that it reads. */
+  /** The cursors that the group has; {@code Cursors.views} adds those that it has yet to need. */
   public List<GroupCursor> cursors() {
     return queue.partitions.values().stream()
         .map(partition -> partition.cursor(this))

@@ -30,6 +30,9 @@ public abstract class GroupCursor {
   /** The cursor is in its group's ready list. */
   public boolean inReady;
 
+  /** Unread {@link FilledPartitions} up to this number come before the cursor in that list. */
+  long readyAs;
+
   /** The cursor's next segments are being read from PostgreSQL. */
   public boolean fetching;
 
@@ -151,8 +154,10 @@ public abstract class GroupCursor {
   /** Adds the cursor to its group's ready list, unless it is there. */
   public void lineUp(boolean inFront) {
     if (!inReady && inFront) {
+      readyAs = 0;
       group.ready.addFirst(this);
     } else if (!inReady) {
+      readyAs = group.queue.filled.fills;
       group.ready.addLast(this);
     }
     inReady = true;
@@ -284,6 +289,14 @@ public abstract class GroupCursor {
   /** Whether nothing would be lost with the cursor of an empty partition. */
   public abstract boolean isIdle(long nowMicros);
 
+  /** When the cursor next changes by itself, leases aside; the largest number for never. */
+  public long wakeMicros() {
+    return Long.MAX_VALUE;
+  }
+
+  /** The heap of the cursor's span lease, open messages and rate log, for the {@link Ledger}. */
+  public abstract long heldBytes();
+
   public abstract Head head();
 
   /** A snapshot from which browsing derives the status of each message. */
@@ -318,7 +331,7 @@ public abstract class GroupCursor {
   /** Recomputes readiness and alarms after a load, new options, or an expiry of segments. */
   public abstract void reconsider();
 
-  /** Ends leases and alarms without writing a row, since the group or the queue is deleted. */
+  /** Ends leases and alarms without writing a row, since its group, partition or queue is gone. */
   public abstract void discard();
 
   // Rows.

@@ -19,8 +19,6 @@ import java.util.function.Consumer;
  * works that it answers.
  */
 public final class OpenCommit {
-  private static final int CHECKPOINT_ROWS_MAX = 10_000;
-
   /** A commit that has copied so many bytes of stored messages takes no more from the cache. */
   public static final long COPIED_BYTES_MAX = 1024 * 1024;
 
@@ -145,10 +143,14 @@ public final class OpenCommit {
     return !checkpointDue.isEmpty();
   }
 
-  /** Adds a bounded number of partitions to the checkpoint; true when none is left. */
-  public boolean checkpoint() {
-    boolean all = checkpointDue.size() <= CHECKPOINT_ROWS_MAX;
-    var some = all ? checkpointDue : checkpointDue.subList(0, CHECKPOINT_ROWS_MAX);
+  /**
+   * Adds some partitions to the checkpoint; true when none is left. For each segment of the commit
+   * two more are added, so that the checkpoint outpaces the appends.
+   */
+  public boolean checkpoint(int partitions) {
+    int rowsMax = partitions + 2 * rows.segmentCount();
+    boolean all = checkpointDue.size() <= rowsMax;
+    var some = all ? checkpointDue : checkpointDue.subList(0, rowsMax);
     for (var partition : some) {
       partition.checkpointDue = false;
       if (!partition.contentsChanged) {
@@ -157,6 +159,16 @@ public final class OpenCommit {
     }
     some.clear();
     return all;
+  }
+
+  /** Adds the checkpoint of some queues' partitions now, since those leave memory. */
+  public void checkpoint(Set<Queue> leaving) {
+    for (var partition : checkpointDue) {
+      if (leaving.contains(partition.queue)) {
+        contentsChanged(partition);
+      }
+    }
+    checkpointDue.removeIf(partition -> leaving.contains(partition.queue));
   }
 
   /** Takes a deleted partition out of the next checkpoint. */

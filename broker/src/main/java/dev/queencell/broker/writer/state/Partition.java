@@ -78,6 +78,12 @@ public final class Partition {
   /** When retention next checks the partition, by the message clock; or null. */
   public Alarms.Alarm<Partition> due;
 
+  /** The partition's number and neighbours among the {@link FilledPartitions}; 0 outside. */
+  long filledAs;
+
+  Partition filledBefore;
+  Partition filledAfter;
+
   private GroupCursor[] cursors = NO_CURSORS;
 
   /** Cached segments by offset, with gaps. Most partitions have none, and share the empty list. */
@@ -117,6 +123,27 @@ public final class Partition {
     newestAtMicros = createdAt;
     segmentCount = Math.max(segmentCount, segmentCount + 1);
     retainedBytes += packedBytes;
+    queue.filled.follow(this);
+  }
+
+  /** Gives up the messages below an offset. */
+  public void startAt(long offset) {
+    firstOffset = offset;
+    queue.filled.follow(this);
+  }
+
+  /** Whether the partition holds sealed messages. */
+  public boolean isFilled() {
+    return filledAs != 0;
+  }
+
+  /** Whether some group stands at the partition's beginning without a cursor. */
+  public boolean isUnread() {
+    int without = queue.filled.subscribers;
+    for (var cursor : cursors) {
+      without -= cursor.group.subscribes() ? 1 : 0;
+    }
+    return without > 0;
   }
 
   /** Changes the dead-letter counts of the partition and its queue. */
@@ -144,7 +171,7 @@ public final class Partition {
 
   /** The messages behind the slowest cursor; all stored ones where no group reads. */
   long pending() {
-    long pending = cursors.length == 0 ? nextOffset - firstOffset : 0;
+    long pending = cursors.length == 0 || isUnread() ? nextOffset - firstOffset : 0;
     for (var cursor : cursors) {
       pending = Math.max(pending, cursor.pending());
     }
@@ -195,7 +222,7 @@ public final class Partition {
     return new PartitionId(queue.id, id).toUuid();
   }
 
-  /** The cursor of a group, or null. */
+  /** The cursor of a group; null without one, see {@link FilledPartitions}. */
   public GroupCursor cursor(Group group) {
     int at = cursorsBefore(group);
     return at < cursors.length && cursors[at].group == group ? cursors[at] : null;
@@ -213,6 +240,10 @@ public final class Partition {
     System.arraycopy(cursors, at, grown, at + 1, cursors.length - at);
     grown[at] = cursor;
     cursors = grown;
+    queue.charge.addCursors(cursor.group, 1);
+    if (isFilled() && cursor.group.subscribes()) {
+      FilledPartitions.removeUnread(cursor.group, this);
+    }
     return grown[at];
   }
 
@@ -234,6 +265,7 @@ public final class Partition {
   public void removeCursor(GroupCursor cursor) {
     cursor.gone = true;
     cursors = Arrays.stream(cursors).filter(c -> !c.equals(cursor)).toArray(GroupCursor[]::new);
+    queue.charge.addCursors(cursor.group, -1);
   }
 
   public GroupCursor[] cursors() {

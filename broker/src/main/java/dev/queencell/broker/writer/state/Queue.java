@@ -37,7 +37,9 @@ public final class Queue {
   public String task;
   public QueueOptions options;
 
+  public final FilledPartitions filled = new FilledPartitions(this);
   public final QueueSize size = new QueueSize(this);
+  public final QueueCharge charge;
 
   /** What {@link #isCrowded} answered when retention last scheduled the partitions. */
   public boolean wasCrowded;
@@ -76,10 +78,11 @@ public final class Queue {
   final TenantMeters.Counters meters;
 
   /** Makes a queue without options; call {@link #change} before any other use. */
-  Queue(long id, Key key, TenantMeters.Counters meters) {
+  Queue(long id, Key key, TenantMeters.Counters meters, Ledger ledger) {
     this.id = id;
     this.key = key;
     this.meters = meters;
+    this.charge = new QueueCharge(this, ledger);
   }
 
   /** Sets the queue's options, and with them the table slots of its new rows. */
@@ -113,6 +116,11 @@ public final class Queue {
         slotMax,
         hashSlotMax,
         awaited);
+  }
+
+  /** The number of groups that count towards the plan's limit. */
+  public long namedGroups() {
+    return groups.values().stream().filter(group -> !group.isQueueMode()).count();
   }
 
   /** The number of pops that are parked on the queue, in all its groups. */

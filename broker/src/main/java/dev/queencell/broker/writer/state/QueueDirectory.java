@@ -16,21 +16,34 @@ import dev.queencell.broker.store.Rows.HighestIds;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
  * The queues, with their partitions and groups, by name and number. What does not exist is created
- * here, in memory and in the open commit at once.
+ * here, in memory and in the open commit at once, and charged to the {@link Ledger}; the caller has
+ * asked for the room.
  */
 public final class QueueDirectory {
   private static final QueueOptions IMPLICIT =
       QueueOptions.defaults(QueueOptions.LEASE_TIME_IMPLICIT_SECONDS);
 
+  /** With its empty partitions, a queue has at most so many times its plan's cap. */
+  private static final int PARTITIONS_FACTOR = 4;
+
   /** The options of a queue that is created by an encrypted message. */
   public static final QueueOptions IMPLICIT_ENCRYPTED = OptionsJson.encrypting(IMPLICIT);
+
+  public final FormerIds formerIds;
+
+  private final Ledger ledger;
 
   private final QueueIndex all;
   private final OpenCommit commit;
@@ -56,12 +69,16 @@ public final class QueueDirectory {
       QueueIndex all,
       HighestIds ids,
       TenantPlans plans,
+      Ledger ledger,
+      FormerIds formerIds,
       OpenCommit commit,
       QueueMinutes history,
       TenantMeters tenants,
       Function<Group, Group.Consumers> newConsumers) {
     this.all = all;
     this.plans = plans;
+    this.ledger = ledger;
+    this.formerIds = formerIds;
     this.commit = commit;
     this.history = history;
     this.tenants = tenants;
@@ -149,6 +166,59 @@ public final class QueueDirectory {
     return queue == null ? null : queue.partitionsById.get(id.partition());
   }
 
+  /** What the ledger is charged for a queue that is made unless it exists or is awaited. */
+  public long bytesToMake(UUID tenant, String queueName) {
+    return findPopped(tenant, queueName) == null ? QueueCharge.ofQueue(queueName) : 0;
+  }
+
+  /** What the ledger is charged for the missing queues and partitions of some items. */
+  public long bytesToAppend(UUID tenant, List<PushItem> items) {
+    Map<String, Set<String>> missing = new HashMap<>(0);
+    Queue queue = null;
+    long bytes = 0;
+    for (var item : items) {
+      if (queue == null || !queue.key.name().equals(item.queue())) {
+        queue = findPopped(tenant, item.queue());
+      }
+      if (queue == null || !queue.partitions.containsKey(item.partition())) {
+        var names = missing.computeIfAbsent(item.queue(), _ -> new HashSet<>());
+        bytes += queue == null && names.isEmpty() ? QueueCharge.ofQueue(item.queue()) : 0;
+        bytes += names.add(item.partition()) ? QueueCharge.ofPartition(queue, item.partition()) : 0;
+      }
+    }
+    return bytes;
+  }
+
+  /** Whether an item's partition exists, or the ledger has room for it and its queue. */
+  public boolean admits(UUID tenant, PushItem item) {
+    return ledger.admits(tenant, bytesToAppend(tenant, List.of(item)));
+  }
+
+  /** The same for a spooled item, which may overdraw the ledger. */
+  public boolean admitsSpooled(UUID tenant, PushItem item) {
+    return ledger.admitsOverdraft(bytesToAppend(tenant, List.of(item)));
+  }
+
+  /** Whether the ledger lets a tenant grow by some bytes. */
+  public boolean hasRoom(UUID tenant, long bytes) {
+    return ledger.admits(tenant, bytes);
+  }
+
+  /** Throws unless the ledger lets a tenant grow by some bytes, see {@link Ledger#require}. */
+  public void requireRoom(UUID tenant, long bytes) {
+    ledger.require(tenant, bytes);
+  }
+
+  /** What the ledger holds for a tenant. */
+  public long chargedBytes(UUID tenant) {
+    return ledger.bytes(tenant);
+  }
+
+  /** Whether more than half of the ledger is taken. */
+  public boolean isShortOfRoom() {
+    return ledger.isShort();
+  }
+
   /** Finds a queue, or creates it with the implicit lease time. */
   public Queue queue(UUID tenant, String name) {
     return queue(tenant, name, IMPLICIT);
@@ -188,18 +258,26 @@ public final class QueueDirectory {
   public Queue popped(UUID tenant, String name) {
     var queue = findPopped(tenant, name);
     if (queue == null) {
-      // At the bound, the oldest awaited queues without a parked pop are deleted.
-      awaited.of(tenant).stream()
-          .filter(old -> old.parkedPops() == 0)
-          .limit(Math.max(0, awaited.of(tenant).size() + 1 - Limits.AWAITED_QUEUES_MAX))
-          .toList()
-          .forEach(this::forget);
+      // The plan's limit on groups counts an awaited queue that has a named group.
+      forgetOldest(tenant, plans.of(tenant).queuesMax(), old -> old.namedGroups() == 0);
+      forgetOldest(tenant, Limits.AWAITED_QUEUES_MAX, _ -> true);
       queue = newQueue(++queueId, tenant, name);
       queue.awaited = true;
       add(queue, "", "", IMPLICIT, commit.nowMicros());
       write(queue);
     }
     return queue;
+  }
+
+  /** Makes room for one more of the awaited queues that count; those with a parked pop stay. */
+  private void forgetOldest(UUID tenant, int queuesMax, Predicate<Queue> counts) {
+    if (awaited.of(tenant).size() >= queuesMax) {
+      var counted = awaited.of(tenant).stream().filter(counts).toList();
+      counted.stream()
+          .filter(old -> old.parkedPops() == 0)
+          .limit(Math.max(0, counted.size() + 1 - queuesMax))
+          .forEach(this::forget);
+    }
   }
 
   /** Deletes an awaited queue with its groups. */
@@ -233,13 +311,15 @@ public final class QueueDirectory {
   }
 
   private Queue newQueue(long id, UUID tenant, String name) {
-    return new Queue(id, new Queue.Key(tenant, name), tenants.of(tenant));
+    all.presence.enter(tenant, commit.nowMicros());
+    return new Queue(id, new Queue.Key(tenant, name), tenants.of(tenant), ledger);
   }
 
   /** Puts a queue's row, as it is now, into the open commit. */
   public void write(Queue queue) {
     commit.rows().queues.add(queue.toRow());
     all.publish(queue);
+    queue.charge.described();
   }
 
   /** Takes a stored queue into memory. */
@@ -255,6 +335,7 @@ public final class QueueDirectory {
   private void add(Queue queue, String namespace, String task, QueueOptions options, long micros) {
     queue.createdAtMicros = micros;
     queue.change(namespace, task, options);
+    queue.charge.described();
     if (queue.awaited) {
       awaited.add(queue);
     } else {
@@ -266,6 +347,17 @@ public final class QueueDirectory {
   /** Deletes a queue; retention sweeps its rows later. */
   public void remove(Queue queue) {
     delete(queue);
+    queues.remove(queue);
+    partitionCount -= queue.partitions.size();
+    all.remove(queue);
+  }
+
+  /** Takes a queue out of memory, and leaves its rows; the open commit writes its counts. */
+  public void unload(Queue queue) {
+    history.write(queue);
+    uncount(queue);
+    queue.charge.release();
+    awaited.remove(queue);
     queues.remove(queue);
     partitionCount -= queue.partitions.size();
     all.remove(queue);
@@ -317,16 +409,20 @@ public final class QueueDirectory {
   public void add(Partition partition) {
     partition.queue.partitions.put(partition.name, partition);
     partition.queue.partitionsById.put(partition.id, partition);
+    partition.queue.charge.count(partition, 1);
+    partition.queue.filled.follow(partition);
     partitionCount++;
   }
 
   public void remove(Partition partition) {
     for (var cursor : partition.cursors()) {
+      cursor.discard();
       cursor.gone = true;
     }
     partition.queue.partitions.remove(partition.name);
     partition.queue.partitionsById.remove(partition.id);
     all.rowsLeft.set(true);
+    partition.queue.charge.count(partition, -1);
     partitionCount--;
   }
 
@@ -350,7 +446,7 @@ public final class QueueDirectory {
   }
 
   /** Whether a queue has this partition, or its tenant's FIFO queues may have one more. */
-  public boolean admitsMessageGroup(Queue queue, String partition, int groupsMax) {
+  public boolean admitsMessageGroup(Queue queue, String partition, long groupsMax) {
     if (!queue.isFifo() || partitionCount < groupsMax || queue.partitions.containsKey(partition)) {
       return true;
     }
@@ -361,10 +457,32 @@ public final class QueueDirectory {
     return groups < groupsMax;
   }
 
+  /**
+   * Whether a queue has the partition for a copy of a message, or its plan allows one more. The
+   * proxy sees no partition that a redrive, a move task or a replay makes.
+   */
+  public boolean admitsCopy(Queue queue, String partition) {
+    var plan = plans.of(queue.key.tenant());
+    // A tenant at its limit still has room for each message group in a dead-letter queue.
+    return queue.isFifo()
+        ? admitsMessageGroup(queue, partition, 2L * plan.messageGroupsMax())
+        : queue.partitions.containsKey(partition)
+            || queue.partitions.size() < (long) PARTITIONS_FACTOR * plan.partitionsMax();
+  }
+
+  /** How many partitions a queue lacks to reach its plan's cap. */
+  public int partitionsLeft(Queue queue) {
+    return plans.of(queue.key.tenant()).partitionsMax() - queue.partitions.size();
+  }
+
   /** Takes a new or a stored group into memory. */
   public Group add(Queue queue, GroupRow row) {
     var group = new Group(queue, row, commit, newConsumers);
     queue.groups.put(row.name(), group);
+    queue.charge.count(group, 1);
+    if (group.subscribes()) {
+      queue.filled.subscribe(group);
+    }
     all.sums.addGroups(queue.key.tenant(), group.isQueueMode() ? 0 : 1);
     return group;
   }
@@ -372,6 +490,10 @@ public final class QueueDirectory {
   /** Deletes a group that has no cursors. */
   public void remove(Group group) {
     group.queue.groups.remove(group.name);
+    group.queue.charge.count(group, -1);
+    if (group.subscribes()) {
+      group.queue.filled.unsubscribe(group);
+    }
     all.sums.addGroups(group.queue.key.tenant(), group.isQueueMode() ? 0 : -1);
     commit.rows().deletedGroups.add(group.id);
     all.rowsLeft.set(true);
@@ -402,11 +524,15 @@ public final class QueueDirectory {
     all.sums.addDeadLetterBytes(queue.key.tenant(), more);
   }
 
-  private void delete(Queue queue) {
-    long named = queue.groups.values().stream().filter(group -> !group.isQueueMode()).count();
-    all.sums.addGroups(queue.key.tenant(), -named);
+  private void uncount(Queue queue) {
+    all.sums.addGroups(queue.key.tenant(), -queue.namedGroups());
     addDeadLetterBytes(queue, -queue.deadLetterBytes);
+  }
+
+  private void delete(Queue queue) {
+    uncount(queue);
     history.drop(queue);
+    queue.charge.release();
     queue.groups.values().forEach(group -> group.seeding = false);
     commit.rows().deletedQueues.add(queue.id);
   }

@@ -8,7 +8,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * The queues of a term as other threads see them. Every thread may find a queue, and read what is
+ * The queues in memory as other threads see them. Every thread may find a queue, and read what is
  * fixed or atomic in it; the writer's thread alone changes anything.
  */
 public final class QueueIndex {
@@ -16,6 +16,7 @@ public final class QueueIndex {
   public final AtomicBoolean rowsLeft = new AtomicBoolean(true);
 
   public final TenantSums sums = new TenantSums();
+  public final Presence presence = new Presence(sums);
 
   private final Map<Long, Queue> byId = new ConcurrentHashMap<>();
   private final Map<Queue.Key, SqsQueue> sqs = new ConcurrentHashMap<>();

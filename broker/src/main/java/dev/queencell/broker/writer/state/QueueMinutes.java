@@ -217,6 +217,18 @@ public final class QueueMinutes {
     return counts;
   }
 
+  /** Writes the counts of a queue that leaves memory, with the open commit. */
+  void write(Queue queue) {
+    if (queue.minuteCounts != null && queue.minuteCounts.hasMoreThanEmptyPops()) {
+      keepClosed(queue, new MinuteRow(queue.id, minute, unwritten(queue)));
+    }
+    if (closed.containsKey(queue)) {
+      commit.rows().minutes.add(closed.get(queue));
+      flushes++;
+    }
+    drop(queue);
+  }
+
   /** Drops a deleted queue's counts, which must not be written. */
   void drop(Queue queue) {
     touched.remove(queue);

@@ -11,6 +11,10 @@ package dev.queencell.broker.writer.state;
 public record Seek(long sinceMicros, boolean back) {
   public static final Seek TO_THE_END = new Seek(Long.MAX_VALUE, false);
 
+  public boolean isByTime() {
+    return sinceMicros != Long.MAX_VALUE;
+  }
+
   /**
    * Whether an open message in front of the new place stays as it is.
    *

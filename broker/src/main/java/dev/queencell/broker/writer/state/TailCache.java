@@ -4,6 +4,7 @@ import dev.queencell.broker.store.Segment;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
@@ -20,9 +21,8 @@ import java.util.function.LongSupplier;
  * {@code Budget}: a tenant that is alone may fill the cache, since segments can be taken from it at
  * any time.
  *
- * <p>Partitions and cached segments share twice the budget, so that a million partitions with a
- * recent segment each do not fill the heap. Pushes that wait unread take their heap from the budget
- * itself. An eighth of the budget stays.
+ * <p>The cache's part of the heap shrinks as the ledger grows, and pushes that wait unread take
+ * their heap from it. An eighth of the whole budget stays.
  */
 public final class TailCache {
   /** Heap of a segment beside its frames, with the list that a partition needs for its first. */
@@ -53,7 +53,7 @@ public final class TailCache {
           return false;
         }
       }
-      return partition.cursors().length > 0;
+      return partition.cursors().length > 0 && !partition.isUnread();
     }
   }
 
@@ -64,19 +64,19 @@ public final class TailCache {
   private final Map<UUID, Long> oldBytes = new HashMap<>();
 
   private final long budgetBytes;
-  private final LongSupplier partitions;
+  private final LongSupplier plannedBytes;
   private final IntSupplier unreadPushes;
   private long bytes;
   private long youngBytes;
 
   /**
-   * @param partitions tells how many partitions of messages there are
+   * @param plannedBytes tells how much of the budget the heap's plan grants now
    * @param unreadPushes tells how many pushes wait unread
    */
-  public TailCache(long budgetBytes, LongSupplier partitions, IntSupplier unreadPushes) {
+  public TailCache(long budgetBytes, LongSupplier plannedBytes, IntSupplier unreadPushes) {
     this.unreadPushes = unreadPushes;
     this.budgetBytes = budgetBytes;
-    this.partitions = partitions;
+    this.plannedBytes = plannedBytes;
   }
 
   public void add(Partition partition, Segment segment) {
@@ -123,23 +123,22 @@ public final class TailCache {
   }
 
   private long room() {
-    long left = 2 * budgetBytes - partitions.getAsLong() * CacheBudget.PARTITION_BYTES;
     long lent = (long) unreadPushes.getAsInt() * UNREAD_PUSH_BYTES;
-    return Math.max(Math.min(left, budgetBytes) - lent, budgetBytes / SHARE_KEPT);
+    return Math.max(plannedBytes.getAsLong() - lent, budgetBytes / SHARE_KEPT);
   }
 
-  /** Evicts a deleted queue's segments, which would keep its partitions in the heap. */
-  public void drop(Queue queue) {
+  /** Evicts the segments of queues that leave memory, which would keep their partitions in it. */
+  public void drop(Set<Queue> queues) {
     old.stream()
-        .filter(entry -> entry.partition().queue == queue)
+        .filter(entry -> queues.contains(entry.partition().queue))
         .forEach(entry -> countOld(entry, -cost(entry.segment())));
-    youngBytes = drop(queue, young);
-    bytes = youngBytes + drop(queue, old);
+    youngBytes = drop(queues, young);
+    bytes = youngBytes + drop(queues, old);
   }
 
   /** Returns the bytes that stay. */
-  private static long drop(Queue queue, ArrayDeque<Entry> entries) {
-    entries.removeIf(entry -> entry.partition().queue == queue);
+  private static long drop(Set<Queue> queues, ArrayDeque<Entry> entries) {
+    entries.removeIf(entry -> queues.contains(entry.partition().queue));
     return entries.stream().mapToLong(entry -> cost(entry.segment())).sum();
   }
 

@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer.state;
 
+import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.PlanTerms;
 import dev.queencell.broker.journal.Snapshot;
 import dev.queencell.platform.sql.Statements;
@@ -52,6 +53,17 @@ public final class TenantPlans {
     return plan == null ? 0 : plan.partitionsMax();
   }
 
+  /** Whether a tenant's plan is known to cap its partitions. */
+  public boolean capsPartitions(UUID tenant) {
+    int cap = partitionsMax(tenant);
+    return cap != 0 && cap != PlanHeaders.NO_LIMIT;
+  }
+
+  /** A tenant's terms; without limits while no request has named its plan. */
+  PlanTerms of(UUID tenant) {
+    return named.getOrDefault(tenant, PlanTerms.UNLIMITED);
+  }
+
   /** The code of a tenant's plan; empty while no proxy has told it. */
   public String code(UUID tenant) {
     var plan = named.get(tenant);
@@ -61,6 +73,13 @@ public final class TenantPlans {
   public void noteCode(UUID tenant, String code) {
     codes.put(tenant, code.intern());
     named.computeIfPresent(tenant, (_, plan) -> plan.withCode(code));
+  }
+
+  /** Forgets the terms of a tenant that has come or gone, but for its stored default or null. */
+  public void replace(UUID tenant, Integer seconds) {
+    named.remove(tenant);
+    codes.remove(tenant);
+    storedSeconds.compute(tenant, (_, _) -> seconds);
   }
 
   /** Removes the terms of a tenant that is deleted. */

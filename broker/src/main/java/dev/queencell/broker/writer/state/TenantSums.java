@@ -37,8 +37,12 @@ public final class TenantSums {
     add(tenant, new TenantTotals(0, 0, more));
   }
 
-  private void add(UUID tenant, TenantTotals more) {
-    sums.merge(tenant, more, TenantTotals::plus);
-    sums.remove(tenant, TenantTotals.NONE);
+  void add(UUID tenant, TenantTotals more) {
+    sums.compute(
+        tenant,
+        (_, before) -> {
+          var sum = before == null ? more : before.plus(more);
+          return sum.equals(TenantTotals.NONE) ? null : sum;
+        });
   }
 }

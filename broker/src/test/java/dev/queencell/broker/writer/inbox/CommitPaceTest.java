@@ -108,7 +108,7 @@ class CommitPaceTest {
     long hour = 3_600_000 * MS;
     var endless = new CommitPace(new PaceConfig(1e-9, 3_600_000, 0, 0), start);
     endless.committed(start, start + MS, 1, 1);
-    var inbox = new Inbox(Host.system().clock(), new WorkMeters(), _ -> {});
+    var inbox = new Inbox(Host.system().clock(), new WorkMeters(), _ -> true);
     inbox.expedite(Set.of(TENANT), start + hour);
     inbox.put(work(TENANT, WorkKind.PUSH));
     inbox.put(work(UUID.randomUUID(), WorkKind.ACK));

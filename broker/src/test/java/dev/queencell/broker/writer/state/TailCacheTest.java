@@ -19,9 +19,9 @@ class TailCacheTest {
   private static final long BUDGET_BYTES = 80_000;
   private static final int FRAME_BYTES = 856;
   private static final int SEGMENTS = 200;
-  private final AtomicLong partitions = new AtomicLong();
+  private final AtomicLong planned = new AtomicLong(BUDGET_BYTES);
   private final AtomicInteger unreadPushes = new AtomicInteger();
-  private final TailCache cache = new TailCache(BUDGET_BYTES, partitions::get, unreadPushes::get);
+  private final TailCache cache = new TailCache(BUDGET_BYTES, planned::get, unreadPushes::get);
   private final Partition partition = ofNewTenant();
   private int added;
 
@@ -33,7 +33,8 @@ class TailCacheTest {
   }
 
   private static Partition ofNewTenant() {
-    var queue = new Queue(1, new Queue.Key(UUID.randomUUID(), "q"), null);
+    var queue =
+        new Queue(1, new Queue.Key(UUID.randomUUID(), "q"), null, new Ledger(0, _ -> false));
     return new Partition(queue, 1, "p", 0, Contents.NONE);
   }
 
@@ -60,7 +61,7 @@ class TailCacheTest {
 
   @Test
   void aLargeSegmentStaysBehindTheNewestOnlyWhereAGroupMayReadIt() {
-    var roomy = new TailCache(16 << 20, partitions::get, unreadPushes::get);
+    var roomy = new TailCache(16 << 20, () -> 16 << 20, unreadPushes::get);
     var read = ofNewTenant();
     read.queue.groups.put("g1", group(1));
     for (int base = 0; base < 2; base++) {
@@ -82,17 +83,17 @@ class TailCacheTest {
   }
 
   @Test
-  void manyPartitionsTakeTheirRoomFromItAndLeaveAnEighth() {
-    partitions.set(200);
+  void itFollowsTheHeapsPlanDownToAnEighth() {
+    planned.set(BUDGET_BYTES);
     addSome();
     assertEquals(BUDGET_BYTES, cache.bytes());
-    partitions.set(300);
+    planned.set(BUDGET_BYTES / 2);
     addSome();
-    assertEquals(2 * BUDGET_BYTES - 300 * 400, cache.bytes());
-    partitions.set(1_000_000);
+    assertEquals(BUDGET_BYTES / 2, cache.bytes());
+    planned.set(0);
     addSome();
     assertEquals(BUDGET_BYTES / 8, cache.bytes());
-    partitions.set(0);
+    planned.set(BUDGET_BYTES);
     addSome();
     assertEquals(BUDGET_BYTES, cache.bytes());
   }
@@ -112,7 +113,7 @@ class TailCacheTest {
 
   @Test
   void theOnlySegmentStaysWhateverItsSizeAndAPartitionWithoutOneTakesMore() {
-    partitions.set(1_000_000);
+    planned.set(0);
     cache.add(partition, new Segment(0, 1, 0, new byte[(int) BUDGET_BYTES]));
     assertNotNull(partition.cachedAt(0));
     partition.uncacheBelow(1);

@@ -28,10 +28,10 @@ export function Move({ cluster, cells }) {
   const others = cells.map(({ slug }) => slug).filter((slug) => slug !== cluster.cell);
   return html`
     <${Dialog} title="Move ${cluster.slug}" action="Begin the move" onSubmit=${begin}>
-      <p>The cluster's requests wait while its data is copied.</p>
+      <p>The cluster's messages are copied first. Its requests then wait while the rest is copied.</p>
       <${Field} label="To cell" name="cell" options=${others} />
       <${Field} label="Seconds for the copy" name="seconds" type="number" min="1" value="300" required
-        hint="A move that takes longer is undone." />
+        hint="A move whose requests wait longer is undone." />
       <${Field} label="Drop the messages of ephemeral queues" name="drop" type="checkbox" />
     <//>`;
 }

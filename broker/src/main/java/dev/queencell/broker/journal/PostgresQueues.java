@@ -1,0 +1,182 @@
+package dev.queencell.broker.journal;
+
+import dev.queencell.broker.store.Rows.Contents;
+import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.broker.store.Rows.GroupRow;
+import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.store.Rows.PartitionRow;
+import dev.queencell.broker.store.Rows.QueueRow;
+import dev.queencell.broker.store.Rows.RateRow;
+import dev.queencell.broker.store.SegmentReader;
+import dev.queencell.platform.sql.Statements;
+import dev.queencell.platform.sql.Tx;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/** Reads tenants' rows in one transaction, so that the driver fetches them in pieces. */
+final class PostgresQueues implements StoredQueues {
+  private static final Statements SQL = Statements.beside(PostgresQueues.class);
+
+  private final Connection session;
+  private final Tx tx;
+
+  PostgresQueues(Connection session) throws SQLException {
+    this.session = session;
+    this.tx = new Tx(session, SQL);
+    session.setAutoCommit(false);
+  }
+
+  @Override
+  public void queues(List<UUID> tenants, Consumer<QueueRow> each) throws SQLException {
+    tx.each("tenant/queues", PostgresQueues::queue, each, tenants);
+  }
+
+  private static QueueRow queue(ResultSet row) throws SQLException {
+    return new QueueRow(
+        row.getLong("id"),
+        row.getObject("tenant", UUID.class),
+        row.getString("name"),
+        row.getString("namespace"),
+        row.getString("task"),
+        row.getString("options"),
+        row.getLong("created_at_micros"),
+        row.getShort("bucket_max"),
+        row.getShort("hash_bucket_max"),
+        row.getBoolean("awaited"));
+  }
+
+  @Override
+  public void groups(long[] queueIds, Consumer<GroupRow> each) throws SQLException {
+    tx.each("tenant/groups", PostgresQueues::group, each, queueIds);
+  }
+
+  private static GroupRow group(ResultSet row) throws SQLException {
+    return new GroupRow(
+        row.getLong("id"),
+        row.getLong("queue_id"),
+        row.getString("name"),
+        row.getBoolean("registered"),
+        row.getString("mode"),
+        row.getLong("subscribed_from_micros"),
+        row.getBoolean("conflation"),
+        row.getBoolean("seeded"),
+        row.getLong("created_at_micros"));
+  }
+
+  @Override
+  public void partitions(long[] queueIds, Consumer<StoredPartition> each) throws SQLException {
+    tx.each("tenant/partitions", PostgresQueues::partition, each, queueIds);
+  }
+
+  private static StoredPartition partition(ResultSet row) throws SQLException {
+    return new StoredPartition(
+        new PartitionRow(
+            row.getLong("id"),
+            row.getLong("queue_id"),
+            row.getString("name"),
+            row.getLong("created_at_micros")),
+        contents(row));
+  }
+
+  static Contents contents(ResultSet row) throws SQLException {
+    return new Contents(
+        row.getLong("first_offset"),
+        row.getLong("next_offset"),
+        row.getInt("segment_count"),
+        row.getLong("retained_bytes"),
+        row.getLong("oldest_at_micros"),
+        row.getLong("newest_at_micros"),
+        row.getBoolean("sweep_due"));
+  }
+
+  @Override
+  public void cursors(
+      long[] partitionIds, long leaseMsMax, Consumer<CursorRow> each, Consumer<RateRow> rates)
+      throws SQLException {
+    Tx.Visitor visitor =
+        row -> {
+          var cursor = cursor(row);
+          each.accept(cursor);
+          var log = row.getBytes("rate_log");
+          if (log != null) {
+            rates.accept(new RateRow(cursor.partitionId(), cursor.groupId(), log));
+          }
+        };
+    tx.visit("tenant/cursors", visitor, leaseMsMax, partitionIds);
+  }
+
+  private static CursorRow cursor(ResultSet row) throws SQLException {
+    return new CursorRow(
+        row.getLong("partition_id"),
+        row.getLong("group_id"),
+        row.getInt("revision"),
+        row.getLong("committed"),
+        row.getLong("lease_high"),
+        row.getLong("lease_low"),
+        row.getLong("lease_end"),
+        row.getLong("lease_ms"),
+        row.getInt("attempts"),
+        row.getLong("attempt_base"),
+        row.getInt("retries"));
+  }
+
+  @Override
+  public void openMessages(long[] partitionIds, Consumer<OpenRow> each) throws SQLException {
+    tx.each("tenant/open_messages", PostgresQueues::openMessage, each, partitionIds);
+  }
+
+  static OpenRow openMessage(ResultSet row) throws SQLException {
+    return new OpenRow(
+        row.getLong("partition_id"),
+        row.getLong("group_id"),
+        row.getLong("message_offset"),
+        row.getLong("key_high"),
+        row.getLong("key_low"),
+        row.getLong("created_at_micros"),
+        row.getLong("opened_at_micros"),
+        row.getLong("lease_high"),
+        row.getLong("lease_low"),
+        row.getBoolean("leased"),
+        row.getLong("leased_at_micros"),
+        row.getLong("due_at_micros"),
+        row.getInt("deliveries"),
+        row.getInt("failures"),
+        row.getLong("first_delivered_micros"),
+        row.getInt("copy_bytes"),
+        row.getBoolean("deferred"));
+  }
+
+  @Override
+  public List<DeadLetterSum> deadLetterSums(long[] queueIds) throws SQLException {
+    return tx.list(
+        "tenant/dead_letters",
+        row -> new DeadLetterSum(row.getLong(1), row.getLong(2), row.getLong(3), row.getLong(4)),
+        queueIds);
+  }
+
+  @Override
+  public void formerIds(List<UUID> tenants, Consumer<FormerId> each) throws SQLException {
+    tx.each("tenant/former_ids", PostgresQueues::formerId, each, tenants);
+  }
+
+  private static FormerId formerId(ResultSet row) throws SQLException {
+    return new FormerId(
+        row.getObject(1, UUID.class), row.getObject(2, UUID.class), row.getObject(3, UUID.class));
+  }
+
+  @Override
+  public Map<Long, Long> messageTimes(Map<Long, Long> offsets) throws SQLException {
+    return new SegmentReader(session).times(offsets);
+  }
+
+  @Override
+  public void close() throws SQLException {
+    session.rollback();
+    session.setAutoCommit(true);
+  }
+}

@@ -1,0 +1,61 @@
+package dev.queencell.broker.journal;
+
+import dev.queencell.broker.store.Rows.Contents;
+import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.broker.store.Rows.GroupRow;
+import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.store.Rows.PartitionRow;
+import dev.queencell.broker.store.Rows.QueueRow;
+import dev.queencell.broker.store.Rows.RateRow;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/**
+ * Reads the rows that loading a tenant needs. Only the writer changes those rows, and it changes
+ * none of an absent tenant, so the reads need no common snapshot. Cursors and open messages include
+ * those of deleted groups until retention has reclaimed them. Not thread-safe.
+ */
+public interface StoredQueues extends AutoCloseable {
+  /** A partition as of its last checkpoint. */
+  record StoredPartition(PartitionRow row, Contents contents) {}
+
+  /** The dead letters of a partition, and what they count towards their tenant's storage. */
+  record DeadLetterSum(long queueId, long partitionId, long count, long bytes) {}
+
+  /** The id that a partition had in its tenant's former cell. */
+  record FormerId(UUID tenant, UUID formerId, UUID partitionId) {}
+
+  /** Visits the queues of some tenants, oldest first. */
+  void queues(List<UUID> tenants, Consumer<QueueRow> each) throws SQLException;
+
+  void groups(long[] queueIds, Consumer<GroupRow> each) throws SQLException;
+
+  void partitions(long[] queueIds, Consumer<StoredPartition> each) throws SQLException;
+
+  /**
+   * Visits cursors, each with what is left of its lease by the database's wall clock.
+   *
+   * @param leaseMsMax bounds what is left, since that clock may have jumped back
+   * @param rates gets the log of each cursor that has one
+   */
+  void cursors(
+      long[] partitionIds, long leaseMsMax, Consumer<CursorRow> each, Consumer<RateRow> rates)
+      throws SQLException;
+
+  void openMessages(long[] partitionIds, Consumer<OpenRow> each) throws SQLException;
+
+  List<DeadLetterSum> deadLetterSums(long[] queueIds) throws SQLException;
+
+  /** Visits the former ids that have not expired; each tenant's ascend. */
+  void formerIds(List<UUID> tenants, Consumer<FormerId> each) throws SQLException;
+
+  /** For each partition, when the message at its offset, or the next one left, was written. */
+  Map<Long, Long> messageTimes(Map<Long, Long> offsets) throws SQLException;
+
+  /** Ends the reads; the session stays open. */
+  @Override
+  void close() throws SQLException;
+}

@@ -1,0 +1,108 @@
+package dev.queencell.broker.move;
+
+import dev.queencell.platform.HttpProblem;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.Locale;
+
+/**
+ * The beginning of a {@link TenantCopy}'s stream.
+ *
+ * @param after where the copy before this one has ended
+ * @param epoch of the source's term
+ * @param untilMicros the stream has the segments from {@code after} to before this time
+ * @param snapshotMicros the time of the snapshot by the source's PostgreSQL
+ * @param clockMicros no message or entry of the snapshot is newer
+ * @param highestPartition the last number that the source has given to a partition
+ */
+record CopyHead(
+    Part part,
+    Mark after,
+    long epoch,
+    long untilMicros,
+    long snapshotMicros,
+    long clockMicros,
+    long highestPartition) {
+
+  /** Which of a tenant's rows a stream has. */
+  enum Part {
+    /** Segments and their transaction keys, while the source serves the tenant. */
+    AHEAD,
+    /** All that was not copied ahead, but for the history. */
+    REST,
+    /** The history, while the target serves the tenant. */
+    HISTORY,
+    /** The rest and the history at once. */
+    WHOLE;
+
+    /** The part of that name; the whole for null. */
+    static Part of(String name) {
+      return Arrays.stream(values())
+          .filter(part -> name == null ? part == WHOLE : part.word().equals(name))
+          .findAny()
+          .orElseThrow(() -> HttpProblem.badRequest("part is ahead, rest, history or whole"));
+    }
+
+    String word() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+
+    /** Whether the tenant is shut out during this copy, and arrives with it. */
+    boolean pauses() {
+      return this == REST || this == WHOLE;
+    }
+  }
+
+  /**
+   * The time before which the target has all of the tenant's segments. A mark holds only within the
+   * two terms that made it: after a failover, either database may lack commits.
+   */
+  record Mark(long sourceEpoch, long targetEpoch, long micros) {
+    static final Mark NONE = new Mark(0, 0, 0);
+
+    /** The mark that {@link #text} has written; none for null. */
+    static Mark of(String text) {
+      if (text == null) {
+        return NONE;
+      }
+      if (!text.matches("[0-9]{1,18}(-[0-9]{1,18}){2}")) {
+        throw HttpProblem.badRequest("after takes the mark that an import has answered");
+      }
+      var numbers = Arrays.stream(text.split("-")).mapToLong(Long::parseLong).toArray();
+      return new Mark(numbers[0], numbers[1], numbers[2]);
+    }
+
+    String text() {
+      return sourceEpoch + "-" + targetEpoch + "-" + micros;
+    }
+  }
+
+  static CopyHead read(DataInputStream in) throws IOException {
+    return new CopyHead(
+        Part.of(in.readUTF()),
+        Mark.of(in.readUTF()),
+        in.readLong(),
+        in.readLong(),
+        in.readLong(),
+        in.readLong(),
+        in.readLong());
+  }
+
+  void write(DataOutputStream out) throws IOException {
+    out.writeUTF(part.word());
+    out.writeUTF(after.text());
+    out.writeLong(epoch);
+    out.writeLong(untilMicros);
+    out.writeLong(snapshotMicros);
+    out.writeLong(clockMicros);
+    out.writeLong(highestPartition);
+  }
+
+  /** Whether the copies before this one were made by the present terms of both cells. */
+  boolean continuesIn(long targetEpoch) {
+    return after.equals(Mark.NONE)
+        || (after.sourceEpoch() == epoch && after.targetEpoch() == targetEpoch);
+  }
+}

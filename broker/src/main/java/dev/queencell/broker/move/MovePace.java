@@ -1,0 +1,32 @@
+package dev.queencell.broker.move;
+
+import dev.queencell.broker.share.WorkPace;
+import java.util.UUID;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * Slows the long work of a move for which no tenant waits. The move counts as one more tenant of
+ * the {@link WorkPace}, so the moving tenant's own reads don't pay for it. Used by one thread.
+ */
+final class MovePace {
+  private static final long STEP_NANOS = 10_000_000;
+
+  private final WorkPace pace;
+  private final UUID payer;
+  private long sinceNanos = System.nanoTime();
+
+  MovePace(WorkPace pace, long move) {
+    this.pace = pace;
+    this.payer = new UUID(1, move);
+  }
+
+  /** Charges the time since the last rest, and rests if the cell's other tenants need that. */
+  void rest() {
+    long tookNanos = System.nanoTime() - sinceNanos;
+    if (tookNanos >= STEP_NANOS) {
+      pace.charge(payer, tookNanos);
+      LockSupport.parkNanos(pace.waitNanos(payer));
+      sinceNanos = System.nanoTime();
+    }
+  }
+}

@@ -1,0 +1,119 @@
+package dev.queencell.broker.share;
+
+import static java.util.stream.Collectors.toMap;
+
+import dev.queencell.platform.process.ServerHeapPlan;
+import java.util.Arrays;
+import java.util.Locale;
+import java.util.Map;
+
+/**
+ * The plan of a broker's heap, from which every budget of bytes takes its size. The ledger comes
+ * first, since the tenants that are in use can't leave memory. Each other {@link Part} has a least
+ * size, and what the ledger leaves makes the parts whole, in their order. So all sizes add up to
+ * less than the heap, whatever the ledger holds.
+ */
+public record HeapPlan(long heapBytes) {
+  private static final double PLANNED = 0.99;
+
+  /** The old generation of the serial collector is two thirds of the heap. */
+  private static final double LEDGER = 0.625;
+
+  /** The objects of a broker without tenants, which the ledger leaves room for. */
+  private static final long IDLE_BYTES = 16L << 20;
+
+  private static final int OPEN_MESSAGE_PARTS = 8;
+
+  private static final int WAITING_REQUESTS_MAX = 20_000;
+
+  /** A request that waits for a term: its connection, its thread and a small body. */
+  private static final int WAITING_REQUEST_BYTES = 64 * 1024;
+
+  /** A budget with its fractions of the heap. A growing ledger shrinks the last one first. */
+  public enum Part {
+    ENDED_LEASES(1 / 64.0, 1 / 64.0),
+    FETCH_WAITS(1 / 32.0, 1 / 16.0),
+    EPHEMERAL_WAITS(1 / 32.0, 1 / 16.0),
+    HELD_PUSHES(0.03, 0.08),
+    EPHEMERAL(1 / 16.0, 1 / 8.0),
+    ANSWERS(1 / 16.0, 1 / 8.0),
+    BODIES(1 / 16.0, 1 / 8.0),
+    DEDUP(1 / 32.0, 1 / 8.0),
+    ENTRY_CACHE(1 / 80.0, 1 / 20.0),
+    TAIL_CACHE(1 / 40.0, 1 / 5.0);
+
+    private final double least;
+    private final double whole;
+
+    Part(double least, double whole) {
+      this.least = least;
+      this.whole = whole;
+    }
+  }
+
+  /** For each part, the fraction of the heap that is given out before the part grows. */
+  private static final Map<Part, Double> BEFORE =
+      Arrays.stream(Part.values()).collect(toMap(part -> part, HeapPlan::before));
+
+  private static double before(Part part) {
+    return Arrays.stream(Part.values())
+        .mapToDouble(other -> other.compareTo(part) < 0 ? other.whole : other.least)
+        .sum();
+  }
+
+  public static HeapPlan ofThisProcess() {
+    return new HeapPlan(Runtime.getRuntime().maxMemory());
+  }
+
+  /** The capacity of the ledger. */
+  public long ledgerBytes() {
+    return Math.max(0, (long) (heapBytes * LEDGER) - IDLE_BYTES);
+  }
+
+  /**
+   * The heap that open messages may take, if each were as large as one can be.
+   *
+   * @param leftBytes what the ledger has left for them
+   */
+  public long openMessageBytes(long leftBytes) {
+    return Math.min(heapBytes / OPEN_MESSAGE_PARTS, leftBytes);
+  }
+
+  /** The requests that may wait for a term. They use the heap of ledger and caches, empty then. */
+  public long waitingRequestsMax() {
+    return Math.min(WAITING_REQUESTS_MAX, heapBytes / WAITING_REQUEST_BYTES);
+  }
+
+  /** A part's size while the ledger is small. */
+  public long wholeBytes(Part part) {
+    return (long) (heapBytes * part.whole);
+  }
+
+  /**
+   * A part's size while the ledger holds some bytes.
+   *
+   * @param wholeBytes the part's whole size, which a setting may have changed
+   */
+  public long bytes(Part part, long wholeBytes, long ledgerUsedBytes) {
+    double spare = PLANNED - BEFORE.get(part) - (double) ledgerUsedBytes / heapBytes;
+    double fraction = Math.clamp(part.least + spare, part.least, part.whole);
+    return (long) (wholeBytes * (fraction / part.whole));
+  }
+
+  /** One line for the log of a start: each size in MiB, with an empty and with a full ledger. */
+  public String describe() {
+    var line =
+        new StringBuilder(
+            "heap plan in MiB: heap %d; ledger 0 to %d"
+                .formatted(heapBytes >> 20, ledgerBytes() >> 20));
+    for (var part : Part.values()) {
+      long whole = wholeBytes(part);
+      var name = part.name().toLowerCase(Locale.ROOT);
+      long least = bytes(part, whole, ledgerBytes());
+      line.append("; %s %d to %d".formatted(name, whole >> 20, least >> 20));
+    }
+    var server = new ServerHeapPlan(heapBytes);
+    return "%s; at most %d connections and %d requests"
+        .formatted(line, server.connectionsMax(false), server.requestsMax());
+  }
+}

@@ -1,0 +1,228 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.journal.Commit.SummaryRow;
+import dev.queencell.broker.store.TenantSummary;
+import dev.queencell.broker.writer.admin.Inventories.Size;
+import dev.queencell.broker.writer.state.Ledger;
+import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.Presence;
+import dev.queencell.broker.writer.state.Presence.Resident;
+import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.WriterClock;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.process.BudgetUse;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Chooses the tenants that leave memory, the one that has been silent longest first. The fuller the
+ * ledger, the shorter a silence is enough. While the ledger is nearly empty, every tenant stays.
+ *
+ * <p>Unless memory is short, a silent tenant also stays while it has something due soon, or a
+ * backlog that the metrics page shows. When memory is short, what is due waits some minutes, so
+ * that a tenant is not loaded for each of its segments.
+ *
+ * <p>A large tenant leaves some queues at a time, and the writer serves the others in between. The
+ * tenant is absent from the first step on, and its summary grows with each.
+ */
+final class Eviction {
+  /** The parts of the ledger from which silence counts, memory is short, and it is nearly full. */
+  private static final double KEPT = 1 / 16.0;
+
+  private static final double SHORT = 0.5;
+  private static final double NEARLY_FULL = 0.875;
+
+  private static final long SILENCE_MICROS = TimeUnit.HOURS.toMicros(1);
+
+  /**
+   * Longer than retention's usual interval, so that a tenant that was woken for it gets a round.
+   */
+  private static final long SHORT_SILENCE_MICROS = TimeUnit.SECONDS.toMicros(10);
+
+  private static final long FULL_SILENCE_MICROS = TimeUnit.SECONDS.toMicros(1);
+
+  /** A load takes longer with the tenant's size, and so must the silence: 35 minutes for a GiB. */
+  private static final int SILENCE_MICROS_PER_BYTE = 2;
+
+  /** A tenant is not woken sooner after it has left. */
+  private static final long ABSENCE_MICROS_MIN = TimeUnit.MINUTES.toMicros(5);
+
+  private static final long REVIEW_MICROS = TimeUnit.SECONDS.toMicros(1);
+
+  /** A review ends with the queue that brings it to so many bytes, and the next follows soon. */
+  private static final long STEP_BYTES = 8L << 20;
+
+  private static final int STEP_TENANTS_MAX = 100;
+  private static final long STEP_PAUSE_MICROS = 50_000;
+
+  private final WriterClock clock;
+  private final OpenCommit commit;
+  private final Presence presence;
+  private final Ledger ledger;
+  private final TenantUnloader unloader;
+  private final Residency residency;
+
+  /** The tenants that have been chosen, each with the sizes of its queues that have left. */
+  private final Map<UUID, List<Size>> leaving = new LinkedHashMap<>();
+
+  private long reviewAtMicros;
+  private long steps;
+
+  Eviction(
+      WriterClock clock,
+      OpenCommit commit,
+      Presence presence,
+      Ledger ledger,
+      TenantUnloader unloader,
+      Residency residency) {
+    this.clock = clock;
+    this.commit = commit;
+    this.presence = presence;
+    this.ledger = ledger;
+    this.unloader = unloader;
+    this.residency = residency;
+  }
+
+  static boolean isShort(BudgetUse use) {
+    return use.used() > SHORT * use.capacity();
+  }
+
+  /** The number of reviews that have unloaded a tenant, or have left some for the next review. */
+  long steps() {
+    return steps;
+  }
+
+  /**
+   * Unloads some tenants, if it is time; true when the open commit has their rows to write.
+   *
+   * @param lacked some growth has found no room in the ledger
+   */
+  boolean review(boolean lacked) {
+    long now = commit.nowMicros();
+    if (now < reviewAtMicros && !lacked) {
+      return false;
+    }
+    var use = residency.demand();
+    if (use.used() <= KEPT * use.capacity() && leaving.isEmpty()) {
+      return false;
+    }
+    boolean more = !leaving.isEmpty() || choose(use, now, lacked);
+    boolean unloads = !leaving.isEmpty() && step(now + ABSENCE_MICROS_MIN);
+    steps += unloads || (more && leaving.isEmpty()) ? 1 : 0;
+    if (now >= reviewAtMicros || !leaving.isEmpty()) {
+      reviewAtMicros = now + (more ? STEP_PAUSE_MICROS : REVIEW_MICROS);
+      // The pass that this alarm causes makes the next review.
+      clock.atMicros(reviewAtMicros, () -> {});
+    }
+    return unloads;
+  }
+
+  /** Adds to the tenants that leave; true when the step has ended before the choice. */
+  private boolean choose(BudgetUse before, long now, boolean lacked) {
+    var busy = new ArrayList<UUID>();
+    var use = before;
+    long seenBytes = 0;
+    int seen = 0;
+    for (var resident : presence.residents()) {
+      long silence = now - resident.usedMicros;
+      boolean isSilent = silence >= silenceMicros(use);
+      boolean wantsRoom = lacked && isShort(use) && leaving.isEmpty();
+      if ((!isSilent && !wantsRoom) || seenBytes >= STEP_BYTES || seen == STEP_TENANTS_MAX) {
+        break;
+      }
+      if (!isSilent && !resident.isUnasked) {
+        continue;
+      }
+      var tenant = resident.tenant;
+      long bytes = ledger.bytes(tenant);
+      boolean isInTheWay = wantsRoom || (use.used() >= use.capacity() && residency.isAwaited());
+      if ((silence < bytes * SILENCE_MICROS_PER_BYTE && !isInTheWay)
+          || (now < resident.staysUntilMicros && !isShort(use))) {
+        continue;
+      }
+      seen++;
+      seenBytes += bytes;
+      if (residency.isInTransit(tenant) || unloader.isInUse(tenant)) {
+        busy.add(tenant);
+      } else if (isShort(use) || !stays(resident, now)) {
+        leaving.put(tenant, new ArrayList<>());
+        use = new BudgetUse(use.used() - bytes, use.capacity());
+      }
+    }
+    busy.forEach(tenant -> presence.use(tenant, now));
+    return seenBytes >= STEP_BYTES || seen == STEP_TENANTS_MAX;
+  }
+
+  /** How long a tenant must have been silent to leave a ledger that is so full. */
+  private static long silenceMicros(BudgetUse use) {
+    if (use.used() > NEARLY_FULL * use.capacity()) {
+      return FULL_SILENCE_MICROS;
+    }
+    if (use.used() <= KEPT * use.capacity()) {
+      return Long.MAX_VALUE;
+    }
+    return isShort(use) ? SHORT_SILENCE_MICROS : SILENCE_MICROS;
+  }
+
+  /** Whether a silent tenant stays although memory is not short; notes until when. */
+  private boolean stays(Resident resident, long now) {
+    resident.staysUntilMicros = unloader.dormantMicros(resident.tenant);
+    if (now >= resident.staysUntilMicros
+        && unloader.wakeMicros(resident.tenant) < now + ABSENCE_MICROS_MIN) {
+      resident.staysUntilMicros = now + ABSENCE_MICROS_MIN;
+    }
+    return now < resident.staysUntilMicros;
+  }
+
+  /** For tests: begins to unload a tenant that is not in use, however recent its last request. */
+  void unload(UUID tenant) {
+    leaving.put(tenant, new ArrayList<>());
+    step(0);
+    reviewAtMicros = leaving.isEmpty() ? reviewAtMicros : 0;
+  }
+
+  /** Unloads the next queues of each tenant that leaves; false when all have to wait. */
+  private boolean step(long wakeAtMicrosMin) {
+    var queues = new LinkedHashSet<Queue>();
+    var summaries = new LinkedHashMap<UUID, TenantSummary>();
+    leaving.forEach(
+        (tenant, sizes) -> {
+          var next = unloader.nextQueues(tenant, STEP_BYTES);
+          var before = presence.summary(tenant);
+          // Since the last step, retention or an alarm may have begun some work.
+          if (before == null || !unloader.isAtWork(tenant, next)) {
+            var summary = unloader.summarize(tenant, next, wakeAtMicrosMin);
+            summaries.put(
+                tenant, before != null ? before.plus(summary) : next.isEmpty() ? null : summary);
+            next.stream().filter(queue -> !queue.awaited).map(Size::of).forEach(sizes::add);
+            queues.addAll(next);
+          }
+        });
+    if (summaries.isEmpty()) {
+      return false;
+    }
+    unloader.unload(summaries.keySet(), queues);
+    summaries.forEach(this::noteLeft);
+    return true;
+  }
+
+  /**
+   * @param summary null for a tenant without queues
+   */
+  private void noteLeft(UUID tenant, TenantSummary summary) {
+    if (unloader.hasQueues(tenant)) {
+      residency.leaveInPart(tenant, summary);
+      return;
+    }
+    var inventory = Json.mapper().writeValueAsString(leaving.remove(tenant));
+    residency.leave(tenant, summary);
+    if (summary != null) {
+      commit.rows().summaries.add(new SummaryRow(tenant, summary, inventory));
+    }
+  }
+}

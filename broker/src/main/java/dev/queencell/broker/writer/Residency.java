@@ -1,0 +1,557 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.journal.Snapshot;
+import dev.queencell.broker.journal.Storage;
+import dev.queencell.broker.share.Payer;
+import dev.queencell.broker.store.Database;
+import dev.queencell.broker.store.TenantSummary;
+import dev.queencell.broker.writer.inbox.Inbox;
+import dev.queencell.broker.writer.state.Alarms;
+import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.MovingTenants;
+import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.Presence;
+import dev.queencell.broker.writer.state.WriterClock;
+import dev.queencell.platform.process.BudgetUse;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Loads absent tenants: those whose works wait in the inbox, and in the background those that have
+ * something due or no summary. {@link Eviction} unloads them.
+ *
+ * <p>A load reads on a thread and a session of its own, and then builds in steps of the writer. The
+ * tenants that come meanwhile share the next load, which takes the same few statements for any
+ * number of them. Large tenants are loaded one by one in a second lane, so that nobody else waits
+ * for them. The shared lane rests after a tenant that is not small, and meanwhile loads only small
+ * ones: so tenants that keep displacing each other take a bounded part of the CPU. If a load of
+ * several tenants fails, each is tried alone. The works of a tenant that fails alone are refused
+ * until its next try.
+ */
+final class Residency {
+  private static final Logger LOG = LoggerFactory.getLogger(Residency.class);
+
+  private static final long SECOND_MICROS = 1_000_000;
+
+  /** A shared load takes no further tenant beyond these bounds. */
+  private static final int BATCH_TENANTS_MAX = 64;
+
+  private static final long BATCH_BYTES_MAX = 2L << 20;
+
+  /** A tenant of up to so much heap is <em>small</em>, and so is one without a summary. */
+  private static final long SMALL_BYTES_MAX = 256L << 10;
+
+  /** A tenant that takes more heap is <em>large</em>. */
+  private static final long LARGE_BYTES = 8L << 20;
+
+  /** The tenants that the background loads in a second while memory is short. */
+  private static final int SHORT_BATCH_TENANTS_MAX = 8;
+
+  /** The rest after a load, in multiples of the load's duration. */
+  private static final int REST_FACTOR = 2;
+
+  /** The same after a failed load, with its least length. */
+  private static final int FAILURE_REST_FACTOR = 20;
+
+  private static final long FAILURE_REST_MICROS_MIN = 10 * SECOND_MICROS;
+
+  /** A failed tenant that sends nothing is tried again after this. */
+  private static final long FAILURE_WAKE_MICROS = 600 * SECOND_MICROS;
+
+  /** Works that wait for room in a full ledger are refused after this. */
+  private static final long ROOM_WAIT_MICROS_MAX = 5 * SECOND_MICROS;
+
+  /** A load may overdraw the ledger by so much of it, so that all opens that has once fitted. */
+  private static final double OVERDRAFT = 0.1;
+
+  private final WriterClock clock;
+  private final OpenCommit commit;
+  private final Inbox inbox;
+  private final Presence presence;
+  private final MovingTenants moving;
+  private final Supplier<BudgetUse> ledger;
+  private final Function<TenantRows, TenantLoader> newLoader;
+  private final TenantUnloader unloader;
+  private final Lane sharedLane;
+  private final Lane largeLane;
+
+  /** The absent tenants whose works wait, and since when; oldest first. */
+  private final Map<UUID, Long> wanted = new LinkedHashMap<>();
+
+  /** The callers of {@link #loadIfQuick} that wait for wanted tenants. */
+  private final Map<UUID, CompletableFuture<Void>> quickLoads = new HashMap<>();
+
+  /** The absent tenants that the background is to load. */
+  private final Set<UUID> due = new LinkedHashSet<>();
+
+  private final Map<UUID, Alarms.Alarm<Runnable>> wakes = new HashMap<>();
+
+  /** The tenants of failed loads, which share no load any more. */
+  private final Set<UUID> suspects = new HashSet<>();
+
+  /** The large tenants that are wanted or due; oldest first. */
+  private final Set<UUID> large = new LinkedHashSet<>();
+
+  /** Read from anywhere. */
+  private final Map<UUID, Refusal> refusals = new ConcurrentHashMap<>();
+
+  /** The absent tenants of which some queues have yet to leave memory. */
+  private final Set<UUID> leaving = new HashSet<>();
+
+  /** The heap of the largest tenant that waits for room in the ledger; else 0. */
+  private long lackingBytes;
+
+  private boolean news;
+
+  /** Loads that follow each other. */
+  private static final class Lane {
+    final ColdReader reader;
+
+    /** The tenants of the load under way, with the summaries that they had before it. */
+    Map<UUID, TenantSummary> tenants = Map.of();
+
+    /** Null unless the rows have been read. */
+    TenantLoader loader;
+
+    long beginMicros;
+    long restMicrosMin;
+    long backgroundAtMicros;
+    long smallOnlyUntilMicros;
+
+    Lane(ColdReader reader) {
+      this.reader = reader;
+    }
+  }
+
+  private record Refusal(EngineUnavailableException why, long untilMicros) {}
+
+  /** The rows of a load, or else why it has failed. */
+  private record Read(TenantRows rows, Exception failure) {}
+
+  Residency(
+      WriterClock clock,
+      OpenCommit commit,
+      Inbox inbox,
+      Presence presence,
+      MovingTenants moving,
+      Supplier<ColdReader> newReader,
+      Supplier<BudgetUse> ledger,
+      Function<TenantRows, TenantLoader> newLoader,
+      TenantUnloader unloader) {
+    this.clock = clock;
+    this.commit = commit;
+    this.inbox = inbox;
+    this.presence = presence;
+    this.moving = moving;
+    this.ledger = ledger;
+    this.newLoader = newLoader;
+    this.unloader = unloader;
+    sharedLane = new Lane(newReader.get());
+    largeLane = new Lane(newReader.get());
+  }
+
+  /**
+   * Takes all stored tenants as absent, before the writer starts. The background loads those with a
+   * group that an alert may be about, since a summary has no series of groups.
+   */
+  void begin(Snapshot snapshot) throws SQLException {
+    long now = clock.now();
+    snapshot.tenants(
+        (tenant, summary) -> {
+          var lag = summary.lag();
+          boolean isTroubled = lag.troubledGroups() > 0 && now < lag.dormantAtMicros();
+          presence.leave(tenant, summary);
+          wakeAt(tenant, isTroubled ? 0 : summary.wakeAtMicros());
+        });
+  }
+
+  /** Takes a tenant as absent while its queues leave; the summary is of those that have left. */
+  void leaveInPart(UUID tenant, TenantSummary summary) {
+    leaving.add(tenant);
+    presence.leave(tenant, summary);
+  }
+
+  /** Notes a tenant that has no queue in memory; a null summary for one without queues. */
+  void leave(UUID tenant, TenantSummary summary) {
+    leaving.remove(tenant);
+    forget(tenant);
+    presence.leave(tenant, summary);
+    if (summary != null) {
+      wakeAt(tenant, summary.wakeAtMicros());
+    }
+  }
+
+  /** Has the background load a tenant at some time, if it is absent. */
+  void wakeAt(UUID tenant, long micros) {
+    cancelWake(tenant);
+    if (micros != Long.MAX_VALUE && presence.isAbsent(tenant)) {
+      wakes.put(tenant, clock.atMicros(micros, () -> due.add(tenant)));
+    }
+  }
+
+  private void cancelWake(UUID tenant) {
+    due.remove(tenant);
+    var alarm = wakes.remove(tenant);
+    if (alarm != null) {
+      alarm.cancel();
+    }
+  }
+
+  /** Ends all that is noted of a tenant's absence, and gives its works their turn. */
+  private void forget(UUID tenant) {
+    cancelWake(tenant);
+    suspects.remove(tenant);
+    large.remove(tenant);
+    refusals.remove(tenant);
+    release(tenant);
+  }
+
+  private void release(UUID tenant) {
+    if (wanted.remove(tenant) != null) {
+      inbox.resume(tenant);
+    }
+    endQuickLoad(tenant);
+  }
+
+  /**
+   * Has a tenant loaded, for a caller that serves other tenants too. The result comes once the
+   * tenant is loaded or refused, or as soon as it is known not to be small or to wait for room.
+   */
+  CompletableFuture<Void> loadIfQuick(UUID tenant) {
+    return admits(tenant) || isSetAside(tenant) || !isSmall(tenant)
+        ? CompletableFuture.completedFuture(null)
+        : quickLoads.computeIfAbsent(tenant, _ -> new CompletableFuture<>());
+  }
+
+  private void endQuickLoad(UUID tenant) {
+    var load = quickLoads.remove(tenant);
+    if (load != null) {
+      load.complete(null);
+    }
+  }
+
+  /** Whether a tenant's works can be decided or refused now; if not, the tenant will be loaded. */
+  boolean admits(UUID tenant) {
+    long now = clock.now();
+    if (!presence.isAbsent(tenant)) {
+      presence.use(tenant, now);
+      return true;
+    }
+    var refusal = refusals.get(tenant);
+    if (moving.refusal(tenant) != null || (refusal != null && now < refusal.untilMicros)) {
+      return true;
+    }
+    news |= wanted.putIfAbsent(tenant, now) == null;
+    return false;
+  }
+
+  /** The refusal of an admitted work; null unless its tenant is absent. */
+  EngineUnavailableException refusal(UUID tenant) {
+    if (!presence.isAbsent(tenant)) {
+      return null;
+    }
+    var refusal = refusals.get(tenant);
+    // Without a refusal, the work was admitted because of a move that has ended since.
+    return refusal == null ? EngineUnavailableException.moving(false) : refusal.why;
+  }
+
+  /** Whether the last load of a tenant has failed. */
+  boolean hasFailed(UUID tenant) {
+    return refusals.containsKey(tenant) && refusals.get(tenant).why.isForFailedLoad();
+  }
+
+  /** The number of such tenants; for any thread. */
+  long failedCount() {
+    return refusals.values().stream().filter(refusal -> refusal.why.isForFailedLoad()).count();
+  }
+
+  /** Whether a tenant is being loaded or unloaded. */
+  boolean isInTransit(UUID tenant) {
+    return leaving.contains(tenant)
+        || sharedLane.tenants.containsKey(tenant)
+        || largeLane.tenants.containsKey(tenant);
+  }
+
+  /** Whether a load has built a part of some tenant. */
+  boolean isBuilding() {
+    return sharedLane.loader != null || largeLane.loader != null;
+  }
+
+  /** Whether works wait for their tenant to be loaded. */
+  boolean isAwaited() {
+    return !wanted.isEmpty();
+  }
+
+  /** The ledger's use, as if the largest tenant that waits for room were in memory. */
+  BudgetUse demand() {
+    var use = ledger.get();
+    return new BudgetUse(use.used() + lackingBytes, use.capacity());
+  }
+
+  /** Whether {@link #build} or {@link #loadNext} has something to do now. */
+  boolean hasNews() {
+    return news || isBuilding();
+  }
+
+  /**
+   * Starts the next loads, if some are due. All earlier changes of their tenants must be durable.
+   */
+  void loadNext() {
+    news = false;
+    lackingBytes = 0;
+    if (wanted.isEmpty() && due.isEmpty()) {
+      return;
+    }
+    var use = ledger.get();
+    long now = commit.nowMicros();
+    if (use.used() >= use.capacity()) {
+      List.copyOf(wanted.keySet()).forEach(this::refuseIfOverdue);
+      return;
+    }
+    if (sharedLane.tenants.isEmpty()) {
+      Collection<UUID> next = wanted.keySet();
+      boolean rests = now < sharedLane.smallOnlyUntilMicros;
+      if (rests) {
+        // Large tenants must still reach their own lane.
+        next = next.stream().filter(tenant -> isSetAside(tenant) || isSmall(tenant)).toList();
+      }
+      var tenants = batch(next, BATCH_TENANTS_MAX, use);
+      boolean isSlow = tenants.isEmpty() && Eviction.isShort(use);
+      if (tenants.isEmpty() && !rests && now >= sharedLane.backgroundAtMicros) {
+        tenants = batch(due, isSlow ? SHORT_BATCH_TENANTS_MAX : BATCH_TENANTS_MAX, use);
+      }
+      long bytesMax = Math.min(LARGE_BYTES, roomBytes(use));
+      load(sharedLane, tenants, bytesMax, isSlow ? SECOND_MICROS : 0);
+    }
+    if (largeLane.tenants.isEmpty() && !large.isEmpty()) {
+      loadLarge(use, now >= largeLane.backgroundAtMicros);
+    }
+  }
+
+  private void loadLarge(BudgetUse use, boolean ofBackgroundToo) {
+    var waiting = new ArrayList<>(large);
+    waiting.sort(Comparator.comparing(tenant -> !wanted.containsKey(tenant)));
+    for (var tenant : waiting) {
+      if ((ofBackgroundToo || wanted.containsKey(tenant)) && mayLoad(tenant, use)) {
+        load(largeLane, List.of(tenant), roomBytes(use), 0);
+        return;
+      }
+    }
+  }
+
+  private static long roomBytes(BudgetUse use) {
+    return (long) (use.capacity() * (1 + OVERDRAFT)) - use.used();
+  }
+
+  /**
+   * Whether a tenant is to be read now. One that moves is not loaded. One that fits only when
+   * others have left waits for that.
+   */
+  private boolean mayLoad(UUID tenant, BudgetUse use) {
+    if (leaving.contains(tenant)) {
+      return false;
+    }
+    if (moving.refusal(tenant) != null) {
+      forget(tenant);
+      return false;
+    }
+    long bytes = presence.summary(tenant).heapBytes();
+    if (bytes <= roomBytes(use) || bytes > roomBytes(use) + use.used()) {
+      return true;
+    }
+    lackingBytes = Math.max(lackingBytes, bytes);
+    refuseIfOverdue(tenant);
+    return false;
+  }
+
+  private void refuseIfOverdue(UUID tenant) {
+    endQuickLoad(tenant);
+    long now = commit.nowMicros();
+    if (now - wanted.getOrDefault(tenant, now) >= ROOM_WAIT_MICROS_MAX && !isInTransit(tenant)) {
+      refuse(tenant, EngineUnavailableException.noRoomToLoad(), now + SECOND_MICROS);
+    }
+  }
+
+  private void refuse(UUID tenant, EngineUnavailableException why, long untilMicros) {
+    refusals.put(tenant, new Refusal(why, untilMicros));
+    large.remove(tenant);
+    release(tenant);
+  }
+
+  /** The first of some tenants, as many as a shared load takes. */
+  private List<UUID> batch(Collection<UUID> tenants, int tenantsMax, BudgetUse use) {
+    var batch = new ArrayList<UUID>();
+    long bytes = 0;
+    var first = tenants.stream().filter(tenant -> !isSetAside(tenant)).limit(tenantsMax).toList();
+    for (var tenant : first) {
+      if (!mayLoad(tenant, use)) {
+        // Tenants behind the first ones may be next now.
+        news |= !tenants.contains(tenant);
+        continue;
+      }
+      long heapBytes = presence.summary(tenant).heapBytes();
+      bytes += suspects.contains(tenant) ? BATCH_BYTES_MAX + 1 : heapBytes;
+      if (!batch.isEmpty() && bytes > Math.min(BATCH_BYTES_MAX, roomBytes(use))) {
+        break;
+      }
+      batch.add(tenant);
+    }
+    return batch;
+  }
+
+  private boolean isSmall(UUID tenant) {
+    return presence.summary(tenant).heapBytes() <= SMALL_BYTES_MAX;
+  }
+
+  /** Whether a tenant is large; it then waits for the lane of such tenants. */
+  private boolean isSetAside(UUID tenant) {
+    if (presence.summary(tenant).heapBytes() > LARGE_BYTES) {
+      large.add(tenant);
+    }
+    return large.contains(tenant);
+  }
+
+  private void load(Lane lane, List<UUID> tenants, long bytesMax, long restMicrosMin) {
+    if (tenants.isEmpty()) {
+      return;
+    }
+    lane.tenants = new LinkedHashMap<>();
+    tenants.forEach(tenant -> lane.tenants.put(tenant, presence.summary(tenant)));
+    lane.beginMicros = clock.now();
+    lane.restMicrosMin = restMicrosMin;
+    lane.reader.ask(
+        Payer.HOUSE,
+        session -> read(session, tenants, bytesMax),
+        read -> {
+          if (read.failure == null) {
+            lane.loader = newLoader.apply(read.rows);
+          } else {
+            failed(lane, read.failure);
+          }
+        });
+    lane.reader.start();
+  }
+
+  /** Runs on the loader's thread. A lost session is no tenant's fault, and ends the term. */
+  private static Read read(Storage.Reader session, List<UUID> tenants, long bytesMax)
+      throws SQLException {
+    try (var stored = session.queues()) {
+      return new Read(new TenantRows(stored, tenants, bytesMax), null);
+    } catch (SQLException | RuntimeException e) {
+      if (e instanceof SQLException failure && Database.sessionLost(failure)) {
+        throw failure;
+      }
+      return new Read(null, e);
+    }
+  }
+
+  /** Takes some more of the rows that have been read into memory, in the open commit. */
+  void build(int rowsMax) {
+    build(sharedLane, rowsMax);
+    build(largeLane, rowsMax);
+  }
+
+  private void build(Lane lane, int rowsMax) {
+    if (lane.loader == null) {
+      return;
+    }
+    try {
+      if (!lane.loader.step(rowsMax)) {
+        // From here on the queues count in the sums, and alarms may change them.
+        lane.tenants.keySet().forEach(tenant -> replaceSummary(tenant, TenantSummary.UNKNOWN));
+        return;
+      }
+    } catch (RuntimeException e) {
+      unloader.unload(lane.tenants.keySet());
+      lane.tenants.keySet().forEach(tenant -> presence.leave(tenant, presence.summary(tenant)));
+      failed(lane, e);
+      return;
+    }
+    long now = commit.nowMicros();
+    lane.tenants.forEach(
+        (tenant, summary) -> {
+          var resident = presence.use(tenant, now);
+          if (resident != null) {
+            resident.returnedMicros = summary.pending() > 0 ? now : 0;
+            resident.isUnasked = !wanted.containsKey(tenant);
+          }
+          replaceSummary(tenant, null);
+          forget(tenant);
+        });
+    end(lane);
+  }
+
+  private void replaceSummary(UUID tenant, TenantSummary summary) {
+    if (presence.summary(tenant).isKnown()) {
+      commit.rows().summariesGone.add(tenant);
+    }
+    presence.replace(tenant, summary);
+  }
+
+  private void failed(Lane lane, Exception cause) {
+    var tenant = lane.tenants.keySet().iterator().next();
+    if (lane.tenants.size() > 1) {
+      suspects.addAll(lane.tenants.keySet());
+    } else if (lane == sharedLane && cause instanceof TenantRows.TooLargeException) {
+      large.add(tenant);
+      endQuickLoad(tenant);
+    } else {
+      LOG.error(
+          "tenant {} can't be loaded, and its requests are refused: {}", tenant, cause.toString());
+      LOG.debug("cause", cause);
+      long now = clock.now();
+      long restMicros = FAILURE_REST_FACTOR * (now - lane.beginMicros);
+      long until = now + Math.max(FAILURE_REST_MICROS_MIN, restMicros);
+      suspects.add(tenant);
+      refuse(tenant, EngineUnavailableException.notLoaded(), until);
+      wakeAt(tenant, until + FAILURE_WAKE_MICROS);
+    }
+    end(lane);
+  }
+
+  /** Frees a lane and begins its rests; the pass that ends a rest starts the next load. */
+  private void end(Lane lane) {
+    long tookMicros = clock.now() - lane.beginMicros;
+    if (lane.tenants.values().stream().anyMatch(one -> one.heapBytes() > SMALL_BYTES_MAX)) {
+      lane.smallOnlyUntilMicros =
+          commit.nowMicros() + Math.min(SECOND_MICROS, REST_FACTOR * tookMicros);
+      clock.atMicros(lane.smallOnlyUntilMicros, () -> {});
+    }
+    lane.tenants = Map.of();
+    lane.loader = null;
+    long restMicros = Math.max(lane.restMicrosMin, REST_FACTOR * tookMicros);
+    lane.backgroundAtMicros = commit.nowMicros() + restMicros;
+    if (restMicros > 0) {
+      clock.atMicros(lane.backgroundAtMicros, () -> {});
+    }
+  }
+
+  /** The sessions that are open; a lane's first load opens one. For any thread. */
+  int sessions() {
+    return (sharedLane.reader.isOpen() ? 1 : 0) + (largeLane.reader.isOpen() ? 1 : 0);
+  }
+
+  /** Closes the sessions, after the writer's thread has ended. */
+  void close() {
+    List.copyOf(quickLoads.keySet()).forEach(this::endQuickLoad);
+    sharedLane.reader.close();
+    largeLane.reader.close();
+  }
+}

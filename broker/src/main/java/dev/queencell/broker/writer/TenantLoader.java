@@ -1,0 +1,179 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.journal.StoredQueues;
+import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.broker.store.Rows.GroupRow;
+import dev.queencell.broker.writer.delivery.Cursors;
+import dev.queencell.broker.writer.delivery.MessageCursor;
+import dev.queencell.broker.writer.retention.RetentionSchedule;
+import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.QueueDirectory;
+import dev.queencell.broker.writer.state.WriterClock;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * Builds the memory of some tenants from their rows, in steps between which the writer serves the
+ * other tenants. Nothing may act on a part of a tenant. So the objects come first, without any
+ * alarm; one step then restores all leases and open messages; and only then do partitions become
+ * ready and due for retention. Leases that are still alive stay with their holders, for what is
+ * left of them.
+ */
+final class TenantLoader {
+  private final QueueDirectory directory;
+  private final Cursors cursors;
+  private final RetentionSchedule retention;
+  private final WriterClock clock;
+  private final TenantRows rows;
+
+  private final Map<Long, Queue> queues = new HashMap<>();
+  private final Map<Long, Group> groups = new HashMap<>();
+  private final Map<Long, Partition> partitions = new HashMap<>();
+
+  // What is left for the later steps.
+  private final ArrayDeque<CursorRow> leased = new ArrayDeque<>();
+  private final ArrayDeque<Partition> unwatched = new ArrayDeque<>();
+  private boolean isRestored;
+
+  private int stepRowsLeft;
+
+  TenantLoader(
+      QueueDirectory directory,
+      Cursors cursors,
+      RetentionSchedule retention,
+      WriterClock clock,
+      TenantRows rows) {
+    this.directory = directory;
+    this.cursors = cursors;
+    this.retention = retention;
+    this.clock = clock;
+    this.rows = rows;
+  }
+
+  /** Builds about so many rows; true once the tenants are whole. */
+  boolean step(int rowsMax) {
+    stepRowsLeft = rowsMax;
+    boolean isBuilt =
+        drain(rows.queues, row -> queues.put(row.id(), directory.load(row)))
+            && drain(rows.groups, this::addGroup)
+            && drain(rows.partitions, this::addPartition)
+            && drain(rows.cursors, this::addCursor);
+    if (isBuilt && !isRestored) {
+      isRestored = true;
+      restore();
+    }
+    if (!isBuilt || !drain(unwatched, this::watch)) {
+      return false;
+    }
+    groups.values().stream()
+        .filter(Group::isQueueMode)
+        .forEach(group -> group.sortReady(rows.nextMicros));
+    return true;
+  }
+
+  /** Takes as many as the step allows; true when none is left. */
+  private <T> boolean drain(ArrayDeque<T> left, Consumer<T> each) {
+    for (; stepRowsLeft > 0 && !left.isEmpty(); stepRowsLeft--) {
+      each.accept(left.remove());
+    }
+    return left.isEmpty();
+  }
+
+  private void restore() {
+    for (var row : leased) {
+      partitions.get(row.partitionId()).cursor(groups.get(row.groupId())).load(row);
+    }
+    while (!rows.openMessages.isEmpty()) {
+      var row = rows.openMessages.remove();
+      withCursor(row.partitionId(), row.groupId(), cursor -> cursor.load(row, clock.now()));
+    }
+    rows.deferred.forEach(
+        (id, stored) ->
+            withCursor(
+                id.partitionId(), id.groupId(), cursor -> cursor.deferred().restore(stored)));
+    for (var row : rows.rates) {
+      withCursor(row.partitionId(), row.groupId(), cursor -> cursor.load(row, clock.now()));
+    }
+    rows.deadLetters.forEach(this::addDeadLetters);
+    // A tenant without queues does not become resident, and so would never be unloaded.
+    rows.formerIds.forEach(
+        (tenant, ids) ->
+            directory.formerIds.load(tenant, directory.poppedOf(tenant).isEmpty() ? null : ids));
+  }
+
+  private void addGroup(GroupRow row) {
+    var queue = queues.get(row.queueId());
+    if (queue != null) {
+      groups.put(row.id(), directory.add(queue, row));
+    }
+  }
+
+  private void addPartition(StoredQueues.StoredPartition stored) {
+    var row = stored.row();
+    var queue = queues.get(row.queueId());
+    if (queue == null || queue.awaited) {
+      return;
+    }
+    var partition =
+        new Partition(queue, row.id(), row.name(), row.createdAtMicros(), stored.contents());
+    directory.add(partition);
+    partitions.put(partition.id, partition);
+    stepRowsLeft -= queue.groups.size();
+    unwatched.add(partition);
+  }
+
+  private void addDeadLetters(StoredQueues.DeadLetterSum sum) {
+    var queue = queues.get(sum.queueId());
+    if (queue != null && !queue.awaited) {
+      directory.addDeadLetterBytes(queue, sum.bytes());
+    }
+    var partition = partitions.get(sum.partitionId());
+    if (partition != null) {
+      partition.addDeadLetters(sum.count());
+    }
+  }
+
+  private void addCursor(CursorRow row) {
+    var group = groups.get(row.groupId());
+    var partition = partitions.get(row.partitionId());
+    if (group == null || partition == null) {
+      return;
+    }
+    var cursor = cursors.add(group, partition, row.committed());
+    cursor.revision = row.revision();
+    if (row.leaseMs() > 0) {
+      leased.add(row);
+    } else {
+      cursor.load(row);
+    }
+  }
+
+  /** Does nothing for a cursor whose group or partition is deleted. */
+  private void withCursor(long partitionId, long groupId, Consumer<MessageCursor> action) {
+    var group = groups.get(groupId);
+    var partition = partitions.get(partitionId);
+    if (group != null
+        && partition != null
+        && partition.cursor(group) instanceof MessageCursor cursor) {
+      action.accept(cursor);
+    }
+  }
+
+  private void watch(Partition partition) {
+    // The first partition of a crowded queue has had retention look at the empty ones.
+    if (directory.isThere(partition)) {
+      retention.watch(partition);
+      for (var group : partition.queue.groups.values()) {
+        stepRowsLeft--;
+        cursors.addIfNeeded(group, partition);
+      }
+      for (var cursor : partition.cursors()) {
+        cursor.reconsider();
+      }
+    }
+  }
+}

@@ -1,0 +1,164 @@
+package dev.queencell.broker.writer;
+
+import static dev.queencell.broker.writer.state.QueueCharge.GROUP_BYTES;
+import static dev.queencell.broker.writer.state.QueueCharge.OPEN_MESSAGE_BYTES;
+import static dev.queencell.broker.writer.state.QueueCharge.PARTITION_BYTES;
+import static dev.queencell.broker.writer.state.QueueCharge.QUEUE_BYTES;
+import static dev.queencell.broker.writer.state.QueueCharge.SPAN_CURSOR_BYTES;
+
+import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.SqsCommands;
+import dev.queencell.broker.journal.StoredQueues;
+import dev.queencell.broker.journal.StoredQueues.DeadLetterSum;
+import dev.queencell.broker.journal.StoredQueues.StoredPartition;
+import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.broker.store.Rows.GroupRow;
+import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.store.Rows.QueueRow;
+import dev.queencell.broker.store.Rows.RateRow;
+import dev.queencell.broker.writer.delivery.DeferredMessages;
+import dev.queencell.broker.writer.state.FormerIds;
+import java.sql.SQLException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/**
+ * The stored rows of some tenants, read beside the writer. The read ends as soon as the tenants
+ * would take more heap than they may, so no stored state can exhaust it.
+ */
+final class TenantRows {
+  /** Most open messages without a lease are shelved, so only their rows take heap, for a while. */
+  private static final int OPEN_ROW_BYTES = 160;
+
+  // These may be millions, so the loader takes each row out as it makes the object.
+  final ArrayDeque<QueueRow> queues = new ArrayDeque<>();
+  final ArrayDeque<GroupRow> groups = new ArrayDeque<>();
+  final ArrayDeque<StoredPartition> partitions = new ArrayDeque<>();
+  final ArrayDeque<CursorRow> cursors = new ArrayDeque<>();
+  final ArrayDeque<OpenRow> openMessages = new ArrayDeque<>();
+
+  final List<RateRow> rates = new ArrayList<>();
+  final Map<CursorId, DeferredMessages.Stored> deferred = new LinkedHashMap<>();
+  final List<DeadLetterSum> deadLetters = new ArrayList<>();
+
+  /** By partition of a FIFO queue, the time of the next new message where it is not the oldest. */
+  final Map<Long, Long> nextMicros = new HashMap<>();
+
+  /** For each tenant its former partition ids; null without any. */
+  final Map<UUID, FormerIds.Table> formerIds = new HashMap<>();
+
+  private long bytesLeft;
+
+  record CursorId(long partitionId, long groupId) {}
+
+  /** The tenants would take more heap than they may. */
+  static final class TooLargeException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    TooLargeException() {
+      super("the heap has no room for the queues");
+    }
+  }
+
+  /**
+   * Reads the rows.
+   *
+   * @throws TooLargeException when the tenants would take more than so many bytes of heap
+   */
+  TenantRows(StoredQueues stored, List<UUID> tenants, long bytesMax) throws SQLException {
+    bytesLeft = bytesMax;
+    stored.queues(
+        tenants, row -> queues.add(counted(row, QUEUE_BYTES + row.optionsJson().length())));
+    var queueIds = queues.stream().mapToLong(QueueRow::id).toArray();
+    stored.groups(queueIds, row -> groups.add(counted(row, GROUP_BYTES + row.name().length())));
+    stored.partitions(
+        queueIds, one -> partitions.add(counted(one, PARTITION_BYTES + one.row().name().length())));
+    deadLetters.addAll(stored.deadLetterSums(queueIds));
+    tenants.forEach(tenant -> formerIds.put(tenant, null));
+    stored.formerIds(tenants, row -> addFormerId(counted(row, FormerIds.Table.ID_BYTES)));
+    if (!groups.isEmpty()) {
+      readCursors(stored);
+      readNextTimes(stored);
+    }
+  }
+
+  private <T> T counted(T row, int bytes) {
+    bytesLeft -= bytes;
+    if (bytesLeft < 0) {
+      throw new TooLargeException();
+    }
+    return row;
+  }
+
+  private void addFormerId(StoredQueues.FormerId row) {
+    formerIds
+        .computeIfAbsent(row.tenant(), _ -> new FormerIds.Table())
+        .add(PartitionId.of(row.formerId()), PartitionId.of(row.partitionId()));
+  }
+
+  private void readCursors(StoredQueues stored) throws SQLException {
+    var popped = groups.stream().map(GroupRow::queueId).collect(Collectors.toSet());
+    stored.cursors(
+        partitions.stream()
+            .filter(one -> popped.contains(one.row().queueId()))
+            .mapToLong(one -> one.row().id())
+            .toArray(),
+        Limits.LEASE_SECONDS_MAX * 1_000L,
+        row -> cursors.add(counted(row, SPAN_CURSOR_BYTES)),
+        row -> rates.add(counted(row, row.log().length)));
+    // A cursor with open messages has handed out an offset.
+    stored.openMessages(
+        cursors.stream()
+            .filter(row -> row.leaseEnd() >= 0)
+            .mapToLong(CursorRow::partitionId)
+            .toArray(),
+        this::addOpen);
+  }
+
+  private void addOpen(OpenRow row) {
+    if (row.deferred()) {
+      var cursor = new CursorId(row.partitionId(), row.groupId());
+      deferred.computeIfAbsent(cursor, _ -> new DeferredMessages.Stored()).add(row);
+    } else {
+      openMessages.add(counted(row, row.leased() ? OPEN_MESSAGE_BYTES : OPEN_ROW_BYTES));
+    }
+  }
+
+  /** Messages that a FIFO group has deleted stay in its partition, and must not give its rank. */
+  private void readNextTimes(StoredQueues stored) throws SQLException {
+    var fifo =
+        queues.stream()
+            .filter(row -> SqsCommands.isFifo(row.name()))
+            .map(QueueRow::id)
+            .collect(Collectors.toSet());
+    var receivers =
+        groups.stream()
+            .filter(row -> fifo.contains(row.queueId()) && row.name().equals(PopRequest.QUEUE_MODE))
+            .map(GroupRow::id)
+            .collect(Collectors.toSet());
+    var offsets = new HashMap<Long, Long>();
+    for (var row : cursors) {
+      if (receivers.contains(row.groupId())) {
+        offsets.put(row.partitionId(), Math.max(row.committed(), row.leaseEnd()) + 1);
+      }
+    }
+    if (!offsets.isEmpty()) {
+      for (var one : partitions) {
+        var contents = one.contents();
+        offsets.computeIfPresent(
+            one.row().id(),
+            (_, next) ->
+                next > contents.firstOffset() && next < contents.nextOffset() ? next : null);
+      }
+      nextMicros.putAll(stored.messageTimes(offsets));
+    }
+  }
+}

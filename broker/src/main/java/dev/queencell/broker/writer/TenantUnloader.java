@@ -1,0 +1,202 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.QueueView;
+import dev.queencell.broker.store.TenantSummary;
+import dev.queencell.broker.writer.admin.BacklogRanking;
+import dev.queencell.broker.writer.admin.Inventories;
+import dev.queencell.broker.writer.admin.QueueViews;
+import dev.queencell.broker.writer.dedup.DedupBudget;
+import dev.queencell.broker.writer.delivery.EndedLeases;
+import dev.queencell.broker.writer.delivery.SpanCursor;
+import dev.queencell.broker.writer.inbox.Inbox;
+import dev.queencell.broker.writer.retention.RetentionSchedule;
+import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.state.GroupCursor.Suspension;
+import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.QueueDirectory;
+import dev.queencell.broker.writer.state.TailCache;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Predicate;
+
+/**
+ * Takes tenants out of memory, between two commits. To its tenant that is like the end of a term:
+ * all that counts is in the rows.
+ *
+ * @param isWaitedFor whether a tenant has discovery pops, or works that wait for a read or for
+ *     their repetition
+ */
+record TenantUnloader(
+    Inbox inbox,
+    OpenCommit commit,
+    QueueDirectory directory,
+    ColdReader reader,
+    TailCache cache,
+    DedupBudget windows,
+    EndedLeases ended,
+    RetentionSchedule retention,
+    BacklogRanking backlogs,
+    Predicate<UUID> isWaitedFor) {
+
+  /** Whether something is under way that will come back to the tenant's objects. */
+  boolean isAtWork(UUID tenant) {
+    return isAtWork(tenant, directory.poppedOf(tenant));
+  }
+
+  /** The same for the objects of some of its queues. */
+  boolean isAtWork(UUID tenant, List<Queue> queues) {
+    if (reader.isReadingFor(tenant) || isWaitedFor.test(tenant)) {
+      return true;
+    }
+    return queues.stream()
+            .flatMap(queue -> queue.groups.values().stream())
+            .anyMatch(group -> group.fetching > 0 || group.consumers.count() > 0)
+        || queues.stream()
+            .flatMap(queue -> queue.partitions.values().stream())
+            .anyMatch(partition -> partition.windowLoading || RetentionSchedule.isTaken(partition));
+  }
+
+  /**
+   * Whether the tenant is at work, has works in the inbox, or has what only memory keeps going: a
+   * lease, a retry's delay, a move task.
+   */
+  boolean isInUse(UUID tenant) {
+    if (inbox.hasTurn(tenant) || isAtWork(tenant)) {
+      return true;
+    }
+    for (var queue : directory.queuesOf(tenant)) {
+      if (queue.options.sqs() != null && queue.options.sqs().runningMove() != null) {
+        return true;
+      }
+      for (var partition : queue.partitions.values()) {
+        for (var cursor : partition.cursors()) {
+          if (isInUse(cursor)) {
+            return true;
+          }
+        }
+      }
+    }
+    return false;
+  }
+
+  private boolean isInUse(GroupCursor cursor) {
+    return cursor.processing() > 0
+        || (cursor instanceof SpanCursor span && span.lease != null)
+        || ended.keepsAnyOf(cursor)
+        || (cursor.suspension != null && cursor.suspension.why() == Suspension.Why.RETRY);
+  }
+
+  /** When retention or a cursor next needs the tenant; the largest number for never. */
+  long wakeMicros(UUID tenant) {
+    return wakeMicros(directory.queuesOf(tenant));
+  }
+
+  private long wakeMicros(Collection<Queue> queues) {
+    long micros = Long.MAX_VALUE;
+    for (var queue : queues) {
+      for (var partition : queue.partitions.values()) {
+        micros = Math.min(micros, retention.wakeMicros(partition));
+        for (var cursor : partition.cursors()) {
+          micros = Math.min(micros, cursor.wakeMicros());
+        }
+      }
+    }
+    return micros;
+  }
+
+  /** From when the metrics page needs no series of the tenant's groups. */
+  long dormantMicros(UUID tenant) {
+    return backlogs.lag(tenant).dormantAtMicros();
+  }
+
+  /** The next queues of a tenant to leave: up to the one that brings them to so many bytes. */
+  List<Queue> nextQueues(UUID tenant, long bytesMax) {
+    var queues = directory.poppedOf(tenant);
+    int count = 0;
+    for (long bytes = 0; count < queues.size() && bytes < bytesMax; count++) {
+      bytes += queues.get(count).charge.bytes();
+    }
+    return queues.subList(0, count);
+  }
+
+  /**
+   * Sums up some queues of a tenant that are about to leave. The first step also counts the
+   * tenant's heap outside its queues, such as former partition ids.
+   */
+  TenantSummary summarize(UUID tenant, List<Queue> popped, long wakeAtMicrosMin) {
+    long stayingBytes = bytesOf(directory.poppedOf(tenant)) - bytesOf(popped);
+    var queues = popped.stream().filter(queue -> !queue.awaited).toList();
+    var views = queues.stream().map(QueueViews::of).toList();
+    var deepest =
+        views.stream()
+            .filter(view -> view.deadLetters() > 0)
+            .max(Comparator.comparingLong(QueueView::deadLetters));
+    var deadLetters =
+        new TenantSummary.DeadLetters(
+            views.stream().mapToLong(QueueView::deadLetters).sum(),
+            queues.stream().mapToLong(queue -> queue.deadLetterBytes).sum(),
+            deepest.map(QueueView::name).orElse(null),
+            deepest.map(QueueView::deadLetters).orElse(0L));
+    return new TenantSummary(
+        Math.max(wakeAtMicrosMin, wakeMicros(queues)),
+        directory.chargedBytes(tenant) - stayingBytes,
+        views.size(),
+        views.stream().mapToLong(QueueView::partitionCount).sum(),
+        popped.stream().mapToLong(Queue::namedGroups).sum(),
+        views.stream().mapToLong(QueueView::retained).sum(),
+        views.stream().mapToLong(QueueView::pending).sum(),
+        views.stream().mapToLong(QueueView::retainedBytes).sum(),
+        Inventories.fingerprintOf(queues),
+        backlogs.leave(tenant, queues),
+        deadLetters);
+  }
+
+  private static long bytesOf(List<Queue> queues) {
+    return queues.stream().mapToLong(queue -> queue.charge.bytes()).sum();
+  }
+
+  /** Frees the memory of tenants that are not at work; the open commit writes their checkpoint. */
+  void unload(Collection<UUID> tenants) {
+    var queues = new LinkedHashSet<Queue>();
+    tenants.forEach(tenant -> queues.addAll(directory.poppedOf(tenant)));
+    unload(tenants, queues);
+  }
+
+  /** The same for some of their queues. */
+  void unload(Collection<UUID> tenants, Set<Queue> queues) {
+    commit.checkpoint(queues);
+    forget(queues);
+    queues.forEach(directory::unload);
+    tenants.forEach(directory.formerIds::unload);
+  }
+
+  /** Whether some queue of a tenant is in memory. */
+  boolean hasQueues(UUID tenant) {
+    return !directory.poppedOf(tenant).isEmpty();
+  }
+
+  /** Removes queues from every cache and schedule, and ends their leases without writing a row. */
+  void forget(Set<Queue> queues) {
+    queues.forEach(queue -> queue.partitions.values().forEach(this::forget));
+    cache.drop(queues);
+    retention.drop(queues);
+  }
+
+  private void forget(Partition partition) {
+    for (var cursor : partition.cursors()) {
+      cursor.endSuspension();
+      cursor.discard();
+      if (!cursor.fetching) {
+        reader.drop(cursor);
+      }
+    }
+    windows.remove(partition);
+  }
+}

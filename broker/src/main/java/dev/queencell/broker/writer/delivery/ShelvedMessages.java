@@ -1,0 +1,374 @@
+package dev.queencell.broker.writer.delivery;
+
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.store.DeferredRows;
+import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.store.SqlFunction;
+import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.ScatteredRead;
+import dev.queencell.broker.writer.state.Seek;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.roaringbitmap.longlong.Roaring64NavigableMap;
+
+/**
+ * The <em>shelved</em> messages of one cursor: open messages that have come back, that no pop has
+ * taken, and that are left in their rows. Memory holds runs of their offsets, and the first row, by
+ * which lag is judged. Unlike {@link DeferredMessages} they are all due and keep their order by
+ * offset, and shelving writes nothing, so it also works at a full quota or disk.
+ *
+ * <p>Rows are read beside the writer. No message is shelved and no row changes while a read is
+ * under way, so a row that was read is current if its message is still shelved.
+ */
+public final class ShelvedMessages {
+  private static final int EXPIRY_ROWS_MAX = 500;
+
+  // Estimates of the heap: this object with its first row, and each run.
+  private static final int OWN_BYTES = 240;
+  private static final int RUN_BYTES = 90;
+
+  /**
+   * What is kept of a message beside its offset.
+   *
+   * @param copied its row has a copy, so it keeps no segment
+   * @param alone see {@link OpenMessage#alone}
+   * @param unanswered see {@link OpenMessage#unanswered}
+   */
+  private record Marks(boolean copied, boolean alone, int unanswered) {}
+
+  /** Consecutive offsets with the same marks. */
+  private record Run(long first, long last, Marks marks) {
+    LongStream offsets() {
+      return LongStream.rangeClosed(first, last);
+    }
+  }
+
+  private final MessageCursor cursor;
+  private final OpenCommit commit;
+  private final ColdReader reader;
+  private final OpenBudget budget;
+
+  /** The runs by their last offsets. */
+  private final TreeMap<Long, Run> runs = new TreeMap<>();
+
+  private int count;
+  private int reads;
+  private long copyBytes;
+
+  /** The row of the first message; of an earlier first one until its successor has been read. */
+  private OpenRow first;
+
+  /** No message without a copy was opened before this time. */
+  private long openedMicros = Long.MAX_VALUE;
+
+  ShelvedMessages(MessageCursor cursor, OpenCommit commit, ColdReader reader, OpenBudget budget) {
+    this.cursor = cursor;
+    this.commit = commit;
+    this.reader = reader;
+    this.budget = budget;
+  }
+
+  int count() {
+    return count;
+  }
+
+  long heapBytes() {
+    return count == 0 ? 0 : OWN_BYTES + (long) runs.size() * RUN_BYTES;
+  }
+
+  boolean isReading() {
+    return reads > 0;
+  }
+
+  /** The first offset from one on; {@link Long#MAX_VALUE} for none. */
+  long firstFrom(long offset) {
+    var entry = runs.ceilingEntry(offset);
+    return entry == null ? Long.MAX_VALUE : Math.max(offset, entry.getValue().first);
+  }
+
+  boolean contains(long offset) {
+    return firstFrom(offset) == offset;
+  }
+
+  /** The first offset in a range whose message has no copy; else the end of the range. */
+  long firstWithoutCopy(long from, long to) {
+    return runsFrom(from)
+        .takeWhile(run -> run.first < to)
+        .filter(run -> !run.marks.copied)
+        .mapToLong(run -> run.first)
+        .findFirst()
+        .orElse(to);
+  }
+
+  /** The first message, as a copy; null without one. */
+  OpenMessage first() {
+    if (count == 0) {
+      return null;
+    }
+    var message = new OpenMessage(first);
+    message.become(OpenMessage.State.VISIBLE);
+    return message;
+  }
+
+  void addOffsetsTo(Roaring64NavigableMap offsets) {
+    runs.values().forEach(run -> offsets.addRange(run.first, run.last + 1));
+  }
+
+  /** The runs from an offset on, the first of them cut there. */
+  private Stream<Run> runsFrom(long offset) {
+    // A stream over a part of a TreeMap would count that part first.
+    return Stream.iterate(
+            runs.ceilingEntry(offset),
+            entry -> entry != null,
+            entry -> runs.higherEntry(entry.getKey()))
+        .map(entry -> entry.getValue())
+        .map(run -> run.first < offset ? new Run(offset, run.last, run.marks) : run);
+  }
+
+  private LongStream offsetsFrom(long offset) {
+    return runsFrom(offset).flatMapToLong(Run::offsets);
+  }
+
+  /** Shelves the message of a durable row. */
+  void add(OpenRow row, boolean alone, int unanswered) {
+    first = row.offset() < firstFrom(0) ? row : first;
+    if (row.copyBytes() == 0) {
+      openedMicros = Math.min(openedMicros, row.openedAtMicros());
+    }
+    put(row.offset(), new Marks(row.copyBytes() > 0, alone, unanswered));
+    charge(1, row.copyBytes());
+  }
+
+  private void put(long offset, Marks marks) {
+    var before = runs.get(offset - 1);
+    var after = contains(offset + 1) ? runs.ceilingEntry(offset + 1).getValue() : null;
+    long from =
+        before != null && before.marks.equals(marks) ? runs.remove(offset - 1).first : offset;
+    long to = after != null && after.marks.equals(marks) ? after.last : offset;
+    runs.put(to, new Run(from, to, marks));
+  }
+
+  /** Takes a shelved offset out of its run. */
+  private Marks take(long offset) {
+    var run = runs.remove(runs.ceilingKey(offset));
+    if (run.first < offset) {
+      runs.put(offset - 1, new Run(run.first, offset - 1, run.marks));
+    }
+    if (offset < run.last) {
+      runs.put(run.last, new Run(offset + 1, run.last, run.marks));
+    }
+    return run.marks;
+  }
+
+  private void charge(int moreMessages, long moreBytes) {
+    count += moreMessages;
+    long bytes = count == 0 ? -copyBytes : moreBytes;
+    copyBytes += bytes;
+    cursor.partition.queue.copyBytes += bytes;
+    budget.shelved(cursor, moreMessages);
+  }
+
+  private void close(long offset, int bytes) {
+    take(offset);
+    charge(-1, -bytes);
+    cursor.deleteRow(offset);
+  }
+
+  /**
+   * Completes the messages in a range without reading their rows. The bytes of their copies stay
+   * counted until the cursor has no shelved message.
+   */
+  void closeBetween(long from, long to) {
+    for (long offset = firstFrom(from); offset < to; offset = firstFrom(offset)) {
+      close(offset, 0);
+    }
+  }
+
+  /** Forgets all messages, and writes nothing. */
+  void clear() {
+    runs.clear();
+    charge(-count, 0);
+  }
+
+  /** Loads the first messages into the cursor's memory. */
+  public void loadFirst(int messagesMax, Runnable then) {
+    loadAt(offsetsFrom(0).limit(messagesMax).boxed().toList(), then);
+  }
+
+  void loadAt(List<Long> wanted, Runnable then) {
+    readAt(wanted, this::load, then);
+  }
+
+  /** Loads the first message of each transaction key. */
+  void loadByKeys(List<TransactionKey> keys, Runnable then) {
+    var firsts = runs.values().stream().map(Run::first).toList();
+    var lasts = List.copyOf(runs.keySet());
+    var highs = keys.stream().map(TransactionKey::high).toList();
+    var lows = keys.stream().map(TransactionKey::low).toList();
+    read(rows -> rows.byKeysIn(highs, lows, firsts, lasts), rows -> visit(rows, this::load), then);
+  }
+
+  private OpenMessage load(OpenRow row) {
+    var marks = take(row.offset());
+    var message = cursor.keep(row, commit.nowMicros());
+    charge(-1, -row.copyBytes());
+    message.alone = marks.alone;
+    message.unanswered = marks.unanswered;
+    return message;
+  }
+
+  /** Also reads the first other row, which becomes the first if the action takes the wanted. */
+  private void readAt(List<Long> wanted, Consumer<OpenRow> action, Runnable then) {
+    var asked = new TreeSet<>(wanted);
+    long other = offsetsFrom(0).filter(offset -> !asked.contains(offset)).findFirst().orElse(-1);
+    asked.add(other);
+    var offsets = List.copyOf(asked);
+    read(
+        rows -> rows.byOffsets(offsets),
+        rows -> {
+          visit(
+              rows,
+              row -> {
+                asked.remove(row.offset());
+                if (row.offset() != other) {
+                  action.accept(row);
+                }
+              });
+          // A message without a row is completed, and must not be read again and again.
+          asked.stream().filter(this::contains).forEach(offset -> close(offset, 0));
+        },
+        then);
+  }
+
+  /** Runs an action on the rows that are current, which ascend, and notes the first one left. */
+  private void visit(List<OpenRow> rows, Consumer<OpenRow> action) {
+    for (var row : rows) {
+      if (contains(row.offset())) {
+        action.accept(row);
+        first = row.offset() == firstFrom(0) ? row : first;
+      }
+    }
+  }
+
+  private void read(
+      SqlFunction<DeferredRows, List<OpenRow>> query,
+      Consumer<List<OpenRow>> found,
+      Runnable then) {
+    reads++;
+    long partitionId = cursor.partition.id;
+    long groupId = cursor.group.id;
+    reader.ask(
+        cursor.tenant(),
+        stored -> query.apply(stored.deferred(partitionId, groupId)),
+        rows -> {
+          reads--;
+          found.accept(rows);
+          cursor.settle();
+          then.run();
+        });
+  }
+
+  /**
+   * Applies a seek by time to the messages from an offset on whose segments are gone, some with
+   * each commit. Only their rows say whether they were written since that time.
+   */
+  public void seekCopies(Seek seek, long from, Runnable then) {
+    var copies =
+        offsetsFrom(from)
+            .takeWhile(offset -> offset < cursor.partition.firstOffset)
+            .limit(MessageTimeouts.COMMIT_MESSAGES_MAX)
+            .boxed()
+            .toList();
+    if (copies.isEmpty()) {
+      commit.later(then);
+      return;
+    }
+    Runnable next =
+        () -> {
+          cursor.shelveReturned();
+          cursor.shelved().seekCopies(seek, copies.getLast() + 1, then);
+          cursor.settle();
+        };
+    readAt(copies, row -> cursor.seek(load(row), seek, false), () -> commit.later(next));
+  }
+
+  /** When the messages need a {@link #review}. */
+  long dueMicros() {
+    if (count == 0 || isReading()) {
+      return Long.MAX_VALUE;
+    }
+    return first.offset() == firstFrom(0) ? Math.min(expiryMicros(first), copyMicros()) : 0;
+  }
+
+  /** When a message expires by age. Retention can't tell: the segment may be gone. */
+  private long expiryMicros(OpenRow row) {
+    int seconds = cursor.partition.queue.retention.allSeconds();
+    return seconds == 0 || row.offset() > cursor.committed
+        ? Long.MAX_VALUE
+        : row.createdAtMicros() + seconds * MessageCursor.MICROS;
+  }
+
+  /** When the message that holds the committed offset back becomes a straggler. */
+  private long copyMicros() {
+    return cursor.partition.queue.retention.completedSeconds() > 0 && contains(cursor.committed + 1)
+        ? openedMicros + MessageTimeouts.STRAGGLER_MICROS
+        : Long.MAX_VALUE;
+  }
+
+  /** Starts a read that copies stragglers, expires old copies or finds the first row, if due. */
+  void review(long nowMicros) {
+    if (dueMicros() > nowMicros) {
+      return;
+    }
+    if (copyMicros() <= nowMicros) {
+      copyStragglers();
+      return;
+    }
+    int expiring = expiryMicros(first) <= nowMicros ? EXPIRY_ROWS_MAX : 0;
+    readAt(offsetsFrom(0).limit(expiring).boxed().toList(), this::expire, () -> {});
+  }
+
+  private void expire(OpenRow row) {
+    if (expiryMicros(row) <= commit.nowMicros()) {
+      close(row.offset(), row.copyBytes());
+    }
+  }
+
+  private LongStream withoutCopy() {
+    return runsFrom(cursor.committed + 1)
+        .filter(run -> !run.marks.copied)
+        .flatMapToLong(Run::offsets);
+  }
+
+  private void copyStragglers() {
+    reads++;
+    reader.messages(
+        cursor,
+        withoutCopy().limit(ScatteredRead.MESSAGES_MAX).boxed().toList(),
+        found -> {
+          // Another read under way would bring these rows without their copies.
+          if (--reads == 0) {
+            found.stream().filter(alone -> contains(alone.base())).forEach(this::copy);
+          }
+          openedMicros = withoutCopy().findAny().isEmpty() ? Long.MAX_VALUE : openedMicros;
+          cursor.settle();
+        });
+  }
+
+  private void copy(Segment alone) {
+    if (alone.count() == 0) {
+      close(alone.base(), 0);
+      return;
+    }
+    var marks = take(alone.base());
+    put(alone.base(), new Marks(true, marks.alone, marks.unanswered));
+    charge(0, alone.frames().length);
+    cursor.writeCopy(alone.base(), alone);
+  }
+}

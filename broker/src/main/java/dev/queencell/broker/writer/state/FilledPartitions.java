@@ -1,0 +1,106 @@
+package dev.queencell.broker.writer.state;
+
+/**
+ * The partitions of a queue that hold sealed messages, in the order in which they got their first.
+ * The list lets a group find its messages without a cursor on each partition.
+ *
+ * <p>A group that {@linkplain Group#subscribes subscribes} and has no cursor on a partition stands
+ * at the partition's beginning, in memory as in the rows. A listed partition is then
+ * <em>unread</em> by the group. Each group keeps only the number of its unread partitions, and the
+ * first of them, which moves forward.
+ */
+public final class FilledPartitions {
+  private final Queue queue;
+  private Partition first;
+  private Partition last;
+
+  /** How many partitions have joined the list; the clock by which ready partitions take turns. */
+  long fills;
+
+  /** The groups of the queue that subscribe. */
+  int subscribers;
+
+  FilledPartitions(Queue queue) {
+    this.queue = queue;
+  }
+
+  /** Lists a partition that has got messages, and unlists one that has lost all. */
+  public void follow(Partition partition) {
+    boolean isFilled = partition.firstOffset < partition.sealedEnd();
+    if (isFilled == partition.isFilled()) {
+      return;
+    }
+    for (var group : queue.groups.values()) {
+      if (group.subscribes() && partition.cursor(group) == null) {
+        if (isFilled) {
+          addUnread(group, partition);
+        } else {
+          removeUnread(group, partition);
+        }
+      }
+    }
+    if (isFilled) {
+      partition.filledAs = ++fills;
+      link(last, partition);
+      link(partition, null);
+    } else {
+      link(partition.filledBefore, partition.filledAfter);
+      partition.filledAs = 0;
+      partition.filledBefore = null;
+      partition.filledAfter = null;
+    }
+  }
+
+  private void link(Partition before, Partition after) {
+    if (before == null) {
+      first = after;
+    } else {
+      before.filledAfter = after;
+    }
+    if (after == null) {
+      last = before;
+    } else {
+      after.filledBefore = before;
+    }
+  }
+
+  /** Counts a group that has begun to subscribe. */
+  public void subscribe(Group group) {
+    subscribers++;
+    recount(group);
+  }
+
+  void unsubscribe(Group group) {
+    subscribers--;
+    group.unread = 0;
+    group.firstUnread = null;
+  }
+
+  /** Finds the unread partitions of a subscribing group anew, after it has lost cursors. */
+  public void recount(Group group) {
+    group.unread = 0;
+    for (var partition = first; partition != null; partition = partition.filledAfter) {
+      if (partition.cursor(group) == null) {
+        addUnread(group, partition);
+      }
+    }
+    group.firstUnread = group.unread == 0 ? null : group.firstUnread;
+  }
+
+  private static void addUnread(Group group, Partition partition) {
+    if (group.unread++ == 0) {
+      group.firstUnread = partition;
+    }
+  }
+
+  /** Notes that a listed partition is unread no more: it has a cursor now, or leaves the list. */
+  static void removeUnread(Group group, Partition partition) {
+    if (--group.unread == 0) {
+      group.firstUnread = null;
+    } else if (group.firstUnread == partition) {
+      do {
+        group.firstUnread = group.firstUnread.filledAfter;
+      } while (group.firstUnread.cursor(group) != null);
+    }
+  }
+}

@@ -1,0 +1,241 @@
+package dev.queencell.broker.writer.state;
+
+import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.store.SqsOptions;
+import java.util.Map;
+
+/**
+ * What a queue costs its tenant in the {@link Ledger}, with its partitions, groups, cursors and
+ * what the cursors <em>hold</em>: span leases, open messages and rate logs. The constants are
+ * estimates.
+ *
+ * <p>Cursors are paid beforehand: a partition is charged with one for each registered group, and
+ * with one at least. Likewise a queue pays for its first group. So stored messages can always be
+ * consumed, however full the ledger is.
+ */
+public final class QueueCharge {
+  public static final int QUEUE_BYTES = 1_000;
+  public static final int GROUP_BYTES = 800;
+  public static final int PARTITION_BYTES = 290;
+  public static final int SPAN_CURSOR_BYTES = 100;
+
+  /** An open message in memory, without its lease. */
+  public static final int OPEN_MESSAGE_BYTES = 300;
+
+  private static final int MESSAGE_CURSOR_BYTES = 300;
+  private static final int SQS_BYTES = 300;
+
+  /** A queue's span leases may take so much however full the ledger is. */
+  private static final int SPAN_LEASES_BYTES_MIN = 64 * 1024;
+
+  /** An attribute or a tag, without its texts. */
+  private static final int SQS_PAIR_BYTES = 100;
+
+  private static final int SQS_MOVE_BYTES = 250;
+
+  private final Queue queue;
+  private final Ledger ledger;
+  private long describedBytes;
+  private long nameBytes;
+  private int cursorBytes;
+  private int registeredGroups;
+  private long cursors;
+
+  /** The cursors of groups that are not registered, which nobody has paid beforehand. */
+  private long pinnedCursors;
+
+  private long heldBytes;
+  private long chargedBytes;
+  private long prepaidBytes;
+  private boolean released;
+
+  QueueCharge(Queue queue, Ledger ledger) {
+    this.queue = queue;
+    this.ledger = ledger;
+  }
+
+  /** What a new queue adds, with its first group. */
+  public static long ofQueue(String name) {
+    return QUEUE_BYTES + GROUP_BYTES + bytesOf(name);
+  }
+
+  /** What it adds that a queue, which may be awaited or null, is made or changed like this. */
+  public static long ofConfiguring(
+      Queue queue, String name, String namespace, String task, QueueOptions options) {
+    long described = describedBytes(name, namespace, task, options);
+    if (queue == null) {
+      return QUEUE_BYTES + GROUP_BYTES + described;
+    }
+    var now = queue.charge;
+    long perCursor = (long) cursorBytes(options) - now.cursorBytes;
+    return described - now.describedBytes + now.paidCursors(0) * perCursor;
+  }
+
+  private static long describedBytes(
+      String name, String namespace, String task, QueueOptions options) {
+    var sqs = options.sqs();
+    long moves = sqs == null ? 0 : (long) sqs.moves().size() * SQS_MOVE_BYTES;
+    return bytesOf(name) + bytesOf(namespace) + bytesOf(task) + ofSqs(sqs) + moves;
+  }
+
+  private static int cursorBytes(QueueOptions options) {
+    return options.leasesSpans() ? SPAN_CURSOR_BYTES : MESSAGE_CURSOR_BYTES;
+  }
+
+  /** What the SQS attributes and tags of a queue take; 0 for null. */
+  public static long ofSqs(SqsOptions sqs) {
+    return sqs == null ? 0 : SQS_BYTES + bytesOf(sqs.attributes()) + bytesOf(sqs.tags());
+  }
+
+  /** What a new partition adds to a queue, which is null while it does not exist. */
+  public static long ofPartition(Queue queue, String name) {
+    long cursorsBytes =
+        queue == null
+            ? SPAN_CURSOR_BYTES
+            : (long) Math.max(1, queue.charge.registeredGroups) * queue.charge.cursorBytes;
+    return PARTITION_BYTES + bytesOf(name) + cursorsBytes;
+  }
+
+  /** What it adds that a group, which may be new, reads all partitions. */
+  public long ofRegistering(String groupName) {
+    var group = queue.groups.get(groupName);
+    boolean isPaid = (group != null && group.registered) || registeredGroups == 0;
+    return ofGroup(groupName) + (isPaid ? 0 : (long) queue.partitions.size() * cursorBytes);
+  }
+
+  /** What it adds that a group, which may be new, gets some cursors. */
+  public long ofCursors(String groupName, long more) {
+    var group = queue.groups.get(groupName);
+    if (group != null && group.registered) {
+      return 0;
+    }
+    return ofGroup(groupName) + (paidCursors(more) - paidCursors(0)) * cursorBytes;
+  }
+
+  private long ofGroup(String name) {
+    boolean isPaid = queue.groups.isEmpty() || queue.groups.containsKey(name);
+    return isPaid ? 0 : GROUP_BYTES + bytesOf(name);
+  }
+
+  /** Follows the queue's options, namespace and task. */
+  void described() {
+    describedBytes = describedBytes(queue.key.name(), queue.namespace, queue.task, queue.options);
+    cursorBytes = cursorBytes(queue.options);
+    update();
+  }
+
+  /** Counts a partition that the queue has got (1) or lost (-1). */
+  void count(Partition partition, int sign) {
+    nameBytes += sign * bytesOf(partition.name);
+    for (var cursor : partition.cursors()) {
+      addCursors(cursor.group, sign);
+    }
+    update();
+  }
+
+  /** Counts a group that the queue has got (1) or lost (-1). */
+  void count(Group group, int sign) {
+    nameBytes += sign * bytesOf(group.name);
+    registeredGroups += group.registered ? sign : 0;
+    update();
+  }
+
+  /** Counts a group of the queue that has registered. */
+  public void registered(Group group) {
+    pinnedCursors -= pinnedCursors == 0 ? 0 : group.cursors().size();
+    registeredGroups++;
+    update();
+  }
+
+  void addCursors(Group group, int more) {
+    pinnedCursors += group.registered ? 0 : more;
+    cursors += more;
+    update();
+  }
+
+  /** Counts heap that a cursor holds; less for a negative number. */
+  public void hold(long moreBytes) {
+    if (moreBytes != 0) {
+      heldBytes += moreBytes;
+      update();
+    }
+  }
+
+  /**
+   * Whether a pop may lease more of the queue's messages. Span leases may use up the ledger's
+   * overdraft; {@code OpenBudget} bounds the other leases.
+   */
+  public boolean admitsLeases() {
+    return heldBytes <= SPAN_LEASES_BYTES_MIN
+        || !queue.options.leasesSpans()
+        || ledger.admitsOverdraft(1);
+  }
+
+  /** Refunds all, for a queue that leaves memory. Later changes of the queue don't count. */
+  public void release() {
+    released = true;
+    update();
+  }
+
+  /** What the ledger holds for the queue. */
+  public long bytes() {
+    return chargedBytes;
+  }
+
+  /** The charge by a count of all that the queue has; equals {@link #bytes}. Slow. */
+  public long recounted() {
+    var fresh = new QueueCharge(queue, new Ledger(0, _ -> false));
+    fresh.described();
+    queue.partitions.values().forEach(partition -> fresh.count(partition, 1));
+    queue.groups.values().forEach(group -> fresh.count(group, 1));
+    for (var partition : queue.partitions.values()) {
+      for (var cursor : partition.cursors()) {
+        fresh.hold(cursor.heldBytes());
+      }
+    }
+    return fresh.chargedBytes;
+  }
+
+  private void update() {
+    long bytes =
+        released
+            ? 0
+            : QUEUE_BYTES
+                + describedBytes
+                + nameBytes
+                + (long) Math.max(1, queue.groups.size()) * GROUP_BYTES
+                + (long) queue.partitions.size() * PARTITION_BYTES
+                + paidCursors(0) * cursorBytes
+                + heldBytes;
+    ledger.charge(queue.key.tenant(), bytes - chargedBytes);
+    chargedBytes = bytes;
+    long prepaid = released ? 0 : (paidCursors(0) - cursors) * cursorBytes;
+    if (prepaid != prepaidBytes) {
+      ledger.prepaidBytes.addAndGet(prepaid - prepaidBytes);
+      prepaidBytes = prepaid;
+    }
+  }
+
+  private long paidCursors(long morePinned) {
+    long partitions = queue.partitions.size();
+    return Math.max(partitions, partitions * registeredGroups + pinnedCursors + morePinned);
+  }
+
+  private static long bytesOf(Map<String, String> pairs) {
+    long bytes = 0;
+    for (var pair : pairs.entrySet()) {
+      bytes += SQS_PAIR_BYTES + bytesOf(pair.getKey()) + bytesOf(pair.getValue());
+    }
+    return bytes;
+  }
+
+  /** A string takes one byte for each character, and two once a character is beyond Latin-1. */
+  private static long bytesOf(String text) {
+    for (int i = 0; i < text.length(); i++) {
+      if (text.charAt(i) > 0xFF) {
+        return 2L * text.length();
+      }
+    }
+    return text.length();
+  }
+}

@@ -1,0 +1,2 @@
+-- By primary key.
+SELECT tenant, name, options FROM queen.ephemeral_queues WHERE tenant = ?

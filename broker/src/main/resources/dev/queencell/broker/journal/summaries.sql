@@ -1,0 +1,9 @@
+-- name: insert
+INSERT INTO queen.absent_tenants (tenant, wake_at_micros, heap_bytes, queues, partitions, groups, messages, pending,
+  stored_bytes, fingerprint, backlog, dormant_at_micros, troubled_groups, dead_letters, dead_letter_bytes,
+  deepest_queue, deepest_letters, inventory)
+VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?);
+
+-- name: delete
+-- By primary key.
+DELETE FROM queen.absent_tenants WHERE tenant = ANY (?::uuid[]);

@@ -1,0 +1,56 @@
+-- name: queues
+-- A range of the index on the queues' names for each tenant.
+SELECT id, tenant, name, namespace, task, options::text AS options,
+  (extract(epoch FROM created_at) * 1000000)::bigint AS created_at_micros, bucket_max, hash_bucket_max, awaited
+FROM queen.queues
+WHERE tenant = ANY (?::uuid[])
+ORDER BY id;
+
+-- name: groups
+-- A range of the index on the groups' names for each queue.
+SELECT id, queue_id, name, registered, mode,
+  coalesce(extract(epoch FROM subscribed_from) * 1000000, 0)::bigint AS subscribed_from_micros,
+  conflation, seeded, (extract(epoch FROM created_at) * 1000000)::bigint AS created_at_micros
+FROM queen.groups
+WHERE queue_id = ANY (?::bigint[]);
+
+-- name: partitions
+-- A range of the index on the partitions' names for each queue.
+SELECT id, queue_id, name, created_at_micros, first_offset, next_offset, segment_count, retained_bytes,
+  CASE WHEN first_offset < next_offset THEN oldest_at_micros ELSE 0 END AS oldest_at_micros, newest_at_micros, sweep_due
+FROM queen.partitions
+WHERE queue_id = ANY (?::bigint[]);
+
+-- name: cursors
+-- By primary key. PostgreSQL's wall clock may have jumped back: no lease is held for longer than one may be given.
+SELECT partition_id, group_id, revision, committed, lease_high, lease_low, lease_end,
+  least(?, greatest(0, extract(epoch FROM lease_until - now()) * 1000))::bigint AS lease_ms,
+  attempts, attempt_base, retries, rate_log
+FROM queen.cursors
+WHERE partition_id = ANY (?::bigint[]);
+
+-- name: open_messages
+-- A range of the primary key for each partition.
+SELECT partition_id, group_id, message_offset, key_high, key_low, created_at_micros, opened_at_micros,
+  lease_high, lease_low, leased, leased_at_micros, due_at_micros, deliveries, failures, first_delivered_micros,
+  coalesce(octet_length(frame), 0) AS copy_bytes, deferred_until_micros IS NOT NULL AS deferred
+FROM queen.open_messages
+WHERE partition_id = ANY (?::bigint[]);
+
+-- name: dead_letters
+-- How many dead letters each partition has, and their size: the sums by primary key, and the changes that are not
+-- folded in yet.
+SELECT queue_id, partition_id, sum(letters)::bigint AS count, sum(bytes)::bigint AS bytes
+FROM (
+  SELECT queue_id, partition_id, letters, bytes FROM queen.dead_letter_sums WHERE queue_id = ANY (?1::bigint[])
+  UNION ALL
+  SELECT queue_id, partition_id, letters, bytes FROM queen.dead_letter_changes WHERE queue_id = ANY (?1::bigint[])) parts
+GROUP BY queue_id, partition_id
+HAVING sum(letters) > 0;
+
+-- name: former_ids
+-- A range of the primary key for each tenant. The order of the UUIDs is that of their queues' and partitions' numbers.
+SELECT tenant, former_id, partition_id
+FROM queen.former_partitions
+WHERE tenant = ANY (?::uuid[]) AND expires_at > now()
+ORDER BY tenant, former_id;

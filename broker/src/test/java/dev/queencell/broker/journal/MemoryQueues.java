@@ -1,0 +1,115 @@
+package dev.queencell.broker.journal;
+
+import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.broker.store.Rows.DeadLetterRow;
+import dev.queencell.broker.store.Rows.GroupRow;
+import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.store.Rows.PartitionRow;
+import dev.queencell.broker.store.Rows.QueueRow;
+import dev.queencell.broker.store.Rows.RateRow;
+import dev.queencell.broker.store.SegmentReader.Source;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+
+/**
+ * The rows of tenants, from tables in memory.
+ *
+ * @param wallMicros the database's wall clock
+ */
+record MemoryQueues(MemoryTables tables, long wallMicros) implements StoredQueues {
+  private static <T> List<T> only(Collection<T> rows, ToLongFunction<T> idOf, long[] ids) {
+    var wanted = LongStream.of(ids).boxed().collect(Collectors.toSet());
+    return rows.stream().filter(row -> wanted.contains(idOf.applyAsLong(row))).toList();
+  }
+
+  @Override
+  public void queues(List<UUID> tenants, Consumer<QueueRow> each) {
+    tables.queues.values().stream().filter(row -> tenants.contains(row.tenant())).forEach(each);
+  }
+
+  @Override
+  public void groups(long[] queueIds, Consumer<GroupRow> each) {
+    only(tables.groups.values(), GroupRow::queueId, queueIds).forEach(each);
+  }
+
+  @Override
+  public void partitions(long[] queueIds, Consumer<StoredPartition> each) {
+    for (var row : only(tables.partitions.values(), PartitionRow::queueId, queueIds)) {
+      each.accept(new StoredPartition(row, tables.checkpoints.get(row.id())));
+    }
+  }
+
+  @Override
+  public void cursors(
+      long[] partitionIds, long leaseMsMax, Consumer<CursorRow> each, Consumer<RateRow> rates) {
+    only(tables.rates.values(), RateRow::partitionId, partitionIds).forEach(rates);
+    for (var stored : only(tables.cursors.values(), one -> one.row().partitionId(), partitionIds)) {
+      var row = stored.row();
+      long leftMs = row.leaseMs() - Math.round((wallMicros - stored.writtenAtMicros()) / 1_000.0);
+      each.accept(
+          new CursorRow(
+              row.partitionId(),
+              row.groupId(),
+              row.revision(),
+              row.committed(),
+              row.leaseHigh(),
+              row.leaseLow(),
+              row.leaseEnd(),
+              row.leaseMs() == 0 ? 0 : Math.clamp(leftMs, 0, leaseMsMax),
+              row.attempts(),
+              row.attemptBase(),
+              row.retries()));
+    }
+  }
+
+  @Override
+  public void openMessages(long[] partitionIds, Consumer<OpenRow> each) {
+    only(tables.openMessages.values(), OpenRow::partitionId, partitionIds)
+        .forEach(row -> each.accept(tables.withCopyBytes(row)));
+  }
+
+  @Override
+  public void formerIds(List<UUID> tenants, Consumer<FormerId> each) {
+    // Only a move writes them, and a move needs PostgreSQL.
+  }
+
+  @Override
+  public Map<Long, Long> messageTimes(Map<Long, Long> offsets) {
+    var times = new HashMap<Long, Long>();
+    offsets.forEach(
+        (id, offset) ->
+            new MemorySegments(tables)
+                .forward(Source.of(id), offset, Long.MAX_VALUE, 2, Long.MAX_VALUE).stream()
+                    .filter(segment -> segment.end() > offset)
+                    .findFirst()
+                    .ifPresent(segment -> times.put(id, segment.createdAtMicros())));
+    return times;
+  }
+
+  @Override
+  public List<DeadLetterSum> deadLetterSums(long[] queueIds) {
+    var sums = new TreeMap<Long, DeadLetterSum>();
+    for (var row : only(tables.deadLetters.values(), DeadLetterRow::queueId, queueIds)) {
+      sums.merge(
+          row.partitionId(),
+          new DeadLetterSum(row.queueId(), row.partitionId(), 1, row.storedBytes()),
+          (a, b) ->
+              new DeadLetterSum(
+                  a.queueId(), a.partitionId(), a.count() + 1, a.bytes() + b.bytes()));
+    }
+    return List.copyOf(sums.values());
+  }
+
+  @Override
+  public void close() {
+    // It holds nothing but memory.
+  }
+}

@@ -1,0 +1,154 @@
+package dev.queencell.broker.writer;
+
+import static dev.queencell.broker.engine.AckStatus.COMPLETED;
+import static dev.queencell.broker.engine.AckStatus.DLQ;
+import static dev.queencell.broker.writer.SimulatedQueue.texts;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.api.plan.PlanHeaders;
+import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.engine.GroupCommands.CursorKey;
+import dev.queencell.broker.engine.GroupCommands.Outcome;
+import dev.queencell.broker.engine.MessageTerms;
+import dev.queencell.broker.engine.PlanTerms;
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.Received;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A tenant that is far over its storage quota gets no further copies of its messages. */
+class StorageQuotaTest {
+  private static final long GIB = 1L << 30;
+  private static final long QUOTA = 2 * GIB;
+
+  private final Simulation simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config);
+  private final SimulatedQueue queue = new SimulatedQueue(simulation, UUID.randomUUID(), "q");
+
+  @BeforeEach
+  void nameThePlan() {
+    limit(QUOTA);
+  }
+
+  private void limit(long bytesMax) {
+    int none = PlanHeaders.NO_LIMIT;
+    var plan = new PlanTerms(0, none, none, none, bytesMax, "");
+    simulation.engine().calls().admit(queue.tenant(), plan);
+  }
+
+  @AfterEach
+  void close() {
+    simulation.close();
+  }
+
+  /** Changes what the tenant stores beside its queues, and lets the broker measure again. */
+  private void store(long moreBytes) {
+    var tenant = queue.tenant();
+    simulation.engine().calls().tell(tenant, w -> w.queues.sums.addTraceBytes(tenant, moreBytes));
+    simulation.pass(Duration.ofSeconds(1));
+  }
+
+  private List<Received> pop() {
+    return queue.pop(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"span", "shared"})
+  void anAcknowledgementMakesDeadLettersUntilTheTenantIsFarOver(String delivery) {
+    queue.configure("'delivery':'%s'".formatted(delivery)).push("a", "b");
+    store(QUOTA + GIB / 2);
+    assertTrue(queue.ack(pop().getFirst(), DLQ).deadLettered());
+    store(GIB / 2);
+
+    var message = pop().getFirst();
+
+    assertEquals(AckOutcome.refused(AckOutcome.DLQ_REJECTED), queue.ack(message, DLQ));
+    assertTrue(queue.ack(message, COMPLETED).success());
+    assertEquals(1, queue.view().deadLetters());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"span", "shared"})
+  void aMessageWhoseLastLeaseExpiresComesAgainUntilThereIsRoom(String delivery) {
+    queue.configure("'delivery':'%s','leaseTime':10".formatted(delivery));
+    queue.configure("'retryLimit':0,'retryLimitCounts':'deliveries'").push("a");
+    store(GIB + QUOTA);
+    pop();
+    simulation.pass(Duration.ofSeconds(11));
+    assertEquals(List.of("a"), texts(pop()));
+
+    store(-GIB);
+    simulation.pass(Duration.ofSeconds(11));
+
+    assertEquals(1, queue.view().deadLetters());
+  }
+
+  @Test
+  void aSmallQuotaHasASmallMarginAndEachCopyCountsAtOnce() {
+    limit(16 << 20);
+    var text = "x".repeat(100_000);
+    queue.push(text, text, text);
+    store((32 << 20) - queue.view().retainedBytes() - 150_000);
+
+    var filed = Stream.generate(() -> queue.ack(pop().getFirst(), DLQ).deadLettered()).limit(3);
+
+    assertEquals(List.of(true, true, false), filed.toList());
+  }
+
+  @Test
+  void whatAnAbsentTenantStoresCountsWhileItIsAwayAndWhenItComesBack() {
+    limit(16 << 20);
+    var text = "x".repeat(100_000);
+    queue.push(text, text);
+    assertTrue(queue.ack(pop().getFirst(), DLQ).deadLettered());
+    var stored = new QueueCalls(simulation.engine().calls());
+    store((32 << 20) + 1 - stored.storedBytes().get(queue.tenant()));
+
+    simulation.unload(queue.tenant());
+
+    assertEquals((32 << 20) + 1, stored.storedBytes().get(queue.tenant()));
+    assertFalse(simulation.isResident(queue.tenant()));
+    assertEquals(AckOutcome.refused(AckOutcome.DLQ_REJECTED), queue.ack(pop().getFirst(), DLQ));
+  }
+
+  @Test
+  void aMessageStaysOutOfItsDeadLetterQueueUntilThereIsRoom() {
+    var dead = new SimulatedQueue(simulation, queue.tenant(), "dead").configure("");
+    var redrive =
+        new MessageTerms.Redrive(
+            "dead", 1, one -> new PushItem("dead", "p", null, null, one.payload(), null, 0, null));
+    var terms = new MessageTerms(PlanHeaders.NO_LIMIT, 0, false, redrive);
+    queue.configure("'delivery':'shared'").push("a");
+    queue.pop(1, null, terms);
+    store(GIB + QUOTA);
+    assertEquals(List.of("a"), texts(queue.pop(1, null, terms)));
+
+    store(-GIB);
+
+    assertEquals(List.of(), queue.pop(1, null, terms));
+    assertEquals(List.of("a"), texts(dead.pop(1)));
+  }
+
+  @Test
+  void aPersonMakesNoDeadLetterUntilThereIsRoom() {
+    var calls = simulation.engine().calls();
+    queue.push("a");
+    pop();
+    var cursor = new CursorKey(queue.tenant(), PopRequest.QUEUE_MODE, "q", "p");
+    store(GIB + QUOTA);
+    assertEquals(Outcome.OVER_QUOTA, new GroupCalls(calls).deadLetter(cursor, 0, "by hand"));
+
+    store(-GIB);
+
+    assertEquals(Outcome.DONE, new GroupCalls(calls).deadLetter(cursor, 0, "by hand"));
+  }
+}

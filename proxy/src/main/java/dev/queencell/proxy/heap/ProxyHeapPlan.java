@@ -1,0 +1,40 @@
+package dev.queencell.proxy.heap;
+
+import dev.queencell.platform.process.BudgetUse;
+import dev.queencell.platform.process.ServerHeapPlan;
+
+/**
+ * The plan of a proxy's heap: a half for connections, a third for the directory, and an eighth for
+ * bodies. The overflow of bodies gets what connections and directory leave unused.
+ */
+public record ProxyHeapPlan(long heapBytes) {
+  public static final ProxyHeapPlan OWN = new ProxyHeapPlan(Runtime.getRuntime().maxMemory());
+
+  /** A cluster with two keys. */
+  private static final int CLUSTER_BYTES = 1_700;
+
+  /** A waiting pop takes 6 KiB by a heap histogram, and 24 KiB with a TLS session and a record. */
+  public int connectionsMax(boolean tls) {
+    return ServerHeapPlan.edgeConnections(heapBytes / 2 / (tls ? 24 << 10 : 6 << 10));
+  }
+
+  public long clustersMax() {
+    return heapBytes / 3 / CLUSTER_BYTES;
+  }
+
+  public long bodyBytes() {
+    return heapBytes / 8;
+  }
+
+  public long overflowBytes(BudgetUse connections, long clusters) {
+    long unused = heapBytes / 2 - heapBytes / 2 * connections.used() / connections.capacity();
+    return Math.min(heapBytes / 4, unused + (clustersMax() - clusters) * CLUSTER_BYTES);
+  }
+
+  /** One line for the log of a start. */
+  public String describe() {
+    long mib = heapBytes >> 20;
+    return "heap plan in MiB: heap %d; connections %d; directory %d; bodies %d; overflow %d to 0"
+        .formatted(mib, mib / 2, mib / 3, mib / 8, mib / 4);
+  }
+}

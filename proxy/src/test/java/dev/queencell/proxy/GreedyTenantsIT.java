@@ -1,0 +1,310 @@
+package dev.queencell.proxy;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.api.plan.PlanLimit;
+import dev.queencell.api.route.Operation;
+import dev.queencell.api.route.Route.Billing;
+import dev.queencell.platform.Json;
+import dev.queencell.proxy.GreedyCalls.Call;
+import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.JavaProcess;
+import dev.queencell.testsupport.TestDatabase;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/**
+ * {@link GreedyTenant}s at a broker and a proxy with small heaps, which end at their first {@code
+ * OutOfMemoryError}. The tenants have every feature and the limits of the plan {@code free}, except
+ * for its rates, which would only stretch the run.
+ *
+ * <p>{@code -Dqueencell.seed=N} repeats the draws, though ids and the order of unread calls differ.
+ * {@code -Dqueencell.rounds=N} runs longer; each round brings new tenants.
+ */
+class GreedyTenantsIT {
+  private static final int ROUNDS = Integer.getInteger("queencell.rounds", 1);
+  private static final int TENANTS_A_ROUND = 2;
+
+  /** How often a tenant sends a call that stores or takes messages, to fill its plan. */
+  private static final int HOARDINGS = 7;
+
+  private static final int DRAWS_MAX = 20;
+  private static final int PASSES_MAX = 10;
+
+  /** What a broker's heap varies by whatever its tenants keep: caches, buffers, loaded classes. */
+  private static final long NOISE_BYTES = 768 << 10;
+
+  /** The budgets of requests that are under way. */
+  private static final List<String> UNDER_WAY =
+      List.of(
+          "parked_pops",
+          "answer_bytes",
+          "body_bytes",
+          "fetch_wait_bytes",
+          "ephemeral_wait_bytes",
+          "listings",
+          "read_sessions");
+
+  private static final Duration CALM_DEADLINE = Duration.ofMinutes(2);
+
+  /** Caches this small leave the heap to what can't be dropped. */
+  private static final String CACHE_BYTES = Integer.toString(32 << 10);
+
+  @RegisterExtension static final TestDatabase STATE = EdgeBench.stateDatabase();
+  @RegisterExtension static final TestDatabase MESSAGES = EdgeBench.brokerDatabase();
+
+  private final long seed =
+      Long.getLong("queencell.seed", ThreadLocalRandom.current().nextLong(1L << 40));
+  private final SplittableRandom random = new SplittableRandom(seed);
+  private final GreedyCalls calls = new GreedyCalls();
+  private final Set<String> validated = new HashSet<>();
+  private final Set<String> served = new HashSet<>();
+  private final Map<String, String> lastRefusals = new TreeMap<>();
+  private final Map<String, String> faults = new TreeMap<>();
+  private final Map<Integer, Integer> statuses = new TreeMap<>();
+  private SmallCell cell;
+  private EdgeClient client;
+  private TenantState.Tenant modest;
+  private String limits;
+
+  @BeforeEach
+  void startCell() {
+    System.out.printf("greedy tenants: repeat with -Dqueencell.seed=%d%n", seed);
+    var broker =
+        EdgeBench.brokerOn(MESSAGES)
+            .env("QUEENCELL_TAIL_CACHE_BYTES", CACHE_BYTES)
+            .env("QUEENCELL_DEDUP_BYTES", CACHE_BYTES);
+    cell = new SmallCell(STATE, broker.jvmFlag("-Xmx64m"), "-Xmx64m");
+    client = new EdgeClient(cell.proxyPort);
+    var onFree = cell.bench.state.tenant("free");
+    var account = client.get("/api/v1/account").host(onFree.host()).key(onFree.key()).send();
+    var withoutRates = Json.object();
+    for (var limit : PlanLimit.values()) {
+      if (limit.type() != PlanLimit.Type.RATE && limit.type() != PlanLimit.Type.BURST) {
+        withoutRates.set(limit.column(), account.json().get("limits").get(limit.column()));
+      }
+    }
+    limits = withoutRates.toString();
+    modest = newTenant();
+  }
+
+  @AfterEach
+  void stopCell() {
+    cell.close();
+  }
+
+  private TenantState.Tenant newTenant() {
+    var tenant = cell.bench.state.tenant("bench");
+    cell.bench.state.overrides(tenant, limits);
+    return tenant;
+  }
+
+  @Test
+  void noServiceEndsAndTheLedgerCountsWhatTheHeapHolds() {
+    try {
+      // The first tenant also makes the broker load its classes and fill its pools.
+      runRound(1, 2);
+      var start = weigh();
+      for (int i = 0; i < ROUNDS; i++) {
+        runRound(TENANTS_A_ROUND, HOARDINGS);
+        assertCounted(start, weigh());
+      }
+      assertEveryCallGetsPastValidation();
+      System.out.printf("greedy tenants: answers by status %s%n", statuses);
+      lastRefusals.keySet().removeAll(served);
+      System.out.printf("greedy tenants: never served: %s%n", lastRefusals.keySet());
+      assertEquals("", String.join("\n", faults.values()));
+      assertEquals(List.of(), loggedErrors());
+    } catch (IOException | RuntimeException | AssertionError e) {
+      throw new AssertionError(
+          "repeat with -Dqueencell.seed=%d: %s%n%s%n%s"
+              .formatted(seed, e, faults.values(), cell.lastWords()),
+          e);
+    }
+  }
+
+  /** New tenants fill their plans, and then draw every call once, all in a mixed order. */
+  private void runRound(int tenantCount, int hoardings) throws IOException {
+    record Turn(GreedyTenant tenant, Call call) {}
+    var tenants = new ArrayList<GreedyTenant>();
+    var turns = new ArrayList<Turn>();
+    for (int i = 0; i < tenantCount; i++) {
+      var tenant = new GreedyTenant(calls, client, newTenant(), this::saw);
+      tenants.add(tenant);
+      hoard(tenant, hoardings);
+      calls.all().forEach(call -> turns.add(new Turn(tenant, call)));
+    }
+    Collections.shuffle(turns, random);
+    for (int i = 0; i < turns.size(); i++) {
+      turns.get(i).tenant.send(turns.get(i).call, random.split());
+      if (i % 30 == 0) {
+        modestTenantIsServed();
+      }
+    }
+    modestTenantIsServed();
+    for (var tenant : tenants) {
+      tenant.close();
+    }
+  }
+
+  /** Queues come first, then messages, then leases. */
+  private void hoard(GreedyTenant tenant, int times) throws IOException {
+    var order =
+        List.of(Billing.CONFIGURE, Billing.PUSH, Billing.TXN, Billing.DELIVERY, Billing.READ);
+    for (var billing : order) {
+      for (var call : calls.all().stream().filter(Call::hoards).toList()) {
+        // Pushes make the partitions, of which a plan allows the most.
+        boolean isPush = call.route() != null && call.route().is(Operation.PUSH);
+        int sends = isPush ? 7 * times : billing == Billing.READ ? 1 + times / 3 : times;
+        for (int i = 0; i < sends && call.billing() == billing; i++) {
+          tenant.hoard(call, random.split());
+        }
+      }
+    }
+  }
+
+  /** Draws the calls that have had no valid input yet, each pass with a tenant that has room. */
+  private void assertEveryCallGetsPastValidation() throws IOException {
+    for (int pass = 0; pass < PASSES_MAX && !notValidated().isEmpty(); pass++) {
+      try (var tenant = new GreedyTenant(calls, client, newTenant(), this::saw)) {
+        hoard(tenant, 4);
+        for (var call : notValidated()) {
+          for (int i = 0; i < DRAWS_MAX && !validated.contains(call.toString()); i++) {
+            tenant.send(call, random.split());
+          }
+        }
+      }
+    }
+    assertEquals(
+        List.of(),
+        notValidated().stream()
+            .map(call -> lastRefusals.getOrDefault(call.toString(), call.toString()))
+            .toList(),
+        "no drawn input was valid; describe it in openapi.json or greedy-fields.json");
+  }
+
+  private List<Call> notValidated() {
+    return calls.all().stream().filter(call -> !validated.contains(call.toString())).toList();
+  }
+
+  private void saw(Call call, String request, EdgeClient.Answer answer) {
+    int status = answer.status();
+    statuses.merge(status, 1, Integer::sum);
+    if (status < 300) {
+      served.add(call.toString());
+      validated.add(call.toString());
+      return;
+    }
+    var told = "%s %s: %d %s".formatted(call, shortened(request), status, shortened(answer.text()));
+    lastRefusals.put(call.toString(), told);
+    if (status == 500 || status == 502) {
+      faults.putIfAbsent(call.toString(), told);
+    } else if ((status == 404 && !answer.text().contains("route_blocked"))
+        || status == 409
+        || answer.text().matches(".*#(UnsupportedOperation|ResourceNotFoundException).*")) {
+      validated.add(call.toString());
+    }
+  }
+
+  private static String shortened(String text) {
+    var shorter = text.replaceAll("x{8,}", "x…");
+    return shorter.substring(0, Math.min(shorter.length(), 600));
+  }
+
+  private void modestTenantIsServed() {
+    var text = "m" + random.nextInt();
+    var push = "{\"items\":[{\"queue\":\"q\",\"payload\":\"%s\"}]}".formatted(text);
+    var pushed =
+        client.post("/api/v1/push").host(modest.host()).key(modest.key()).body(push).send();
+    assertEquals(201, pushed.status(), pushed::text);
+    var pop = client.get("/api/v1/pop/queue/q?autoAck=true&wait=true&timeout=25000");
+    var popped = pop.host(modest.host()).key(modest.key()).send();
+    assertEquals(200, popped.status(), popped::text);
+    assertEquals(text, popped.json().at("/messages/0/data").asString());
+  }
+
+  /**
+   * @param ledgerBytes without what the ledger keeps free for cursors that don't exist yet
+   * @param otherBytes what the broker's other budgets count
+   */
+  private record Weight(WeighedHeap heap, long ledgerBytes, long otherBytes) {}
+
+  /** Weighs the broker once no request is under way, and again if the ledger changed meanwhile. */
+  private Weight weigh() throws IOException {
+    var before =
+        Await.value(
+            "the abandoned requests have ended",
+            CALM_DEADLINE,
+            this::metrics,
+            page -> UNDER_WAY.stream().allMatch(name -> budget(page, name) == 0));
+    while (true) {
+      var heap = WeighedHeap.of(cell.broker);
+      var after = metrics();
+      if (Math.abs(ledger(after) - ledger(before)) < NOISE_BYTES / 8) {
+        long others = budget(after, "ephemeral_bytes") + budget(after, "ended_lease_bytes");
+        return new Weight(heap, ledger(after), others);
+      }
+      before = after;
+    }
+  }
+
+  private String metrics() {
+    return new EdgeClient(cell.brokerPort)
+        .get("/metrics/prometheus")
+        .host("localhost")
+        .send()
+        .text();
+  }
+
+  private static long ledger(String page) {
+    return budget(page, "ledger_bytes") - value(page, "queencell_ledger_reserved_bytes");
+  }
+
+  private static long budget(String page, String name) {
+    return value(page, "queencell_budget_used{budget=\"%s\"}".formatted(name));
+  }
+
+  private static long value(String page, String series) {
+    return page.lines()
+        .filter(line -> line.startsWith(series + " "))
+        .mapToLong(line -> (long) Double.parseDouble(line.substring(series.length())))
+        .sum();
+  }
+
+  private static void assertCounted(Weight start, Weight now) {
+    var grown = now.heap.less(start.heap);
+    long ledger = now.ledgerBytes - start.ledgerBytes;
+    long others = now.otherBytes - start.otherBytes;
+    long weighed = grown.bytes() - others;
+    var told =
+        "the broker's heap grew by %,d bytes, its ledger by %,d, its other budgets by %,d"
+            .formatted(grown.bytes(), ledger, others);
+    System.out.println("greedy tenants: " + told);
+    assertTrue(
+        Math.abs(ledger - weighed) <= weighed / 4 + NOISE_BYTES,
+        () -> told + "\n" + grown.largest());
+  }
+
+  private List<String> loggedErrors() {
+    return Stream.of(cell.broker, cell.proxy)
+        .map(JavaProcess::output)
+        .flatMap(List::stream)
+        .filter(line -> line.contains(" ERROR "))
+        .toList();
+  }
+}
