@@ -12,11 +12,12 @@ Usage: tools/neighbours.sh [OPTIONS] [KIND…]
 For each kind of heavy neighbour, or the named ones: makes a tenant on a stock plan, lets it load the
 cell, and meanwhile measures three quiet tenants. Prints a line for each kind and a verdict, and leaves
 neighbours.json and report.html. It deletes its tenants again, and touches no others. All kinds take
-about eight minutes. Not for a cell that serves anybody.
+about a quarter of an hour. Not for a cell that serves anybody.
 
   --list              only print the kinds
   --seconds N         length of each kind's load                        (default 10)
   --p99-ms MS         the highest p99 that a quiet tenant may have      (default 250)
+  --second-cell SLUG  a registered cell, for the kinds that move        (default: they are left out)
   --out DIR           where the files go                    (default: a new folder in out/)
 
 The cell, as for vm-cell.sh; one that is up with these caps and --enforce 1 is used as it is. Otherwise
@@ -31,11 +32,12 @@ Example: tools/neighbours.sh --cell-cpus 1 --cell-mem 2
 END
 }
 
-take_options 'cell-cpus= cell-mem= cap= pg= home= port-base= build no-build keep-up list seconds= p99-ms= out=' 50 "$@"
+take_options 'cell-cpus= cell-mem= cap= pg= home= port-base= build no-build keep-up list seconds= p99-ms= second-cell= out=' 50 "$@"
 check_whole --seconds "${OPT_SECONDS:=10}" 1 60
 check_decimal --p99-ms "${OPT_P99_MS:=250}"
 LOAD=(-mode neighbours)
 if ((${#WORDS[@]} > 0)); then LOAD+=(-kinds "$(IFS=, && printf '%s' "${WORDS[*]}")"); fi
+if [[ -n $OPT_SECOND_CELL ]]; then LOAD+=(-second-cell "$OPT_SECOND_CELL"); fi
 if [[ -n $OPT_LIST ]]; then exec "$QUEENCELL_ROOT/loader.sh" "${LOAD[@]}" -list; fi
 take_cell_options
 NEEDS_ENFORCING=1

@@ -1,6 +1,7 @@
 package dev.queencell.loader.neighbours;
 
 import static dev.queencell.loader.neighbours.Bodies.KIB;
+import static dev.queencell.loader.neighbours.Bodies.MIB;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.queencell.platform.Interrupts;
@@ -14,11 +15,23 @@ final class BadClients {
           new Kind(
               "slow-uploads", "free: 20 pushes of 1 MiB at 80 KiB/s each", BadClients::slowUploads),
           new Kind(
+              "slow-large",
+              "free: 2 pushes of 13 MiB at 80 KiB/s each, beside a push of 12 MiB",
+              BadClients::slowLargeUploads),
+          new Kind(
               "stalled-uploads",
               "free: 5 pushes of 1 MiB a second stop halfway",
               BadClients::stalledUploads),
           new Kind("connections", "free: leaks 4,000 connections", BadClients::connections),
           new Kind("parked", "pro: 1,000 long polls", BadClients::parked),
+          new Kind(
+              "parked-acks",
+              "pro: 400 long polls with 60 KiB of acknowledgements, beside a push of 12 MiB",
+              BadClients::parkedWithAcks),
+          new Kind(
+              "missing-names",
+              "free: has popped 1,000 names that don't exist, and pops 5 more a second",
+              BadClients::missingNames),
           new Kind(
               "ignores-429",
               "free: 8 workers push, whatever the answer",
@@ -50,14 +63,46 @@ final class BadClients {
   private static Runnable slowUploads(Trial trial) {
     var api = trial.tenant("free").api;
     var body = largePush();
-    Trial.Upload trickle =
-        socket -> {
-          for (int at = 0; at < body.length && !trial.isOver(); at += 8 * KIB) {
-            socket.getOutputStream().write(body, at, Math.min(8 * KIB, body.length - at));
-            Interrupts.sleep(100);
-          }
-        };
+    var trickle = trickle(trial, body, 0);
     return trial.paced(100, 20, 20, _ -> trial.leaveOpen(api, "POST", PUSH, body.length, trickle));
+  }
+
+  /** Sends the first bytes of a body at once, and the rest at 80 KiB/s until the trial ends. */
+  private static Trial.Upload trickle(Trial trial, byte[] body, int firstBytes) {
+    return socket -> {
+      socket.getOutputStream().write(body, 0, firstBytes);
+      for (int at = firstBytes; at < body.length && !trial.isOver(); at += 8 * KIB) {
+        socket.getOutputStream().write(body, at, Math.min(8 * KIB, body.length - at));
+        Interrupts.sleep(100);
+      }
+    };
+  }
+
+  private static Runnable slowLargeUploads(Trial trial) {
+    var api = trial.tenant("free").api;
+    var push = otherTenantsLargePush(trial);
+    var body = Bodies.push("files", Bodies.random(250 * KIB), 52, 1).getBytes(UTF_8);
+    var trickle = trickle(trial, body, MIB + 64 * KIB);
+    var uploads =
+        trial.paced(10, 2, 2, _ -> trial.leaveOpen(api, "POST", PUSH, body.length, trickle));
+    return () -> {
+      uploads.run();
+      Interrupts.sleep(2000);
+      push.run();
+    };
+  }
+
+  /** A push of 12 MiB by a further tenant; the trial fails when it is refused. */
+  private static Runnable otherTenantsLargePush(Trial trial) {
+    var other = trial.tenant("pro").api;
+    // Blanks take memory on their way like any bytes, and cost no commit.
+    var large = Bodies.push("files", "1", 1, 1) + " ".repeat(12 * MIB);
+    return () -> {
+      var answer = other.post(PUSH, large);
+      if (!answer.isOk()) {
+        trial.fail("large push " + answer.outcome());
+      }
+    };
   }
 
   private static Runnable stalledUploads(Trial trial) {
@@ -71,6 +116,34 @@ final class BadClients {
   private static Runnable connections(Trial trial) {
     var api = trial.tenant("free").api;
     return trial.paced(4000, 4000, 1, _ -> trial.leaveOpen(api, "GET", POP, 0, _ -> {}));
+  }
+
+  private static Runnable parkedWithAcks(Trial trial) {
+    var tenant = trial.tenant("pro");
+    var pop = "/api/v1/pop/queue/jobs";
+    tenant.withoutRateLimits(
+        () -> {
+          Leavers.fillWorkQueue(tenant, 400);
+          for (var job : tenant.api.must("GET", pop + "?batch=400", null).json().path("messages")) {
+            var acks = "{\"acknowledgments\":[" + Leavers.ackOf(job, "completed") + "]}";
+            var body = (acks + " ".repeat(60 * KIB)).getBytes(UTF_8);
+            Trial.Upload whole = socket -> socket.getOutputStream().write(body);
+            trial.leaveOpen(
+                tenant.api, "POST", pop + "?wait=true&timeout=60000", body.length, whole);
+          }
+        });
+    return otherTenantsLargePush(trial);
+  }
+
+  private static Runnable missingNames(Trial trial) {
+    var tenant = trial.tenant("free");
+    tenant.withoutRateLimits(
+        () -> {
+          for (int name = 0; name < 1000; name++) {
+            tenant.api.must("GET", "/api/v1/pop/queue/earlier" + name, null);
+          }
+        });
+    return trial.repeat(5, 5, n -> tenant.api.get("/api/v1/pop/queue/later" + n));
   }
 
   private static Runnable parked(Trial trial) {

@@ -67,8 +67,12 @@ record Endpoint(CloseableHttpClient http, URI url, Map<String, String> headers) 
   }
 
   Endpoint with(String header, String value) {
+    return with(Map.of(header, value));
+  }
+
+  Endpoint with(Map<String, String> further) {
     var all = new HashMap<>(headers);
-    all.put(header, value);
+    all.putAll(further);
     return new Endpoint(http, url, all);
   }
 

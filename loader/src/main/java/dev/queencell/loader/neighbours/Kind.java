@@ -17,9 +17,12 @@ record Kind(String name, String does, Function<Trial, Runnable> prepare) {
     return Stream.of(
             List.of(NONE),
             HeavyWriters.KINDS,
-            List.of(Midnight.KIND),
+            List.of(Midnight.KIND, FullPlans.KIND),
             HeavyReaders.KINDS,
-            BadClients.KINDS)
+            Leavers.KINDS,
+            SqsUsers.KINDS,
+            BadClients.KINDS,
+            Movers.KINDS)
         .flatMap(List::stream)
         .toList();
   }

@@ -34,6 +34,13 @@ public final class NeighboursMode {
           "[a-z0-9-]+(,[a-z0-9-]+)*",
           "names, by commas",
           "the kinds of neighbour to try (all)");
+  private static final Option<String> SECOND_CELL =
+      Option.text(
+          "second-cell",
+          null,
+          "[a-z0-9-]+",
+          "slug",
+          "a registered cell, for the kinds that move (none: they are left out)");
   private static final Option<Boolean> LIST = Option.flag("list", false, "only print the kinds");
   private static final Option<Integer> SECONDS =
       Option.integer("seconds", 10, 1, 60, "s", "length of the load of each kind");
@@ -48,7 +55,8 @@ public final class NeighboursMode {
       OptionSet.ofMode(
               "neighbours",
               "Runs quiet tenants beside one heavy tenant at a time, and tells whether they notice.")
-          .with(Home.HOME, KINDS, LIST, SECONDS, QUIET_TENANTS, P99_MS, RunOptions.OUT);
+          .with(
+              Home.HOME, KINDS, SECOND_CELL, LIST, SECONDS, QUIET_TENANTS, P99_MS, RunOptions.OUT);
 
   private static final int WARM_UP_SECONDS = 2;
 
@@ -73,6 +81,9 @@ public final class NeighboursMode {
       kinds.forEach(kind -> call.out().printf("%-16s %s%n", kind.name(), kind.does()));
       return 0;
     }
+    if (call.options().get(SECOND_CELL) == null) {
+      kinds = withoutMovers(kinds, call.options().get(KINDS) != null);
+    }
     var home = Home.find(call.options(), call.environment());
     var state = URI.create(home.get("QUEENCELL_STATE_URL", "http://127.0.0.1:6720"));
     var token = Map.of("x-queen-cp-token", ProvisionMode.adminToken(home, call.environment()));
@@ -90,6 +101,14 @@ public final class NeighboursMode {
     return names == null
         ? Kind.all()
         : Arrays.stream(names.split(",", -1)).distinct().map(NeighboursMode::kind).toList();
+  }
+
+  private static List<Kind> withoutMovers(List<Kind> kinds, boolean named) {
+    var others = kinds.stream().filter(kind -> !Movers.KINDS.contains(kind)).toList();
+    if (named && others.size() < kinds.size()) {
+      throw new BadOptionException("a kind that moves needs -second-cell");
+    }
+    return others;
   }
 
   private static Kind kind(String name) {
@@ -140,7 +159,8 @@ public final class NeighboursMode {
   }
 
   private Trial newTrial() {
-    return new Trial(controlPlane, proxy, home.get("QUEENCELL_CELL_SLUG", "bench"));
+    var measured = home.get("QUEENCELL_CELL_SLUG", "bench");
+    return new Trial(controlPlane, proxy, new Trial.Cells(measured, options.get(SECOND_CELL)));
   }
 
   private Outcome tryKind(Kind kind, List<Endpoint> quietTenants)
@@ -160,7 +180,7 @@ public final class NeighboursMode {
                   });
       var results = runQuiet(quietTenants, options.get(SECONDS));
       heavy.join();
-      return Outcome.of(kind, results, trial.answers(), options.get(P99_MS));
+      return Outcome.of(kind, results, trial, options.get(P99_MS));
     } catch (SetupFailedException e) {
       return Outcome.notTried(kind, e.getMessage());
     }

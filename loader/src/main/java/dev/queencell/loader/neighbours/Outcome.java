@@ -12,7 +12,7 @@ import org.HdrHistogram.Histogram;
  *
  * @param p50Ms over the messages of all quiet tenants; null when none was delivered
  * @param worstP99Ms the highest p99 that a single quiet tenant had
- * @param errors of the quiet tenants, by call and status
+ * @param errors of the quiet tenants, by call and status, and what the kind's own check found
  * @param neighbourAnswers how often the heavy tenant got each status
  * @param problem why the kind could not be tried; null when it was
  */
@@ -29,10 +29,10 @@ record Outcome(
   static final String HEADING =
       ROW.formatted("neighbour", "p50 ms", "worst p99 ms", "result", "answers that it got");
 
-  static Outcome of(
-      Kind kind, List<QuietRun.Result> quiet, Map<String, Integer> answers, double p99LimitMs) {
+  static Outcome of(Kind kind, List<QuietRun.Result> quiet, Trial trial, double p99LimitMs) {
     var all = new Histogram(3);
     var errors = new TreeMap<String, Integer>();
+    trial.failures().forEach(harm -> errors.merge(harm, 1, Integer::sum));
     double worstMs = 0;
     for (var tenant : quiet) {
       all.add(tenant.latencies());
@@ -47,7 +47,7 @@ record Outcome(
         delivered ? Double.valueOf(all.getValueAtPercentile(50) / 1000.0) : null,
         delivered ? Double.valueOf(worstMs) : null,
         errors,
-        new TreeMap<>(answers),
+        new TreeMap<>(trial.answers()),
         null);
   }
 
@@ -62,7 +62,7 @@ record Outcome(
     var row =
         ROW.formatted(
             name, ms(p50Ms), ms(worstP99Ms), passes ? "ok" : "HURT", listed(neighbourAnswers));
-    return errors.isEmpty() ? row.strip() : row + "; the quiet tenants got " + listed(errors);
+    return errors.isEmpty() ? row.strip() : row + "; errors: " + listed(errors);
   }
 
   /** The last line: whether every kind passed, and the worst quiet tenant's p99. */

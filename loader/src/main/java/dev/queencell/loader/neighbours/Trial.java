@@ -24,12 +24,14 @@ import java.util.function.IntFunction;
 final class Trial implements AutoCloseable {
   private static final long POLL_MS = 50;
 
+  final Cells cells;
+
   private final Endpoint controlPlane;
   private final URI proxy;
-  private final String cell;
   private final List<TrialTenant> tenants = new ArrayList<>();
   private final Queue<Socket> sockets = new ConcurrentLinkedQueue<>();
   private final Map<String, Integer> answers = new ConcurrentSkipListMap<>();
+  private final Queue<String> failures = new ConcurrentLinkedQueue<>();
   private volatile long endNanos = System.nanoTime();
 
   /** Writes to a connection on which the head of a request was sent. */
@@ -37,13 +39,24 @@ final class Trial implements AutoCloseable {
     void send(Socket socket) throws IOException;
   }
 
-  Trial(Endpoint controlPlane, URI proxy, String cell) {
+  /**
+   * The slugs of the cells.
+   *
+   * @param second null when there is none
+   */
+  record Cells(String measured, String second) {}
+
+  Trial(Endpoint controlPlane, URI proxy, Cells cells) {
     this.controlPlane = controlPlane;
     this.proxy = proxy;
-    this.cell = cell;
+    this.cells = cells;
   }
 
   TrialTenant tenant(String plan, String... features) {
+    return tenantOn(cells.measured(), plan, features);
+  }
+
+  TrialTenant tenantOn(String cell, String plan, String... features) {
     tenants.add(new TrialTenant(controlPlane, proxy, cell, plan, features));
     return tenants.getLast();
   }
@@ -64,6 +77,15 @@ final class Trial implements AutoCloseable {
   /** How often the heavy tenant got each status. */
   Map<String, Integer> answers() {
     return Map.copyOf(answers);
+  }
+
+  /** Notes harm that the quiet tenants' small messages would not show. */
+  void fail(String harm) {
+    failures.add(harm);
+  }
+
+  List<String> failures() {
+    return List.copyOf(failures);
   }
 
   /** A load that repeats a call at a rate until the end, with at most so many calls under way. */

@@ -25,7 +25,7 @@ final class TrialTenant implements AutoCloseable {
 
   private final Endpoint controlPlane;
   private final String slug = "neighbour-" + UUID.randomUUID().toString().substring(0, 8);
-  private final String overridesPath;
+  private final String clusterPath;
   private final ObjectNode features = Json.object();
 
   /** Makes the tenant on a plan, and grants it features that the plan may lack. */
@@ -33,7 +33,7 @@ final class TrialTenant implements AutoCloseable {
     this.controlPlane = controlPlane;
     var request = Json.object().put("tenant_slug", slug).put("plan", plan).put("cell", cell);
     var made = controlPlane.must("POST", "/api/cp/bootstrap", request.toString()).json();
-    overridesPath = "/api/cp/clusters/" + made.path("cluster_id").asString() + "/overrides";
+    clusterPath = "/api/cp/clusters/" + made.path("cluster_id").asString();
     anonymous = new Endpoint(Endpoint.newPool(), proxy, Map.of("Host", slug + ".localhost"));
     api = anonymous.with("Authorization", "Bearer " + made.path("api_key").asString());
     List.of(granted).forEach(feature -> features.put(feature, true));
@@ -49,6 +49,11 @@ final class TrialTenant implements AutoCloseable {
     override(lifted);
     store.run();
     override(features);
+  }
+
+  /** Gives the tenant a limit of its own. */
+  void limit(String name, long value) {
+    override(features.deepCopy().put(name, value));
   }
 
   /** Sends the same push so many times. */
@@ -67,8 +72,23 @@ final class TrialTenant implements AutoCloseable {
     return Json.object().put("email", email).put("password", password).toString();
   }
 
+  /** Begins a move of the tenant's cluster; returns the move's state. */
+  String moveTo(String cell) {
+    return stateOf(
+        controlPlane.post(clusterPath + "/move", Json.object().put("cell", cell).toString()));
+  }
+
+  String moveState() {
+    return stateOf(controlPlane.get(clusterPath + "/move"));
+  }
+
+  /** A move that the control plane refuses counts as undone. */
+  private static String stateOf(Endpoint.Answer move) {
+    return move.isOk() ? move.json().path("state").asString() : "undone";
+  }
+
   private void override(ObjectNode limits) {
-    controlPlane.must("PUT", overridesPath, limits.toString());
+    controlPlane.must("PUT", clusterPath + "/overrides", limits.toString());
     Interrupts.sleep(CHANGE_MS);
   }
 

@@ -1,0 +1,48 @@
+package dev.queencell.loader.neighbours;
+
+import dev.queencell.platform.Interrupts;
+import java.util.List;
+import java.util.Set;
+
+/** The neighbours that the operator moves between the measured cell and a second one. */
+final class Movers {
+  static final List<Kind> KINDS =
+      List.of(
+          new Kind("move-in", "pro: moves here with 128 MiB; needs a second cell", Movers::moveIn),
+          new Kind(
+              "move-out", "pro: moves away with 128 MiB; needs a second cell", Movers::moveOut));
+
+  private static final int STORED_MIB = 128;
+  private static final long POLL_MS = 250;
+
+  private Movers() {}
+
+  private static Runnable moveIn(Trial trial) {
+    return move(trial, trial.cells.second(), trial.cells.measured());
+  }
+
+  private static Runnable moveOut(Trial trial) {
+    return move(trial, trial.cells.measured(), trial.cells.second());
+  }
+
+  private static Runnable move(Trial trial, String source, String target) {
+    var tenant = trial.tenantOn(source, "pro");
+    tenant.withoutRateLimits(
+        () -> {
+          for (int mib = 0; mib < STORED_MIB; mib++) {
+            // Random text packs to three quarters.
+            tenant.store(1, Bodies.push("files", Bodies.random(Bodies.MIB / 3), 4, 1));
+          }
+        });
+    return () -> {
+      var state = tenant.moveTo(target);
+      while (!Set.of("done", "undone").contains(state) && Interrupts.sleep(POLL_MS)) {
+        state = tenant.moveState();
+      }
+      trial.count(state);
+      if (!state.equals("done")) {
+        trial.fail("the move is " + state);
+      }
+    };
+  }
+}
