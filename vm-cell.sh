@@ -38,7 +38,7 @@ Options
                      where the broker listens; only on a closed network          (up; default 127.0.0.1)
   --cell NAME        a new cell's name in the tenant state                       (up; default bench)
   --replace-brokers  the tenant state forgets the cell's other brokers           (up)
-  --restore DIR      make a new cell from a backup, see docs/backup.md           (up)
+  --restore DIR      make a new cell from a backup, see docs/operators/backup.md (up)
   --without-key      restore although sealed payloads don't open                 (up)
   --home DIR         where everything of the cell lives     (default $QUEENCELL_HOME, else .cell here)
   --port-base N      first of six ports                     (up; default: the usual ports)

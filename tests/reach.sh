@@ -122,12 +122,12 @@ reach_test_class() {
   done
 }
 
-# reach_readers PATH…: the tests that name one of the paths. A folder below docs/ counts for its files.
+# reach_readers PATH…: the tests that name one of the paths. A folder below docs/ counts for its files, pages aside.
 reach_readers() {
   local path test
   local -a names=("$@")
   for path in "$@"; do
-    if [[ $path == docs/*/* ]]; then names+=("${path%/*}/"); fi
+    if [[ $path == docs/*/* && $path != *.md ]]; then names+=("${path%/*}/"); fi
   done
   while IFS= read -r test; do reach "$test"; done < <(grep -slF -f <(printf '%s\n' "${names[@]}") -- "${TESTS[@]}")
 }

@@ -1,4 +1,4 @@
-# A cell in containers. The secrets come from a file .env beside this one, see docs/containers.md.
+# A cell in containers. The secrets come from a file .env beside this one, see docs/operators/containers.md.
 name: queen-cell
 
 x-service: &service
@@ -26,7 +26,7 @@ services:
     shm_size: 256m
     environment:
       POSTGRES_USER: queencell
-      POSTGRES_PASSWORD: ${PG_PASSWORD:?see docs/containers.md}
+      POSTGRES_PASSWORD: ${PG_PASSWORD:?see docs/operators/containers.md}
     volumes: ["postgres:/var/lib/postgresql"]
     healthcheck:
       <<: *probe
@@ -40,12 +40,12 @@ services:
     environment:
       PXDB_HOST: postgres
       PXDB_DB: queencell
-      PXDB_PASSWORD: ${PG_PASSWORD:?see docs/containers.md}
-      QUEENCELL_ADMIN_TOKEN: ${ADMIN_TOKEN:?see docs/containers.md}
-      QUEENCELL_EDGE_TOKEN: ${EDGE_TOKEN:?see docs/containers.md}
-      QUEEN_PROXY_JWT_SECRET: ${SESSION_SECRET:?see docs/containers.md}
+      PXDB_PASSWORD: ${PG_PASSWORD:?see docs/operators/containers.md}
+      QUEENCELL_ADMIN_TOKEN: ${ADMIN_TOKEN:?see docs/operators/containers.md}
+      QUEENCELL_EDGE_TOKEN: ${EDGE_TOKEN:?see docs/operators/containers.md}
+      QUEEN_PROXY_JWT_SECRET: ${SESSION_SECRET:?see docs/operators/containers.md}
       QUEENCELL_SQS_SECRET: ${SQS_SECRET:-}
-      QUEENCELL_OPERATOR_PASSWORD: ${OPERATOR_PASSWORD:?see docs/containers.md}
+      QUEENCELL_OPERATOR_PASSWORD: ${OPERATOR_PASSWORD:?see docs/operators/containers.md}
       QUEEN_PROXY_OPERATOR_ENABLED: "true"
       QUEENCELL_STATE_CELL: main
       QUEENCELL_BROKER_URL: http://broker:6632
@@ -61,7 +61,7 @@ services:
     mem_limit: 1g
     environment:
       PG_HOST: postgres
-      PG_PASSWORD: ${PG_PASSWORD:?see docs/containers.md}
+      PG_PASSWORD: ${PG_PASSWORD:?see docs/operators/containers.md}
       QUEENCELL_BROKER_URL: http://broker:6632
       QUEENCELL_QUEUE_KEY: ${QUEUE_KEY:-}
       QUEEN_TENANCY_HEADER: "true"
@@ -81,7 +81,7 @@ services:
       broker: { condition: service_healthy }
     environment:
       QUEENCELL_STATE_URL: http://state:6720
-      QUEENCELL_EDGE_TOKEN: ${EDGE_TOKEN:?see docs/containers.md}
+      QUEENCELL_EDGE_TOKEN: ${EDGE_TOKEN:?see docs/operators/containers.md}
       QUEEN_PROXY_OPERATOR_ENABLED: "true"
       QUEEN_PROXY_ENFORCE: "true"
     ports: ["127.0.0.1:6711:6711"]

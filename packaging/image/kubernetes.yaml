@@ -1,5 +1,5 @@
 # A cell on Kubernetes, with a PostgreSQL that somebody else runs. The Secret queen-cell holds the passwords and
-# tokens, see docs/containers.md. Each JVM is sized for the limits of its container.
+# tokens, see docs/operators/containers.md. Each JVM is sized for the limits of its container.
 apiVersion: v1
 kind: ConfigMap
 metadata: { name: queen-cell }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The commands of docs/backup.md, read from that page, on a cell that listens with TLS on addresses of its
+# The commands of docs/operators/backup.md, read from that page, on a cell that listens with TLS on addresses of its
 # own. Needs the jars, and for the backups PostgreSQL 18's programs on PATH or in QUEENCELL_PG_PROGRAMS.
 
 load kit
@@ -39,7 +39,7 @@ take() { acme "pop/queue/q$BATS_TEST_NUMBER?autoAck=true&batch=$1" | grep -o '"d
 page() {
   local heading commands=''
   for heading in "$@"; do
-    commands+=$(awk -v h="## $heading" '/^## / {on = $0 == h} /^```/ {code = !code; next} on && code' "$ROOT/docs/backup.md")$'\n'
+    commands+=$(awk -v h="## $heading" '/^## / {on = $0 == h} /^```/ {code = !code; next} on && code' "$ROOT/docs/operators/backup.md")$'\n'
   done
   (cd "$ROOT" && QUEENCELL_HOME=$CELL_HOME BACKUP=$BACKUP NEW_HOME=$OWN_HOME PORT_BASE=$(free_port_base) \
     bash -euc "${commands/vm-cell.sh up/vm-cell.sh up --no-build --cap none}" 3>&-)

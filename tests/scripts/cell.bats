@@ -63,6 +63,12 @@ teardown() {
   done
 }
 
+@test "the proxy's group has four times the CPU weight of the broker's, and that four times the tenant state's" {
+  if [[ $(setting QUEENCELL_CAP) != cgroup ]]; then skip 'needs the backend cgroup'; fi
+  weight() { sed -n "s,^$1 \(.*\)/cgroup.procs,\1/cpu.weight \1/cpu.shares,p" "$CELL_HOME/conf/cgroup.join" | xargs cat 2>/dev/null || true; }
+  (($(weight proxy) == 4 * $(weight broker) && $(weight broker) == 4 * $(weight state)))
+}
+
 @test "the cap bites: a process that joins it and spins is held back" {
   if [[ $EUID != 0 || $(setting QUEENCELL_CAP) != cgroup ]]; then skip 'needs groups that this user may join'; fi
   throttled() { sed -n 's/^nr_throttled //p' "$(sed -n 's/^broker \(.*\/cpu[^ ]*\)\/queencell.*/\1/p' "$CELL_HOME/conf/cgroup.join" | head -n 1)/queencell$BASE/cpu.stat"; }
@@ -442,7 +448,7 @@ begin_point() {
 
 @test "the manual names the bound of every file in the home" {
   # The names in the first column of its table, where NAME is a process, and a folder stands for all in it.
-  mapfile -t listed < <(sed -n '/^## Files/,$p' "$ROOT/docs/bounds.md" | grep '^|' | cut -d'|' -f2 | grep -o '`[^`]*`' |
+  mapfile -t listed < <(sed -n '/^## Files/,$p' "$ROOT/docs/contributors/bounds.md" | grep '^|' | cut -d'|' -f2 | grep -o '`[^`]*`' |
     tr -d '`' | sed 's/NAME/@(pg|statepg|state|broker|proxy)/; s|/$|/*|')
   files=$(find "$CELL_HOME" ! -type d -printf '%P\n' 2>/dev/null || true)
   [[ $files == *log/broker.log* ]]
@@ -451,7 +457,7 @@ begin_point() {
     # shellcheck disable=SC2053 # a pattern is meant
     [[ $file == $pattern ]] || printf '%s\n' "$file"
   done <<<"$files")
-  printf 'not in docs/bounds.md: %s\n' "$unlisted"
+  printf 'not in docs/contributors/bounds.md: %s\n' "$unlisted"
   [[ -z $unlisted ]]
 }
 

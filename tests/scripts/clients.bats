@@ -106,7 +106,6 @@ tenant_key() { "$ROOT/tools/tenant.sh" --home "$CELL_HOME" create "$1" --plan "$
   "$ROOT/tools/tenant.sh" --home "$CELL_HOME" override gated kv=off timers=off ephemeral=off
   families "$key" "$proxy" --gated
   key=$(tenant_key granted pro)
-  "$ROOT/tools/tenant.sh" --home "$CELL_HOME" override granted max_batch_items=5000
   families "$key" "$proxy"
 }
 
@@ -117,12 +116,6 @@ blocks() {
     $0 == fence {inside = 1; if (count++ && before) print before; next}
     inside && $0 == "```" {inside = 0; if (count > 1 && after) print after}
     inside'
-}
-
-@test "the tutorial's commands print what the page says" {
-  cd "$ROOT"
-  blocks bash <docs/tutorial.md | sed "s,http://localhost:6632,$(setting QUEENCELL_BROKER_URL),; s,http://localhost:6711,$(setting QUEENCELL_PROXY_URL)," >"$BATS_TEST_TMPDIR/tutorial"
-  QUEENCELL_HOME=$CELL_HOME timeout 300 bash -e "$BATS_TEST_TMPDIR/tutorial" | diff <(blocks text <docs/tutorial.md) -
 }
 
 # in_every_language COMMAND…: side by side, each in a folder of its own and with its language in PATTERN_LANGUAGE.
@@ -154,6 +147,13 @@ as_new_tenant() {
   export QUEEN_URL QUEEN_KEY
 }
 
+@test "the tutorial's commands print what the page says, with nothing but a URL and a key" {
+  local page=$ROOT/docs/developers/README.md
+  PATTERN_LANGUAGE=bash as_new_tenant tutorial '{}'
+  blocks bash <"$page" >"$BATS_TEST_TMPDIR/tutorial"
+  timeout 300 bash -e "$BATS_TEST_TMPDIR/tutorial" | diff <(blocks text <"$page") -
+}
+
 api() { curl -fsS -H "Authorization: Bearer $QUEEN_KEY" "$QUEEN_URL/api/v1/$1" "${@:2}"; }
 pause_pushes() { api configure -d "{\"queue\":\"$1\",\"options\":{\"paused\":{\"pushes\":true}}}" >/dev/null; }
 ephemeral_enabled() { curl -fsS "$(setting QUEENCELL_BROKER_URL)/api/v1/system/ephemeral" -d "{\"enabled\":$1}" >/dev/null; }
@@ -182,7 +182,7 @@ run_patterns() {
 }
 
 # pattern HEADING: that section of the page, after the one that connects.
-pattern() { awk -v heading="## $1" '/^## / {wanted = $0 == "## Connect" || $0 == heading} wanted' "$ROOT/docs/patterns.md"; }
+pattern() { awk -v heading="## $1" '/^## / {wanted = $0 == "## Connect" || $0 == heading} wanted' "$ROOT/docs/developers/patterns.md"; }
 
 # stops_with TEXT: the page on standard input prints no result, and fails with that text.
 stops_with() {
@@ -204,8 +204,8 @@ keeps() {
 
 patterns_at_a_low_rate() {
   as_new_tenant slow '{"max_req_per_sec":5,"req_burst":5}'
-  run_patterns <"$ROOT/docs/patterns.md" >printed
-  blocks text <"$ROOT/docs/patterns.md" | diff --label page --label "$PATTERN_LANGUAGE" -u - printed
+  run_patterns <"$ROOT/docs/developers/patterns.md" >printed
+  blocks text <"$ROOT/docs/developers/patterns.md" | diff --label page --label "$PATTERN_LANGUAGE" -u - printed
 }
 
 @test "the patterns print what the page says, in every language, and wait at a rate limit" {

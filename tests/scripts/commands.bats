@@ -117,7 +117,7 @@ has_series() { grep -qE "^$1" <<<"$(metrics)"; }
 
 @test "each budget in the manual has a capacity, and the cell has no other budget" {
   shown=$(metrics | sed -n 's/^queencell_budget_capacity{budget="\(.*\)"} [1-9].*/\1/p' | sort -u)
-  documented=$(sed -n '/^| .budget. |/,/^$/p' "$ROOT/docs/metrics.md" | tail -n +3 | cut -d '|' -f 2 | grep -oE '[a-z_]+' | sort)
+  documented=$(sed -n '/^| .budget. |/,/^$/p' "$ROOT/docs/operators/monitoring.md" | tail -n +3 | cut -d '|' -f 2 | grep -oE '[a-z_]+' | sort)
   [[ $shown == *heap_bytes* ]]
   diff <(echo "$documented") <(echo "$shown")
   has_series 'queencell_budget_used\{budget="known_clusters"\} [1-9]'

@@ -11,7 +11,7 @@ setup() {
   cd "$BATS_TEST_TMPDIR" || return
   (cd "$ROOT" && cp -R --parents .gitignore pom.xml ./*/pom.xml {client,tests}/*/pom.xml tests/*.sh tools/lib "$BATS_TEST_TMPDIR")
   for module in broker proxy measure; do file "$module/src/test/java/OneTest.java"; done
-  file proxy/src/test/java/PageIT.java docs/page.md
+  file proxy/src/test/java/PageIT.java docs/reader/page.md
   file tests/end-to-end/src/test/java/tidy/TidyTest.java
   file broker/src/main/java/Old.java
   file tests/scripts/chaos.bats 'load cells'
@@ -59,7 +59,9 @@ runs() {
 }
 
 @test "a page reaches its readers, and a moved file counts in both places" {
-  file docs/page.md
+  file docs/reader/other.md
+  runs 'tests/end-to-end (1)'
+  file docs/reader/page.md
   runs 'proxy (1), tests/end-to-end (1)'
   git mv broker/src/main/java/Old.java measure/src/test/java/
   runs 'broker (1), error-prone, measure (1), proxy (1), spotless, tests/end-to-end (1), unknown.bats'

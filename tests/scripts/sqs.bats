@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Published clients of Amazon SQS through the proxy of one cell, with the examples of docs/sqs.md. The clients come
+# Published clients of Amazon SQS through the proxy of one cell, with the examples of docs/developers/sqs.md. The clients come
 # from their registries, and are kept between runs (`installed` in kit.bash). The plan `free` lets
 # Celery's 1,000 tasks take about four minutes, so that worker starts first, and the other tests run beside it.
 # QUEENCELL_SQS_TASKS sets another number of hundreds of tasks, such as 200.
@@ -48,7 +48,7 @@ become() {
 }
 
 # example LANGUAGE: the page's code in that language, with this cell's address.
-example() { sed -n "/^\`\`\`$1\$/,/^\`\`\`\$/{/^\`\`\`/!p}" "$ROOT/docs/sqs.md" | sed "s/127.0.0.1:6711/$ADDRESS/"; }
+example() { sed -n "/^\`\`\`$1\$/,/^\`\`\`\$/{/^\`\`\`/!p}" "$ROOT/docs/developers/sqs.md" | sed "s/127.0.0.1:6711/$ADDRESS/"; }
 
 # start_client LOG COMMAND…: in a process group of its own, whose number is then in CLIENT.
 start_client() {

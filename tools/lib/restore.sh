@@ -1,4 +1,4 @@
-# `vm-cell.sh up --restore DIR`: a new cell from a backup as docs/backup.md makes it. For each of the two
+# `vm-cell.sh up --restore DIR`: a new cell from a backup as docs/operators/backup.md makes it. For each of the two
 # databases DIR has a dump (NAME.dump) or a base backup (NAME/).
 #
 # Until the data is whole and checked, the home has the folder unfinished-restore/, and no service has run. The
@@ -36,13 +36,13 @@ resume_restore() {
 # check_restore: a restore never replaces data.
 check_restore() {
   local name
-  if [[ "$OPT_PG $OPT_STATE_PG" == *://* ]]; then die "--restore fills the cell's own servers; restore an existing server with its own tools (docs/backup.md)"; fi
+  if [[ "$OPT_PG $OPT_STATE_PG" == *://* ]]; then die "--restore fills the cell's own servers; restore an existing server with its own tools (docs/operators/backup.md)"; fi
   if ! all is_unused "$QUEENCELL_HOME"/{cell.env,pg,statepg}; then
     die "--restore makes a new cell, and $QUEENCELL_HOME holds one; choose another --home"
   fi
   for name in pg statepg; do
     if [[ ! -r $OPT_RESTORE/$name.dump && ! -r $OPT_RESTORE/$name/backup_manifest ]]; then die "$OPT_RESTORE has neither $name.dump nor a whole base backup in $name/"; fi
-    if ! command -v "$(restore_program "$name")" >/dev/null; then die "$(restore_program "$name") is missing; docs/backup.md says where to get it"; fi
+    if ! command -v "$(restore_program "$name")" >/dev/null; then die "$(restore_program "$name") is missing; docs/operators/backup.md says where to get it"; fi
   done
   for name in cell.env secrets/{pg,statepg}-password; do
     if [[ ! -r $OPT_RESTORE/$name ]]; then die "can't read $OPT_RESTORE/$name, which belongs to a backup"; fi

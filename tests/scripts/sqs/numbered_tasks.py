@@ -1,4 +1,4 @@
-"""The Celery app of docs/sqs.md with a task that notes its number in the file `done`.
+"""The Celery app of docs/developers/sqs.md with a task that notes its number in the file `done`.
 
 As a program it sends the tasks from 1 to its argument.
 """

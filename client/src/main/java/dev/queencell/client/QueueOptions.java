@@ -6,7 +6,8 @@ import java.util.Map;
 /**
  * Options to set on a queue; what is not set keeps its value. Immutable.
  *
- * <p>The names on the wire are the broker's own: {@code docs/queue-options.md} says what each does.
+ * <p>The names on the wire are the broker's own: {@code docs/developers/queue-options.md} says what
+ * each does.
  */
 public final class QueueOptions {
   /** Sets nothing: creates the queue with the broker's defaults where it doesn't exist. */

@@ -55,11 +55,15 @@ class LibraryIT {
 
   @Test
   void theFirstExampleOfThePageCompilesAndRuns() throws IOException {
-    var page = Files.readString(Path.of("../docs/java-client.md"));
+    var page = Files.readString(Path.of("../docs/developers/java-client.md"));
     var block = Pattern.compile("(?s)```java\n(.*?)```").matcher(page);
     assertTrue(block.find());
     var source = Files.writeString(folder.resolve("Orders.java"), block.group(1));
-    try (var example = JavaProcess.ofClass(source.toString()).argument(url.toString()).start()) {
+    try (var example =
+        JavaProcess.ofClass(source.toString())
+            .argument(url.toString())
+            .argument("any-key")
+            .start()) {
       example.awaitLine(Pattern.compile("number=1] at offset 0"), DEADLINE);
     }
   }
