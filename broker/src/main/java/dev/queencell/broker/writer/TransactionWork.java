@@ -26,6 +26,7 @@ import dev.queencell.broker.writer.ack.AckBatch.Step;
 import dev.queencell.broker.writer.ack.Acknowledgements;
 import dev.queencell.broker.writer.inbox.WriterWork;
 import dev.queencell.broker.writer.intake.Appends;
+import dev.queencell.broker.writer.intake.PushWork;
 import dev.queencell.broker.writer.intake.PushWork.Tries;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
@@ -73,6 +74,7 @@ final class TransactionWork extends WriterWork<Outcome> {
 
   private final List<Rider> riders;
   private final List<EntryKey> entryKeys;
+  private final long bytes;
 
   private Outcome refusal;
 
@@ -112,6 +114,8 @@ final class TransactionWork extends WriterWork<Outcome> {
         }
       }
     }
+    this.bytes =
+        pushes().mapToLong(PushWork::bytesOf).sum() + riders.stream().mapToLong(Rider::bytes).sum();
   }
 
   @Override
@@ -121,7 +125,7 @@ final class TransactionWork extends WriterWork<Outcome> {
 
   @Override
   public long bytes() {
-    return riders.stream().mapToLong(Rider::bytes).sum();
+    return bytes;
   }
 
   @Override

@@ -73,10 +73,15 @@ public final class PushWork extends WriterWork<List<PushOutcome>> {
     long sum = 0;
     for (int i = 0; i < keys.length; i++) {
       var item = items.get(i);
-      sum += item.contentBytes() + ITEM_OVERHEAD_BYTES;
+      sum += bytesOf(item);
       keys[i] = key(item);
     }
     this.bytes = sum;
+  }
+
+  /** What a message adds to the {@link #bytes} of a work. */
+  public static long bytesOf(PushItem item) {
+    return (long) item.contentBytes() + ITEM_OVERHEAD_BYTES;
   }
 
   /** An item's deduplication key; null when its id is yet to be minted, and so is unique. */
