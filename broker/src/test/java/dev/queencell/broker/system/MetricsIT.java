@@ -8,6 +8,7 @@ import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.WireClient;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
@@ -82,8 +83,8 @@ class MetricsIT {
     assertEquals(4, depth());
     close();
     start(client.tenant(), neighbour.tenant());
-    assertEquals(3, depth(client), "as loaded");
-    assertEquals(4, depth());
+    Await.until("the background has loaded both tenants", () -> depth() == 4);
+    assertEquals(3, depth(client));
     var letter = client.get("/api/v1/dlq?queue=dead&limit=1").json().get("messages").get(0);
     var replayed = "/api/v1/dlq/" + letter.get("id").stringValue() + "/replay";
     assertEquals(200, api.postAs(client.tenant(), replayed, "").status());
