@@ -27,6 +27,15 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
   /** Up to here one thread collects in a few milliseconds and needs no barriers. */
   private static final long SERIAL_HEAP_MAX = 512 * MIB;
 
+  /**
+   * The same for a broker, whose unloaded tenants fill the old generation. A full collection stops
+   * all tenants for about 3 ms for each MiB that lives.
+   */
+  private static final long SERIAL_BROKER_HEAP_MAX = 160 * MIB;
+
+  /** One thread copies what survives of so many bytes within the pause that G1 aims at. */
+  private static final long FIXED_YOUNG_BYTES_MAX = 160 * MIB;
+
   private static final int COLLECTOR_THREADS_MAX = 8;
 
   private static final int LEAN_COMPILER_PROCESSORS_MAX = 3;
@@ -89,7 +98,9 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
   }
 
   boolean isSerial() {
-    return processors <= 1 || heapBytes <= SERIAL_HEAP_MAX;
+    return name.equals("broker")
+        ? heapBytes <= SERIAL_BROKER_HEAP_MAX
+        : processors <= 1 || heapBytes <= SERIAL_HEAP_MAX;
   }
 
   /** The flags, each as one argument of {@code java}. */
@@ -144,8 +155,8 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
 
   /**
    * Each young collection of a proxy copies all waiting pops, so it should come seldom. A broker's
-   * young generation would grow to a third of the heap, and leave the old one too small for a full
-   * ledger: most collections would then be full ones.
+   * young generation is fixed: the serial collector would leave the old one too small for a full
+   * ledger, and G1 would keep the young one small, at the cost of a lone CPU.
    */
   private void addGenerations(List<Setting> flags) {
     boolean needsYoung = name.equals("proxy") && isSerial();
@@ -156,8 +167,9 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
         "starts small, so that an idle cell stays small, and needs no growing at once");
     if (needsYoung) {
       add(flags, "-XX:NewSize=", mib(heapBytes / 4), "most waiting pops end before a collection");
-    } else if (name.equals("broker") && isSerial()) {
-      add(flags, "-Xmn", mib(heapBytes / 6), "the old generation holds the whole ledger");
+    } else if (name.equals("broker") && (isSerial() || processors <= 1)) {
+      long youngBytes = Math.min(heapBytes / 6, FIXED_YOUNG_BYTES_MAX);
+      add(flags, "-Xmn", mib(youngBytes), "the old generation holds the whole ledger");
     }
   }
 
@@ -208,11 +220,7 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
       return;
     }
     int threads = Math.min(processors, COLLECTOR_THREADS_MAX);
-    add(
-        flags,
-        "-XX:+UseG1GC",
-        "",
-        "more than one CPU and a heap too large for one thread's pauses");
+    add(flags, "-XX:+UseG1GC", "", "the heap is too large for the pause of a full collection");
     add(
         flags,
         "-XX:ParallelGCThreads=",

@@ -70,7 +70,9 @@ class CellPlanTest {
       assertTrue(flags.contains("-XX:+ExitOnOutOfMemoryError"), flags::toString);
       assertNotEquals(
           flags.contains("-XX:+UseSerialGC"), flags.contains("-XX:+UseG1GC"), flags::toString);
-      if (budget.cpus() <= 1) {
+      if (jvm.name().equals("broker")) {
+        assertEquals(jvm.heapBytes() > 160 << 20, flags.contains("-XX:+UseG1GC"), flags::toString);
+      } else if (budget.cpus() <= 1) {
         assertTrue(flags.contains("-XX:+UseSerialGC"), flags::toString);
       }
       boolean quick = jvm.name().equals("state");
@@ -81,8 +83,8 @@ class CellPlanTest {
           flags.contains("-XX:Tier4CompileThreshold=60000"),
           flags::toString);
       assertEquals(
-          jvm.name().equals("broker") && jvm.isSerial(),
-          flags.contains("-Xmn" + ((jvm.heapBytes() / 6) >> 20) + "m"),
+          jvm.name().equals("broker") && (jvm.isSerial() || processors == 1),
+          flags.contains("-Xmn" + Math.min((jvm.heapBytes() / 6) >> 20, 160) + "m"),
           flags::toString);
       assertEquals(quick, flags.contains("-XX:TieredStopAtLevel=1"), flags::toString);
       assertTrue(jvm.heapBytes() >= 48 * (1L << 20), jvm::toString);
