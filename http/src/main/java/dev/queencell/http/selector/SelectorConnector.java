@@ -94,6 +94,7 @@ public final class SelectorConnector extends ServerConnector {
   private final CountDownLatch acceptorEnded = new CountDownLatch(ACCEPTORS);
   private Queue<SocketChannel> accepted = new ArrayDeque<>();
   private boolean isListenerShared;
+  private boolean isPaced;
   private volatile boolean isHandedOver;
   private volatile boolean answersClose;
 
@@ -154,6 +155,11 @@ public final class SelectorConnector extends ServerConnector {
   /** Says, before the start, that the next process of this service gets the same listener. */
   public void shareListener() {
     isListenerShared = true;
+  }
+
+  /** Has the selectors follow a {@link TurnPace}; call this before the start. */
+  public void paceTurns() {
+    isPaced = true;
   }
 
   public boolean isListenerShared() {
@@ -293,7 +299,8 @@ public final class SelectorConnector extends ServerConnector {
 
     @Override
     protected ManagedSelector newSelector(int id) {
-      return new SelectorThread(this, id);
+      double cpus = TurnPace.CPU_SHARE * Runtime.getRuntime().availableProcessors();
+      return new SelectorThread(this, id, isPaced ? new TurnPace(cpus, System.nanoTime()) : null);
     }
 
     @Override

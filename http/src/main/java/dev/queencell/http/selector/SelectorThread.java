@@ -6,6 +6,7 @@ import java.nio.channels.Selector;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import org.eclipse.jetty.io.ManagedSelector;
 import org.eclipse.jetty.io.SelectorManager;
 import org.slf4j.Logger;
@@ -28,6 +29,9 @@ public final class SelectorThread extends ManagedSelector {
    */
   private final Queue<Runnable> ownTasks = new ArrayDeque<>();
 
+  /** Null for a selector that never lets requests gather. */
+  private final TurnPace pace;
+
   private final AtomicInteger unwrittenBytes = new AtomicInteger();
 
   /** Small: a request that waits unread keeps a copy, and thousands may wait. */
@@ -38,8 +42,9 @@ public final class SelectorThread extends ManagedSelector {
   /** Null between turns. Need not be volatile: a thread only asks whether it wrote the value. */
   private Thread inTurn;
 
-  SelectorThread(SelectorManager manager, int id) {
+  SelectorThread(SelectorManager manager, int id, TurnPace pace) {
     super(manager, id);
+    this.pace = pace;
   }
 
   @Override
@@ -49,7 +54,17 @@ public final class SelectorThread extends ManagedSelector {
         runLogged(ownTasks.remove());
       }
     }
-    return super.nioSelect(selector, now || !ownTasks.isEmpty());
+    boolean isPressed = now || !ownTasks.isEmpty();
+    if (pace == null) {
+      return super.nioSelect(selector, isPressed);
+    }
+    long waitNanos = pace.endTurn(selector.keys().size(), System.nanoTime());
+    if (waitNanos > 0 && !isPressed) {
+      LockSupport.parkNanos(waitNanos);
+    }
+    int selected = super.nioSelect(selector, isPressed);
+    pace.beginTurn(System.nanoTime());
+    return selected;
   }
 
   /** The buffer that this selector's clients are read into, one after the other. */

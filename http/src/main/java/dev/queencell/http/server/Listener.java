@@ -163,6 +163,10 @@ public record Listener(
     if (inherited().filter(socket::equals).isPresent()) {
       connector.shareListener();
     }
+    if (client != null) {
+      // What gathers here crosses a link together, and shares the next server's wake-ups too.
+      connector.paceTurns();
+    }
     connector.takeFirst(accepted);
     try {
       connector.open(socket);

@@ -1,0 +1,50 @@
+package dev.queencell.http.selector;
+
+import dev.queencell.platform.share.Pace;
+
+/**
+ * Decides how long a selector waits before its next turn. Thousands of clients that each send
+ * seldom would wake the selector, the link and the broker for nearly every request. So a selector
+ * that takes more than its share of the CPUs lets their requests gather.
+ *
+ * <p>The longest wait grows with the number of connections. A few clients that each await their
+ * answer would bring nothing to gather, and lose next to no time.
+ */
+final class TurnPace {
+  /** The part of the process's CPUs that a selector may keep busy without waiting. */
+  static final double CPU_SHARE = 0.15;
+
+  /** The longest idle time that is saved up for later turns. */
+  private static final long CREDIT_NANOS = 50_000_000;
+
+  private static final long WAIT_NANOS_PER_CONNECTION = 2_000;
+  private static final long WAIT_NANOS_MAX = 8_000_000;
+
+  /** A shorter wait costs more than it saves. */
+  private static final long WAIT_NANOS_MIN = 500_000;
+
+  private final Pace pace;
+  private long turnStartNanos;
+
+  TurnPace(double cpus, long nanoTime) {
+    this.pace = Pace.ofCpus(cpus, CREDIT_NANOS, nanoTime);
+    this.turnStartNanos = nanoTime;
+  }
+
+  void beginTurn(long nanoTime) {
+    turnStartNanos = nanoTime;
+  }
+
+  /**
+   * Charges the turn, and returns the wait before the next one. The turn counts towards the longest
+   * wait, so a selector that can hardly keep up never waits.
+   */
+  long endTurn(int connections, long nanoTime) {
+    long turnNanos = nanoTime - turnStartNanos;
+    long intervalNanos = Math.min(WAIT_NANOS_MAX, connections * WAIT_NANOS_PER_CONNECTION);
+    pace.take(turnNanos, turnStartNanos);
+    pace.limitWait(intervalNanos, nanoTime);
+    long waitNanos = Math.min(pace.waitNanos(nanoTime), intervalNanos - turnNanos);
+    return waitNanos < WAIT_NANOS_MIN ? 0 : waitNanos;
+  }
+}
