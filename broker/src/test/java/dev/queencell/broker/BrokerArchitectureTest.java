@@ -119,7 +119,7 @@ class BrokerArchitectureTest {
           Map.entry("inbox", List.of()),
           Map.entry("state", List.of("inbox")),
           Map.entry("dedup", List.of("state", "inbox")),
-          Map.entry("entries", List.of("state")),
+          Map.entry("entries", List.of("state", "inbox")),
           Map.entry("intake", List.of("dedup", "state", "inbox")),
           Map.entry("delivery", List.of("intake", "state")),
           Map.entry("pop", List.of("delivery", "intake", "state", "inbox")),

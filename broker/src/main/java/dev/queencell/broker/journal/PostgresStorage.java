@@ -72,11 +72,12 @@ public record PostgresStorage(Database database, CommitWatch watch) implements S
     }
 
     @Override
-    public List<Entry> entries(List<EntryKey> keys) throws SQLException {
+    public List<Entry> entries(List<EntryKey> keys, long bytesMax) throws SQLException {
       return new Tx(session, SQL)
           .list(
               "entries/read",
               Entry::of,
+              bytesMax,
               keys.stream().map(EntryKey::tenant).toList(),
               keys.stream().map(key -> key.kind().word()).toList(),
               keys.stream().map(EntryKey::space).toList(),

@@ -37,8 +37,11 @@ public interface Storage {
     /** The deferred and shelved messages of one cursor. */
     DeferredRows deferred(long partitionId, long groupId) throws SQLException;
 
-    /** Those of the entries that exist. Only entries whose value decides something carry it. */
-    List<Entry> entries(List<EntryKey> keys) throws SQLException;
+    /**
+     * Those of the entries that exist, in any order. Only entries of the key-value state carry
+     * their value: the smallest first, up to the one that brings their bytes to the bound.
+     */
+    List<Entry> entries(List<EntryKey> keys, long bytesMax) throws SQLException;
 
     @Override
     void close();

@@ -292,6 +292,6 @@ public final class RiderContext {
 
   /** Whether the entries of all keys are cached; if not, the transaction waits for a read. */
   boolean knows(List<EntryKey> keys) {
-    return entries.knows(keys, work::resume);
+    return entries.knows(keys, work);
   }
 }

@@ -1,8 +1,11 @@
 -- name: read
--- One step of the primary key for each address. Only the key-value state needs its values to decide.
-SELECT e.* FROM unnest(?::uuid[], ?::text[], ?::text[], ?::text[]) AS n (tenant, kind, space, key), LATERAL (
-  SELECT tenant, kind, space, key, version, created_at_micros, updated_at_micros, due_at_micros, bytes, attributes,
-         CASE WHEN kind = 'kv' THEN value END AS value
+-- One step of the primary key for each address. Only the key-value state needs its values to decide. The smallest
+-- values come first, up to a number of bytes; a large value that is left out is not fetched from its TOAST table.
+SELECT e.tenant, e.kind, e.space, e.key, version, created_at_micros, updated_at_micros, due_at_micros, bytes, attributes,
+       CASE WHEN e.kind = 'kv' AND sum(bytes) FILTER (WHERE e.kind = 'kv') OVER (ORDER BY bytes ROWS UNBOUNDED PRECEDING) - bytes < ?::bigint
+         THEN value END AS value
+FROM unnest(?::uuid[], ?::text[], ?::text[], ?::text[]) AS n (tenant, kind, space, key), LATERAL (
+  SELECT tenant, kind, space, key, version, created_at_micros, updated_at_micros, due_at_micros, bytes, attributes, value
   FROM queen.entries
   WHERE (tenant, kind, space, key) = (n.tenant, n.kind, n.space, n.key)
   ORDER BY generation DESC

@@ -11,6 +11,8 @@ import dev.queencell.broker.store.SegmentReader.Source;
 import dev.queencell.broker.store.StoredKeys;
 import dev.queencell.broker.store.StoredSegments;
 import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -142,13 +144,20 @@ public final class MemoryStorage implements Storage {
     }
 
     @Override
-    public List<Entry> entries(List<EntryKey> keys) throws SQLException {
+    public List<Entry> entries(List<EntryKey> keys, long bytesMax) throws SQLException {
       requireAlive();
-      return keys.stream()
-          .map(tables.entries::get)
-          .filter(Objects::nonNull)
-          .map(entry -> entry.key().kind() == EntryKey.Kind.KV ? entry : entry.withoutValue())
-          .toList();
+      var found = new ArrayList<>(keys.stream().map(tables.entries::get).toList());
+      found.removeIf(Objects::isNull);
+      found.sort(Comparator.comparingInt(Entry::bytes));
+      long bytes = 0;
+      for (int i = 0; i < found.size(); i++) {
+        if (found.get(i).key().kind() == EntryKey.Kind.KV && bytes < bytesMax) {
+          bytes += found.get(i).bytes();
+        } else {
+          found.set(i, found.get(i).withoutValue());
+        }
+      }
+      return found;
     }
 
     @Override

@@ -38,6 +38,7 @@ import dev.queencell.broker.store.TenantSummary;
 import java.nio.ByteBuffer;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -426,8 +427,9 @@ abstract class StorageContract extends StorageFixture {
         commit -> commit.entries.add(key, 1, key.bytes()),
         commit -> commit.entries.add(timer, 1, timer.bytes()),
         commit -> commit.entries.mark(epoch, start));
-    var found =
-        reader.entries(List.of(key.key(), entry(EntryKey.Kind.KV, "no", "").key(), timer.key()));
+    var wanted = List.of(key.key(), entry(EntryKey.Kind.KV, "no", "").key(), timer.key());
+    var found = new ArrayList<>(reader.entries(wanted, 1));
+    found.sort(Comparator.comparing(entry -> entry.key().kind()));
     assertEquals(
         List.of(key.withoutValue(), timer.withoutValue()),
         List.of(found.get(0).withoutValue(), found.get(1)));
@@ -435,13 +437,32 @@ abstract class StorageContract extends StorageFixture {
     write(
         commit -> commit.entries.add(timer.withoutValue(), -1, -timer.bytes()),
         commit -> commit.entries.mark(epoch, start + 1));
-    assertEquals(List.of(), reader.entries(List.of(timer.key())));
+    assertEquals(List.of(), reader.entries(List.of(timer.key()), 1));
     try (var snapshot = storage().snapshot()) {
       assertEquals(start + 1, snapshot.lastEntryVersion());
       assertEquals(
           List.of(new EntrySum(tenant, "kv", 1, key.bytes())),
           snapshot.entrySums().stream().filter(sum -> sum.tenant().equals(tenant)).toList());
     }
+  }
+
+  @Test
+  void aReadOfEntriesBringsTheSmallestValuesUpToItsBound() throws SQLException {
+    var keys = new ArrayList<EntryKey>();
+    for (int bytes : List.of(40, 10, 30, 20)) {
+      var key = new EntryKey(tenant, EntryKey.Kind.KV, "space", "k" + bytes);
+      var entry = new Entry(key, start, 1, 2, Entry.NEVER, bytes, "", new byte[bytes]);
+      write(
+          commit -> commit.entries.add(entry, 1, bytes),
+          commit -> commit.entries.mark(epoch, start + keys.size()));
+      keys.add(key);
+    }
+
+    var found = reader.entries(keys, 31);
+
+    assertEquals(4, found.size());
+    var valued = found.stream().filter(entry -> entry.value() != null);
+    assertEquals(List.of(10, 20, 30), valued.map(entry -> entry.value().length).sorted().toList());
   }
 
   private Entry entry(EntryKey.Kind kind, String key, String value) {

@@ -20,6 +20,10 @@ final class HeavyWriters {
           new Kind("timers", "free: 50,000 timers fall due together", HeavyWriters::timers),
           new Kind("keys", "free: 1,280 short-lived keys a second", HeavyWriters::keys),
           new Kind(
+              "large-values",
+              "free: each call names 16 MiB of values that are not in memory",
+              HeavyWriters::largeValues),
+          new Kind(
               "ephemeral",
               "free: fills ephemeral queues that nobody reads",
               HeavyWriters::ephemeral),
@@ -30,6 +34,7 @@ final class HeavyWriters {
 
   private static final int TIMERS = 50_000;
   private static final int TIMERS_PER_CALL = 250;
+  private static final int LARGE_VALUES = 768;
   private static final long DAY_MS = 86_400_000;
 
   private HeavyWriters() {}
@@ -90,6 +95,28 @@ final class HeavyWriters {
                     n ->
                         "{\"op\":\"put\",\"ns\":\"s%d-%d\",\"key\":\"k\",\"value\":%s,\"ttlSeconds\":3}"
                             .formatted(call, n, value))));
+  }
+
+  private static Runnable largeValues(Trial trial) {
+    var tenant = trial.tenant("free", "kv");
+    var put = "{\"op\":\"put\",\"ns\":\"s\",\"key\":\"k%d\",\"value\":%s,\"forever\":true}";
+    var value = Bodies.random(63 * KIB);
+    tenant.withoutRateLimits(
+        () -> {
+          for (int call = 0; call < LARGE_VALUES / 16; call++) {
+            int first = call * 16;
+            tenant.api.must(
+                "POST", "/api/v1/kv", Bodies.array(16, n -> put.formatted(first + n, value)));
+          }
+        });
+    var get = "{\"op\":\"get\",\"ns\":\"s\",\"key\":\"k%d\"}";
+    return trial.repeat(
+        5,
+        25,
+        call ->
+            tenant.api.post(
+                "/api/v1/kv",
+                Bodies.array(256, n -> get.formatted((call * 256 + n) % LARGE_VALUES))));
   }
 
   private static Runnable ephemeral(Trial trial) {

@@ -5,6 +5,7 @@ import dev.queencell.broker.journal.Snapshot;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.inbox.WriterWork;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.WriterClock;
 import java.sql.SQLException;
@@ -91,18 +92,18 @@ public final class Entries {
     return kind == EntryKey.Kind.KV || kind == EntryKey.Kind.TIMER || kind == EntryKey.Kind.SQS;
   }
 
-  /** Whether all keys are cached; if not, they are when {@code then} runs. */
-  public boolean knows(List<EntryKey> keys, Runnable then) {
-    return cache.knows(keys, then);
+  /** Whether all keys are cached; if not, the work is resumed once they are. */
+  public boolean knows(List<EntryKey> keys, WriterWork<?> work) {
+    return cache.knows(keys, work);
   }
 
   /**
    * The same for keys of the kind {@code SQS}, which need no read while all such entries are
    * cached.
    */
-  public boolean knowsSqs(UUID tenant, List<EntryKey> keys, Runnable then) {
-    cache.inferAbsent(tenant, keys, sum(tenant, EntryKey.Kind.SQS).entries());
-    return knows(keys, then);
+  public boolean knowsSqs(List<EntryKey> keys, WriterWork<?> work) {
+    cache.inferAbsent(work.tenant, keys, sum(work.tenant, EntryKey.Kind.SQS).entries());
+    return knows(keys, work);
   }
 
   /** The entry of a key, or null. Only an entry of the key-value state comes with its value. */

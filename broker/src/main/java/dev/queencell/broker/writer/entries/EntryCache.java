@@ -3,7 +3,9 @@ package dev.queencell.broker.writer.entries;
 import dev.queencell.broker.share.Payer;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.writer.inbox.WriterWork;
 import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.platform.share.FairQueue;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -14,19 +16,26 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 
 /**
  * The entries that the writer knows, and the keys that it knows to be absent, under one byte
  * budget. The rows are the truth.
  *
  * <p>A work may look at or change only keys that are known here. Unknown keys are read beside the
- * writer, for many works at once; nobody can change such a key meanwhile, so a read never brings an
- * outdated row. Keys leave only between commits.
+ * writer, for many works at once. The keys of a read stay until its end, and it adds only those
+ * that are still unknown, so it never brings an outdated row. Keys leave only between commits.
+ *
+ * <p>A read brings the smallest values first, up to a bound. A work that needs more goes on alone,
+ * in its tenant's turns. So the cache exceeds its budget by the values of one work at most, and
+ * nobody who needs small values waits for large ones.
  */
 public final class EntryCache {
 
   /** Keys of a read that serves several works. */
   private static final int READ_KEYS = 256;
+
+  private static final long READ_BYTES = 1024 * 1024;
 
   /** Heap of a key's objects beside its texts and its value. */
   private static final int OVERHEAD_BYTES = 336;
@@ -39,8 +48,14 @@ public final class EntryCache {
 
   private final ArrayDeque<PendingRead> waiting = new ArrayDeque<>();
 
-  /** All keys of the works whose read is under way. */
-  private final Set<EntryKey> pinned = new HashSet<>();
+  /** The works whose values a shared read has left out. */
+  private final FairQueue<UUID, PendingRead> large = new FairQueue<>(read -> read.work.tenant);
+
+  /** All keys of the works whose shared read is under way. */
+  private final Set<EntryKey> sharedKeys = new HashSet<>();
+
+  /** All keys of the work that is read alone. */
+  private final Set<EntryKey> largeKeys = new HashSet<>();
 
   /** For each tenant: how many of its entries of the kind {@code SQS} are here. */
   private final Map<UUID, Long> sqsEntries = new HashMap<>();
@@ -48,18 +63,18 @@ public final class EntryCache {
   private long bytes;
   private volatile long bytesAtCommit;
 
-  private record PendingRead(List<EntryKey> keys, Runnable then) {}
+  private record PendingRead(List<EntryKey> keys, WriterWork<?> work) {}
 
   public EntryCache(ColdReader reader, LongSupplier share) {
     this.reader = reader;
     this.share = share;
   }
 
-  /** Whether all keys are known; if not, they are when {@code then} runs. */
-  boolean knows(List<EntryKey> keys, Runnable then) {
+  /** Whether all keys are known; if not, the work is resumed once they are. */
+  boolean knows(List<EntryKey> keys, WriterWork<?> work) {
     boolean all = known.keySet().containsAll(keys);
     if (!all) {
-      waiting.add(new PendingRead(keys, then));
+      waiting.add(new PendingRead(keys, work));
     }
     return all;
   }
@@ -73,8 +88,7 @@ public final class EntryCache {
   void inferAbsent(UUID tenant, List<EntryKey> keys, long stored) {
     if (sqsEntries.getOrDefault(tenant, 0L) == stored) {
       for (var key : keys) {
-        // A read under way would overwrite what is changed meanwhile.
-        if (!known.containsKey(key) && !pinned.contains(key)) {
+        if (!known.containsKey(key)) {
           put(key, null);
         }
       }
@@ -118,10 +132,15 @@ public final class EntryCache {
         + (entry == null || entry.value() == null ? 0 : entry.value().length);
   }
 
-  /** Starts the next read and evicts down to the budget; call this after each commit. */
+  /** Starts the next reads and evicts down to the budget; call this after each commit. */
   void committed() {
-    if (pinned.isEmpty() && !waiting.isEmpty()) {
-      startRead();
+    if (sharedKeys.isEmpty() && !waiting.isEmpty()) {
+      readShared();
+    }
+    if (largeKeys.isEmpty() && !large.isEmpty()) {
+      var next = large.poll(_ -> true);
+      largeKeys.addAll(next.keys);
+      readAlone(next);
     }
     if (bytes > share.getAsLong()) {
       trim();
@@ -133,7 +152,7 @@ public final class EntryCache {
     var oldest = known.entrySet().iterator();
     while (bytes > share.getAsLong() && oldest.hasNext()) {
       var next = oldest.next();
-      if (!pinned.contains(next.getKey())) {
+      if (!sharedKeys.contains(next.getKey()) && !largeKeys.contains(next.getKey())) {
         count(next.getKey(), next.getValue(), -1);
         oldest.remove();
       }
@@ -142,7 +161,8 @@ public final class EntryCache {
 
   /** Forgets the keys of a tenant that is shut; false while a read may bring outdated ones. */
   boolean forget(UUID tenant) {
-    if (pinned.stream().anyMatch(key -> key.tenant().equals(tenant))) {
+    var reading = Stream.concat(sharedKeys.stream(), largeKeys.stream());
+    if (reading.anyMatch(key -> key.tenant().equals(tenant))) {
       return false;
     }
     for (var key : known.keySet().stream().filter(one -> one.tenant().equals(tenant)).toList()) {
@@ -151,22 +171,60 @@ public final class EntryCache {
     return true;
   }
 
-  private void startRead() {
+  private void readShared() {
     var served = new ArrayList<PendingRead>();
     while (!waiting.isEmpty()
-        && (served.isEmpty() || pinned.size() + waiting.peek().keys().size() <= READ_KEYS)) {
+        && (served.isEmpty() || sharedKeys.size() + waiting.peek().keys.size() <= READ_KEYS)) {
       served.add(waiting.remove());
-      pinned.addAll(served.getLast().keys());
+      sharedKeys.addAll(served.getLast().keys);
     }
-    var unknown = pinned.stream().filter(key -> !known.containsKey(key)).toList();
-    reader.ask(
+    read(
         Payer.HOUSE,
-        stored -> stored.entries(unknown),
+        sharedKeys,
+        () -> {
+          for (var read : served) {
+            if (known.keySet().containsAll(read.keys)) {
+              read.work.resume();
+            } else {
+              large.add(read);
+            }
+          }
+          sharedKeys.clear();
+        });
+  }
+
+  /** Reads on until a work has all its values, or its request has timed out. */
+  private void readAlone(PendingRead read) {
+    read(
+        read.work.tenant,
+        read.work.future.isDone() ? Set.of() : largeKeys,
+        () -> {
+          if (read.work.future.isDone() || known.keySet().containsAll(largeKeys)) {
+            read.work.resumeInTime();
+            largeKeys.clear();
+          } else {
+            readAlone(read);
+          }
+        });
+  }
+
+  /** Reads those of some keys that are unknown. A key whose value is left out stays unknown. */
+  private void read(UUID payer, Set<EntryKey> keys, Runnable then) {
+    var unknown = keys.stream().filter(key -> !known.containsKey(key)).toList();
+    reader.ask(
+        payer,
+        stored -> stored.entries(unknown, READ_BYTES),
         found -> {
-          unknown.forEach(key -> put(key, null));
-          found.forEach(entry -> put(entry.key(), entry));
-          served.forEach(read -> read.then().run());
-          pinned.clear();
+          var rows = new HashMap<EntryKey, Entry>();
+          found.forEach(entry -> rows.put(entry.key(), entry));
+          for (var key : unknown) {
+            var row = rows.get(key);
+            boolean isWhole = row == null || row.value() != null || key.kind() != EntryKey.Kind.KV;
+            if (isWhole && !known.containsKey(key)) {
+              put(key, row);
+            }
+          }
+          then.run();
         });
   }
 

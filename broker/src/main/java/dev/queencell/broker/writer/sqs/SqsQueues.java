@@ -53,7 +53,7 @@ public record SqsQueues(
   }
 
   private boolean knowsDeletion(String name, WriterWork<?> work) {
-    return entries.knowsSqs(work.tenant, List.of(deletion(work.tenant, name)), work::resume);
+    return entries.knowsSqs(List.of(deletion(work.tenant, name)), work);
   }
 
   private static EntryKey deletion(UUID tenant, String name) {

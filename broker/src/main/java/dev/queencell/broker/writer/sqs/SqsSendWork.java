@@ -118,7 +118,7 @@ public final class SqsSendWork extends WriterWork<List<Sent>> {
   }
 
   public void process(Appends appends, QueueDirectory directory, Entries entries, long now) {
-    if (!keys.isEmpty() && !entries.knowsSqs(tenant, keys, this::resume)) {
+    if (!keys.isEmpty() && !entries.knowsSqs(keys, this)) {
       return;
     }
     if (!sends.isEmpty() && repeats.isSuperseded(tenant, sends.getFirst().item())) {
