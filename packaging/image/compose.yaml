@@ -44,7 +44,8 @@ services:
       QUEENCELL_ADMIN_TOKEN: ${ADMIN_TOKEN:?see docs/operators/containers.md}
       QUEENCELL_EDGE_TOKEN: ${EDGE_TOKEN:?see docs/operators/containers.md}
       QUEEN_PROXY_JWT_SECRET: ${SESSION_SECRET:?see docs/operators/containers.md}
-      QUEENCELL_SQS_SECRET: ${SQS_SECRET:-}
+      # An optional secret has no empty default: podman-compose 1.0 would pass the whole expression on as the value.
+      QUEENCELL_SQS_SECRET: ${SQS_SECRET}
       QUEENCELL_OPERATOR_PASSWORD: ${OPERATOR_PASSWORD:?see docs/operators/containers.md}
       QUEEN_PROXY_OPERATOR_ENABLED: "true"
       QUEENCELL_STATE_CELL: main
@@ -63,7 +64,7 @@ services:
       PG_HOST: postgres
       PG_PASSWORD: ${PG_PASSWORD:?see docs/operators/containers.md}
       QUEENCELL_BROKER_URL: http://broker:6632
-      QUEENCELL_QUEUE_KEY: ${QUEUE_KEY:-}
+      QUEENCELL_QUEUE_KEY: ${QUEUE_KEY}
       QUEEN_TENANCY_HEADER: "true"
       QUEEN_KV_TRUSTED_PROXY: "true"
     volumes: ["broker:/var/lib/queencell"]
