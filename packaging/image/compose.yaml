@@ -21,6 +21,8 @@ services:
     image: postgres:18
     restart: unless-stopped
     user: postgres
+    # For the last checkpoint. Without a period of its own, podman's service kills the container at once.
+    stop_grace_period: 1m
     command: [postgres, -c, shared_buffers=512MB, -c, jit=off]
     mem_limit: 2g
     shm_size: 256m
