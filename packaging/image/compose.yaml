@@ -52,6 +52,7 @@ services:
       QUEEN_PROXY_OPERATOR_ENABLED: "true"
       QUEENCELL_STATE_CELL: main
       QUEENCELL_BROKER_URL: http://broker:6632
+    volumes: ["state:/var/lib/queencell"]
     healthcheck:
       <<: *probe
       test: [CMD, queencell, probe, "6720", /ready]
@@ -97,5 +98,6 @@ services:
 
 volumes:
   postgres:
+  state:
   broker:
   proxy:
