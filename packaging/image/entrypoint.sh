@@ -53,12 +53,66 @@ control() {
   if [[ $HTTP_STATUS != 20[01] ]]; then die "/api/cp/$2 answered $HTTP_STATUS ${HTTP_BODY:0:200}"; fi
 }
 
+# in_image_words < TEXT: the scripts' texts, with the commands that the image has for them.
+in_image_words() {
+  local line
+  while IFS= read -r line; do
+    line=${line//'tools/tenant.sh'/queencell tenant} line=${line//'tools/queue.sh'/queencell queue}
+    say "$line"
+  done
+}
+
+# explain SCRIPT: its help, without the cell's home, which a container lacks.
+explain() {
+  local line
+  "$ROOT/tools/$1.sh" -h | while IFS= read -r line; do
+    line=${line/' [--home DIR]'/} line=${line/#'--home is '*'). '/} line=${line/', in place of --home'/}
+    if [[ $line != '  --home '* ]]; then say "$line"; fi
+  done | in_image_words
+}
+
+# as_script SCRIPT WORD…: what tools/SCRIPT.sh does, for the services that this container knows.
+as_script() {
+  local word
+  if (($# == 1)); then
+    explain "$1" >&2
+    exit 2
+  fi
+  for word in "${@:2}"; do
+    if [[ $word == @(-h|--help) ]]; then
+      explain "$1"
+      exit
+    fi
+  done
+  { "run_$1" "${@:2}" 2>&1 >&3 | in_image_words >&2; } 3>&1
+}
+
+run_tenant() {
+  "${SHORT_JVM[@]}" -cp "$ROOT/lib/state-db.jar" dev.queencell.state.cli.TenantCommand \
+    --state-url "http://127.0.0.1:$STATE_PORT" --admin-token-file <(secret QUEENCELL_ADMIN_TOKEN) "$@"
+}
+
+run_queue() {
+  "${SHORT_JVM[@]}" -cp "$ROOT/lib/cell.jar" dev.queencell.cell.queue.QueueMain --patience "$PATIENCE" \
+    --broker-url "${QUEENCELL_BROKER_URL:-http://127.0.0.1:${PORT:-6632}}" \
+    --proxy-url "${QUEENCELL_PROXY_URL:-http://127.0.0.1:${QUEEN_PROXY_PORT:-6711}}" "$@"
+}
+
+usage() {
+  cat <<'END'
+Usage: queencell COMMAND
+
+  broker | proxy | state     run that service, with its settings from the environment
+  tenant COMMAND…            in the container of state: make and manage tenants; 'tenant -h' says how
+  queue COMMAND…             in the container of state: look into queues and recover them; 'queue -h' says how
+  probe PORT PATH            exit with 0 when the service in this container answers 200
+END
+}
+
 case ${1:-}/$# in
   broker/1 | proxy/1 | state/1) serve "$1" ;;
   probe/3) http_ok "$2" "$3" ;;
-  tenant/*)
-    exec "${SHORT_JVM[@]}" -cp "$ROOT/lib/state-db.jar" dev.queencell.state.cli.TenantCommand \
-      --state-url "http://127.0.0.1:$STATE_PORT" --admin-token-file <(secret QUEENCELL_ADMIN_TOKEN) "${@:2}"
-    ;;
-  *) SAID_STATUS=2 die "it takes broker, proxy, state, 'probe PORT PATH', or in the container of state 'tenant COMMAND…'" ;;
+  tenant/* | queue/*) as_script "$@" ;;
+  -h/1 | --help/1) usage ;;
+  *) SAID_STATUS=2 die "it takes broker, proxy, state, 'probe PORT PATH', 'tenant COMMAND…' or 'queue COMMAND…'" 'queencell -h' ;;
 esac

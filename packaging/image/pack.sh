@@ -37,7 +37,9 @@ make_services_layer() {
   local root=$WORK/services copy=$WORK/services/usr/lib/queencell
   mkdir -p -- "$root"/{usr/lib,var/lib/queencell}
   cp -a -- "$TREE" "$copy"
-  rm -rf -- "${copy:?}"/{bin,docs,loader,packaging,runtime/cxx,lib/{loader,measure}.jar} "$copy"/{,tools/}*.sh "$copy"/*.md
+  rm -rf -- "${copy:?}"/{bin,client,docs,loader,packaging,runtime/cxx,lib/{loader,measure}.jar} "$copy"/{,tools/}*.sh "$copy"/*.md
+  # The entry point shows the help of these two.
+  cp -a -- "$TREE"/tools/{tenant,queue}.sh "$copy/tools/"
   zip -qd "$copy/lib/cell.jar" 'postgres-linux-*.txz'
   install -D -- "$PACKAGING/image/entrypoint.sh" "$root/usr/bin/queencell"
   tar -C "$root" --sort=name --numeric-owner --owner=0 --group=0 -cf "$1" usr
