@@ -85,11 +85,27 @@ copy_libraries() {
 
 pom_version() { sed -n 's:^  <version>\(.*\)</version>:\1:p' "$QUEENCELL_ROOT/pom.xml"; }
 
+# unlink_sources: a page's link to a file that the package lacks becomes its text, and that file's path in the sources.
+unlink_sources() (
+  local links page link target text whole
+  cd -- "$TREE" || exit
+  links=$(grep -roE --include='*.md' '\[[^]]*\]\([^):# ][^): ]*\)' .)
+  while IFS=: read -r page link; do
+    target=${link##*\(} target=${page%/*}/${target%%[#\)]*}
+    if [[ -e $target ]]; then continue; fi
+    text=${link%\]*} text="${text#\[} (\`$(realpath -m --relative-to=. -- "$target")\` in the sources)"
+    whole=$(<"$page")
+    say "${whole//"$link"/"$text"}" >"$page"
+  done <<<"$links"
+)
+
 copy_product() {
   local one
   mkdir -- "$TREE"/{bin,lib}
-  (cd -- "$QUEENCELL_ROOT" && cp -R --parents -- ./*.sh ./*.md LICENSE tools docs loader/README.md packaging/image/*.yaml "$TREE/")
+  (cd -- "$QUEENCELL_ROOT" && cp -R --parents -- ./*.sh ./*.md LICENSE tools docs loader/README.md packaging/image/*.yaml \
+    client/src/test/java/dev/queencell/client/examples/HelloQueue.java "$TREE/")
   rm -f -- "$TREE"/tools/test-*.sh
+  unlink_sources
   for one in "$TREE"/*.sh "$TREE"/tools/*.sh; do ln -sr -- "$one" "$TREE/bin/"; done
   for one in "${JAR_MODULES[@]}"; do cp -- "$(jar_path "$one")" "$TREE/lib/"; done
   match_postgres "$TREE/lib/cell.jar"

@@ -53,6 +53,17 @@ END
   lacks 'missing: '
 }
 
+@test "tarball: every link of its pages leads to a file that it has" {
+  tar -C "$SYSTEM" --strip-components 1 -xf "$DIST"/*.tar.gz
+  run grep -roP --include='*.md' '\]\(\K[^):#]+(?=[#)])' "$SYSTEM"
+  has /HelloQueue.java
+  for link in "${lines[@]}"; do
+    page=${link%:*}
+    if [[ ! -e ${page%/*}/${link##*:} ]]; then echo "${link#"$SYSTEM/"}"; fi
+  done >broken
+  diff /dev/null broken
+}
+
 @test "deb: a message outlives upgrade, purge and another installation" {
   unpack_system
   cp "$DIST"/*.deb "$SYSTEM/first.deb"
