@@ -26,6 +26,9 @@ import java.util.ArrayDeque;
  * load takes long, pushes go to the spool.
  */
 public final class BrokerMain implements AutoCloseable {
+  /** The requests that have waited in a proxy through a restart arrive within this time. */
+  private static final long RETURN_MS = 1_500;
+
   private static final long READY_POLL_MS = 10;
 
   private static final long SHORT_LOAD_MS = 5_000;
@@ -137,9 +140,9 @@ public final class BrokerMain implements AutoCloseable {
     }
   }
 
-  /** Starts the warm-up, which needs the schema. */
+  /** Starts the warm-up, which needs the schema, once waiting clients have had time to return. */
   void warmUp() {
-    warmUp.start(engine::pushesAndPops, rehearsal);
+    warmUp.start(RETURN_MS, engine::pushesAndPops, rehearsal);
   }
 
   /** The port that is listened on. */

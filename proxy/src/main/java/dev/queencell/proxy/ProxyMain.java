@@ -180,7 +180,7 @@ public final class ProxyMain implements AutoCloseable {
                 tls,
                 BuildIdentity.read(),
                 warmUp));
-    warmUp.start(() -> waitingClients + metrics.requestCount(), new ProxyRehearsal(config));
+    warmUp.start(0, () -> waitingClients + metrics.requestCount(), new ProxyRehearsal(config));
   }
 
   private static void follow(

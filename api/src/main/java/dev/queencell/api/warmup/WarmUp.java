@@ -58,16 +58,27 @@ public final class WarmUp implements AutoCloseable {
     return settings.integer("QUEENCELL_WARM_UP_MS", 0, 0, LIMIT_MS_MAX);
   }
 
-  /** Starts the rehearsal on a thread of its own. */
-  public void start(LongSupplier clientRequests, Rehearsal rehearsal) {
+  /**
+   * Starts the rehearsal on a thread of its own.
+   *
+   * @param delayMs before it. The rehearsal's set-up can't be interrupted, and would take seconds
+   *     from clients that come meanwhile.
+   */
+  public void start(long delayMs, LongSupplier clientRequests, Rehearsal rehearsal) {
     if (!over) {
       thread =
-          Thread.ofPlatform().daemon().name("warm-up").start(() -> run(clientRequests, rehearsal));
+          Thread.ofPlatform()
+              .daemon()
+              .name("warm-up")
+              .start(() -> run(delayMs, clientRequests, rehearsal));
     }
   }
 
-  private void run(LongSupplier clientRequests, Rehearsal rehearsal) {
+  private void run(long delayMs, LongSupplier clientRequests, Rehearsal rehearsal) {
     try {
+      if (closed.await(delayMs, TimeUnit.MILLISECONDS)) {
+        return;
+      }
       long leftMs = rehearse(rehearsal, clientRequests, 0, limitMs);
       over = true;
       while (leftMs > 0) {

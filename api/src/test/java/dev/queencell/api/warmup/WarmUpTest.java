@@ -38,6 +38,7 @@ class WarmUpTest {
     assertTrue(isWarming());
 
     warmUp.start(
+        0,
         requests::get,
         goesOn -> {
           while (goesOn.getAsBoolean()) {
@@ -56,6 +57,7 @@ class WarmUpTest {
     var runs = new LinkedBlockingQueue<Boolean>();
     try (var resumed = new WarmUp(Integer.MAX_VALUE, Duration.ofMillis(1))) {
       resumed.start(
+          0,
           requests::get,
           goesOn -> {
             if (requests.get() == 100) {
@@ -72,8 +74,19 @@ class WarmUpTest {
   }
 
   @Test
+  void itDoesNotBeginBeforeItsDelay() throws InterruptedException {
+    var begun = new LinkedBlockingQueue<Long>();
+    long startNanos = System.nanoTime();
+
+    warmUp.start(50, () -> 0, _ -> begun.add(System.nanoTime()) ? 0 : 1);
+
+    assertTrue(begun.take() - startNanos >= 50_000_000);
+  }
+
+  @Test
   void aFailureEndsIt() throws InterruptedException {
     warmUp.start(
+        0,
         () -> 0,
         _ -> {
           throw new IOException("no room");

@@ -133,9 +133,8 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
           "rarely called: saves the CPU and memory of the optimising compiler");
     } else if (processors <= LEAN_COMPILER_PROCESSORS_MAX) {
       addLeanCompiler(flags);
-      if (name.equals("broker")) {
-        addLateCompiler(flags);
-      } else {
+      addLateCompiler(flags);
+      if (name.equals("proxy")) {
         addCompilingOnce(flags);
       }
     }
@@ -194,6 +193,12 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
     add(flags, "-XX:Tier4MinInvocationThreshold=", "2000", later);
     add(flags, "-XX:Tier4CompileThreshold=", "60000", later);
     add(flags, "-XX:Tier4BackEdgeThreshold=", "400000", later);
+    add(flags, "-XX:+UnlockDiagnosticVMOptions", "", "allows the next flag");
+    add(
+        flags,
+        "-XX:-AOTReplayTraining",
+        "",
+        "few CPUs: a cache's profiles would have all compiled at once, while a restart catches up");
   }
 
   /** Keeps the code that the proxy's warm-up has compiled, whichever branches the tenants take. */

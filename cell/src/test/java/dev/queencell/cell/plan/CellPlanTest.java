@@ -79,7 +79,7 @@ class CellPlanTest {
       assertEquals(
           !quick && processors <= 3, flags.contains("-XX:MaxInlineLevel=6"), flags::toString);
       assertEquals(
-          jvm.name().equals("broker") && processors <= 3,
+          !quick && processors <= 3,
           flags.contains("-XX:Tier4CompileThreshold=60000"),
           flags::toString);
       assertEquals(
