@@ -8,9 +8,6 @@ import tools.jackson.databind.JsonNode;
 public final class ClusterLimits {
   public static final long UNLIMITED = -1;
 
-  public static final ClusterLimits NONE =
-      new ClusterLimits(Arrays.stream(PlanLimit.values()).mapToLong(_ -> UNLIMITED).toArray());
-
   /** In the order of {@link PlanLimit}. */
   private final long[] values;
 
@@ -34,14 +31,6 @@ public final class ClusterLimits {
   /** Whether the plan sets a limit. */
   public boolean has(PlanLimit limit) {
     return get(limit) != UNLIMITED;
-  }
-
-  /** The same limits with one of them replaced. */
-  public ClusterLimits with(PlanLimit limit, long value) {
-    return new ClusterLimits(
-        Arrays.stream(PlanLimit.values())
-            .mapToLong(one -> one == limit ? value : get(one))
-            .toArray());
   }
 
   /** True when the plan caps the number of queues or of their partitions. */

@@ -27,10 +27,6 @@ public interface Inventory {
       Map<String, Long> emptyByQueue,
       Holdings holdings,
       ScheduledRuns scheduledRuns) {
-    public Queues(Map<String, Long> partitionsByQueue, long retainedBytes) {
-      this(partitionsByQueue, retainedBytes, Map.of(), Map.of(), null, null);
-    }
-
     /** The partitions of a queue that count against the plan. */
     public long countedPartitions(String queue) {
       return partitionsByQueue.get(queue) - emptyByQueue.getOrDefault(queue, 0L);

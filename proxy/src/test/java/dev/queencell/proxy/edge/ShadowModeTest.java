@@ -10,6 +10,7 @@ import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterStatus;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.directory.StateAwayException;
+import dev.queencell.proxy.directory.TestLimits;
 import dev.queencell.proxy.limit.Allowance;
 import dev.queencell.proxy.limit.Allowance.Purpose;
 import dev.queencell.proxy.limit.CellUse;
@@ -137,7 +138,7 @@ class ShadowModeTest {
 
     var cluster =
         cluster(
-            ClusterLimits.NONE
+            new TestLimits()
                 .with(PlanLimit.MAX_REQ_PER_SEC, rate)
                 .with(PlanLimit.REQ_BURST, burst)
                 .with(PlanLimit.MAX_MSGS_PER_SEC, rate)
@@ -145,7 +146,8 @@ class ShadowModeTest {
                 .with(PlanLimit.MAX_QUEUES, cap)
                 .with(PlanLimit.MAX_PARTITIONS_PER_QUEUE, cap)
                 .with(PlanLimit.MAX_PARKED_POPS, cap)
-                .with(PlanLimit.MAX_RETENTION_SECONDS, 100));
+                .with(PlanLimit.MAX_RETENTION_SECONDS, 100)
+                .build());
     try (var enforcing = new World(true, clock);
         var shadowing = new World(false, clock)) {
       List<Boolean> enforced = new ArrayList<>();

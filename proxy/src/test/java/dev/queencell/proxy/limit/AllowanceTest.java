@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.proxy.body.Messages;
-import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
+import dev.queencell.proxy.directory.TestLimits;
 import dev.queencell.proxy.limit.Allowance.Purpose;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -22,12 +22,13 @@ class AllowanceTest implements Allowance.Notes {
   private static final ClusterView FREE =
       TestClusters.of(
           "free",
-          ClusterLimits.NONE
+          new TestLimits()
               .with(PlanLimit.MAX_REQ_PER_SEC, 5)
               .with(PlanLimit.REQ_BURST, 25)
               .with(PlanLimit.MAX_MSGS_PER_SEC, 20)
               .with(PlanLimit.MSGS_BURST, 100)
-              .with(PlanLimit.MAX_BYTES_PER_SEC, MIB));
+              .with(PlanLimit.MAX_BYTES_PER_SEC, MIB)
+              .build());
 
   private final ManualClock clock = new ManualClock();
   private final CellUse cell = new CellUse(clock, null);
@@ -108,7 +109,9 @@ class AllowanceTest implements Allowance.Notes {
   @Test
   void messagesThatNoWaitAdmitsAreNotToldToRetry() {
     for (int burst : List.of(0, 100)) {
-      var cluster = TestClusters.of("small", FREE.limits().with(PlanLimit.MSGS_BURST, burst));
+      var cluster =
+          TestClusters.of(
+              "small", TestLimits.like(FREE.limits()).with(PlanLimit.MSGS_BURST, burst).build());
       var rules = new Allowance.Rules(1_000, 1, () -> true, null, this);
       var allowance = new Allowance(rules, cluster, cell.of(cluster), () -> 30_000);
       var messages = new Messages(burst + 1, 0, 0, 0, List.of());
@@ -119,7 +122,9 @@ class AllowanceTest implements Allowance.Notes {
 
   @Test
   void aPushIsNotToldToRetryAtARequestBurstOfZero() {
-    var cluster = TestClusters.of("closed", FREE.limits().with(PlanLimit.REQ_BURST, 0));
+    var cluster =
+        TestClusters.of(
+            "closed", TestLimits.like(FREE.limits()).with(PlanLimit.REQ_BURST, 0).build());
     var rules = new Allowance.Rules(1_000, 1, () -> true, null, this);
     var allowance = new Allowance(rules, cluster, cell.of(cluster), () -> 30_000);
     var denial = assertThrows(Denial.class, () -> allowance.takeRequest(Purpose.PRODUCE));

@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
+import dev.queencell.proxy.directory.TestLimits;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.Arrays;
@@ -126,12 +127,13 @@ class ClusterUseTest {
 
   private static ClusterLimits limits(
       long requestsPerSecond, long messagesPerSecond, long parkedPops, long queues) {
-    return ClusterLimits.NONE
+    return new TestLimits()
         .with(PlanLimit.MAX_REQ_PER_SEC, requestsPerSecond)
         .with(PlanLimit.MAX_MSGS_PER_SEC, messagesPerSecond)
         .with(PlanLimit.MAX_QUEUES, queues)
         .with(PlanLimit.MAX_PARTITIONS_PER_QUEUE, queues)
-        .with(PlanLimit.MAX_PARKED_POPS, parkedPops);
+        .with(PlanLimit.MAX_PARKED_POPS, parkedPops)
+        .build();
   }
 
   private static ClusterView cluster(String slug, ClusterLimits limits) {

@@ -74,7 +74,7 @@ class QueueRegistryTest {
     Queues list() {
       var counts = new HashMap<String, Long>();
       queues.forEach((name, partitions) -> counts.put(name, (long) partitions.size()));
-      return new Queues(counts, StorageUse.UNKNOWN);
+      return new Queues(counts, StorageUse.UNKNOWN, Map.of(), Map.of(), null, null);
     }
   }
 
@@ -294,7 +294,7 @@ class QueueRegistryTest {
             lists.incrementAndGet();
             var feed = Thread.startVirtualThread(known::doubt);
             Await.until("the change feed goes on", () -> !feed.isAlive());
-            return Optional.of(new Queues(Map.of(), 0));
+            return Optional.of(new Queues(Map.of(), 0, Map.of(), Map.of(), null, null));
           }
 
           @Override

@@ -5,6 +5,7 @@ import dev.queencell.api.route.Feature;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterStatus;
 import dev.queencell.proxy.directory.ClusterView;
+import dev.queencell.proxy.directory.TestLimits;
 import dev.queencell.proxy.upstream.BrokerAddress;
 import dev.queencell.proxy.upstream.CellBrokers;
 import java.nio.charset.StandardCharsets;
@@ -34,8 +35,9 @@ final class TestClusters {
 
   /** No limits but on the number of queues and partitions. */
   static ClusterLimits capped(long queues, long partitionsPerQueue) {
-    return ClusterLimits.NONE
+    return new TestLimits()
         .with(PlanLimit.MAX_QUEUES, queues)
-        .with(PlanLimit.MAX_PARTITIONS_PER_QUEUE, partitionsPerQueue);
+        .with(PlanLimit.MAX_PARTITIONS_PER_QUEUE, partitionsPerQueue)
+        .build();
   }
 }
