@@ -20,6 +20,7 @@ import dev.queencell.proxy.limit.Denial;
 import dev.queencell.proxy.route.Scope;
 import java.time.YearMonth;
 import java.time.ZoneOffset;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -134,17 +135,9 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, E
    * used, so that a blocked tenant is not taken for dormant. May ask the tenant state.
    */
   String clusterOfKey(Exchange exchange) {
-    var hash = exchange.credential.keyHash();
-    try {
-      var key = hash == null ? null : directory.keyByHash(hash, true).orElse(null);
-      if (key == null) {
-        return null;
-      }
-      usedKeys.note(key.id());
-      return key.clusterId();
-    } catch (StateAwayException e) {
-      return null;
-    }
+    var key = keyUnlessAway(exchange, true);
+    key.map(KeyView::id).ifPresent(usedKeys::note);
+    return key.map(KeyView::clusterId).orElse(null);
   }
 
   /** The checks of {@link #admit} for a request that carries its key or session. */
@@ -162,7 +155,7 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, E
     } else {
       named = clusterAt(host, mayAsk);
     }
-    if (named == null && hasKnownKey(exchange, mayAsk)) {
+    if (named == null && keyOf(exchange, mayAsk).isPresent()) {
       principal = authenticate(exchange, mayAsk, null, true);
       named = clusterOf(principal, mayAsk);
     }
@@ -233,25 +226,27 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, E
         && HostName.isAddress(host);
   }
 
-  private boolean hasKnownKey(Exchange exchange, boolean mayAsk) {
+  /** The live key that a request carries. */
+  private Optional<KeyView> keyOf(Exchange exchange, boolean mayAsk) {
     var hash = exchange.credential.keyHash();
-    return hash != null && directory.keyByHash(hash, mayAsk).isPresent();
+    return hash == null ? Optional.empty() : directory.keyByHash(hash, mayAsk);
+  }
+
+  /** The same for a request that is refused anyway: nothing while the tenant state is away. */
+  private Optional<KeyView> keyUnlessAway(Exchange exchange, boolean mayAsk) {
+    try {
+      return keyOf(exchange, mayAsk);
+    } catch (StateAwayException e) {
+      return Optional.empty();
+    }
   }
 
   /** Tells, when asked, whether a request that is not authenticated yet has a key of a cluster. */
   private BooleanSupplier hasKeyOf(Exchange exchange, ClusterView cluster, boolean mayAsk) {
-    var hash = exchange.credential.keyHash();
-    return () -> {
-      try {
-        return hash != null
-            && directory
-                .keyByHash(hash, mayAsk)
-                .filter(key -> key.clusterId().equals(cluster.id()))
-                .isPresent();
-      } catch (StateAwayException e) {
-        return false;
-      }
-    };
+    return () ->
+        keyUnlessAway(exchange, mayAsk)
+            .filter(key -> key.clusterId().equals(cluster.id()))
+            .isPresent();
   }
 
   private ClusterView clusterOf(Principal principal, boolean mayAsk) {
@@ -267,8 +262,7 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, E
       Exchange exchange, boolean mayAsk, String clusterId, boolean shared) {
     var credential = exchange.credential;
     if (credential.keyHash() != null) {
-      var key =
-          directory.keyByHash(credential.keyHash(), mayAsk).orElseThrow(Refusals::unauthorized);
+      var key = keyOf(exchange, mayAsk).orElseThrow(Refusals::unauthorized);
       if (exchange.headers.contains(ACT_CLUSTER)) {
         throw new HttpProblem(
             403, "an API key is bound to its cluster; leave x-queen-act-cluster out", "forbidden");
