@@ -11,6 +11,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -84,20 +86,11 @@ public final class Directory {
     bySlug = clusters(Names::slugs, Listing::bySlug);
     byId = clusters(Names::ids, Listing::byId);
     keys =
-        new Replica<>(
+        replica(
             KEYS_MAX,
-            freshness,
-            absence,
-            hash ->
-                questions
-                    .ask(new Question(Names::keyHashes, hash))
-                    .thenApply(found -> Optional.ofNullable(found.keys().get(hash))),
-            (hash, before) -> {
-              record(Names::keyHashes, hash);
-              if (before != null) {
-                listener.changed("key", before.clusterId());
-              }
-            });
+            Names::keyHashes,
+            (found, hash) -> Optional.ofNullable(found.keys().get(hash)),
+            before -> listener.changed("key", before.clusterId()));
     keyHashes =
         new Replica<>(
             KEYS_MAX,
@@ -222,7 +215,9 @@ public final class Directory {
       noteAbsent(byId, changed.ids(), found.byId(), stamp);
       noteAbsent(keys, changed.keyHashes(), found.keys(), stamp);
     } catch (StateAwayException e) {
-      forget(changed);
+      changed.slugs().forEach(bySlug::forget);
+      changed.ids().forEach(byId::forget);
+      changed.keyHashes().forEach(keys::forget);
       throw e;
     } finally {
       if (snapshot != null) {
@@ -246,12 +241,6 @@ public final class Directory {
       kept.keys().forEach((hash, key) -> keys.restore(hash, key, stamp, changed.keyHashes()));
       kept.keys().forEach((hash, key) -> keyHashes.restore(key.id(), hash, stamp, Set.of()));
     }
-  }
-
-  private void forget(Names names) {
-    names.slugs().forEach(bySlug::forget);
-    names.ids().forEach(byId::forget);
-    names.keyHashes().forEach(keys::forget);
   }
 
   /** Drops the sessions on some clusters, the refused ones with them, and some ended sessions. */
@@ -284,12 +273,6 @@ public final class Directory {
     listener = changes;
   }
 
-  private void record(Function<Names, Set<String>> kind, String name) {
-    if (snapshot != null) {
-      snapshot.note(kind, name);
-    }
-  }
-
   private <T> T orRecall(Supplier<T> question) {
     try {
       return question.get();
@@ -301,19 +284,29 @@ public final class Directory {
 
   private Replica<ClusterView> clusters(
       Function<Names, Set<String>> kind, Function<Listing, Map<String, ClusterView>> index) {
-    return new Replica<>(
+    return replica(
         CLUSTERS_MAX,
+        kind,
+        (found, name) -> Optional.ofNullable(index.apply(found).get(name)).map(this::shared),
+        before -> listener.changed("cluster", before.id()));
+  }
+
+  private <V> Replica<V> replica(
+      long entriesMax,
+      Function<Names, Set<String>> kind,
+      BiFunction<Listing, String, Optional<V>> pick,
+      Consumer<V> replaced) {
+    return new Replica<>(
+        entriesMax,
         freshness,
         absence,
-        name ->
-            questions
-                .ask(new Question(kind, name))
-                .thenApply(found -> Optional.ofNullable(index.apply(found).get(name)))
-                .thenApply(found -> found.map(this::shared)),
+        name -> questions.ask(new Question(kind, name)).thenApply(found -> pick.apply(found, name)),
         (name, before) -> {
-          record(kind, name);
+          if (snapshot != null) {
+            snapshot.note(kind, name);
+          }
           if (before != null) {
-            listener.changed("cluster", before.id());
+            replaced.accept(before);
           }
         });
   }
