@@ -7,6 +7,7 @@ import dev.queencell.http.server.EarlyAcceptor;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
 import dev.queencell.http.server.Tls;
+import dev.queencell.platform.SeriesText;
 import dev.queencell.platform.Settings;
 import dev.queencell.platform.process.BuildIdentity;
 import dev.queencell.platform.process.DnsCache;
@@ -157,7 +158,7 @@ public final class ProxyMain implements AutoCloseable {
     metrics.gauges(
         "quota_used_ratio",
         "The used share of a cluster's quota",
-        all -> rows(all ? state.allQuotas() : reconciler.quotas()));
+        (series, all) -> addQuotas(series, all ? state.allQuotas() : reconciler.quotas()));
     var tls = config.tlsCert() == null ? null : opened(new Tls(config.tlsCert(), config.tlsKey()));
     addAlertGauges(metrics, tls, directory, follower);
     BooleanSupplier knowsTenants = () -> follower.wasConnectedWithin(config.known().graceMs());
@@ -229,15 +230,11 @@ public final class ProxyMain implements AutoCloseable {
     return shared;
   }
 
-  private static List<EdgeMetrics.Row> rows(List<QuotaUse> quotas) {
-    return quotas.stream()
-        .map(
-            use ->
-                new EdgeMetrics.Row(
-                    use.ratio(),
-                    List.of(
-                        "cluster", use.cluster(), "limit", use.limit(), "tenant", use.tenant())))
-        .toList();
+  private static void addQuotas(SeriesText series, List<QuotaUse> quotas) {
+    for (var use : quotas) {
+      var labels = List.of("cluster", use.cluster(), "limit", use.limit(), "tenant", use.tenant());
+      series.add(use.ratio(), labels);
+    }
   }
 
   private <T extends AutoCloseable> T opened(T part) {

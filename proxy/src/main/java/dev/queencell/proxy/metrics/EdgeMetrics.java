@@ -18,7 +18,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
 /**
@@ -27,18 +29,6 @@ import java.util.function.Supplier;
  * <p>Thread-safe. Recording a request is two map lookups and a few adds.
  */
 public final class EdgeMetrics implements AutoCloseable {
-  /** One series; the labels are names and values in turn. */
-  public record Row(double value, List<String> labels) {}
-
-  /** The series of one metric that name tenants. */
-  @FunctionalInterface
-  public interface TenantRows {
-    /** The rows of all tenants, or a bounded number of them. */
-    List<Row> of(boolean all);
-  }
-
-  private record Family(String name, String help) {}
-
   private record Outcome(String routeClass, int statusGroup) {}
 
   private static final int STATUS_GROUP = 100;
@@ -49,7 +39,7 @@ public final class EdgeMetrics implements AutoCloseable {
   private final ConcurrentMap<Outcome, Timer> requests = new ConcurrentHashMap<>();
   private final ConcurrentMap<String, Counter> refusals = new ConcurrentHashMap<>();
   private final ConcurrentMap<String, Counter> wouldBlock = new ConcurrentHashMap<>();
-  private final Map<Family, TenantRows> labelled = new ConcurrentHashMap<>();
+  private final List<BiConsumer<SeriesText, Boolean>> ofTenants = new CopyOnWriteArrayList<>();
   private final Counter clientsGone =
       Counter.builder("queencell_proxy_clients_gone")
           .description("Requests whose client left before its answer")
@@ -113,9 +103,10 @@ public final class EdgeMetrics implements AutoCloseable {
     }
   }
 
-  /** Shows values with the labels of tenants, which come and go. */
-  public void gauges(String name, String description, TenantRows rows) {
-    labelled.put(new Family("queencell_proxy_" + name, description), rows);
+  /** Shows the series of tenants, which come and go; they are told whether all are wanted. */
+  public void gauges(String name, String description, BiConsumer<SeriesText, Boolean> series) {
+    ofTenants.add(
+        (page, all) -> series.accept(page.gauge("queencell_proxy_" + name, description), all));
   }
 
   /**
@@ -127,11 +118,7 @@ public final class EdgeMetrics implements AutoCloseable {
   public String scrape(String tenants) {
     var page = new StringBuilder(SeriesText.scraped(registry::scrape));
     if (!"none".equals(tenants)) {
-      labelled.forEach(
-          (family, rows) -> {
-            var series = new SeriesText(page).gauge(family.name(), family.help());
-            rows.of("all".equals(tenants)).forEach(row -> series.add(row.value(), row.labels()));
-          });
+      ofTenants.forEach(series -> series.accept(new SeriesText(page), "all".equals(tenants)));
     }
     return page.toString();
   }
