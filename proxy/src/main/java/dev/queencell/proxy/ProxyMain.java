@@ -172,15 +172,8 @@ public final class ProxyMain implements AutoCloseable {
   private void startAdminAndWarmUp(
       ProxyConfig config, EdgeMetrics metrics, Tls tls, int waitingClients) {
     var warmUp = opened(new WarmUp(config.warmUpMs()));
-    admin =
-        opened(
-            AdminApi.start(
-                config.adminHost(),
-                config.adminPort(),
-                metrics,
-                tls,
-                BuildIdentity.read(),
-                warmUp));
+    var api = new AdminApi(metrics, tls, BuildIdentity.read(), warmUp);
+    admin = opened(api.start(config.adminHost(), config.adminPort()));
     warmUp.start(0, () -> waitingClients + metrics.requestCount(), new ProxyRehearsal(config));
   }
 

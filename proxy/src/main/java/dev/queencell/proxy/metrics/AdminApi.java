@@ -5,36 +5,35 @@ import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Tls;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.process.BuildIdentity;
+import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
-/** The proxy's own numbers, on a port that tenants must not reach. */
-public final class AdminApi {
+/**
+ * The proxy's own numbers, on a port that tenants must not reach.
+ *
+ * @param tls of the tenants' port; null without TLS
+ */
+public record AdminApi(EdgeMetrics metrics, Tls tls, BuildIdentity identity, WarmUp warmUp) {
   private static final long STOP_TIMEOUT_MS = 1_000;
   private static final String PROMETHEUS_TEXT = "text/plain; version=0.0.4; charset=utf-8";
-
-  private AdminApi() {}
 
   /**
    * Starts listening.
    *
-   * @param tls of the tenants' port; null without TLS
    * @throws IllegalStateException when the address can't be bound
    */
-  public static HttpServer start(
-      String host, int port, EdgeMetrics metrics, Tls tls, BuildIdentity identity, WarmUp warmUp) {
-    return HttpServer.start(
-        host,
-        port,
-        STOP_TIMEOUT_MS,
-        routes -> {
-          routes.get("/metrics/prometheus", ctx -> scrape(ctx, metrics));
-          routes.get("/healthz", ctx -> health(ctx, tls, identity, warmUp));
-        });
+  public HttpServer start(String host, int port) {
+    return HttpServer.start(host, port, STOP_TIMEOUT_MS, this::register);
   }
 
-  private static void scrape(Context ctx, EdgeMetrics metrics) throws IOException {
+  private void register(RoutesConfig routes) {
+    routes.get("/metrics/prometheus", this::scrape);
+    routes.get("/healthz", this::health);
+  }
+
+  private void scrape(Context ctx) throws IOException {
     var text = metrics.scrape(ctx.queryParam("tenants")).getBytes(StandardCharsets.UTF_8);
     var response = ctx.res();
     response.setContentType(PROMETHEUS_TEXT);
@@ -42,8 +41,7 @@ public final class AdminApi {
     response.getOutputStream().write(text);
   }
 
-  private static void health(Context ctx, Tls tls, BuildIdentity identity, WarmUp warmUp)
-      throws IOException {
+  private void health(Context ctx) throws IOException {
     var health = warmUp.addTo(Json.object()).put("status", "ok");
     health.put("version", identity.version()).put("commit", identity.commit());
     if (tls != null) {
