@@ -110,7 +110,7 @@ public final class BrokerInventory implements Inventory {
     var query = cursor == null ? "" : "?since=" + URLEncoder.encode(cursor, StandardCharsets.UTF_8);
     var answer =
         askCell(cell, new HttpGet(owners.of(cell.brokers()).url(MANY + "/changes" + query)));
-    var tenants = answer.path("tenants").valueStream().map(JsonNode::asString).collect(toSet());
+    var tenants = texts(answer.path("tenants"));
     return answer
         .path("next")
         .stringValueOpt()
@@ -135,13 +135,10 @@ public final class BrokerInventory implements Inventory {
     // The broker answers in the order asked, and may end early.
     for (int done = 0; done < clusters.size(); ) {
       var body = Json.object().put("partitionNames", partitionNames);
-      clusters.stream()
-          .skip(done)
-          .map(ClusterView::brokerTenantUuid)
-          .forEach(body.putArray("tenants")::add);
-      clusters.stream().skip(done).map(ClusterView::planCode).forEach(body.putArray("plans")::add);
-      clusters.stream()
-          .skip(done)
+      var rest = clusters.subList(done, clusters.size());
+      rest.stream().map(ClusterView::brokerTenantUuid).forEach(body.putArray("tenants")::add);
+      rest.stream().map(ClusterView::planCode).forEach(body.putArray("plans")::add);
+      rest.stream()
           .filter(BrokerInventory::isBlocked)
           .map(ClusterView::brokerTenantUuid)
           .forEach(body.putArray("blocked")::add);
@@ -190,8 +187,11 @@ public final class BrokerInventory implements Inventory {
   @Override
   public Optional<Set<String>> timerPartitions(ClusterView cluster, String queue) {
     return get(cluster, "/api/v1/timers/" + inPath(queue) + "?mode=partitions")
-        .map(document -> document.path("partitions").valueStream())
-        .map(names -> names.map(JsonNode::asString).collect(toSet()));
+        .map(document -> texts(document.path("partitions")));
+  }
+
+  private static Set<String> texts(JsonNode list) {
+    return list.valueStream().map(JsonNode::asString).collect(toSet());
   }
 
   private static String inPath(String queue) {
@@ -221,12 +221,11 @@ public final class BrokerInventory implements Inventory {
     var empty = new HashMap<String, Long>();
     boolean known = true;
     for (var queue : list) {
-      partitions.put(queue.path("name").asString(""), queue.path("partitions").asLong(0));
-      empty.put(queue.path("name").asString(""), queue.path("emptyPartitions").asLong(0));
+      var name = queue.path("name").asString("");
+      partitions.put(name, queue.path("partitions").asLong(0));
+      empty.put(name, queue.path("emptyPartitions").asLong(0));
       if (queue.has("partitionNames")) {
-        names.put(
-            queue.path("name").asString(""),
-            queue.get("partitionNames").valueStream().map(JsonNode::asString).collect(toSet()));
+        names.put(name, texts(queue.get("partitionNames")));
       }
       var bytes = queue.path("retainedBytes");
       known &= bytes.isNumber();
@@ -240,11 +239,8 @@ public final class BrokerInventory implements Inventory {
   }
 
   private static Optional<Partitions> partitions(JsonNode document) {
-    if (document.isMissingNode()) {
-      return Optional.of(new Partitions(Set.of(), Set.of()));
-    }
     var list = document.path("partitions");
-    if (!list.isArray()) {
+    if (!list.isArray() && !document.isMissingNode()) {
       return Optional.empty();
     }
     var names = new HashSet<String>();
