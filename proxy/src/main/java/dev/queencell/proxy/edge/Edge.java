@@ -31,7 +31,6 @@ import java.util.concurrent.atomic.LongAdder;
 
 /** The parts that all requests of one listener share, and their gauges. Thread-safe. */
 public final class Edge implements ChangeFollower.Listener {
-
   public final EdgePolicy policy;
   final StateClient state;
   public final Directory directory;
@@ -183,7 +182,7 @@ public final class Edge implements ChangeFollower.Listener {
         "Acknowledgements carried out after their clients had given up",
         lateAcknowledgements::sum);
     metrics.gauge("broker_waits", "Requests that wait for a broker that is away", room::waiting);
-    metrics.gauge("broker_wait_bytes", "Memory that they hold", room::bytes);
+    metrics.gauge("broker_wait_bytes", "Memory that they hold", () -> room.byteUse().used());
     metrics.gauge("broker_waits_ended", "Requests that were sent after such a wait", room::wentOn);
     metrics.gauge("broker_waits_late", "Requests that gave up waiting", room::gaveUp);
     metrics.gauge("broker_waits_refused", "Requests for which there was no room", room::refused);
@@ -199,7 +198,10 @@ public final class Edge implements ChangeFollower.Listener {
     metrics.gauge(
         "state_requests_failed", "Of these, those without an answer", state::requestsFailed);
     metrics.gauge("enforce", "1 while limits refuse", () -> enforcement.isOn() ? 1 : 0);
-    metrics.gauge("usage_batches_waiting", "Usage that waits for the tenant state", meter::waiting);
+    metrics.gauge(
+        "usage_batches_waiting",
+        "Usage that waits for the tenant state",
+        () -> meter.spoolUse().used());
     metrics.gauge("usage_batches_taken", "Usage that the tenant state took", meter::taken);
     metrics.gauge("usage_batches_rejected", "Usage that is on disk for good", meter::rejected);
     metrics.gauge("usage_messages_lost", "Messages that nobody counts", meter::lost);

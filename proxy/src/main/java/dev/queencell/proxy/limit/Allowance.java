@@ -127,7 +127,7 @@ public final class Allowance {
     int waitSeconds = use.awaitTokens(() -> tryRequest(purpose), tokenWaitMs);
     if (waitSeconds == ClusterUse.GRANTED) {
       if (purpose == Purpose.PRODUCE) {
-        use.notePush();
+        use.earnRequests(1);
       }
     } else if (purpose == Purpose.SETTLE) {
       use.overdrawRequest();
@@ -190,10 +190,8 @@ public final class Allowance {
    * @param isBatch whether the plan's cap on the messages of one push applies
    */
   public void checkSizes(Messages messages, boolean isBatch) {
-    long itemsMax =
-        !limits.has(PlanLimit.MAX_BATCH_ITEMS)
-            ? rules.batchItemsMax
-            : limits.get(PlanLimit.MAX_BATCH_ITEMS);
+    long ofPlan = limits.get(PlanLimit.MAX_BATCH_ITEMS);
+    long itemsMax = ofPlan == ClusterLimits.UNLIMITED ? rules.batchItemsMax : ofPlan;
     if (isBatch && messages.count() > itemsMax) {
       throw new Denial(
           Reason.ITEMS,

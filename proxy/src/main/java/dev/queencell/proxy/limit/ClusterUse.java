@@ -138,13 +138,8 @@ public final class ClusterUse {
     return bucket != null && bucket.remaining() < count;
   }
 
-  /** A push has taken a request's token. */
-  void notePush() {
-    earnRequests(1);
-  }
-
   /** A consumer may need a pop for each pushed message. */
-  private void earnRequests(long count) {
+  void earnRequests(long count) {
     var bucket = requests;
     if (bucket != null && count > 0) {
       credit.earnRequests(count, bucket.rate().burst());

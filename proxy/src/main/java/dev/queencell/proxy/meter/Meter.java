@@ -135,11 +135,6 @@ public final class Meter implements AutoCloseable {
     return new BudgetUse(spool.size(), UsageSpool.WAITING_MAX);
   }
 
-  /** Batches that wait for the tenant state. */
-  public int waiting() {
-    return spool.size();
-  }
-
   /** Messages that were not counted because too much was waiting already. */
   public long lost() {
     return lost.get();

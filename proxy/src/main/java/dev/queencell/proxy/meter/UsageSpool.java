@@ -169,8 +169,8 @@ final class UsageSpool {
     try {
       if (rejectedFiles() < REJECTED_MAX) {
         Files.write(name, lines, CREATE, TRUNCATE_EXISTING, WRITE, DSYNC);
-        LOG.error(
-            "usage that the tenant state refuses is not billed, see {}: {}", name, first(refused));
+        var reason = refused.values().iterator().next();
+        LOG.error("usage that the tenant state refuses is not billed, see {}: {}", name, reason);
       } else {
         LOG.error(
             "refused usage is in no file, {} are there; it begins with {}",
@@ -187,10 +187,6 @@ final class UsageSpool {
   /** Deletes an empty file. */
   void discard(UsageFile empty) {
     delete(empty.path());
-  }
-
-  private static String first(Map<UsageBatch, String> refused) {
-    return refused.values().iterator().next();
   }
 
   private long rejectedFiles() throws IOException {

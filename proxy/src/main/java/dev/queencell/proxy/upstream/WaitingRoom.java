@@ -170,11 +170,6 @@ public final class WaitingRoom implements AutoCloseable {
     return waiting.get();
   }
 
-  /** The bytes that the waiting requests count for. */
-  public long bytes() {
-    return memory.use().used();
-  }
-
   /** The places that requests take, waiting pops aside. */
   public BudgetUse requestUse() {
     return places.use();

@@ -181,7 +181,9 @@ class MeterTest {
       }
       int before = ledger.sendings();
       Await.until("it was tried again", () -> ledger.sendings() > before + 3);
-      assertTrue(meter.waiting() <= 4, "10,000 rows in files of 4,000: " + meter.waiting());
+      assertTrue(
+          meter.spoolUse().used() <= 4,
+          "10,000 rows in files of 4,000: " + meter.spoolUse().used());
       ledger.there = true;
       Await.until("all is told", () -> ledger.messages() == 10_000);
     }
@@ -240,7 +242,7 @@ class MeterTest {
             batch.rows().getFirst().messages() == 3 ? UsageSink.Outcome.failed("500 odd") : null;
     try (var meter = meter(ledger, 2)) {
       push(meter, 3);
-      Await.until("the first one waits", () -> meter.waiting() == 1);
+      Await.until("the first one waits", () -> meter.spoolUse().used() == 1);
       for (int i = 1; meter.rejected() == 0; i++) {
         push(meter, 4);
         long expected = 4L * i;

@@ -96,7 +96,7 @@ class WaitingRoomTest {
     Await.until("all go", () -> heard.size() == 6);
     assertEquals(List.of("a1", "b1", "c1", "a2", "b2", "a3"), heard);
     assertEquals(6, room.wentOn());
-    assertEquals(0, room.bytes());
+    assertEquals(0, room.byteUse().used());
   }
 
   @Test
@@ -193,7 +193,7 @@ class WaitingRoomTest {
     assertNotNull(small);
     large.leave();
     small.leave();
-    assertEquals(0, room.bytes());
+    assertEquals(0, room.byteUse().used());
   }
 
   @Test
@@ -201,7 +201,7 @@ class WaitingRoomTest {
     for (var tenant : List.of("a", "a", "a", "a", "a", "b", "b", "c", "d", "f")) {
       assertNotNull(enter(tenant, "in", true, 20_000));
     }
-    assertEquals(BYTES_MAX, room.bytes());
+    assertEquals(BYTES_MAX, room.byteUse().used());
     assertNull(enter("e", "out", true, 20_000));
     assertEquals(1, room.refused());
     room.close();
