@@ -2,12 +2,11 @@ package dev.queencell.proxy.edge;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import dev.queencell.platform.share.Pace;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.limit.Allowance;
 import dev.queencell.proxy.metrics.EdgeMetrics;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,11 +23,11 @@ public final class LimitNotes implements Allowance.Notes {
   private static final Logger LOG = LoggerFactory.getLogger("limits");
 
   private static final Duration SILENCE = Duration.ofSeconds(10);
-  private static final long SPOOLING_SILENCE_NS = TimeUnit.SECONDS.toNanos(30);
+  private static final double SPOOLING_SILENCE_SECONDS = 30;
   private static final long SUBJECTS_MAX = 10_000;
 
   private final EdgeMetrics metrics;
-  private final AtomicLong lastSpoolingNs = new AtomicLong(System.nanoTime() - SPOOLING_SILENCE_NS);
+  private final Pace spoolingLines = new Pace(1 / SPOOLING_SILENCE_SECONDS, 1, System.nanoTime());
   private final Cache<Subject, Boolean> recent =
       Caffeine.newBuilder().maximumSize(SUBJECTS_MAX).expireAfterWrite(SILENCE).build();
 
@@ -43,9 +42,7 @@ public final class LimitNotes implements Allowance.Notes {
 
   /** Most of a push went to the broker's disk instead of its database. */
   void spooling(ClusterView cluster) {
-    long now = System.nanoTime();
-    long last = lastSpoolingNs.get();
-    if (now - last >= SPOOLING_SILENCE_NS && lastSpoolingNs.compareAndSet(last, now)) {
+    if (spoolingLines.tryTake(1, System.nanoTime())) {
       LOG.warn("cell {} is spooling", cluster.cellSlug());
     }
   }
