@@ -24,7 +24,6 @@ public final class ParkedPops {
 
   // Guarded by the monitor: the clusters whose pops are yet to be judged again.
   private Set<String> changed = new HashSet<>();
-  private boolean reauthorizing;
 
   ParkedPops(Gatekeeper gatekeeper) {
     this.gatekeeper = gatekeeper;
@@ -56,16 +55,10 @@ public final class ParkedPops {
     if (pops.isEmpty()) {
       return;
     }
-    changed.add(clusterId);
-    if (!reauthorizing) {
-      reauthorizing = true;
-      Runnable soon =
-          () -> {
-            Interrupts.sleep(GATHER_MS);
-            reauthorizeNow(takeChanged());
-          };
-      Thread.ofVirtual().name("judge-waiting").start(soon);
+    if (changed.isEmpty()) {
+      Thread.ofVirtual().name("judge-waiting").start(this::reauthorizeSoon);
     }
+    changed.add(clusterId);
   }
 
   /** Cancels all parked pops, and every later one, so that a shutdown need not wait for them. */
@@ -82,11 +75,12 @@ public final class ParkedPops {
   private synchronized Set<String> takeChanged() {
     var taken = changed;
     changed = new HashSet<>();
-    reauthorizing = false;
     return taken;
   }
 
-  private void reauthorizeNow(Set<String> clusterIds) {
+  private void reauthorizeSoon() {
+    Interrupts.sleep(GATHER_MS);
+    var clusterIds = takeChanged();
     boolean all = clusterIds.contains("");
     pops.forEach(
         (exchange, cut) -> {
