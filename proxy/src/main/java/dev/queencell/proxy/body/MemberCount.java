@@ -1,37 +1,11 @@
 package dev.queencell.proxy.body;
 
+import dev.queencell.api.route.Operation;
+
 /**
  * Counts the messages that a broker took or delivered, from what single members of its answer say.
  */
 public final class MemberCount extends ScalarScan {
-  /** Which member, at which depth, counts how much. */
-  public enum Of {
-    /** The objects in the top-level list {@code messages}, each from its first byte. */
-    POP,
-    /** {@code "status"} of each item, {@code queued} into the queue or {@code buffered} on disk. */
-    PUSH,
-    /**
-     * All that was pushed but each {@code "duplicate":true} and schedule, if {@code
-     * "success":true}.
-     */
-    TRANSACTION,
-    /** {@code {"result":"moved"}}. */
-    REPLAY,
-    /** {@code {"total": n}}: the letters that a job is started for. */
-    REPLAY_JOB,
-    /**
-     * {@code "status"} of each result, {@code scheduled} or {@code rescheduled}, but for schedules.
-     */
-    TIMERS,
-    /** {@code {"pushed": n}}. */
-    EPHEMERAL_PUSH,
-    /**
-     * The {@code "count"}, or else one, behind each {@code "status":"queued"} of {@code
-     * push_results}, if all was committed.
-     */
-    CYCLE
-  }
-
   private static final byte[] MESSAGES = ascii("messages");
   private static final byte[] RESULT = ascii("result");
   private static final byte[] MOVED = ascii("moved");
@@ -51,7 +25,7 @@ public final class MemberCount extends ScalarScan {
   private static final int LIST_DEPTH = 2;
   private static final int RESULT_DEPTH = 3;
 
-  private final Of what;
+  private final Operation what;
   private long count;
   private long buffered;
   private boolean failed;
@@ -59,23 +33,24 @@ public final class MemberCount extends ScalarScan {
   private boolean inMessages;
   private boolean timerSet;
 
-  public MemberCount(Of what) {
+  public MemberCount(Operation what) {
     this(what, 0);
   }
 
   /**
    * @param pushes messages that the request of a transaction carried
    */
-  public MemberCount(Of what, long pushes) {
+  public MemberCount(Operation what, long pushes) {
     this.what = what;
     this.count = pushes;
-    this.failed = what == Of.TRANSACTION;
+    this.failed = what == Operation.TRANSACTION;
   }
 
   @Override
   void opened(int depth, boolean isMemberList) {
     if (depth == LIST_DEPTH) {
-      inMessages = what == Of.POP && isMemberList && keyIs(MESSAGES);
+      // The objects in the top-level list "messages" count, each from its first byte.
+      inMessages = what == Operation.POP && isMemberList && keyIs(MESSAGES);
     } else if (depth == RESULT_DEPTH && inMessages) {
       count++;
     }
@@ -84,9 +59,7 @@ public final class MemberCount extends ScalarScan {
   @Override
   void member(int depth) {
     switch (what) {
-      case POP -> {
-        // A delivered message counts when its object opens.
-      }
+      // Each item that is queued into the queue, or buffered on disk.
       case PUSH -> {
         if (depth == LIST_DEPTH && keyIs(STATUS)) {
           boolean onDisk = valueIs(BUFFERED);
@@ -94,6 +67,7 @@ public final class MemberCount extends ScalarScan {
           count += onDisk || valueIs(QUEUED) ? 1 : 0;
         }
       }
+      // All that was pushed but each duplicate and schedule, if it succeeded.
       case TRANSACTION -> {
         if (depth == 1 && keyIs(SUCCESS)) {
           failed = !valueIs(TRUE);
@@ -101,16 +75,19 @@ public final class MemberCount extends ScalarScan {
           count -= (keyIs(DUPLICATE) && valueIs(TRUE)) || isOfSetSchedule() ? 1 : 0;
         }
       }
-      case REPLAY -> count += depth == 1 && keyIs(RESULT) && valueIs(MOVED) ? 1 : 0;
-      case REPLAY_JOB -> count += depth == 1 && keyIs(TOTAL) ? valueNumber() : 0;
+      case DLQ_REPLAY, DLQ_RETRY -> count += depth == 1 && keyIs(RESULT) && valueIs(MOVED) ? 1 : 0;
+      // The letters that a job is started for.
+      case DLQ_REPLAY_JOB -> count += depth == 1 && keyIs(TOTAL) ? valueNumber() : 0;
       case EPHEMERAL_PUSH -> count += depth == 1 && keyIs(PUSHED) ? valueNumber() : 0;
-      case TIMERS -> {
+      // Each timer that was set, but for schedules.
+      case TIMERS_BATCH -> {
         if (depth == LIST_DEPTH || depth == RESULT_DEPTH) {
           count -= isOfSetSchedule() ? 1 : 0;
           count += keyIs(STATUS) && timerSet ? 1 : 0;
         }
       }
-      case CYCLE -> {
+      // The count, or else one, of each queued result of push_results, if all was committed.
+      case STREAMS_CYCLE -> {
         failed |= depth == 1 && keyIs(SUCCESS) && valueIs(FALSE);
         if (depth == RESULT_DEPTH && keyIs(STATUS)) {
           sinkQueued = valueIs(QUEUED);
@@ -118,6 +95,9 @@ public final class MemberCount extends ScalarScan {
         } else if (depth == RESULT_DEPTH && keyIs(COUNT) && sinkQueued) {
           count += valueNumber() - 1;
         }
+      }
+      default -> {
+        // A delivered message counts when its object opens.
       }
     }
   }

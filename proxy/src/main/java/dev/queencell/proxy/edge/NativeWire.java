@@ -49,15 +49,18 @@ enum NativeWire implements Wire {
 
   @Override
   public AnswerCount counter(Exchange exchange, Headers answer) {
-    return switch (exchange.route.operation()) {
-      case PUSH -> new MemberCount(MemberCount.Of.PUSH);
-      case TRANSACTION -> new MemberCount(MemberCount.Of.TRANSACTION, exchange.limits.pushItems());
-      case POP, EPHEMERAL_POP -> new MemberCount(MemberCount.Of.POP);
-      case STREAMS_CYCLE -> new MemberCount(MemberCount.Of.CYCLE);
-      case DLQ_REPLAY, DLQ_RETRY -> new MemberCount(MemberCount.Of.REPLAY);
-      case DLQ_REPLAY_JOB -> new MemberCount(MemberCount.Of.REPLAY_JOB);
-      case TIMERS_BATCH -> new MemberCount(MemberCount.Of.TIMERS);
-      case EPHEMERAL_PUSH -> new MemberCount(MemberCount.Of.EPHEMERAL_PUSH);
+    var operation = exchange.route.operation();
+    return switch (operation) {
+      case PUSH,
+          EPHEMERAL_PUSH,
+          STREAMS_CYCLE,
+          TIMERS_BATCH,
+          DLQ_REPLAY,
+          DLQ_RETRY,
+          DLQ_REPLAY_JOB ->
+          new MemberCount(operation);
+      case TRANSACTION -> new MemberCount(operation, exchange.limits.pushItems());
+      case POP, EPHEMERAL_POP -> new MemberCount(Operation.POP);
       default -> null;
     };
   }

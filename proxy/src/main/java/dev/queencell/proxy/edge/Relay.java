@@ -1,5 +1,6 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.api.route.Operation;
 import dev.queencell.http.Headers;
 import dev.queencell.http.server.HttpExchange;
 import dev.queencell.platform.HttpProblem;
@@ -16,7 +17,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * <p>Serves one answer, one step at a time.
  */
 final class Relay {
-
   private static final int PIECE_BYTES = 32 * 1024;
 
   /** An answer of which the client takes nothing for so long is cut. */
@@ -170,7 +170,7 @@ final class Relay {
 
   /** Whether a pop's answer in one piece has any message. */
   boolean hasMessages() {
-    var messages = new MemberCount(MemberCount.Of.POP);
+    var messages = new MemberCount(Operation.POP);
     var body = unsent();
     messages.feed(body.array(), body.arrayOffset() + body.position(), body.remaining());
     return messages.count() > 0;

@@ -2,6 +2,7 @@ package dev.queencell.proxy.body;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.queencell.api.route.Operation;
 import dev.queencell.platform.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -35,7 +36,7 @@ class AnswerCountTest {
       })
   void aPushCountsWhatTheBrokerTook(String answer, long expected) {
     for (int piece : new int[] {1, 7, 10_000}) {
-      assertEquals(expected, count(new MemberCount(MemberCount.Of.PUSH), answer, piece));
+      assertEquals(expected, count(new MemberCount(Operation.PUSH), answer, piece));
     }
   }
 
@@ -53,32 +54,32 @@ class AnswerCountTest {
       })
   void aTransactionCountsItsPushesOnceItIsCommitted(String answer, long expected) {
     for (int piece : new int[] {1, 10_000}) {
-      assertEquals(expected, count(new MemberCount(MemberCount.Of.TRANSACTION, 2), answer, piece));
+      assertEquals(expected, count(new MemberCount(Operation.TRANSACTION, 2), answer, piece));
     }
   }
 
   @Test
   void replaysTimersEphemeralPushesAndCyclesCountWhatTheySay() {
-    assertEquals(1, member(MemberCount.Of.REPLAY, "{\"result\":\"moved\",\"x\":1}"));
-    assertEquals(0, member(MemberCount.Of.REPLAY, "{\"result\":\"missing\"}"));
+    assertEquals(1, member(Operation.DLQ_REPLAY, "{\"result\":\"moved\",\"x\":1}"));
+    assertEquals(0, member(Operation.DLQ_REPLAY, "{\"result\":\"missing\"}"));
     assertEquals(
         2,
         member(
-            MemberCount.Of.TIMERS,
+            Operation.TIMERS_BATCH,
             "{\"results\":[{\"status\":\"scheduled\"},{\"status\":\"rescheduled\"},"
                 + "{\"status\":\"cancelled\"},{\"status\":\"too_late\"}]}"));
-    assertEquals(1, member(MemberCount.Of.TIMERS, "[{\"status\":\"scheduled\"}]"));
-    assertEquals(37, member(MemberCount.Of.EPHEMERAL_PUSH, "{\"pushed\":37}"));
-    assertEquals(0, member(MemberCount.Of.EPHEMERAL_PUSH, "{\"pushed\":-3}"));
+    assertEquals(1, member(Operation.TIMERS_BATCH, "[{\"status\":\"scheduled\"}]"));
+    assertEquals(37, member(Operation.EPHEMERAL_PUSH, "{\"pushed\":37}"));
+    assertEquals(0, member(Operation.EPHEMERAL_PUSH, "{\"pushed\":-3}"));
     assertEquals(
         1,
         member(
-            MemberCount.Of.CYCLE,
+            Operation.STREAMS_CYCLE,
             "{\"success\":true,\"push_results\":[{\"status\":\"queued\"},{\"status\":\"failed\"}]}"));
     assertEquals(
         0,
         member(
-            MemberCount.Of.CYCLE,
+            Operation.STREAMS_CYCLE,
             "{\"push_results\":[{\"status\":\"queued\"}],\"success\":false}"));
   }
 
@@ -98,9 +99,8 @@ class AnswerCountTest {
                 .put("queueName", transactionId));
     long expected =
         statuses.stream().filter(s -> s.equals("queued") || s.equals("buffered")).count();
-    assertEquals(expected, count(new MemberCount(MemberCount.Of.PUSH), answer.toString(), piece));
-    assertEquals(
-        expected, count(new MemberCount(MemberCount.Of.PUSH), answer.toPrettyString(), piece));
+    assertEquals(expected, count(new MemberCount(Operation.PUSH), answer.toString(), piece));
+    assertEquals(expected, count(new MemberCount(Operation.PUSH), answer.toPrettyString(), piece));
   }
 
   @Provide
@@ -110,7 +110,7 @@ class AnswerCountTest {
         .ofMaxSize(50);
   }
 
-  private static long member(MemberCount.Of what, String answer) {
+  private static long member(Operation what, String answer) {
     return count(new MemberCount(what), answer, 3);
   }
 

@@ -2,6 +2,7 @@ package dev.queencell.proxy.body;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.queencell.api.route.Operation;
 import dev.queencell.platform.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -50,7 +51,7 @@ class DeliveryCountTest {
 
   private static long countInPieces(String answer, int pieceBytes) {
     var bytes = answer.getBytes(StandardCharsets.UTF_8);
-    var count = new MemberCount(MemberCount.Of.POP);
+    var count = new MemberCount(Operation.POP);
     for (int i = 0; i < bytes.length; i += pieceBytes) {
       count.feed(bytes, i, Math.min(pieceBytes, bytes.length - i));
     }
