@@ -6,22 +6,6 @@ import dev.queencell.api.route.Operation;
  * Counts the messages that a broker took or delivered, from what single members of its answer say.
  */
 public final class MemberCount extends ScalarScan {
-  private static final byte[] MESSAGES = ascii("messages");
-  private static final byte[] RESULT = ascii("result");
-  private static final byte[] MOVED = ascii("moved");
-  private static final byte[] TOTAL = ascii("total");
-  private static final byte[] STATUS = ascii("status");
-  private static final byte[] SCHEDULED = ascii("scheduled");
-  private static final byte[] RESCHEDULED = ascii("rescheduled");
-  private static final byte[] CRON = ascii("cron");
-  private static final byte[] COUNT = ascii("count");
-  private static final byte[] PUSHED = ascii("pushed");
-  private static final byte[] QUEUED = ascii("queued");
-  private static final byte[] BUFFERED = ascii("buffered");
-  private static final byte[] DUPLICATE = ascii("duplicate");
-  private static final byte[] SUCCESS = ascii("success");
-  private static final byte[] TRUE = ascii("true");
-  private static final byte[] FALSE = ascii("false");
   private static final int LIST_DEPTH = 2;
   private static final int RESULT_DEPTH = 3;
 
@@ -50,7 +34,7 @@ public final class MemberCount extends ScalarScan {
   void opened(int depth, boolean isMemberList) {
     if (depth == LIST_DEPTH) {
       // The objects in the top-level list "messages" count, each from its first byte.
-      inMessages = what == Operation.POP && isMemberList && keyIs(MESSAGES);
+      inMessages = what == Operation.POP && isMemberList && keyIs("messages");
     } else if (depth == RESULT_DEPTH && inMessages) {
       count++;
     }
@@ -61,38 +45,39 @@ public final class MemberCount extends ScalarScan {
     switch (what) {
       // Each item that is queued into the queue, or buffered on disk.
       case PUSH -> {
-        if (depth == LIST_DEPTH && keyIs(STATUS)) {
-          boolean onDisk = valueIs(BUFFERED);
+        if (depth == LIST_DEPTH && keyIs("status")) {
+          boolean onDisk = valueIs("buffered");
           buffered += onDisk ? 1 : 0;
-          count += onDisk || valueIs(QUEUED) ? 1 : 0;
+          count += onDisk || valueIs("queued") ? 1 : 0;
         }
       }
       // All that was pushed but each duplicate and schedule, if it succeeded.
       case TRANSACTION -> {
-        if (depth == 1 && keyIs(SUCCESS)) {
-          failed = !valueIs(TRUE);
+        if (depth == 1 && keyIs("success")) {
+          failed = !valueIs("true");
         } else if (depth == RESULT_DEPTH) {
-          count -= (keyIs(DUPLICATE) && valueIs(TRUE)) || isOfSetSchedule() ? 1 : 0;
+          count -= (keyIs("duplicate") && valueIs("true")) || isOfSetSchedule() ? 1 : 0;
         }
       }
-      case DLQ_REPLAY, DLQ_RETRY -> count += depth == 1 && keyIs(RESULT) && valueIs(MOVED) ? 1 : 0;
+      case DLQ_REPLAY, DLQ_RETRY ->
+          count += depth == 1 && keyIs("result") && valueIs("moved") ? 1 : 0;
       // The letters that a job is started for.
-      case DLQ_REPLAY_JOB -> count += depth == 1 && keyIs(TOTAL) ? valueNumber() : 0;
-      case EPHEMERAL_PUSH -> count += depth == 1 && keyIs(PUSHED) ? valueNumber() : 0;
+      case DLQ_REPLAY_JOB -> count += depth == 1 && keyIs("total") ? valueNumber() : 0;
+      case EPHEMERAL_PUSH -> count += depth == 1 && keyIs("pushed") ? valueNumber() : 0;
       // Each timer that was set, but for schedules.
       case TIMERS_BATCH -> {
         if (depth == LIST_DEPTH || depth == RESULT_DEPTH) {
           count -= isOfSetSchedule() ? 1 : 0;
-          count += keyIs(STATUS) && timerSet ? 1 : 0;
+          count += keyIs("status") && timerSet ? 1 : 0;
         }
       }
       // The count, or else one, of each queued result of push_results, if all was committed.
       case STREAMS_CYCLE -> {
-        failed |= depth == 1 && keyIs(SUCCESS) && valueIs(FALSE);
-        if (depth == RESULT_DEPTH && keyIs(STATUS)) {
-          sinkQueued = valueIs(QUEUED);
+        failed |= depth == 1 && keyIs("success") && valueIs("false");
+        if (depth == RESULT_DEPTH && keyIs("status")) {
+          sinkQueued = valueIs("queued");
           count += sinkQueued ? 1 : 0;
-        } else if (depth == RESULT_DEPTH && keyIs(COUNT) && sinkQueued) {
+        } else if (depth == RESULT_DEPTH && keyIs("count") && sinkQueued) {
           count += valueNumber() - 1;
         }
       }
@@ -107,10 +92,10 @@ public final class MemberCount extends ScalarScan {
    * set a schedule stores no message; its runs are billed from the broker's count.
    */
   private boolean isOfSetSchedule() {
-    if (keyIs(STATUS)) {
-      timerSet = valueIs(SCHEDULED) || valueIs(RESCHEDULED);
+    if (keyIs("status")) {
+      timerSet = valueIs("scheduled") || valueIs("rescheduled");
     }
-    return timerSet && keyIs(CRON);
+    return timerSet && keyIs("cron");
   }
 
   @Override

@@ -1,8 +1,6 @@
 package dev.queencell.proxy.body;
 
 import dev.queencell.api.json.JsonGrammar;
-import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 
 /**
  * Walks JSON and reports every member of an object whose value is a string, a number, {@code true}
@@ -34,12 +32,12 @@ abstract class ScalarScan implements AnswerCount {
   abstract void opened(int depth, boolean isMemberList);
 
   /** True when the member's key is this. */
-  final boolean keyIs(byte[] wanted) {
+  final boolean keyIs(String wanted) {
     return matches(key, keyLength, wanted);
   }
 
   /** True when the member's value is this, the quotes of a string aside. */
-  final boolean valueIs(byte[] wanted) {
+  final boolean valueIs(String wanted) {
     return matches(value, valueLength, wanted);
   }
 
@@ -72,10 +70,6 @@ abstract class ScalarScan implements AnswerCount {
         string(bytes[i]);
       }
     }
-  }
-
-  static byte[] ascii(String text) {
-    return text.getBytes(StandardCharsets.US_ASCII);
   }
 
   /** A quote, a backslash, the byte behind a backslash, or a control character. */
@@ -161,7 +155,11 @@ abstract class ScalarScan implements AnswerCount {
     valueLength = Math.min(valueLength + length, SHORT_MAX + 1);
   }
 
-  private static boolean matches(byte[] text, int length, byte[] wanted) {
-    return length == wanted.length && Arrays.equals(text, 0, length, wanted, 0, length);
+  private static boolean matches(byte[] text, int length, String ascii) {
+    boolean same = length == ascii.length();
+    for (int i = 0; same && i < length; i++) {
+      same = text[i] == ascii.charAt(i);
+    }
+    return same;
   }
 }
