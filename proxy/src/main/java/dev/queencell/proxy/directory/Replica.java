@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -27,17 +28,6 @@ import java.util.stream.Stream;
  * <p>Thread-safe. Reading a fresh value takes no lock.
  */
 final class Replica<V> {
-  /** Hears of each changed value under the replica's lock; must not wait. */
-  @FunctionalInterface
-  interface Listener<V> {
-    /**
-     * A value was added, changed or removed.
-     *
-     * @param before null when the name was not held, or is only dropped for lack of room
-     */
-    void changed(String name, V before);
-  }
-
   private record Entry<V>(V value, Freshness.Stamp stamp) {}
 
   private static final int ABSENT_MAX = 10_000;
@@ -48,7 +38,7 @@ final class Replica<V> {
   private final Freshness freshness;
   private final Absence absence;
   private final Function<String, CompletableFuture<Optional<V>>> source;
-  private final Listener<V> listener;
+  private final BiConsumer<String, V> listener;
   private final Cache<String, Entry<V>> entries;
   private final Cache<String, Freshness.Stamp> absent =
       Caffeine.newBuilder().maximumSize(ABSENT_MAX).executor(Runnable::run).build();
@@ -56,26 +46,29 @@ final class Replica<V> {
 
   /**
    * @param source asks the tenant state for a name, without blocking
+   * @param listener hears the name and the former value of each change, under the replica's lock,
+   *     and must not wait; the value is null when the name was not held, or is only dropped for
+   *     lack of room
    */
   Replica(
       long entriesMax,
       Freshness freshness,
       Absence absence,
       Function<String, CompletableFuture<Optional<V>>> source,
-      Listener<V> listener) {
+      BiConsumer<String, V> listener) {
     this.freshness = freshness;
     this.absence = absence;
     this.source = source;
     this.listener =
         (name, before) -> {
           freshness.revise();
-          listener.changed(name, before);
+          listener.accept(name, before);
         };
     this.entries =
         Caffeine.newBuilder()
             .maximumSize(entriesMax)
             .executor(Runnable::run)
-            .<String, Entry<V>>evictionListener((name, _, _) -> this.listener.changed(name, null))
+            .<String, Entry<V>>evictionListener((name, _, _) -> this.listener.accept(name, null))
             .build();
   }
 
@@ -133,7 +126,7 @@ final class Replica<V> {
     }
     var old = before == null ? null : before.value();
     if (!Objects.equals(old, value)) {
-      listener.changed(name, old);
+      listener.accept(name, old);
     }
   }
 
@@ -150,7 +143,7 @@ final class Replica<V> {
     absent.invalidate(name);
     var before = entries.asMap().remove(name);
     if (before != null) {
-      listener.changed(name, before.value());
+      listener.accept(name, before.value());
     } else {
       // A connection may remember an entry that was evicted.
       freshness.revise();
