@@ -8,17 +8,20 @@ import dev.queencell.platform.share.Pace;
  * that takes more than its share of the CPUs lets their requests gather.
  *
  * <p>The longest wait grows with the number of connections. A few clients that each await their
- * answer would bring nothing to gather, and lose next to no time.
+ * answer would bring nothing to gather, and are never made to wait.
  */
 final class TurnPace {
   /** The part of the process's CPUs that a selector may keep busy without waiting. */
-  static final double CPU_SHARE = 0.15;
+  static final double CPU_SHARE = 0.17;
 
   /** The longest idle time that is saved up for later turns. */
   private static final long CREDIT_NANOS = 50_000_000;
 
-  private static final long WAIT_NANOS_PER_CONNECTION = 2_000;
-  private static final long WAIT_NANOS_MAX = 8_000_000;
+  /** A selector with no more connections never waits. */
+  private static final int FEW_CONNECTIONS = 500;
+
+  private static final long WAIT_NANOS_PER_CONNECTION = 6_000;
+  private static final long WAIT_NANOS_MAX = 16_000_000;
 
   /** A shorter wait costs more than it saves. */
   private static final long WAIT_NANOS_MIN = 500_000;
@@ -41,7 +44,8 @@ final class TurnPace {
    */
   long endTurn(int connections, long nanoTime) {
     long turnNanos = nanoTime - turnStartNanos;
-    long intervalNanos = Math.min(WAIT_NANOS_MAX, connections * WAIT_NANOS_PER_CONNECTION);
+    long intervalNanos =
+        Math.clamp((connections - FEW_CONNECTIONS) * WAIT_NANOS_PER_CONNECTION, 0, WAIT_NANOS_MAX);
     pace.take(turnNanos, turnStartNanos);
     pace.limitWait(intervalNanos, nanoTime);
     long waitNanos = Math.min(pace.waitNanos(nanoTime), intervalNanos - turnNanos);

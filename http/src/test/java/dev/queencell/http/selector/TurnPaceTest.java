@@ -34,22 +34,22 @@ class TurnPaceTest {
   }
 
   @Test
-  void turnsBeginAtMost8MsApart() {
-    assertEquals(5 * MS, waitNanos(CROWD, 3 * MS, 0));
-    assertEquals(0, waitNanos(CROWD, 9 * MS, 0));
+  void turnsBeginAtMost16MsApart() {
+    assertEquals(11 * MS, waitNanos(CROWD, 5 * MS, 0));
+    assertEquals(0, waitNanos(CROWD, 17 * MS, 0));
   }
 
   @Test
   void fewerConnectionsWaitLess() {
-    assertEquals(MS, waitNanos(1_000, MS, 0));
-    assertEquals(0, waitNanos(200, MS / 10, 0));
+    assertEquals(2 * MS, waitNanos(1_000, MS, 0));
+    assertEquals(0, waitNanos(500, MS, 0));
   }
 
   @Test
   void aQuietMomentEndsTheWaits() {
-    var _ = waitNanos(CROWD, 3 * MS, 0);
-    pace.beginTurn(now + 20 * MS);
+    var _ = waitNanos(CROWD, 5 * MS, 0);
+    pace.beginTurn(now + 30 * MS);
 
-    assertEquals(0, pace.endTurn(CROWD, now + 21 * MS));
+    assertEquals(0, pace.endTurn(CROWD, now + 31 * MS));
   }
 }
