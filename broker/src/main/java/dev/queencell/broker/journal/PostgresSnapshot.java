@@ -13,7 +13,6 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.BiConsumer;
@@ -53,20 +52,17 @@ final class PostgresSnapshot implements Snapshot {
 
   @Override
   public void tenants(BiConsumer<UUID, TenantSummary> each) throws SQLException {
-    var summaries = new HashMap<UUID, TenantSummary>();
-    tx.visit("load/summaries", row -> summaries.put(row.getObject(1, UUID.class), summary(row)));
-    tx.visit(
-        "load/tenants",
-        row -> {
-          var tenant = row.getObject(1, UUID.class);
-          each.accept(tenant, summaries.getOrDefault(tenant, TenantSummary.UNKNOWN));
-        });
+    tx.visit("load/tenants", row -> each.accept(row.getObject(1, UUID.class), summary(row)));
   }
 
   /** Takes the columns by number: a start waits for this, in a JVM that has compiled nothing. */
   private static TenantSummary summary(ResultSet row) throws SQLException {
+    long wakeAtMicros = row.getLong(2);
+    if (row.wasNull()) {
+      return TenantSummary.UNKNOWN;
+    }
     return new TenantSummary(
-        row.getLong(2),
+        wakeAtMicros,
         row.getLong(3),
         row.getLong(4),
         row.getLong(5),

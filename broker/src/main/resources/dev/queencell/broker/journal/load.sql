@@ -13,20 +13,13 @@ SELECT greatest((SELECT coalesce(max(id), 0) FROM queen.queues),
       WHERE created_at_micros >= coalesce((SELECT max(created_at_micros) FROM queen.checkpoints), 0)))
     AS created_at_micros;
 
--- name: summaries
--- The whole table, in the order of TenantSummary's components.
+-- name: tenants
+-- Each tenant with queues, and its summary in the order of TenantSummary's components; NULLs without one. Reads the
+-- whole index on the queues' names, which up to 45 queues a tenant is cheaper than a step of it for each tenant.
 SELECT tenant, wake_at_micros, heap_bytes, queues, partitions, groups, messages, pending, stored_bytes, fingerprint,
   backlog, dormant_at_micros, troubled_groups, dead_letters, dead_letter_bytes, deepest_queue, deepest_letters
-FROM queen.absent_tenants;
-
--- name: tenants
--- One step of the index on the queues' names for each tenant.
-WITH RECURSIVE stored (tenant) AS (
-  (SELECT tenant FROM queen.queues ORDER BY tenant LIMIT 1)
-  UNION ALL
-  SELECT (SELECT tenant FROM queen.queues WHERE tenant > stored.tenant ORDER BY tenant LIMIT 1)
-  FROM stored WHERE stored.tenant IS NOT NULL)
-SELECT tenant FROM stored WHERE tenant IS NOT NULL;
+FROM (SELECT DISTINCT tenant FROM queen.queues) stored
+LEFT JOIN queen.absent_tenants USING (tenant);
 
 -- name: checkpoint
 -- Before which instant every segment is counted in partitions.next_offset. Of several marks (see migration V12)
