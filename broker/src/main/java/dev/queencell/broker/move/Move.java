@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -194,9 +195,9 @@ final class Move implements AutoCloseable {
     return rows;
   }
 
-  private void restUnlessFull() {
+  private void restUnlessFull(long storedBytes) {
     requireDisk();
-    pace.rest();
+    pace.rest(storedBytes);
   }
 
   void requireDisk() {
@@ -268,7 +269,7 @@ final class Move implements AutoCloseable {
     onMoved.accept(tenant);
   }
 
-  private TenantCopy copy(Part part, Runnable rest) throws SQLException {
+  private TenantCopy copy(Part part, LongConsumer rest) throws SQLException {
     allowTime();
     return new TenantCopy(writer, session, part, rest);
   }

@@ -11,6 +11,12 @@ import java.util.concurrent.locks.LockSupport;
 final class MovePace {
   private static final long STEP_NANOS = 10_000_000;
 
+  /**
+   * What a stored byte costs beside its time. The disk writes it later, twice, and the commits of
+   * other tenants then wait. With one CPU a move so stores about 12 MB a second.
+   */
+  private static final long STORED_BYTE_NANOS = 25;
+
   private final WorkPace pace;
   private final UUID payer;
   private long sinceNanos = System.nanoTime();
@@ -22,6 +28,12 @@ final class MovePace {
 
   /** Charges the time since the last rest, and rests if the cell's other tenants need that. */
   void rest() {
+    rest(0);
+  }
+
+  /** The same after some bytes have been stored. */
+  void rest(long storedBytes) {
+    sinceNanos -= storedBytes * STORED_BYTE_NANOS;
     long tookNanos = System.nanoTime() - sinceNanos;
     if (tookNanos >= STEP_NANOS) {
       pace.charge(payer, tookNanos);

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
 import java.util.function.LongUnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
@@ -76,21 +77,23 @@ final class TenantCopy {
   private final Tx tx;
   private final CopyManager copies;
   private final Part part;
-  private final Runnable rest;
+  private final LongConsumer rest;
   private final List<TenantTable> tables;
   private final Map<String, Long> rows = new TreeMap<>();
 
   /**
    * @param session names its tenant
-   * @param rest is called between rows, unless the tenant waits for this part
+   * @param rest is called between rows with the bytes stored since, unless the tenant waits for
+   *     this part
    */
-  TenantCopy(MoveCalls writer, Connection session, Part part, Runnable rest) throws SQLException {
+  TenantCopy(MoveCalls writer, Connection session, Part part, LongConsumer rest)
+      throws SQLException {
     this.writer = writer;
     this.session = session;
     this.tx = new Tx(session, SQL);
     this.copies = session.unwrap(PGConnection.class).getCopyAPI();
     this.part = part;
-    this.rest = part.pauses() ? () -> {} : rest;
+    this.rest = part.pauses() ? _ -> {} : rest;
     this.tables = TenantTable.all(tx).stream().filter(table -> table.isIn(part)).toList();
   }
 
@@ -114,7 +117,7 @@ final class TenantCopy {
       for (var row = copy.readFromCopy(); row != null; row = copy.readFromCopy()) {
         out.writeInt(row.length);
         out.write(row);
-        rest.run();
+        rest.accept(0);
       }
       out.writeInt(0);
     }
@@ -168,12 +171,13 @@ final class TenantCopy {
     while (length > 0) {
       var copy = copies.copyIn(sql);
       copy.writeToCopy(header, 0, header.length);
-      for (long bytes = 0; length > 0 && bytes < COPY_BYTES; length = in.readInt()) {
+      long bytes = 0;
+      for (; length > 0 && bytes < COPY_BYTES; length = in.readInt()) {
         pass(length, numbers, in, buffer, copy);
         bytes += length;
       }
       rows.merge(table.name(), copy.endCopy(), Long::sum);
-      rest.run();
+      rest.accept(bytes);
     }
   }
 
@@ -244,7 +248,7 @@ final class TenantCopy {
       tx.onTables(table.name()).change("copy/index_history");
       for (long queue : queues) {
         addHistory(table, List.of(queue), 0, open);
-        rest.run();
+        rest.accept(0);
       }
     }
     tx.change("copy/give_way");

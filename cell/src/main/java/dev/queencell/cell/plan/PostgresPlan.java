@@ -146,6 +146,10 @@ record PostgresPlan(long sharedBytes, long privateBytes, List<Setting> settings)
         "15min",
         "a page changed again costs a full image once per checkpoint; recovery stays in minutes");
     settings.add("checkpoint_completion_target", "0.9", "writes back evenly");
+    settings.add(
+        "backend_flush_after",
+        "1MB",
+        "large writes reach the disk as they come, not in a checkpoint's sync that stalls commits");
     addAgeBounds(settings, 2 * maxWal);
   }
 

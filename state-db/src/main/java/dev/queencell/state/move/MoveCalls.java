@@ -26,7 +26,7 @@ final class MoveCalls implements AutoCloseable {
   private static final Duration HISTORY_TIMEOUT = Duration.ofHours(1);
 
   /** Work that a broker paces beside its tenants may take so many times the move's time. */
-  private static final int PACED_FACTOR = 4;
+  private static final int PACED_FACTOR = 10;
 
   private static final Duration SPOOL_WAIT = Duration.ofSeconds(5);
   private static final long SPOOL_POLL_MS = 100;
