@@ -158,7 +158,7 @@ public final class ProxyMain implements AutoCloseable {
     metrics.gauges(
         "quota_used_ratio",
         "The used share of a cluster's quota",
-        (series, all) -> addQuotas(series, all ? state.allQuotas() : reconciler.quotas()));
+        (series, all) -> addQuotas(series, all ? reconciler.allQuotas() : reconciler.quotas()));
     var tls = config.tlsCert() == null ? null : opened(new Tls(config.tlsCert(), config.tlsKey()));
     addAlertGauges(metrics, tls, directory, follower);
     BooleanSupplier knowsTenants = () -> follower.wasConnectedWithin(config.known().graceMs());

@@ -106,6 +106,15 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
     return quotas;
   }
 
+  /** The quotas of every cluster; only the fullest while the tenant state is away. */
+  public List<QuotaUse> allQuotas() {
+    try {
+      return state.allQuotas();
+    } catch (StateAwayException e) {
+      return quotas;
+    }
+  }
+
   @Override
   public void close() {
     looking.close();
