@@ -300,7 +300,8 @@ public final class SelectorConnector extends ServerConnector {
     @Override
     protected ManagedSelector newSelector(int id) {
       double cpus = TurnPace.CPU_SHARE * Runtime.getRuntime().availableProcessors();
-      return new SelectorThread(this, id, isPaced ? new TurnPace(cpus, System.nanoTime()) : null);
+      var pace = isPaced ? new TurnPace(cpus, System.nanoTime()) : null;
+      return new SelectorThread(this, id, pace, () -> opening.get() > 0);
     }
 
     @Override

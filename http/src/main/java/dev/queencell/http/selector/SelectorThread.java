@@ -7,6 +7,7 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import org.eclipse.jetty.io.ManagedSelector;
 import org.eclipse.jetty.io.SelectorManager;
 import org.slf4j.Logger;
@@ -32,6 +33,9 @@ public final class SelectorThread extends ManagedSelector {
   /** Null for a selector that never lets requests gather. */
   private final TurnPace pace;
 
+  /** Whether new connections wait. Each takes several turns, and newcomers queue behind a flood. */
+  private final BooleanSupplier isOpening;
+
   private final AtomicInteger unwrittenBytes = new AtomicInteger();
 
   /** Small: a request that waits unread keeps a copy, and thousands may wait. */
@@ -42,9 +46,10 @@ public final class SelectorThread extends ManagedSelector {
   /** Null between turns. Need not be volatile: a thread only asks whether it wrote the value. */
   private Thread inTurn;
 
-  SelectorThread(SelectorManager manager, int id, TurnPace pace) {
+  SelectorThread(SelectorManager manager, int id, TurnPace pace, BooleanSupplier isOpening) {
     super(manager, id);
     this.pace = pace;
+    this.isOpening = isOpening;
   }
 
   @Override
@@ -59,7 +64,7 @@ public final class SelectorThread extends ManagedSelector {
       return super.nioSelect(selector, isPressed);
     }
     long waitNanos = pace.endTurn(selector.keys().size(), System.nanoTime());
-    if (waitNanos > 0 && !isPressed) {
+    if (waitNanos > 0 && !isPressed && !isOpening.getAsBoolean()) {
       LockSupport.parkNanos(waitNanos);
     }
     int selected = super.nioSelect(selector, isPressed);
