@@ -99,24 +99,23 @@ final class HeavyWriters {
 
   private static Runnable largeValues(Trial trial) {
     var tenant = trial.tenant("free", "kv");
-    var put = "{\"op\":\"put\",\"ns\":\"s\",\"key\":\"k%d\",\"value\":%s,\"forever\":true}";
-    var value = Bodies.random(63 * KIB);
+    var value = ",\"forever\":true,\"value\":" + Bodies.random(63 * KIB);
     tenant.withoutRateLimits(
         () -> {
-          for (int call = 0; call < LARGE_VALUES / 16; call++) {
-            int first = call * 16;
-            tenant.api.must(
-                "POST", "/api/v1/kv", Bodies.array(16, n -> put.formatted(first + n, value)));
+          for (int first = 0; first < LARGE_VALUES; first += 16) {
+            tenant.api.must("POST", "/api/v1/kv", onLargeValues("put", first, 16, value));
           }
         });
-    var get = "{\"op\":\"get\",\"ns\":\"s\",\"key\":\"k%d\"}";
     return trial.repeat(
-        5,
-        25,
-        call ->
-            tenant.api.post(
-                "/api/v1/kv",
-                Bodies.array(256, n -> get.formatted((call * 256 + n) % LARGE_VALUES))));
+        5, 25, call -> tenant.api.post("/api/v1/kv", onLargeValues("get", call * 256, 256, "")));
+  }
+
+  private static String onLargeValues(String operation, int first, int count, String fields) {
+    return Bodies.array(
+        count,
+        n ->
+            "{\"op\":\"%s\",\"ns\":\"s\",\"key\":\"k%d\"%s}"
+                .formatted(operation, (first + n) % LARGE_VALUES, fields));
   }
 
   private static Runnable ephemeral(Trial trial) {
