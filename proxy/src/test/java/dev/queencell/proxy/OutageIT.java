@@ -166,6 +166,8 @@ class OutageIT extends ForwardingFixture {
       var unknown = client.get("/x").host("somebody.else").key(tenant.key()).send();
       assertEquals(502, unknown.status());
       assertEquals("bad_gateway", unknown.code());
+      var scrape = new EdgeClient(proxy.adminPort()).get("/metrics/prometheus?tenants=all");
+      assertEquals(200, scrape.host("x").send().status());
     } finally {
       state.process().resume();
     }
