@@ -50,7 +50,7 @@ final class Move implements AutoCloseable {
   private static final String ARRIVED = "arrived";
 
   /** One statement copies a whole table, in the longest time that a move may take. */
-  private static final int STATEMENT_MS_MAX = 4 * 3_600_000;
+  private static final int STATEMENT_MS_MAX = 10 * 3_600_000;
 
   /** Twice what the clocks may differ when a move begins. */
   private static final long CLOCK_WAIT_MICROS_MAX = 20_000_000;

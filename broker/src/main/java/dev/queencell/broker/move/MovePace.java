@@ -33,6 +33,7 @@ final class MovePace {
 
   /** The same after some bytes have been stored. */
   void rest(long storedBytes) {
+    // The step counts as if it had begun so much earlier.
     sinceNanos -= storedBytes * STORED_BYTE_NANOS;
     long tookNanos = System.nanoTime() - sinceNanos;
     if (tookNanos >= STEP_NANOS) {
