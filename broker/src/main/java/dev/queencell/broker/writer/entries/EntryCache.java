@@ -27,8 +27,8 @@ import java.util.stream.Stream;
  * that are still unknown, so it never brings an outdated row. Keys leave only between commits.
  *
  * <p>A read brings the smallest values first, up to a bound. A work that needs more goes on alone,
- * in its tenant's turns. So the cache exceeds its budget by the values of one work at most, and
- * nobody who needs small values waits for large ones.
+ * in its tenant's turns. So the cache exceeds its budget by the values of one work at most. Only
+ * works whose values were left out wait for each other.
  */
 public final class EntryCache {
 
@@ -137,10 +137,14 @@ public final class EntryCache {
     if (sharedKeys.isEmpty() && !waiting.isEmpty()) {
       readShared();
     }
-    if (largeKeys.isEmpty() && !large.isEmpty()) {
+    while (largeKeys.isEmpty() && !large.isEmpty()) {
       var next = large.poll(_ -> true);
-      largeKeys.addAll(next.keys);
-      readAlone(next);
+      if (next.work.future.isDone()) {
+        next.work.abandon();
+      } else {
+        largeKeys.addAll(next.keys);
+        readAlone(next);
+      }
     }
     if (bytes > share.getAsLong()) {
       trim();
@@ -197,7 +201,7 @@ public final class EntryCache {
   private void readAlone(PendingRead read) {
     read(
         read.work.tenant,
-        read.work.future.isDone() ? Set.of() : largeKeys,
+        largeKeys,
         () -> {
           if (read.work.future.isDone() || known.keySet().containsAll(largeKeys)) {
             read.work.resumeInTime();
