@@ -33,7 +33,7 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
    */
   private static final long SERIAL_BROKER_HEAP_MAX = 160 * MIB;
 
-  /** One thread copies what survives of so many bytes within the pause that G1 aims at. */
+  /** The largest young generation that one thread collects within about 50 ms. */
   private static final long FIXED_YOUNG_BYTES_MAX = 160 * MIB;
 
   private static final int COLLECTOR_THREADS_MAX = 8;
@@ -155,7 +155,7 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
   /**
    * Each young collection of a proxy copies all waiting pops, so it should come seldom. A broker's
    * young generation is fixed: the serial collector would leave the old one too small for a full
-   * ledger, and G1 would keep the young one small, at the cost of a lone CPU.
+   * ledger, and G1 would keep the young one small, and load a single CPU with frequent collections.
    */
   private void addGenerations(List<Setting> flags) {
     boolean needsYoung = name.equals("proxy") && isSerial();
