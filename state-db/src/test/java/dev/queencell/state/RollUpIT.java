@@ -9,6 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.sql.DatabaseAddress;
+import dev.queencell.state.control.Ledger;
+import dev.queencell.state.purge.Sweeps;
 import dev.queencell.state.store.Database;
 import dev.queencell.state.usage.RollUp;
 import dev.queencell.testsupport.LoggedErrors;
@@ -219,6 +221,13 @@ class RollUpIT {
     rollUpAt(START.plus(60, HOURS), 1);
     assertEquals(0, state.count(ROWS + "refusal_minutes"));
     assertEquals(1, invoice().get("refusals").intValue());
+  }
+
+  @Test
+  void theSweepOfTheAuditAndItsTriggerReadTheSameClock() throws SQLException {
+    clock.set(START.plus(1_000, DAYS));
+    new Sweeps(new Ledger(database, _ -> {})).run();
+    assertEquals(0, state.count(ROWS + "operations WHERE action <> 'plan_assigned'"));
   }
 
   @Test

@@ -6,8 +6,9 @@ import java.time.ZoneOffset;
 import javax.sql.DataSource;
 
 /**
- * Replaces {@code now()} in one test's database by a clock that stands still until it is set.
- * Statements and defaults that were prepared or defined before keep the real time. Thread-safe.
+ * Replaces {@code now()} in one test's database by a clock that stands still until it is set. The
+ * planner inlines the new body, so defaults and triggers that exist already follow it too.
+ * Thread-safe.
  */
 public final class SkippingDatabaseClock {
   private final DataSource database;
@@ -24,9 +25,10 @@ public final class SkippingDatabaseClock {
       statement.execute(
           """
           CREATE TABLE public.clock AS SELECT now() AS at;
-          ALTER FUNCTION pg_catalog.now() RENAME TO real_now;
-          CREATE FUNCTION pg_catalog.now() RETURNS timestamptz LANGUAGE sql STABLE
-            AS 'SELECT at FROM public.clock'""");
+          CREATE FUNCTION public.read_clock() RETURNS timestamptz LANGUAGE sql STABLE
+            AS 'SELECT at FROM public.clock';
+          CREATE OR REPLACE FUNCTION pg_catalog.now() RETURNS timestamptz LANGUAGE sql STABLE
+            AS 'SELECT public.read_clock()'""");
     }
     var clock = new SkippingDatabaseClock(database);
     clock.set(start);
