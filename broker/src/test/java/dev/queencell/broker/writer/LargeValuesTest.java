@@ -88,6 +88,20 @@ class LargeValuesTest {
   }
 
   @Test
+  void aNeighbourWhoseValueASharedReadLeavesOutDoesNotWaitForTheWholeCall() {
+    var largest = List.of(small.getFirst());
+    stepUntil(put(largest, VALUE_BYTES + 1));
+    simulation.release();
+    simulation.restart();
+    simulation.hold();
+    var heavy = getLarge();
+
+    stepUntil(put(largest, 1));
+
+    assertFalse(heavy.isDone());
+  }
+
+  @Test
   void aKeyThatChangesBetweenTwoStepsKeepsItsNewValue() {
     var heavy = getLarge();
     for (int step = 0; step < 4; step++) {

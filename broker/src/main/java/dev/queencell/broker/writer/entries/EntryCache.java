@@ -8,6 +8,7 @@ import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.platform.share.FairQueue;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -26,9 +27,9 @@ import java.util.stream.Stream;
  * writer, for many works at once. The keys of a read stay until its end, and it adds only those
  * that are still unknown, so it never brings an outdated row. Keys leave only between commits.
  *
- * <p>A read brings the smallest values first, up to a bound. A work that needs more goes on alone,
- * in its tenant's turns. So the cache exceeds its budget by the values of one work at most. Only
- * works whose values were left out wait for each other.
+ * <p>A read brings the smallest values first, up to a bound. A work whose values were left out gets
+ * a read of its own, in its tenant's turn. Works that need more than that go on one at a time, so
+ * the cache exceeds its budget by the values of one such work at most.
  */
 public final class EntryCache {
 
@@ -48,7 +49,7 @@ public final class EntryCache {
 
   private final ArrayDeque<PendingRead> waiting = new ArrayDeque<>();
 
-  /** The works whose values a shared read has left out. */
+  /** The works whose values are too many for one read. */
   private final FairQueue<UUID, PendingRead> large = new FairQueue<>(read -> read.work.tenant);
 
   /** All keys of the works whose shared read is under way. */
@@ -56,6 +57,9 @@ public final class EntryCache {
 
   /** All keys of the work that is read alone. */
   private final Set<EntryKey> largeKeys = new HashSet<>();
+
+  /** The keys that works' first reads of their own look for, each with the number of its reads. */
+  private final Map<EntryKey, Integer> leftOutKeys = new HashMap<>();
 
   /** For each tenant: how many of its entries of the kind {@code SQS} are here. */
   private final Map<UUID, Long> sqsEntries = new HashMap<>();
@@ -156,8 +160,9 @@ public final class EntryCache {
     var oldest = known.entrySet().iterator();
     while (bytes > share.getAsLong() && oldest.hasNext()) {
       var next = oldest.next();
-      if (!sharedKeys.contains(next.getKey()) && !largeKeys.contains(next.getKey())) {
-        count(next.getKey(), next.getValue(), -1);
+      var key = next.getKey();
+      if (!sharedKeys.contains(key) && !largeKeys.contains(key) && !leftOutKeys.containsKey(key)) {
+        count(key, next.getValue(), -1);
         oldest.remove();
       }
     }
@@ -165,7 +170,7 @@ public final class EntryCache {
 
   /** Forgets the keys of a tenant that is shut; false while a read may bring outdated ones. */
   boolean forget(UUID tenant) {
-    var reading = Stream.concat(sharedKeys.stream(), largeKeys.stream());
+    var reading = Stream.of(sharedKeys, largeKeys, leftOutKeys.keySet()).flatMap(Set::stream);
     if (reading.anyMatch(key -> key.tenant().equals(tenant))) {
       return false;
     }
@@ -190,10 +195,27 @@ public final class EntryCache {
             if (known.keySet().containsAll(read.keys)) {
               read.work.resume();
             } else {
-              large.add(read);
+              readLeftOut(read);
             }
           }
           sharedKeys.clear();
+        });
+  }
+
+  private void readLeftOut(PendingRead read) {
+    var keys = read.keys.stream().filter(key -> !known.containsKey(key)).distinct().toList();
+    keys.forEach(key -> leftOutKeys.merge(key, 1, Integer::sum));
+    read(
+        read.work.tenant,
+        keys,
+        () -> {
+          keys.forEach(
+              key -> leftOutKeys.compute(key, (_, reads) -> reads == 1 ? null : reads - 1));
+          if (known.keySet().containsAll(read.keys)) {
+            read.work.resumeInTime();
+          } else {
+            large.add(read);
+          }
         });
   }
 
@@ -213,11 +235,12 @@ public final class EntryCache {
   }
 
   /** Reads those of some keys that are unknown. A key whose value is left out stays unknown. */
-  private void read(UUID payer, Set<EntryKey> keys, Runnable then) {
+  private void read(UUID payer, Collection<EntryKey> keys, Runnable then) {
     var unknown = keys.stream().filter(key -> !known.containsKey(key)).toList();
-    reader.ask(
+    reader.askInSteps(
         payer,
         stored -> stored.entries(unknown, READ_BYTES),
+        found -> found.stream().filter(row -> row.value() != null).mapToLong(Entry::bytes).sum(),
         found -> {
           var rows = new HashMap<EntryKey, Entry>();
           found.forEach(entry -> rows.put(entry.key(), entry));

@@ -29,6 +29,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
@@ -273,12 +274,21 @@ public final class ColdReader {
       UUID tenant,
       SqlFunction<StoredSegments, List<Segment>> reading,
       Consumer<List<Segment>> then) {
-    read(
+    askInSteps(tenant, stored -> reading.apply(stored.segments()), Segment::bytesOf, then);
+  }
+
+  /** The same for any result, whose heap {@code bytesOf} tells. */
+  public <T> void askInSteps(
+      UUID tenant,
+      SqlFunction<Storage.Reader, T> question,
+      ToLongFunction<T> bytesOf,
+      Consumer<T> then) {
+    ask(
         tenant,
-        reader -> {
-          var segments = reading.apply(reader);
-          stepBytes += Segment.bytesOf(segments);
-          return segments;
+        stored -> {
+          var result = question.apply(stored);
+          stepBytes += bytesOf.applyAsLong(result);
+          return result;
         },
         then);
   }
