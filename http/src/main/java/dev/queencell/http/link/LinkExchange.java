@@ -27,7 +27,7 @@ final class LinkExchange implements AsyncExchange {
   private static final int NO_CONTENT = 204;
   private static final byte[] NOTHING = new byte[0];
 
-  private final LinkServer link;
+  final LinkServer link;
   private final int number;
   private final String method;
   private final String target;

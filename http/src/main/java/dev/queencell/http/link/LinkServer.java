@@ -3,11 +3,14 @@ package dev.queencell.http.link;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.AsyncRoutes;
 import dev.queencell.http.selector.ClientEndPoint;
+import dev.queencell.http.selector.SelectorConnector;
+import dev.queencell.http.selector.SelectorThread;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
@@ -29,6 +32,9 @@ public final class LinkServer extends LinkEnd {
 
     /** A request that was begun has been answered. */
     void ended();
+
+    /** Chooses the selector that is to serve a new link. */
+    SelectorThread place(List<SelectorThread> selectors);
 
     void opened(LinkServer link);
 
@@ -62,7 +68,7 @@ public final class LinkServer extends LinkEnd {
 
   /** Answers a request for a link and makes its connection one; false when the client has gone. */
   public static boolean upgrade(
-      ClientEndPoint socket, Connector connector, HttpFields request, Handler handler) {
+      ClientEndPoint socket, SelectorConnector connector, HttpFields request, Handler handler) {
     var answer =
         "HTTP/1.1 101 Switching Protocols\r\nUpgrade: %s\r\nConnection: Upgrade\r\n%s: 1\r\n\r\n"
             .formatted(PROTOCOL, KNOWS_COUNTS);
@@ -74,8 +80,17 @@ public final class LinkServer extends LinkEnd {
     } catch (IOException e) {
       return false;
     }
-    socket.upgrade(new LinkServer(socket, connector, handler, request));
+    var fields = request.asImmutable();
+    connector.upgrade(
+        socket,
+        handler.place(connector.selectors()),
+        placed -> new LinkServer(placed, connector, handler, fields));
     return true;
+  }
+
+  /** Whether a selector serves this link. */
+  public boolean isOn(SelectorThread other) {
+    return selector.equals(other);
   }
 
   @Override

@@ -10,11 +10,14 @@ import org.eclipse.jetty.util.thread.Scheduler;
 /** A client's socket. Its callbacks that don't block run as a turn of its selector. */
 public final class ClientEndPoint extends SocketChannelEndPoint {
   private final SelectorThread selector;
+  private final SelectionKey key;
+  private volatile boolean isReleased;
 
   ClientEndPoint(
       SocketChannel channel, SelectorThread selector, SelectionKey key, Scheduler scheduler) {
     super(channel, selector, key, scheduler);
     this.selector = selector;
+    this.key = key;
   }
 
   /** The socket of an end point, which under TLS lies below it. */
@@ -25,6 +28,26 @@ public final class ClientEndPoint extends SocketChannelEndPoint {
   /** The thread that serves this socket. */
   public SelectorThread selector() {
     return selector;
+  }
+
+  /** Closes this end point and its connection, and returns the socket, which stays open. */
+  SocketChannel release() {
+    isReleased = true;
+    key.cancel();
+    close();
+    return getChannel();
+  }
+
+  @Override
+  public boolean isOpen() {
+    return !isReleased && super.isOpen();
+  }
+
+  @Override
+  public void doClose() {
+    if (!isReleased) {
+      super.doClose();
+    }
   }
 
   @Override

@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import jdk.net.ExtendedSocketOptions;
 import org.eclipse.jetty.io.ByteBufferPool;
 import org.eclipse.jetty.io.Connection;
@@ -98,6 +99,9 @@ public final class SelectorConnector extends ServerConnector {
   private volatile boolean isHandedOver;
   private volatile boolean answersClose;
 
+  /** Makes the connection of a client's socket that comes from another selector. */
+  private record Moved(Function<ClientEndPoint, Connection> connection) {}
+
   /** A listener that calls {@code onStart} as soon as its selectors run. */
   public SelectorConnector(
       Server server,
@@ -128,6 +132,21 @@ public final class SelectorConnector extends ServerConnector {
       SelectorThread selector, SocketChannel channel, OutboundConnection outbound) {
     registering.put(channel, outbound);
     ScopedValue.where(WANTED, selector).run(() -> getSelectorManager().accept(channel, outbound));
+  }
+
+  /**
+   * Replaces a client's connection by one that the given selector serves. Call this in a turn of
+   * the socket's present selector, with nothing left to read or to write.
+   */
+  public void upgrade(
+      ClientEndPoint socket, SelectorThread selector, Function<ClientEndPoint, Connection> next) {
+    if (selector.equals(socket.selector())) {
+      socket.upgrade(next.apply(socket));
+    } else {
+      var channel = socket.release();
+      ScopedValue.where(WANTED, selector)
+          .run(() -> getSelectorManager().accept(channel, new Moved(next)));
+    }
   }
 
   @Override
@@ -312,9 +331,11 @@ public final class SelectorConnector extends ServerConnector {
     @Override
     public Connection newConnection(SelectableChannel channel, EndPoint endPoint, Object attachment)
         throws IOException {
-      return attachment instanceof OutboundConnection outbound
-          ? outbound.connection(endPoint, getExecutor())
-          : super.newConnection(channel, endPoint, attachment);
+      return switch (attachment) {
+        case OutboundConnection outbound -> outbound.connection(endPoint, getExecutor());
+        case Moved moved -> moved.connection.apply((ClientEndPoint) endPoint);
+        case null, default -> super.newConnection(channel, endPoint, attachment);
+      };
     }
 
     @Override

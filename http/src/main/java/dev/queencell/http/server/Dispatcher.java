@@ -8,6 +8,10 @@ import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.HttpProblem.Done;
 import dev.queencell.platform.process.BudgetUse;
 import dev.queencell.platform.process.ServerHeapPlan;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -52,6 +56,7 @@ final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
   private final Executor virtualThreads;
   private final AtomicInteger underWay = new AtomicInteger();
   private final Set<LinkServer> links = ConcurrentHashMap.newKeySet();
+  private final AtomicInteger linksPlaced = new AtomicInteger();
   private final Map<SelectorThread, FirstRequests> firstRequests = new ConcurrentHashMap<>();
   final LongAdder requestsOnThreads = new LongAdder();
   private volatile boolean stopping;
@@ -150,6 +155,19 @@ final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
   @Override
   public void ended() {
     underWay.decrementAndGet();
+  }
+
+  /**
+   * A link carries the requests of many clients, so it goes to the selector with the fewest links.
+   * Equal selectors take turns, since links that open together are not counted yet.
+   */
+  @Override
+  public SelectorThread place(List<SelectorThread> selectors) {
+    var inTurn = new ArrayList<>(selectors);
+    Collections.rotate(inTurn, linksPlaced.getAndIncrement());
+    return Collections.min(
+        inTurn,
+        Comparator.comparingLong(one -> links.stream().filter(link -> link.isOn(one)).count()));
   }
 
   @Override

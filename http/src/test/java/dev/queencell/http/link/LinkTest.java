@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.server.HttpServer;
@@ -18,6 +19,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
@@ -398,6 +400,38 @@ class LinkTest {
       }
     }
     assertEquals("still", call("GET", "/query?still", "", "").text());
+  }
+
+  @Test
+  void linksSpreadOverTheSelectorsThatOtherConnectionsComeBetween() throws Exception {
+    int processors = Runtime.getRuntime().availableProcessors();
+    assumeTrue(processors > 1, "one CPU has one selector");
+    int selectors = Math.min(8, processors / 2 + 1);
+    call("GET", "/held", "", "");
+    var used = new HashSet<>(Set.of(((LinkExchange) held.take()).link.selector));
+    var sockets = new ArrayList<Socket>();
+    long before = server.connections().used();
+    for (int link = 1; link < 2 * selectors; link++) {
+      sockets.add(link());
+      sockets.getLast().getOutputStream().write(request(1, "GET /held HTTP/1.1\r\n\r\n"));
+      var selector = ((LinkExchange) held.take()).link.selector;
+      assertEquals(link < selectors, used.add(selector), "link " + link);
+      // Selectors take connections in turn, so the next link arrives at the same selector.
+      for (int other = 1; other < selectors; other++) {
+        sockets.add(new Socket(InetAddress.getLoopbackAddress(), server.port()));
+      }
+    }
+    awaitConnections(before + sockets.size());
+    for (var socket : sockets) {
+      socket.close();
+    }
+    awaitConnections(before);
+  }
+
+  private void awaitConnections(long count) {
+    while (server.connections().used() != count) {
+      Thread.onSpinWait();
+    }
   }
 
   private static byte[] twice(byte[] bytes) {
