@@ -10,7 +10,7 @@ SAMPLER_STOP_MS=$((30000 * PATIENCE))
 # What a point leaves, after its RUN-ID.
 POINT_FILES=(
   .stdout .json -interval.csv .hlog .summary.json .sample.json .sampler.log .shape.txt
-  .cpu.csv .pg.csv .waits.csv .metrics.csv .statements.csv
+  .cpu.csv .pg.csv .waits.csv .threads.csv .metrics.csv .statements.csv
 )
 RUN_ID_PATTERN='^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$'
 
@@ -26,6 +26,7 @@ here) and records once a second what the cell uses. Leaves in OUTDIR:
   RUN-ID.stdout         what the loader printed
   RUN-ID.shape.txt      caps in force, processes, settings, load average before and after
   RUN-ID.cpu.csv        CPU, throttling, memory, pressure and IO of every process and the slice
+  RUN-ID.threads.csv    CPU of the services' threads, and of the backend that writes the commits
   RUN-ID.pg.csv         PostgreSQL's counters; .waits.csv: what its backends waited for
   RUN-ID.metrics.csv    the broker's and the proxy's own metrics
   RUN-ID.statements.csv what each statement cost (a cell brought up with PGSS=1)

@@ -161,7 +161,7 @@ summary() { tr -d ' \n' <"$RECORD/p1.summary.json"; }
   exits 0
   has 'p1  PASS'
   has 'offered 10.0/s'
-  for file in stdout shape.txt cpu.csv pg.csv waits.csv metrics.csv sample.json summary.json json; do
+  for file in stdout shape.txt cpu.csv pg.csv waits.csv threads.csv metrics.csv sample.json summary.json json; do
     [[ -e $RECORD/p1.$file ]] || {
       echo "no $file"
       return 1

@@ -22,6 +22,7 @@ final class DatabaseProbe implements Sampling.Probe {
   private static final Set<String> STATES = Set.of("databaseBytes", "liveTuples", "deadTuples");
   private static final String TABLES = Resource.text(Postgres.class, "tables.sql");
   private static final String WAITS = Resource.text(Postgres.class, "waits.sql");
+  private static final String JOURNAL = Resource.text(Postgres.class, "journal.sql");
 
   private final Postgres postgres;
   private final CsvFile.Writer counters;
@@ -31,6 +32,7 @@ final class DatabaseProbe implements Sampling.Probe {
   private long samples;
   private Clock.Instant last;
   private long ownSubtracted;
+  private volatile long journalPid;
 
   DatabaseProbe(Postgres postgres, Path folder, String runId) throws IOException {
     this.postgres = postgres;
@@ -51,6 +53,9 @@ final class DatabaseProbe implements Sampling.Probe {
     values.computeIfPresent("commits", (column, commits) -> commits - ownAmong(commits));
     if (samples % TABLES_EVERY_SAMPLES == 0) {
       values.putAll(values(postgres.inside(TABLES).getFirst()));
+      for (var backend : postgres.outside(JOURNAL, postgres.database())) {
+        journalPid = ((Number) backend.get("pid")).longValue();
+      }
     }
     counters.row(now.line(last, values));
     last = now;
@@ -58,6 +63,11 @@ final class DatabaseProbe implements Sampling.Probe {
       waits.row(now.line(null, wait));
     }
     samples++;
+  }
+
+  /** The backend that was last seen writing the broker's commits; 0 for none. For any thread. */
+  long journalPid() {
+    return journalPid;
   }
 
   @Override

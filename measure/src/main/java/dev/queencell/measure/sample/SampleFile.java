@@ -79,6 +79,10 @@ public record SampleFile(String suffix, List<String> labels, List<String> number
           List.of("database", "backendType", "waitEventType", "waitEvent"),
           List.of("backends"));
 
+  /** One line per second and name of threads that have run. */
+  public static final SampleFile THREADS =
+      new SampleFile(".threads.csv", List.of("unit", "thread"), List.of("cpuMicros"));
+
   /** Reads the file; nothing when there is none. */
   public List<Sample> read(Path folder, String runId) throws IOException {
     var samples = new ArrayList<Sample>();

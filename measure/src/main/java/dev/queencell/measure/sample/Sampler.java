@@ -57,7 +57,10 @@ final class Sampler {
     BiConsumer<String, Sampling.Probe> start =
         (name, probe) -> running.add(new Sampling(name, clock, intervalMs, probe, stop));
     start.accept("usage", new UsageProbe(cell, loaderPidFile, pid, postgres.sessionPids(), usage));
-    start.accept("database", new DatabaseProbe(postgres, folder, runId));
+    var database = new DatabaseProbe(postgres, folder, runId);
+    start.accept("database", database);
+    var threads = SampleFile.THREADS.create(folder, runId);
+    start.accept("threads", new ThreadsProbe(cell, database::journalPid, threads));
     start.accept("metrics", new MetricsProbe(cell.metrics(), folder, runId));
   }
 

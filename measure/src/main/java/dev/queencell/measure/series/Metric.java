@@ -18,6 +18,12 @@ public enum Metric {
   PROXY_CPU("proxyCpuMicrosPerMessage", "cpuMicrosPerMessage.proxy", "proxy CPU µs/msg", 1),
   LOADER_CPU("loaderCpuMicrosPerMessage", "loader CPU µs/msg", 0),
   PROXY_REQUEST_CPU("proxyCpuMicrosPerRequest", "proxy CPU µs/request", 1),
+  WRITER_STAGE(
+      "writerStageMicrosPerMessage", "stageMicrosPerMessage.writer", "writer's stage µs/msg", 2),
+  JOURNAL_STAGE(
+      "journalStageMicrosPerMessage", "stageMicrosPerMessage.journal", "journal's stage µs/msg", 2),
+  SLOWEST_STAGE("slowestStageMicrosPerMessage", "slowest stage µs/msg", 2),
+  CEILING("estimatedCeilingPerSec", "ceiling/s, an estimate", 0),
   COMMITS("commitsPerMessage", "commits/msg", 3),
   WAL_BYTES("walBytesPerMessage", "WAL B/msg", 0),
   P50("p50Ms", "latencyMs.p50", "p50 ms", 1),

@@ -39,10 +39,11 @@ final class Summary {
   }
 
   /** Joins the loader's record and the samples of a point. */
-  static ObjectNode of(Point point, ServiceCounters counters) {
+  static ObjectNode of(Point point, ServiceCounters counters, List<Sample> threads) {
     var summary = new Summary(point, counters);
     summary.loader();
     summary.cpu();
+    summary.stages(threads);
     summary.services();
     summary.postgres();
     summary.memory();
@@ -106,6 +107,15 @@ final class Summary {
     put("throttledShare", throttledShare());
     put("throttledMicrosPerSec", used("slice", "throttledMicros"));
     put("cpuPressureShare", used("slice", "cpuPressureMicros") / MICROS_PER_SECOND);
+  }
+
+  private void stages(List<Sample> threads) {
+    var stages = Stages.in(window, threads);
+    var each = out.putObject("stageMicrosPerMessage");
+    put(each, "writer", perMessage(stages.writer()));
+    put(each, "journal", perMessage(stages.journal()));
+    put("slowestStageMicrosPerMessage", perMessage(stages.slowest()));
+    put("estimatedCeilingPerSec", Math.rint(MICROS_PER_SECOND / perMessage(stages.slowest())));
   }
 
   /** What the services count themselves. */

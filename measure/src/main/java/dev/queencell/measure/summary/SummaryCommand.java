@@ -3,6 +3,7 @@ package dev.queencell.measure.summary;
 import dev.queencell.cell.output.Subcommand;
 import dev.queencell.measure.file.JsonFile;
 import dev.queencell.measure.point.Point;
+import dev.queencell.measure.sample.SampleFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -24,7 +25,8 @@ public final class SummaryCommand extends Subcommand implements Callable<Integer
   @Override
   public Integer call() throws IOException {
     var counters = ServiceCounters.read(out.resolve(runId + ".metrics.csv"));
-    var summary = Summary.of(Point.recorded(out, runId), counters);
+    var threads = SampleFile.THREADS.read(out, runId);
+    var summary = Summary.of(Point.recorded(out, runId), counters, threads);
     JsonFile.write(out.resolve(runId + ".summary.json"), summary);
     print(PointTable.render(Point.of(runId, summary)));
     return 0;

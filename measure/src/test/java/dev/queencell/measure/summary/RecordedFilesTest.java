@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.measure.point.Point;
+import dev.queencell.measure.sample.SampleFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -79,7 +80,37 @@ class RecordedFilesTest {
   }
 
   private JsonNode summary() throws IOException {
-    return Summary.of(Point.recorded(folder, "r"), new ServiceCounters());
+    return Summary.of(
+        Point.recorded(folder, "r"), new ServiceCounters(), SampleFile.THREADS.read(folder, "r"));
+  }
+
+  /** The same CPU in each of eight seconds, as lines without their times. */
+  private void threads(String... lines) throws IOException {
+    var text = new StringBuilder("monotonicMs,epochMs,spanMs,unit,thread,cpuMicros\n");
+    for (long atMs = 1_000; atMs <= 8_000; atMs += 1_000) {
+      for (var rest : lines) {
+        text.append(line(atMs, 1_000, rest));
+      }
+    }
+    file(".threads.csv", text.toString());
+  }
+
+  @Test
+  void theBackendIsOneStageWithTheThreadThatWaitsForIt() throws IOException {
+    threads("broker,writer,3000", "proxy,writer,9000", "pg,journal,2000");
+    assertEquals(50, summary().path("slowestStageMicrosPerMessage").doubleValue());
+
+    threads("broker,writer,3000", "broker,journal,500", "pg,journal,2000");
+    assertEquals(25, summary().path("stageMicrosPerMessage").path("journal").doubleValue());
+    assertEquals(30, summary().path("slowestStageMicrosPerMessage").doubleValue());
+    assertEquals(33_333, summary().path("estimatedCeilingPerSec").doubleValue());
+  }
+
+  @Test
+  void withoutTheBackendNoStageIsKnown() throws IOException {
+    threads("broker,writer,3000");
+    assertTrue(summary().path("slowestStageMicrosPerMessage").isNull());
+    assertTrue(summary().path("estimatedCeilingPerSec").isNull());
   }
 
   @Test

@@ -120,7 +120,7 @@ class SummaryTest {
   }
 
   private static JsonNode summary(ObjectNode record, List<Sample> usage, List<Sample> database) {
-    return Summary.of(point(record, sampler(), usage, database, List.of()), counters());
+    return Summary.of(point(record, sampler(), usage, database, List.of()), counters(), List.of());
   }
 
   /** 3,000 requests a second at the proxy; the broker allocates 4 MB a second. */
@@ -234,7 +234,7 @@ class SummaryTest {
   @Test
   void withoutAnySampleTheLoadersNumbersRemain() {
     var point = point(record(), Json.object(), List.of(), List.of(), List.of());
-    var summary = Summary.of(point, new ServiceCounters());
+    var summary = Summary.of(point, new ServiceCounters(), List.of());
     for (var key : PROMISED) {
       assertTrue(summary.has(key), key);
     }
@@ -285,7 +285,10 @@ class SummaryTest {
     }
     waits.add(Recorded.wait(5_000, "Lock", "relation", 1_000));
     var summary =
-        Summary.of(point(record(), sampler(), usage(), database(), waits), new ServiceCounters());
+        Summary.of(
+            point(record(), sampler(), usage(), database(), waits),
+            new ServiceCounters(),
+            List.of());
     assertEquals(2, summary.path("topWaitEvents").size());
     assertEquals("IO/WalSync", summary.path("topWaitEvents").path(0).path("event").asString());
     assertEquals(0.75, summary.path("topWaitEvents").path(0).path("share").doubleValue());
@@ -334,7 +337,7 @@ class SummaryTest {
     var sampler = sampler();
     sampler.putObject("neighbours").put("quiet", false).put("text", "others use 0.75");
     var point = point(record(), sampler, usage(), database(), List.of());
-    var summary = Summary.of(point, new ServiceCounters());
+    var summary = Summary.of(point, new ServiceCounters(), List.of());
     assertEquals("others use 0.75", summary.path("neighbours").path("text").asString());
     var table = PointTable.render(Point.of("r1", summary));
     assertTrue(table.contains("note        measured all the same: others use 0.75"), table);
