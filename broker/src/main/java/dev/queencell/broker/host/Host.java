@@ -1,5 +1,6 @@
 package dev.queencell.broker.host;
 
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 
 /**
@@ -19,6 +20,15 @@ public interface Host {
 
   /** Runs a term's cold reads one at a time, and drops those that come after its shutdown. */
   ExecutorService newReadExecutor();
+
+  /**
+   * Writes a term's commits while its writer decides the next one; empty where the writer writes
+   * them itself.
+   */
+  Optional<ExecutorService> newJournalExecutor();
+
+  /** The CPU time that the calling thread has used. */
+  long threadCpuNanos();
 
   /** Tells a term whether the cell has CPU to spare. */
   CpuGauge newCpuGauge();

@@ -1,9 +1,11 @@
 package dev.queencell.broker.host;
 
 import dev.queencell.platform.Waits;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -55,13 +57,30 @@ final class SystemHost implements Host, Clock {
 
   @Override
   public ExecutorService newReadExecutor() {
+    return oneThread("reader");
+  }
+
+  /** One CPU has nothing to spare for a second stage, and would only pay for the wake-ups. */
+  @Override
+  public Optional<ExecutorService> newJournalExecutor() {
+    return Runtime.getRuntime().availableProcessors() > 1
+        ? Optional.of(oneThread("journal"))
+        : Optional.empty();
+  }
+
+  @Override
+  public long threadCpuNanos() {
+    return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
+  }
+
+  private static ExecutorService oneThread(String name) {
     return new ThreadPoolExecutor(
         1,
         1,
         0,
         TimeUnit.SECONDS,
         new LinkedBlockingQueue<>(),
-        Thread.ofPlatform().daemon().name("reader").factory(),
+        Thread.ofPlatform().daemon().name(name).factory(),
         new ThreadPoolExecutor.DiscardPolicy());
   }
 }

@@ -21,7 +21,7 @@ import java.util.UUID;
 
 /**
  * The rows that one transaction will write, gathered from many requests. At most one row per cursor
- * and one segment per partition. Filled and used by one thread.
+ * and one segment per partition. Filled by the writer's thread, and then the journal's alone.
  */
 public final class Commit {
   public final EntryRows entries = new EntryRows();
@@ -105,6 +105,11 @@ public final class Commit {
         && isPlain();
   }
 
+  /** Whether the commit deletes a queue, a group or a partition, whose rows go later. */
+  public boolean leavesRows() {
+    return !(deletedQueues.isEmpty() && deletedGroups.isEmpty() && deletedPartitions.isEmpty());
+  }
+
   /** Whether the commit has only rows of the hot path. */
   boolean isPlain() {
     return queues.isEmpty()
@@ -118,10 +123,8 @@ public final class Commit {
         && summaries.isEmpty()
         && summariesGone.isEmpty()
         && contents.isEmpty()
-        && deletedPartitions.isEmpty()
+        && !leavesRows()
         && checkpointMicros == 0
-        && deletedQueues.isEmpty()
-        && deletedGroups.isEmpty()
         && partitions.isEmpty();
   }
 }

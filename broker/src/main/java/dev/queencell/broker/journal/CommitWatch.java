@@ -1,8 +1,8 @@
 package dev.queencell.broker.journal;
 
 /**
- * Observes the writer's commits, on the writer's thread, for tests that end the process just before
- * or after a commit.
+ * Observes the writer's commits, on the thread that writes them, for tests that end the process
+ * just before or after a commit.
  */
 public interface CommitWatch {
   /** Observes nothing. */

@@ -22,7 +22,7 @@ final class RepeatedWorks {
   private final Set<Work> repeated = new LinkedHashSet<>();
   private final Set<Work> waiting = new LinkedHashSet<>();
 
-  /** Takes the works of a refused commit, and those that were gathered but not yet processed. */
+  /** Takes the works of a refused commit, and those that were to follow it. */
   synchronized void refused(List<Work> inCommit, List<Work> behind) {
     if (inCommit.size() == 1 && inCommit.getFirst().strikes > 0) {
       // The work has been refused twice, and this time it was alone in its commit.

@@ -28,6 +28,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -311,9 +312,17 @@ final class Residency {
   }
 
   /**
-   * Starts the next loads, if some are due. All earlier changes of their tenants must be durable.
+   * Starts the next loads, if some are due; between two commits.
+   *
+   * @param whenDurable runs a task once all that was decided so far is durable
    */
-  void loadNext() {
+  void loadNext(Executor whenDurable) {
+    askNext();
+    sharedLane.reader.start(whenDurable);
+    largeLane.reader.start(whenDurable);
+  }
+
+  private void askNext() {
     news = false;
     lackingBytes = 0;
     if (wanted.isEmpty() && due.isEmpty()) {
@@ -446,7 +455,6 @@ final class Residency {
             failed(lane, read.failure);
           }
         });
-    lane.reader.start();
   }
 
   /** Runs on the loader's thread. A lost session is no tenant's fault, and ends the term. */

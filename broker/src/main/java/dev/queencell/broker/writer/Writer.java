@@ -18,6 +18,8 @@ import dev.queencell.broker.store.Rows.SegmentRow;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentCodec;
 import dev.queencell.broker.store.TenantSummary;
+import dev.queencell.broker.writer.JournalStage.Closed;
+import dev.queencell.broker.writer.JournalStage.Written;
 import dev.queencell.broker.writer.ack.AckByCount;
 import dev.queencell.broker.writer.ack.AckWork;
 import dev.queencell.broker.writer.ack.Acknowledgements;
@@ -106,6 +108,9 @@ import java.util.stream.Stream;
  * same commit. Memory runs ahead of the commit; when a commit fails, the whole term's memory is
  * dropped and loaded anew, so that it never holds what PostgreSQL does not.
  *
+ * <p>While the {@link JournalStage}'s thread writes a commit, the writer decides the next one if
+ * enough work waits. That next commit is dropped with the memory when the one before fails.
+ *
  * <p>The writer also wires the rooms together. Each part gets the parts that it uses, and no room
  * knows the writer.
  */
@@ -124,6 +129,7 @@ final class Writer implements WriterWork.Processor {
 
   // The parts at which commands enter; only classes of this package see them.
   final Journal journal;
+  final JournalStage stage;
   final Inbox inbox;
   final WriterClock clock;
   final OpenCommit commit;
@@ -205,6 +211,7 @@ final class Writer implements WriterWork.Processor {
     clock = new WriterClock(term.clock, ids.createdAtMicros());
     pace = new CommitPace(config.pace(), clock.nanoTime());
     inbox = new Inbox(term.clock, counters.works, tenant -> admits(tenant, shares));
+    stage = new JournalStage(journal, host, inbox::commitEnded, this::committed);
     commit = new OpenCommit(term::later, new IdMint(host.randomSeed()));
     encryption = new Encryption(config.cipher());
     history = new QueueMinutes(clock, commit, counters, term.sampler);
@@ -339,13 +346,18 @@ final class Writer implements WriterWork.Processor {
         if (eviction.review(ledger.takeLack())) {
           flush();
         }
-        residency.loadNext();
+        residency.loadNext(stage::whenDurable);
         goesOn = true;
       }
       return goesOn;
+    } catch (RuntimeException e) {
+      // The works of the commit under way are answered by its outcome.
+      stage.await();
+      throw e;
     } finally {
       if (!goesOn) {
         appendWatch.wakeAll();
+        stage.close();
         packer.close();
       }
     }
@@ -361,7 +373,7 @@ final class Writer implements WriterWork.Processor {
     if (rolledForward.isEmpty()) {
       commit.rows().checkpointMicros = commit.nowMicros() + 1;
     }
-    flush(now);
+    flush(now, false);
   }
 
   /** The first work to repeat whose tenant need not be loaded first; null for none. */
@@ -374,12 +386,18 @@ final class Writer implements WriterWork.Processor {
     return null;
   }
 
-  private void gather(boolean waits) throws InterruptedException {
+  private void gather(boolean waits) throws SQLException, InterruptedException {
+    if (waits && stage.pending() != null) {
+      inbox.awaitEnough(stage.pending().answers().size(), stage::isWritten);
+    }
+    if (stage.isWritten()) {
+      stage.await();
+    }
     var again = repeated.isEmpty() ? null : nextRepeated();
     if (again != null) {
       repeated.remove(again);
       gathered.add(again);
-    } else if (waits) {
+    } else if (waits && stage.pending() == null) {
       inbox.pause(pace);
       inbox.gather(gathered, untilAlarmNanos(), COMMIT_WORKS_MAX, COMMIT_BYTES_MAX);
     } else {
@@ -389,7 +407,10 @@ final class Writer implements WriterWork.Processor {
 
   /** How long the writer has nothing to do, unless work arrives; between two steps. */
   long idleNanos() {
-    return rolledForward.isEmpty() && nextRepeated() == null && inbox.isEmpty()
+    return rolledForward.isEmpty()
+            && nextRepeated() == null
+            && inbox.isEmpty()
+            && !stage.isWritten()
         ? untilAlarmNanos()
         : 0;
   }
@@ -405,15 +426,22 @@ final class Writer implements WriterWork.Processor {
    * @param works that were gathered
    * @param turn which of them was being processed; their number when all had been
    * @param answers those of them and others that the commit was to carry
+   * @param dropped the works that were decided after the failed commit, and never sent
    */
-  record Unfinished(List<Work> works, int turn, List<Work> answers, Commit commit) {}
+  record Unfinished(
+      List<Work> works, int turn, List<Work> answers, Commit commit, List<Work> dropped) {}
 
   /** The failed pass; call this after the writer's loop has ended. */
   Unfinished unfinished() {
-    return new Unfinished(List.copyOf(gathered), turn, List.copyOf(commit.answers), commit.rows());
+    var works = List.copyOf(gathered);
+    var decided = List.copyOf(commit.answers);
+    var failed = stage.pending();
+    return failed == null
+        ? new Unfinished(works, turn, decided, commit.rows(), List.of())
+        : new Unfinished(works, turn, failed.answers(), failed.rows(), decided);
   }
 
-  /** One pass of the loop: decides the gathered works, commits, and answers them. */
+  /** One pass of the loop: decides the gathered works, and sends their commit. */
   private void pass() throws SQLException {
     long now = clock.nanoTime();
     commit.stamp(clock.stamp(now));
@@ -424,7 +452,7 @@ final class Writer implements WriterWork.Processor {
     clock.runDueAlarms(now);
     sealSegments();
     match.run(now);
-    flush(now);
+    flush(now, true);
     gathered.clear();
   }
 
@@ -509,23 +537,29 @@ final class Writer implements WriterWork.Processor {
     }
   }
 
-  /** Commits the open commit, unless it is empty, and answers the works that it carried. */
+  /** Returns once all that was decided is durable, and its works are answered. */
   void flush() throws SQLException {
-    flush(clock.nanoTime());
+    flush(clock.nanoTime(), false);
   }
 
-  private void flush(long nanoTime) throws SQLException {
+  /**
+   * Closes the open commit, and sends it once the commit before is durable.
+   *
+   * @param overlaps whether this may return while the commit is being written
+   */
+  private void flush(long nanoTime, boolean overlaps) throws SQLException {
     sealSegments();
     commit.closeCursors(nanoTime, retention::completed);
     addCheckpoint(nanoTime);
     commit.closeContents();
-    if (!commit.rows().isEmpty()) {
-      long start = clock.nanoTime();
-      journal.write(commit.rows());
-      long end = clock.nanoTime();
-      pace.committed(start, end, commit.answers.size(), commit.messagesAppended);
-      counters.committed(end - start, commit.messagesAppended);
-      counters.works.committed(commit.answers);
+    stage.await();
+    var carried = List.copyOf(commit.answers);
+    commit.answers.clear();
+    var rows = commit.rows();
+    if (!rows.isEmpty()) {
+      if (!stage.send(new Closed(rows, carried, commit.messagesAppended), overlaps)) {
+        stage.await();
+      }
       commit.begin();
       // Later appends of this pass go to a new segment, which needs a later time.
       commit.stamp(clock.stamp(clock.nanoTime()));
@@ -534,16 +568,25 @@ final class Writer implements WriterWork.Processor {
     partitionCount = directory.partitionCount();
     shares.ledgerHolds(ledger.use().used());
     dedup.budget.trim();
-    entries.committed();
-    reader.start();
+    entries.closed(stage::whenDurable);
+    reader.start(stage::whenDurable);
+    if (rows.leavesRows()) {
+      stage.whenDurable(() -> queues.rowsLeft.set(true));
+    }
     inbox.expedite(commit.behind, clock.nanoTime());
     commit.behind.clear();
-    // An answer may add work for the next pass, never for this list.
-    if (!commit.answers.isEmpty()) {
-      var answered = new ArrayList<>(commit.answers);
-      commit.answers.clear();
-      answering.accept(() -> answered.forEach(Work::answer));
+    if (!carried.isEmpty()) {
+      stage.whenDurable(() -> answering.accept(() -> carried.forEach(Work::answer)));
     }
+  }
+
+  private void committed(Written written) {
+    var closed = written.commit();
+    long end = written.endNanos();
+    long tookNanos = end - written.startNanos();
+    pace.committed(written.startNanos(), end, closed.answers().size(), closed.messages());
+    counters.committed(tookNanos, closed.messages());
+    counters.works.committed(closed.answers());
   }
 
   private void sealSegments() {
@@ -622,7 +665,6 @@ final class Writer implements WriterWork.Processor {
     appendWatch.drop(queue);
     directory.remove(queue);
     flush();
-    queues.rowsLeft.set(true);
     return true;
   }
 
@@ -684,7 +726,7 @@ final class Writer implements WriterWork.Processor {
     leases.writeAll();
     nextCheckpointNanos = now;
     commit.stamp(clock.stamp(now));
-    flush(now);
+    flush(now, false);
   }
 
   /** Ends the loop after its pass, with a last commit and an answer to each parked pop. */

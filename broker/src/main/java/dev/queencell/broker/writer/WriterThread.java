@@ -87,6 +87,7 @@ final class WriterThread {
       } else {
         left.answers().forEach(this::leave);
       }
+      left.dropped().forEach(this::leave);
       left.works().stream().filter(work -> !left.answers().contains(work)).forEach(this::leave);
     }
     term.end();
@@ -99,7 +100,9 @@ final class WriterThread {
       inCommit.add(works.get(left.turn()));
     }
     int next = Math.min(left.turn() + 1, works.size());
-    var behind = new ArrayList<>(works.subList(next, works.size()));
+    var behind = new ArrayList<>(left.dropped());
+    behind.addAll(works.subList(next, works.size()));
+    behind.removeAll(inCommit);
     inCommit.removeIf(this::isLeftPop);
     behind.removeIf(this::isLeftPop);
     repeated.refused(inCommit, behind);

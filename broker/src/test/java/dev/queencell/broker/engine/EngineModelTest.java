@@ -16,6 +16,9 @@ class EngineModelTest {
           long dedupBytes = seed % 2 == 0 ? 1 << 20 : 500;
           var simulation =
               new Simulation(seed, ModelHistory.CACHE_BYTES, dedupBytes, config -> config);
+          if (seed % 3 == 0) {
+            simulation.restartWithOverlappingCommits();
+          }
           try (var cell = EngineFixture.on(simulation)) {
             return new ModelHistory(cell, seed).run(100);
           }

@@ -95,8 +95,12 @@ final class RandomClients {
     return promises;
   }
 
-  /** Pushes new messages, and now and then an earlier one again. */
+  /** Pushes new messages, and now and then an earlier one again, or only the last one. */
   void push() {
+    push(!pushed.isEmpty() && random.nextInt(5) == 0 ? List.of(pushed.getLast()) : newItems());
+  }
+
+  private List<PushItem> newItems() {
     var items = new ArrayList<PushItem>();
     for (int i = random.nextInt(3); i >= 0; i--) {
       if (pushed.isEmpty() || random.nextInt(8) > 0) {
@@ -112,6 +116,10 @@ final class RandomClients {
         items.add(pick(pushed));
       }
     }
+    return items;
+  }
+
+  private void push(List<PushItem> items) {
     history.call(
         () -> history.engine().startPush(tenant, items),
         outcomes -> {

@@ -86,6 +86,9 @@ final class RandomHistory implements Simulation.Listener {
     random = new SplittableRandom(seed);
     long memoryBytes = random.nextBoolean() ? 600 : 1 << 20;
     simulation = new Simulation(random.nextLong(), memoryBytes, memoryBytes, config -> config);
+    if (random.nextInt(3) > 0) {
+      simulation.restartWithOverlappingCommits();
+    }
     startNanos = simulation.clock().nanoTime();
   }
 
@@ -239,8 +242,8 @@ final class RandomHistory implements Simulation.Listener {
   }
 
   @Override
-  public void committed() {
-    lastCommitMs = nowMs();
+  public void committed(Duration sinceDecision) {
+    lastCommitMs = nowMs() - sinceDecision.toMillis();
   }
 
   @Override

@@ -5,6 +5,7 @@ import static dev.queencell.broker.engine.EngineFixture.request;
 import static dev.queencell.broker.engine.EngineFixture.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.engine.PushOutcome.Status;
@@ -112,6 +113,39 @@ class RefusedCommitIT {
     assertEquals(NEIGHBOURS + 1, stored.size(), "each exactly once: " + stored);
     assertEquals(stored.size(), stored.stream().distinct().count());
     assertTrue(cell.engine.queue(TENANT, "forbidden", null).isEmpty());
+  }
+
+  @Test
+  void requestsThatWereDecidedDuringARefusedCommitAreStoredOnce() throws Exception {
+    assumeTrue(Runtime.getRuntime().availableProcessors() > 1, "one CPU has no journal's thread");
+    List<Future<Status>> good = new ArrayList<>();
+    Future<Status> bad;
+    try (var connection = DATABASE.connect();
+        var statement = connection.createStatement()) {
+      connection.setAutoCommit(false);
+      statement.execute("LOCK TABLE queen.queues IN EXCLUSIVE MODE");
+      bad = submit(() -> cell.push("forbidden.first", "p", "never").getFirst().status());
+      Await.until("the commit waits", RefusedCommitIT::isWaiting);
+      long decided = decidedPushes();
+      for (int i = 0; i < 2 * NEIGHBOURS; i++) {
+        var text = "n" + i;
+        good.add(submit(() -> cell.push("ahead", "p", text).getFirst().status()));
+      }
+      Await.until("the writer decides the next commit", () -> decidedPushes() > decided);
+      assertTrue(good.stream().noneMatch(Future::isDone));
+      connection.rollback();
+    }
+    assertEquals(Status.FAILED, bad.get());
+    for (var status : good) {
+      assertEquals(Status.QUEUED, status.get());
+    }
+    var stored = texts(cell.pop(whole("ahead", "p")));
+    assertEquals(good.size(), stored.size(), "each exactly once: " + stored);
+    assertEquals(good.size(), stored.stream().distinct().count());
+  }
+
+  private static long decidedPushes() {
+    return cell.engine.metering().works(WorkKind.PUSH).admitted();
   }
 
   @Test

@@ -45,6 +45,7 @@ class SimulationTest {
     "CURSOR_SKIPS, shared, lost",
     "LEASE_GIVEN_TWICE, shared, held by two consumers",
     "ANSWER_BEFORE_COMMIT, ordered, delivered after its acknowledgement",
+    "ANSWER_WITHOUT_ROWS_LEAVES_EARLY, span, lost",
     "RATE_FORGOTTEN, shared, above the rate"
   })
   void aPlantedFaultIsFoundWithASeedThatRepeatsIt(

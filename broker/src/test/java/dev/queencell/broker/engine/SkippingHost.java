@@ -6,6 +6,7 @@ import dev.queencell.broker.host.Host;
 import dev.queencell.platform.Waits;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicLong;
@@ -39,6 +40,16 @@ public final class SkippingHost implements Host, Clock {
   @Override
   public ExecutorService newReadExecutor() {
     return system.newReadExecutor();
+  }
+
+  @Override
+  public Optional<ExecutorService> newJournalExecutor() {
+    return system.newJournalExecutor();
+  }
+
+  @Override
+  public long threadCpuNanos() {
+    return system.threadCpuNanos();
   }
 
   /** The cell is never full, whatever else runs on the machine. */

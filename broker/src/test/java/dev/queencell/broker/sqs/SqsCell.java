@@ -19,6 +19,7 @@ import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -51,6 +52,16 @@ final class SqsCell implements AutoCloseable {
     @Override
     public CpuGauge newCpuGauge() {
       return () -> false;
+    }
+
+    @Override
+    public Optional<ExecutorService> newJournalExecutor() {
+      return Host.system().newJournalExecutor();
+    }
+
+    @Override
+    public long threadCpuNanos() {
+      return Host.system().threadCpuNanos();
     }
 
     @Override

@@ -44,7 +44,7 @@ class DeadLetterBoundsTest {
     simulation.listen(
         new Simulation.Listener() {
           @Override
-          public void committed() {
+          public void committed(Duration sinceDecision) {
             letters.add(writer.commit.rows().deadLetters.size());
           }
         });

@@ -67,7 +67,7 @@ class OpenMessagesBoundsTest {
     simulation.listen(
         new Simulation.Listener() {
           @Override
-          public void committed() {
+          public void committed(Duration sinceDecision) {
             counts.add(count.getAsInt());
           }
         });

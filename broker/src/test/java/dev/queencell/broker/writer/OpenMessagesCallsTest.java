@@ -161,7 +161,7 @@ class OpenMessagesCallsTest {
     simulation.listen(
         new Simulation.Listener() {
           @Override
-          public void committed() {
+          public void committed(Duration sinceDecision) {
             filed.add(simulation.storage.deadLetters().size());
           }
         });

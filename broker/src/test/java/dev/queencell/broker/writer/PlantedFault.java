@@ -64,7 +64,20 @@ public enum PlantedFault {
   ANSWER_BEFORE_COMMIT {
     @Override
     void beforeCommit(Writer writer) {
-      writer.commit.answers.stream().filter(AckWork.class::isInstance).forEach(Work::answer);
+      var carried = writer.stage.pending().answers();
+      carried.stream().filter(AckWork.class::isInstance).forEach(Work::answer);
+    }
+  },
+
+  /**
+   * Works that need no row, such as duplicates, are answered while the commit before is written.
+   */
+  ANSWER_WITHOUT_ROWS_LEAVES_EARLY {
+    @Override
+    void beforeCommit(Writer writer) {
+      if (writer.commit.rows().isEmpty()) {
+        List.copyOf(writer.commit.answers).forEach(Work::answer);
+      }
     }
   };
 

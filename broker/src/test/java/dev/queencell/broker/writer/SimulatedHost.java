@@ -5,6 +5,7 @@ import dev.queencell.broker.host.CpuGauge;
 import dev.queencell.broker.host.Host;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.AbstractExecutorService;
 import java.util.concurrent.ExecutorService;
@@ -19,6 +20,12 @@ final class SimulatedHost implements Host {
 
   /** The cold reads that the term has started, and that have not run yet. */
   final ArrayDeque<Runnable> reads = new ArrayDeque<>();
+
+  /** The commit that the writer has handed over, and that has not been written yet. */
+  final ArrayDeque<Runnable> commits = new ArrayDeque<>();
+
+  /** Whether the next terms have a journal's thread. */
+  boolean overlapsCommits;
 
   CpuGauge cpu = () -> false;
 
@@ -61,21 +68,35 @@ final class SimulatedHost implements Host {
   }
 
   @Override
+  public long threadCpuNanos() {
+    return 0;
+  }
+
+  @Override
   public ExecutorService newReadExecutor() {
+    return addingTo(reads);
+  }
+
+  @Override
+  public Optional<ExecutorService> newJournalExecutor() {
+    return overlapsCommits ? Optional.of(addingTo(commits)) : Optional.empty();
+  }
+
+  private static ExecutorService addingTo(ArrayDeque<Runnable> tasks) {
     return new AbstractExecutorService() {
       private boolean shutdown;
 
       @Override
-      public void execute(Runnable read) {
+      public void execute(Runnable task) {
         if (!shutdown) {
-          reads.add(read);
+          tasks.add(task);
         }
       }
 
       @Override
       public void shutdown() {
         shutdown = true;
-        reads.clear();
+        tasks.clear();
       }
 
       @Override

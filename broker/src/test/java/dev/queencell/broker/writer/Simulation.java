@@ -58,8 +58,8 @@ public final class Simulation implements AutoCloseable {
     /** The broker is dead: none of its open requests will be answered. */
     default void killed() {}
 
-    /** A commit has become durable. */
-    default void committed() {}
+    /** A commit has become durable, so long after it was decided. */
+    default void committed(Duration sinceDecision) {}
   }
 
   public final MemoryStorage storage;
@@ -81,6 +81,10 @@ public final class Simulation implements AutoCloseable {
   /** How far the broker's wall clock is ahead of the database's. */
   private long skewNanos;
 
+  /** The last commit that a pass has left to the journal's thread, and when. */
+  private Commit handedOver;
+
+  private long handedOverNanos;
   private long databaseBackNanos;
   private boolean held;
   private boolean readsHeld;
@@ -105,7 +109,9 @@ public final class Simulation implements AutoCloseable {
 
               @Override
               public void afterCommit(Commit commit) {
-                listener.committed();
+                boolean wasHandedOver = commit.equals(handedOver);
+                listener.committed(
+                    Duration.ofNanos(wasHandedOver ? clock.nanoTime() - handedOverNanos : 0));
               }
             });
     startBroker();
@@ -136,6 +142,15 @@ public final class Simulation implements AutoCloseable {
     while (heap.ledgerBytes() < bytes) {
       heap = new HeapPlan(heap.heapBytes() + bytes - heap.ledgerBytes());
     }
+    restart();
+  }
+
+  /**
+   * Restarts the broker with a journal's thread. Writing a commit is then a step of its own, and
+   * the writer may decide the next commit before that step.
+   */
+  public synchronized void restartWithOverlappingCommits() {
+    host.overlapsCommits = true;
     restart();
   }
 
@@ -200,7 +215,8 @@ public final class Simulation implements AutoCloseable {
   }
 
   /**
-   * Does one thing: loads a term, or runs a cold read or a pass. False when nothing can be done.
+   * Does one thing: loads a term, or runs a cold read, a commit or a pass. False when nothing can
+   * be done.
    */
   public synchronized boolean step() {
     stepping = true;
@@ -209,7 +225,11 @@ public final class Simulation implements AutoCloseable {
         return beginTerm();
       }
       boolean writerHasWork = term.writer.idleNanos() == 0;
-      if (!readsHeld && !host.reads.isEmpty() && (!writerHasWork || host.random.nextBoolean())) {
+      if (!host.commits.isEmpty() && (!writerHasWork || host.random.nextInt(3) == 0)) {
+        host.commits.remove().run();
+      } else if (!readsHeld
+          && !host.reads.isEmpty()
+          && (!writerHasWork || host.random.nextBoolean())) {
         host.reads.remove().run();
         assertFalse(term.isOver(), "a cold read has failed; the log has the cause");
       } else if (writerHasWork) {
@@ -241,12 +261,17 @@ public final class Simulation implements AutoCloseable {
     return true;
   }
 
-  private void stepWriter() {
+  /** After {@link #hold}: runs a pass of the writer, whatever else could run first. */
+  synchronized void stepWriter() {
     try {
       try {
         var absent = Set.copyOf(term.queues.presence.absent().keySet());
         if (term.writer.step(false)) {
-          if (!term.writer.residency.isBuilding()) {
+          var pending = term.writer.stage.pending();
+          if (pending != null) {
+            handedOver = pending.rows();
+            handedOverNanos = clock.nanoTime();
+          } else if (!term.writer.residency.isBuilding()) {
             Invariants.check(term, storage);
           }
           absent.stream().filter(this::isResident).sorted().forEach(this::loaded);

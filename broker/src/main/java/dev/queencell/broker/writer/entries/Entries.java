@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 
 /**
@@ -191,14 +192,19 @@ public final class Entries {
     return schedulesVersions.getOrDefault(tenant, 0L);
   }
 
-  /** Schedules the entries that the commit has made durable, and trims the cache. */
-  public void committed() {
+  /**
+   * Schedules the entries of the commit that has just closed, and trims the cache.
+   *
+   * @param whenDurable runs a task once that commit is durable
+   */
+  public void closed(Executor whenDurable) {
     if (!dueInCommit.isEmpty()) {
       dueInCommit.forEach(
-          (holder, micros) -> schedule(holder.kind).notAfter(holder.tenant, micros));
+          (holder, micros) ->
+              whenDurable.execute(() -> schedule(holder.kind).notAfter(holder.tenant, micros)));
       dueInCommit.clear();
     }
-    cache.committed();
+    cache.closed();
   }
 
   /** Read from anywhere. */

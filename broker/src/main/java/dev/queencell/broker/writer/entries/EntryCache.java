@@ -136,8 +136,8 @@ public final class EntryCache {
         + (entry == null || entry.value() == null ? 0 : entry.value().length);
   }
 
-  /** Starts the next reads and evicts down to the budget; call this after each commit. */
-  void committed() {
+  /** Asks for the next reads and evicts down to the budget; call this as each commit closes. */
+  void closed() {
     if (sharedKeys.isEmpty() && !waiting.isEmpty()) {
       readShared();
     }

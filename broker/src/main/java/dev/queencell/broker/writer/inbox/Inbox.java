@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
@@ -44,6 +45,9 @@ public final class Inbox {
 
   private static final long ENOUGH_BYTES = 512 * 1024;
 
+  /** Fewer works are not decided during a commit: those that follow would wait for two more. */
+  private static final int OVERLAP_WORKS_MIN = 16;
+
   /** How long a lagging tenant ends pauses; a slower consumer loses little by a paced commit. */
   private static final long EXPEDITE_NANOS = 20_000_000;
 
@@ -72,6 +76,9 @@ public final class Inbox {
   private boolean closed;
   private boolean waiting;
   private boolean woken;
+
+  /** The works that end {@link #awaitEnough}; 0 while the writer does not wait there. */
+  private int awaitedWorks;
 
   /** The number of open bursts, see {@link #beginBurst}. */
   private int openBursts;
@@ -127,7 +134,14 @@ public final class Inbox {
   }
 
   private boolean shouldWakeWriter() {
+    if (awaitedWorks > 0) {
+      return hasAwaitedWorks();
+    }
     return waiting ? works > 0 : pausing && mustCommitNow();
+  }
+
+  private boolean hasAwaitedWorks() {
+    return works >= awaitedWorks || bytes >= ENOUGH_BYTES;
   }
 
   private boolean mustCommitNow() {
@@ -165,6 +179,35 @@ public final class Inbox {
       if (!mustCommitNow()) {
         pace.waited(start, clock.nanoTime(), works, lastWriteNanos);
       }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Waits for the end of the commit under way, or until about as much work waits as that commit
+   * carries. Under steady traffic the next commit is so decided just in time.
+   *
+   * @param hasEnded is asked again after each {@link #commitEnded}
+   */
+  public void awaitEnough(int carriedWorks, BooleanSupplier hasEnded) throws InterruptedException {
+    lock.lockInterruptibly();
+    try {
+      awaitedWorks = Math.clamp(carriedWorks, OVERLAP_WORKS_MIN, ENOUGH_WORKS);
+      while (!hasAwaitedWorks() && !hasEnded.getAsBoolean()) {
+        filled.await();
+      }
+    } finally {
+      awaitedWorks = 0;
+      lock.unlock();
+    }
+  }
+
+  /** Wakes a writer that waits in {@link #awaitEnough}. */
+  public void commitEnded() {
+    lock.lock();
+    try {
+      filled.signal();
     } finally {
       lock.unlock();
     }

@@ -337,13 +337,17 @@ public final class ColdReader {
     ask(tenant, stored -> reading.apply(stored.segments()), then);
   }
 
-  /** Starts the reads that the pass asked for, now that its commit is durable. */
-  public void start() {
+  /**
+   * Starts the reads that were asked for since the last call.
+   *
+   * @param whenDurable runs a task once all that was decided so far is durable
+   */
+  public void start(Executor whenDurable) {
     if (!wantedIds.isEmpty()) {
       wantedIds.forEach(this::readIds);
       wantedIds.clear();
     }
-    afterCommit.forEach(Runnable::run);
+    afterCommit.forEach(whenDurable::execute);
     afterCommit.clear();
   }
 

@@ -284,7 +284,6 @@ public final class QueueDirectory {
   public void forget(Queue queue) {
     delete(queue);
     awaited.remove(queue);
-    all.rowsLeft.set(true);
   }
 
   /** Creates a queue; an awaited queue of that name becomes it, and keeps its groups. */
@@ -421,7 +420,6 @@ public final class QueueDirectory {
     }
     partition.queue.partitions.remove(partition.name);
     partition.queue.partitionsById.remove(partition.id);
-    all.rowsLeft.set(true);
     partition.queue.charge.count(partition, -1);
     partitionCount--;
   }
@@ -496,7 +494,6 @@ public final class QueueDirectory {
     }
     all.sums.addGroups(group.queue.key.tenant(), group.isQueueMode() ? 0 : -1);
     commit.rows().deletedGroups.add(group.id);
-    all.rowsLeft.set(true);
   }
 
   /** Puts a dead letter into the open commit, and counts it. */
