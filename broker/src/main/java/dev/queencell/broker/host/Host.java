@@ -38,6 +38,11 @@ public interface Host {
     return 5_000;
   }
 
+  /** From so many changed cursors on, a commit appends them to the cursor log. */
+  default int loggedCursorsMin() {
+    return 8;
+  }
+
   /**
    * Work was put into the writer's inbox. A writer with a thread of its own wakes by itself; one
    * that is stepped may be run here, before the caller blocks for its answer.

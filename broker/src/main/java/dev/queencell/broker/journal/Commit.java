@@ -61,10 +61,20 @@ public final class Commit {
   /** With this commit the checkpoint holds all segments created before this instant; or 0. */
   public long checkpointMicros;
 
+  /**
+   * The last term's logged cursors. Each is written unless its row has changed since, or is gone.
+   */
+  public final List<CursorRow> restoredCursors = new ArrayList<>();
+
+  /** The commit empties the cursor log, whose first row has this stamp; or 0. */
+  public long cursorLogGoneFrom;
+
   final List<SegmentRow> segments = new ArrayList<>();
   final List<CursorRow> newCursors = new ArrayList<>();
   final List<CursorRow> changedCursors = new ArrayList<>();
   final List<PartitionContents> contents = new ArrayList<>();
+  final List<CursorRow> loggedCursors = new ArrayList<>();
+  long cursorLogStamp;
   long segmentBytes;
 
   /** A rare statement of a subject on a table of its own. Running it twice does no harm. */
@@ -92,6 +102,16 @@ public final class Commit {
     (row.revision() == 1 ? newCursors : changedCursors).add(row);
   }
 
+  /**
+   * A cursor for the commit's row of the cursor log, under the revision of its own row.
+   *
+   * @param stamp names that row of the log, and is above the stamps of all its other rows
+   */
+  public void logCursor(long stamp, CursorRow row) {
+    cursorLogStamp = stamp;
+    loggedCursors.add(row);
+  }
+
   /** The contents of a partition once this commit has happened. */
   public void contents(long partitionId, Contents row) {
     contents.add(new PartitionContents(partitionId, row));
@@ -101,6 +121,7 @@ public final class Commit {
     return segments.isEmpty()
         && newCursors.isEmpty()
         && changedCursors.isEmpty()
+        && loggedCursors.isEmpty()
         && entries.isEmpty()
         && isPlain();
   }
@@ -125,6 +146,8 @@ public final class Commit {
         && contents.isEmpty()
         && !leavesRows()
         && checkpointMicros == 0
+        && restoredCursors.isEmpty()
+        && cursorLogGoneFrom == 0
         && partitions.isEmpty();
   }
 }

@@ -21,6 +21,9 @@ public final class CommitProbe {
     if (!commit.segments.isEmpty()) {
       return snapshot.hasSegment(commit.segments.getFirst());
     }
+    if (!commit.loggedCursors.isEmpty()) {
+      return snapshot.hasLoggedCursors(commit.cursorLogStamp);
+    }
     var cursors = commit.changedCursors.isEmpty() ? commit.newCursors : commit.changedCursors;
     if (!cursors.isEmpty()) {
       return snapshot.hasCursor(cursors.getFirst());

@@ -50,9 +50,10 @@ record Part(String statement, List<Object> parameters) {
     return new Part("insert_cursors", cursorColumns(rows));
   }
 
-  static Part changedCursors(List<CursorRow> rows) {
+  /** Fails the commit unless so many of the rows have the revision before theirs. */
+  static Part changedCursors(List<CursorRow> rows, int requiredRows) {
     var parameters = new ArrayList<>(cursorColumns(rows));
-    parameters.add(rows.size());
+    parameters.add(requiredRows);
     return new Part("update_cursors", parameters);
   }
 

@@ -80,6 +80,7 @@ final class PostgresJournal implements Journal {
   public void write(Commit commit) throws SQLException {
     commit.newCursors.sort(KEY_ORDER);
     commit.changedCursors.sort(KEY_ORDER);
+    commit.restoredCursors.sort(KEY_ORDER);
     watch.beforeSend(commit);
     disk.write(() -> send(commit));
     generations.committed(commit.entries);
@@ -117,7 +118,11 @@ final class PostgresJournal implements Journal {
       parts.add(Part.newCursors(commit.newCursors));
     }
     if (!commit.changedCursors.isEmpty()) {
-      parts.add(Part.changedCursors(commit.changedCursors));
+      parts.add(Part.changedCursors(commit.changedCursors, commit.changedCursors.size()));
+    }
+    if (!commit.loggedCursors.isEmpty()) {
+      var cursors = CursorLog.encode(commit.loggedCursors);
+      parts.add(Part.of("cursor_log/append", commit.cursorLogStamp, cursors));
     }
     commit.open.addTo(parts);
     return parts;
@@ -185,6 +190,12 @@ final class PostgresJournal implements Journal {
     }
     for (var part : hotParts(commit)) {
       part.write(tx);
+    }
+    if (!commit.restoredCursors.isEmpty()) {
+      Part.changedCursors(commit.restoredCursors, 0).write(tx);
+    }
+    if (commit.cursorLogGoneFrom != 0) {
+      tx.change("cursor_log/delete", commit.cursorLogGoneFrom);
     }
     if (!commit.contents.isEmpty()) {
       Part.contents(commit.contents).write(tx);

@@ -15,7 +15,9 @@ import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /** A snapshot as one repeatable-read transaction on a session of its own. */
 final class PostgresSnapshot implements Snapshot {
@@ -85,6 +87,18 @@ final class PostgresSnapshot implements Snapshot {
   }
 
   @Override
+  public long loggedCursors(Consumer<CursorRow> each) throws SQLException {
+    var firstStamp = new AtomicLong();
+    tx.visit(
+        "cursor_log/read",
+        row -> {
+          firstStamp.compareAndSet(0, row.getLong("stamp"));
+          CursorLog.decode(row.getBytes("cursors"), row.getLong("age_ms"), each);
+        });
+    return firstStamp.get();
+  }
+
+  @Override
   public List<TraceSum> traceSums() throws SQLException {
     return tx.list("load/trace_sums", TraceSum.class);
   }
@@ -135,6 +149,11 @@ final class PostgresSnapshot implements Snapshot {
                 && row.getLong(3) == cursor.leaseHigh()
                 && row.getLong(4) == cursor.leaseLow();
     return tx.one("probe_cursor", same, cursor.partitionId(), cursor.groupId()).orElse(false);
+  }
+
+  @Override
+  public boolean hasLoggedCursors(long stamp) throws SQLException {
+    return tx.one("cursor_log/probe", row -> true, stamp).isPresent();
   }
 
   @Override

@@ -9,6 +9,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /**
  * The durable state at one instant: what a term starts from, and the rows by which {@link
@@ -35,6 +36,13 @@ public interface Snapshot extends AutoCloseable {
   /** Visits the partitions that have segments behind their checkpoint, with those counted in. */
   void rolledForward(BiConsumer<Long, Contents> each) throws SQLException;
 
+  /**
+   * Visits the cursors of the cursor log, oldest first, each as the next write of its row.
+   *
+   * @return the stamp of the log's first row; 0 for none
+   */
+  long loggedCursors(Consumer<CursorRow> each) throws SQLException;
+
   List<TraceSum> traceSums() throws SQLException;
 
   List<EntrySum> entrySums() throws SQLException;
@@ -54,6 +62,9 @@ public interface Snapshot extends AutoCloseable {
 
   /** Whether the cursor is stored with the same revision, offset and lease id. */
   boolean hasCursor(CursorRow row) throws SQLException;
+
+  /** Whether the cursor log has the row with this stamp. */
+  boolean hasLoggedCursors(long stamp) throws SQLException;
 
   boolean hasTrace(UUID id) throws SQLException;
 

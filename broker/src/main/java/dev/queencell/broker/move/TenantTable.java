@@ -37,6 +37,7 @@ record TenantTable(String name, List<String> columns, List<String> types) {
           "reclaims",
           "queue_reclaims",
           "group_reclaims",
+          "cursor_log",
           "entry_marks",
           "safe_time",
           "tenant_moves",

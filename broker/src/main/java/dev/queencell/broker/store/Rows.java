@@ -95,7 +95,12 @@ public final class Rows {
       long leaseMs,
       int attempts,
       long attemptBase,
-      int retries) {}
+      int retries) {
+    /** The revision of a row's next write. The number wraps to 2, since 1 means an insert. */
+    public static int revisionAfter(int revision) {
+      return revision == Integer.MAX_VALUE ? 2 : revision + 1;
+    }
+  }
 
   /** The primary key of an open message. */
   public record OpenKey(long partitionId, long groupId, long offset) {}

@@ -65,6 +65,7 @@ import dev.queencell.broker.writer.sqs.SqsMoveWork;
 import dev.queencell.broker.writer.sqs.SqsQueues;
 import dev.queencell.broker.writer.sqs.SqsSendWork;
 import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.CursorWrites;
 import dev.queencell.broker.writer.state.Encryption;
 import dev.queencell.broker.writer.state.EngineCounters;
 import dev.queencell.broker.writer.state.FormerIds;
@@ -118,10 +119,10 @@ final class Writer implements WriterWork.Processor {
   private static final int COMMIT_WORKS_MAX = 4_096;
   private static final long COMMIT_BYTES_MAX = 8L * 1024 * 1024;
 
-  /** The partitions of a checkpoint in a commit that requests wait for. */
+  /** The partitions, and the cursors, of a checkpoint in a commit that requests wait for. */
   private static final int CHECKPOINT_STEP_ROWS = 128;
 
-  /** The partitions of a checkpoint in a commit at a start or stop. */
+  /** The same in a commit at a start or stop. */
   private static final int CHECKPOINT_ROWS_MAX = 10_000;
 
   private static final long CHECKPOINT_INTERVAL_NANOS = 5_000_000_000L;
@@ -164,6 +165,7 @@ final class Writer implements WriterWork.Processor {
   private final Disk disk;
   private final int loadStepRows;
   private final CommitPace pace;
+  private final CursorWrites cursorWrites;
   private final TailCache cache;
   private final DedupWindows dedup;
   private final Appends appends;
@@ -212,7 +214,8 @@ final class Writer implements WriterWork.Processor {
     pace = new CommitPace(config.pace(), clock.nanoTime());
     inbox = new Inbox(term.clock, counters.works, tenant -> admits(tenant, shares));
     stage = new JournalStage(journal, host, inbox::commitEnded, this::committed);
-    commit = new OpenCommit(term::later, new IdMint(host.randomSeed()));
+    cursorWrites = new CursorWrites(clock, host.loggedCursorsMin());
+    commit = new OpenCommit(term::later, new IdMint(host.randomSeed()), cursorWrites);
     encryption = new Encryption(config.cipher());
     history = new QueueMinutes(clock, commit, counters, term.sampler);
     var touched = new LinkedHashSet<GroupPops>();
@@ -315,6 +318,8 @@ final class Writer implements WriterWork.Processor {
   void load(Snapshot snapshot) throws SQLException {
     residency.begin(snapshot);
     snapshot.rolledForward(rolledForward::put);
+    cursorWrites.load(snapshot);
+    nextCheckpointNanos = clock.nanoTime();
     snapshot.traceSums().forEach(sum -> queues.sums.addTraceBytes(sum.tenant(), sum.bytes()));
     entries.load(snapshot);
     moving.load(snapshot);
@@ -337,7 +342,7 @@ final class Writer implements WriterWork.Processor {
     try {
       if (stopping) {
         stopInOrder();
-      } else if (!rolledForward.isEmpty()) {
+      } else if (rollsForward()) {
         writeRolledForward();
         goesOn = true;
       } else {
@@ -363,6 +368,11 @@ final class Writer implements WriterWork.Processor {
     }
   }
 
+  /** Whether what the last term has left behind its checkpoint is still to be written. */
+  boolean rollsForward() {
+    return !rolledForward.isEmpty() || cursorWrites.isRestoring();
+  }
+
   private void writeRolledForward() throws SQLException {
     long now = clock.nanoTime();
     commit.stamp(clock.stamp(now));
@@ -370,6 +380,7 @@ final class Writer implements WriterWork.Processor {
       var row = rolledForward.pollFirstEntry();
       commit.rows().contents(row.getKey(), row.getValue());
     }
+    cursorWrites.restore(commit.rows(), CHECKPOINT_ROWS_MAX);
     if (rolledForward.isEmpty()) {
       commit.rows().checkpointMicros = commit.nowMicros() + 1;
     }
@@ -407,10 +418,7 @@ final class Writer implements WriterWork.Processor {
 
   /** How long the writer has nothing to do, unless work arrives; between two steps. */
   long idleNanos() {
-    return rolledForward.isEmpty()
-            && nextRepeated() == null
-            && inbox.isEmpty()
-            && !stage.isWritten()
+    return !rollsForward() && nextRepeated() == null && inbox.isEmpty() && !stage.isWritten()
         ? untilAlarmNanos()
         : 0;
   }
@@ -549,8 +557,14 @@ final class Writer implements WriterWork.Processor {
    */
   private void flush(long nanoTime, boolean overlaps) throws SQLException {
     sealSegments();
-    commit.closeCursors(nanoTime, retention::completed);
-    addCheckpoint(nanoTime);
+    boolean checkpoints = !rollsForward() && untilCheckpointNanos(nanoTime) == 0;
+    // The log takes new pages, and an update of a cursor's row does not.
+    boolean mayLog = !checkpoints && !stopping && disk.marksPassed() == 0;
+    long logStamp = mayLog ? commit.nowMicros() : 0;
+    cursorWrites.close(commit.rows(), logStamp, nanoTime, retention::completed);
+    if (checkpoints) {
+      addCheckpoint(nanoTime);
+    }
     commit.closeContents();
     stage.await();
     var carried = List.copyOf(commit.answers);
@@ -634,15 +648,16 @@ final class Writer implements WriterWork.Processor {
   }
 
   private void addCheckpoint(long nanoTime) {
-    if (commit.isCheckpointDue()
-        && nanoTime - nextCheckpointNanos >= 0
-        && commit.checkpoint(stopping ? CHECKPOINT_ROWS_MAX : CHECKPOINT_STEP_ROWS)) {
+    if (commit.checkpoint(stopping ? CHECKPOINT_ROWS_MAX : CHECKPOINT_STEP_ROWS)) {
       commit.rows().checkpointMicros = commit.nowMicros() + 1;
       nextCheckpointNanos = nanoTime + CHECKPOINT_INTERVAL_NANOS;
     }
   }
 
   private long untilCheckpointNanos(long nanoTime) {
+    if (cursorWrites.isLogFull()) {
+      return 0;
+    }
     return commit.isCheckpointDue()
         ? Math.clamp(nextCheckpointNanos - nanoTime, 0, WAIT_NANOS_MAX)
         : WAIT_NANOS_MAX;
@@ -676,6 +691,8 @@ final class Writer implements WriterWork.Processor {
     appendWatch.wakeAll(tenant);
     history.flush();
     leases.writeAll();
+    flush();
+    commit.checkpointCursors(tenant);
     flush();
     for (var pop : parkedPops()) {
       if (pop.tenant.equals(tenant)) {

@@ -1,5 +1,6 @@
 -- Compare and set by revision (2 follows the highest), in the order of the arrays (sorted). Reads the primary key
--- backwards to each row's newest version. A row that is not what the owner remembers fails the whole transaction.
+-- backwards to each row's newest version. The whole transaction fails unless so many rows are what the owner
+-- remembers.
 -- In FROM, unnest would first copy each array into a store of its own.
 WITH changed AS (
   UPDATE queen.cursors c
@@ -20,4 +21,4 @@ WITH changed AS (
     AND (c.revision = n.revision - 1 OR (n.revision = 2 AND c.revision = 2147483647))
   RETURNING 1
 )
-SELECT 1 / (CASE WHEN count(*) = ? THEN 1 ELSE 0 END) FROM changed
+SELECT 1 / (CASE WHEN count(*) >= ? THEN 1 ELSE 0 END) FROM changed

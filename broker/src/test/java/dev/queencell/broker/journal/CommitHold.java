@@ -68,6 +68,7 @@ public final class CommitHold implements CommitWatch {
         && commit.segments.isEmpty()
         && commit.newCursors.isEmpty()
         && commit.changedCursors.isEmpty()
+        && commit.loggedCursors.isEmpty()
         && commit.deadLetters.isEmpty()
         && commit.deadLettersGone.isEmpty()
         && commit.deletedQueues.isEmpty()

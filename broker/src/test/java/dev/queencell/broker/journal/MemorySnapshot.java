@@ -14,9 +14,10 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /** A snapshot of tables in memory. No tenant moves in them. */
-record MemorySnapshot(MemoryTables tables) implements Snapshot {
+record MemorySnapshot(MemoryTables tables, long wallMicros) implements Snapshot {
   @Override
   public HighestIds ids() {
     long newest = tables.checkpointMicros;
@@ -68,6 +69,20 @@ record MemorySnapshot(MemoryTables tables) implements Snapshot {
     int segments = checkpoint.segments() + later;
     return new Contents(
         checkpoint.firstOffset(), next, segments, bytes, oldest, newest, checkpoint.sweepDue());
+  }
+
+  @Override
+  public long loggedCursors(Consumer<CursorRow> each) {
+    for (var logged : tables.cursorLog.values()) {
+      long ageMs = Math.round((wallMicros - logged.writtenAtMicros()) / 1_000.0);
+      CursorLog.decode(CursorLog.encode(logged.rows()), ageMs, each);
+    }
+    return tables.cursorLog.isEmpty() ? 0 : tables.cursorLog.firstKey();
+  }
+
+  @Override
+  public boolean hasLoggedCursors(long stamp) {
+    return tables.cursorLog.containsKey(stamp);
   }
 
   @Override

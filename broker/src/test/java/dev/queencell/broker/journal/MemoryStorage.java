@@ -58,12 +58,12 @@ public final class MemoryStorage implements Storage {
 
   @Override
   public Snapshot snapshot() {
-    return new MemorySnapshot(tables.copy());
+    return new MemorySnapshot(tables.copy(), wallMicros.getAsLong());
   }
 
   /** A view that follows later commits, and so costs no copy. */
   public Snapshot view() {
-    return new MemorySnapshot(tables);
+    return new MemorySnapshot(tables, wallMicros.getAsLong());
   }
 
   /** The rows of tenants, without a session. */

@@ -42,6 +42,7 @@ final class MemoryTables {
   final Map<Long, PartitionRow> partitions = new TreeMap<>();
   final Map<Long, Contents> checkpoints = new HashMap<>();
   final Map<CursorKey, StoredCursor> cursors = new LinkedHashMap<>();
+  final NavigableMap<Long, LoggedCursors> cursorLog = new TreeMap<>();
   final Map<OpenKey, OpenRow> openMessages = new LinkedHashMap<>();
   final Map<OpenKey, byte[]> copies = new HashMap<>();
   final Map<CursorKey, RateRow> rates = new LinkedHashMap<>();
@@ -71,6 +72,9 @@ final class MemoryTables {
   /** A cursor, and when it was written by the database's wall clock. */
   record StoredCursor(CursorRow row, long writtenAtMicros) {}
 
+  /** A row of the cursor log, and when it was written by the same clock. */
+  record LoggedCursors(List<CursorRow> rows, long writtenAtMicros) {}
+
   NavigableMap<Long, SegmentRow> segmentsOf(long partitionId) {
     return segments.computeIfAbsent(partitionId, _ -> new TreeMap<>());
   }
@@ -94,10 +98,28 @@ final class MemoryTables {
     for (var rows : List.of(commit.newCursors, commit.changedCursors)) {
       rows.forEach(row -> cursors.put(CursorKey.of(row), new StoredCursor(row, wallMicros)));
     }
+    writeCursorLog(commit, wallMicros);
     writeOpen(commit.open);
     writeEntries(commit.entries);
     commit.contents.forEach(row -> checkpoints.replace(row.partitionId(), row.contents()));
     commit.deletedPartitions.forEach(partitions::remove);
+  }
+
+  private void writeCursorLog(Commit commit, long wallMicros) {
+    if (!commit.loggedCursors.isEmpty()) {
+      cursorLog.put(commit.cursorLogStamp, new LoggedCursors(commit.loggedCursors, wallMicros));
+    }
+    commit.restoredCursors.stream()
+        .filter(this::followsStoredRow)
+        .forEach(row -> cursors.put(CursorKey.of(row), new StoredCursor(row, wallMicros)));
+    if (commit.cursorLogGoneFrom != 0) {
+      cursorLog.tailMap(commit.cursorLogGoneFrom).clear();
+    }
+  }
+
+  private boolean followsStoredRow(CursorRow row) {
+    var stored = cursors.get(CursorKey.of(row));
+    return stored != null && row.revision() == CursorRow.revisionAfter(stored.row().revision());
   }
 
   private void writeRareRows(Commit commit) {
@@ -225,11 +247,9 @@ final class MemoryTables {
     }
     requireUnique(commit.changedCursors, CursorKey::of);
     for (var row : commit.changedCursors) {
-      var stored = cursors.get(CursorKey.of(row));
-      int before = stored == null ? -1 : stored.row().revision();
-      require(
-          row.revision() == (before == Integer.MAX_VALUE ? 2 : before + 1), CURSOR_CHANGED, row);
+      require(followsStoredRow(row), CURSOR_CHANGED, row);
     }
+    require(!cursorLog.containsKey(commit.cursorLogStamp), UNIQUE_VIOLATION, commit.cursorLogStamp);
   }
 
   private static <T> void requireUnique(Collection<T> rows, Function<T, Object> key)
@@ -253,6 +273,7 @@ final class MemoryTables {
     copy.partitions.putAll(partitions);
     copy.checkpoints.putAll(checkpoints);
     copy.cursors.putAll(cursors);
+    copy.cursorLog.putAll(cursorLog);
     copy.summaries.putAll(summaries);
     copy.traces.putAll(traces);
     copy.entrySpaces.putAll(entrySpaces);

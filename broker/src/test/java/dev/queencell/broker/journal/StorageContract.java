@@ -18,6 +18,7 @@ import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.OwnershipLostException;
 import dev.queencell.broker.store.Rows.Contents;
+import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.CopyRow;
 import dev.queencell.broker.store.Rows.DeadLetterRow;
 import dev.queencell.broker.store.Rows.GroupRow;
@@ -192,6 +193,36 @@ abstract class StorageContract extends StorageFixture {
   }
 
   @Test
+  void aLoggedCursorIsRestoredWithWhatIsLeftOfItsLeaseUnlessItsRowHasChangedSince()
+      throws SQLException {
+    write(commit -> commit.cursor(cursor(1, 4, 0)));
+    write(commit -> commit.logCursor(7, cursor(1, 5, 0)));
+    write(commit -> commit.logCursor(9, cursor(1, 6, 3_600_000)));
+    assertEquals(cursor(1, 4, 0), storedCursor());
+    setClockForward(1_800);
+
+    var logged = new ArrayList<CursorRow>();
+    assertEquals(7, readCursorLog(logged));
+
+    long leftMs = logged.getLast().leaseMs();
+    assertTrue(leftMs > 1_200_000 && leftMs <= 1_800_000, logged.toString());
+    assertEquals(List.of(cursor(2, 5, 0), cursor(2, 6, leftMs)), logged);
+    write(commit -> commit.restoredCursors.add(logged.getLast()));
+    write(
+        commit -> commit.restoredCursors.add(logged.getFirst()),
+        commit -> commit.cursorLogGoneFrom = 7);
+    assertEquals(6, storedCursor().committed());
+    assertEquals(2, storedCursor().revision());
+    assertEquals(0, readCursorLog(logged));
+  }
+
+  private long readCursorLog(List<CursorRow> into) throws SQLException {
+    try (var snapshot = storage().snapshot()) {
+      return snapshot.loggedCursors(into::add);
+    }
+  }
+
+  @Test
   void oneRowTellsWhetherACommitInDoubtHappened() throws SQLException {
     var entry = entry(EntryKey.Kind.KV, "k", "1");
     List<Consumer<Commit>> kinds =
@@ -199,6 +230,8 @@ abstract class StorageContract extends StorageFixture {
             commit -> commit.segment(segment(0, 1, 1)),
             commit -> commit.cursor(cursor(1, 4, 0)),
             commit -> commit.cursor(cursor(2, 4, 0)),
+            commit -> commit.logCursor(7, cursor(2, 5, 0)),
+            commit -> commit.logCursor(8, cursor(2, 5, 0)),
             commit -> commit.traces.add(trace()),
             commit -> {
               commit.entries.add(entry, 1, entry.bytes());

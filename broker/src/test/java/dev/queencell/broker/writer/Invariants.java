@@ -12,6 +12,7 @@ import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -26,6 +27,7 @@ final class Invariants {
   private final Writer writer;
   private final Map<Long, Contents> storedPartitions = new HashMap<>();
   private final Map<List<Long>, CursorRow> storedCursors = new HashMap<>();
+  private final Map<List<Long>, CursorRow> loggedCursors = new HashMap<>();
   private final Map<Long, Long> storedDeadLetters = new HashMap<>();
   private final Map<List<Long>, Map<Long, OpenRow>> storedOpen = new HashMap<>();
   private int openMessages;
@@ -43,6 +45,9 @@ final class Invariants {
         Long.MAX_VALUE,
         row -> storedCursors.put(List.of(row.partitionId(), row.groupId()), row),
         _ -> {});
+    storage
+        .view()
+        .loggedCursors(row -> loggedCursors.put(List.of(row.partitionId(), row.groupId()), row));
     durable.openMessages(
         partitionIds,
         row ->
@@ -61,6 +66,39 @@ final class Invariants {
     invariants.checkCounts();
     invariants.checkLedger();
     storage.view().tenants(invariants::checkPresence);
+    invariants.checkCursorsOfAbsent(storage);
+  }
+
+  /** Whether the log has a change of a cursor that its row lacks. */
+  private boolean lags(CursorRow row) {
+    var logged = loggedCursors.get(List.of(row.partitionId(), row.groupId()));
+    return logged != null && logged.revision() == CursorRow.revisionAfter(row.revision());
+  }
+
+  /** A load reads no log, so only the row of a cursor in memory may lag. */
+  private void checkCursorsOfAbsent(MemoryStorage storage) throws SQLException {
+    if (writer.rollsForward() || loggedCursors.isEmpty()) {
+      return;
+    }
+    var durable = storage.queues();
+    var queues = new ArrayList<Long>();
+    durable.queues(
+        List.copyOf(term.queues.presence.absent().keySet()), row -> queues.add(row.id()));
+    queues.removeIf(id -> term.queues.find(id) != null);
+    var queueIds = queues.stream().mapToLong(Long::longValue).toArray();
+    var groups = new HashSet<Long>();
+    durable.groups(queueIds, row -> groups.add(row.id()));
+    var partitions = new ArrayList<Long>();
+    durable.partitions(queueIds, one -> partitions.add(one.row().id()));
+    durable.cursors(
+        partitions.stream().mapToLong(Long::longValue).toArray(),
+        Long.MAX_VALUE,
+        row ->
+            require(
+                !lags(row) || !groups.contains(row.groupId()),
+                "an absent cursor is in its row",
+                row),
+        _ -> {});
   }
 
   private void checkPresence(UUID tenant, TenantSummary stored) {
@@ -215,6 +253,9 @@ final class Invariants {
     require(!cursor.dirty, "no change of a cursor waits for a later commit", row);
     var stored = storedCursors.get(List.of(partition.id, cursor.group.id));
     require(row.revision() == (stored == null ? 0 : stored.revision()), "revisions agree", row);
+    if (lags(row)) {
+      stored = loggedCursors.get(List.of(partition.id, cursor.group.id));
+    }
     require(stored == null || stored.committed() == row.committed(), "a cursor is durable", row);
     if (row.leaseMs() > 0 && !partition.queue.options.relaxesLeases()) {
       require(

@@ -62,6 +62,12 @@ final class SimulatedHost implements Host {
     return 7;
   }
 
+  /** So few that most histories mix logged cursors with updated ones. */
+  @Override
+  public int loggedCursorsMin() {
+    return 2;
+  }
+
   @Override
   public void workArrived() {
     onWork.run();

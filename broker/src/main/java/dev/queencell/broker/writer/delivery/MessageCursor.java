@@ -823,8 +823,7 @@ public final class MessageCursor extends GroupCursor {
   }
 
   @Override
-  public void write(Commit rows, long nanoTime) {
-    rows.cursor(toRow(nanoTime));
+  public void written(Commit rows) {
     for (var message : unwritten) {
       message.dirty = false;
       if (message.state() != State.CLOSED) {

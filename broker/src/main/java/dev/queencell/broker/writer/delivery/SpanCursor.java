@@ -193,11 +193,10 @@ public final class SpanCursor extends GroupCursor {
   }
 
   @Override
-  public void write(Commit rows, long nanoTime) {
+  public void written(Commit rows) {
     if (lease != null) {
       lease.unwritten = false;
     }
-    rows.cursor(toRow(nanoTime));
   }
 
   @Override

@@ -146,11 +146,6 @@ public abstract class GroupCursor {
     }
   }
 
-  /** Numbers the next write of the row. The number wraps to 2, since 1 means an insert. */
-  void nextRevision() {
-    revision = revision == Integer.MAX_VALUE ? 2 : revision + 1;
-  }
-
   /** Adds the cursor to its group's ready list, unless it is there. */
   public void lineUp(boolean inFront) {
     if (!inReady && inFront) {
@@ -338,8 +333,8 @@ public abstract class GroupCursor {
 
   public abstract CursorRow toRow(long nanoTime);
 
-  /** Adds the rows of what has changed, under the current revision. */
-  public abstract void write(Commit rows, long nanoTime);
+  /** Notes that a commit has the cursor, and adds the rows of what else has changed with it. */
+  public abstract void written(Commit rows);
 
   /** Restores the lease and the counts of a stored row. */
   public abstract void load(CursorRow row);

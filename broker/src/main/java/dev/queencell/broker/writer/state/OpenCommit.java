@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Executor;
-import java.util.function.Consumer;
 
 /**
  * The commit that is being filled: its rows, its time, the changed cursors and partitions, and the
@@ -39,15 +38,15 @@ public final class OpenCommit {
   private final IdMint mint;
   private final Executor later;
 
-  private final List<GroupCursor> dirtyCursors = new ArrayList<>();
+  private final CursorWrites cursors;
   private final List<Partition> checkpointDue = new ArrayList<>();
   private final List<Partition> contentsChanged = new ArrayList<>();
   private Commit rows = new Commit();
   private long nowMicros;
 
-  public OpenCommit(Executor later, IdMint mint) {
+  public OpenCommit(Executor later, IdMint mint, CursorWrites cursors) {
     this.mint = mint;
-
+    this.cursors = cursors;
     this.later = later;
   }
 
@@ -97,22 +96,7 @@ public final class OpenCommit {
   /** Marks a cursor as changed: its row is written as it stands when the commit closes. */
   void dirty(GroupCursor cursor) {
     cursor.partition.usedAtSeconds = (int) (nowMicros / 1_000_000);
-
-    if (!cursor.dirty) {
-      cursor.dirty = true;
-      dirtyCursors.add(cursor);
-    }
-  }
-
-  /** Adds the rows of the changed cursors, and reports the partition of each. */
-  public void closeCursors(long nanoTime, Consumer<Partition> changed) {
-    for (var cursor : dirtyCursors) {
-      cursor.dirty = false;
-      cursor.nextRevision();
-      cursor.write(rows, nanoTime);
-      changed.accept(cursor.partition);
-    }
-    dirtyCursors.clear();
+    cursors.markDirty(cursor);
   }
 
   /** Marks a partition as changed: the commit writes its row. */
@@ -140,15 +124,16 @@ public final class OpenCommit {
   }
 
   public boolean isCheckpointDue() {
-    return !checkpointDue.isEmpty();
+    return !checkpointDue.isEmpty() || cursors.isCheckpointDue();
   }
 
   /**
-   * Adds some partitions to the checkpoint; true when none is left. For each segment of the commit
-   * two more are added, so that the checkpoint outpaces the appends.
+   * Adds so many partitions and so many cursors to the checkpoint; true when none is left. For each
+   * segment of the commit two more partitions are added, so that the checkpoint outpaces the
+   * appends.
    */
-  public boolean checkpoint(int partitions) {
-    int rowsMax = partitions + 2 * rows.segmentCount();
+  public boolean checkpoint(int rowsOfEach) {
+    int rowsMax = rowsOfEach + 2 * rows.segmentCount();
     boolean all = checkpointDue.size() <= rowsMax;
     var some = all ? checkpointDue : checkpointDue.subList(0, rowsMax);
     for (var partition : some) {
@@ -158,11 +143,17 @@ public final class OpenCommit {
       }
     }
     some.clear();
-    return all;
+    return cursors.checkpoint(rows, rowsOfEach) && all;
   }
 
-  /** Adds the checkpoint of some queues' partitions now, since those leave memory. */
+  /** Adds the checkpoint of a tenant's cursors now; between two commits. */
+  public void checkpointCursors(UUID tenant) {
+    cursors.checkpoint(rows, queue -> queue.key.tenant().equals(tenant));
+  }
+
+  /** Adds the checkpoint of some queues now, since those leave memory; between two commits. */
   public void checkpoint(Set<Queue> leaving) {
+    cursors.checkpoint(rows, leaving::contains);
     for (var partition : checkpointDue) {
       if (leaving.contains(partition.queue)) {
         contentsChanged(partition);
@@ -178,8 +169,9 @@ public final class OpenCommit {
     }
   }
 
-  /** Takes a deleted queue's partitions out of the next checkpoint. */
+  /** Takes a deleted queue out of the next checkpoint. */
   public void drop(Queue queue) {
+    cursors.drop(queue);
     checkpointDue.removeIf(partition -> partition.queue == queue);
   }
 

@@ -1,0 +1,165 @@
+package dev.queencell.broker.writer.state;
+
+import dev.queencell.broker.journal.Commit;
+import dev.queencell.broker.journal.Snapshot;
+import dev.queencell.broker.store.Rows.CursorRow;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.SequencedMap;
+import java.util.SequencedSet;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/**
+ * Makes the changes of cursors durable. A commit that changes few cursors updates their rows. One
+ * that changes many appends them to the cursor log, in one row, and their own rows lag until the
+ * next checkpoint. A busy cursor so costs PostgreSQL one update in some seconds, not one a commit.
+ *
+ * <p>Only a new term reads the log. Loads and moves read the cursors' rows, so a tenant's rows
+ * catch up before it leaves memory or is shut.
+ */
+public final class CursorWrites {
+  /** A new term reads the whole log into its heap: 7 MiB, and about as much for the cursors. */
+  private static final int LOG_CURSORS_MAX = 100_000;
+
+  private final WriterClock clock;
+  private final int loggedMin;
+  private final List<GroupCursor> dirty = new ArrayList<>();
+
+  /** The cursors whose last change is in the log alone. */
+  private final SequencedSet<GroupCursor> lagging = new LinkedHashSet<>();
+
+  /** The last change of each cursor in the log that the last term has left. */
+  private final SequencedMap<Key, CursorRow> inherited = new LinkedHashMap<>();
+
+  /** The stamp of the log's first row; 0 while the log is empty. */
+  private long firstStamp;
+
+  /** The changes of cursors that this term has in the log. */
+  private int logged;
+
+  private record Key(long partitionId, long groupId) {}
+
+  /**
+   * @param loggedMin a commit with so many changed cursors logs them
+   */
+  public CursorWrites(WriterClock clock, int loggedMin) {
+    this.clock = clock;
+    this.loggedMin = loggedMin;
+  }
+
+  /** Reads the log that the last term has left, before the writer starts. */
+  public void load(Snapshot snapshot) throws SQLException {
+    firstStamp =
+        snapshot.loggedCursors(
+            row -> inherited.put(new Key(row.partitionId(), row.groupId()), row));
+  }
+
+  /** Whether the last term's log has yet to be applied; nothing else may be decided before. */
+  public boolean isRestoring() {
+    return !inherited.isEmpty();
+  }
+
+  /** Applies some cursors of the last term's log, and empties the log with the last of them. */
+  public void restore(Commit rows, int cursorsMax) {
+    for (int i = 0; i < cursorsMax && isRestoring(); i++) {
+      rows.restoredCursors.add(inherited.pollFirstEntry().getValue());
+    }
+    if (!isRestoring()) {
+      emptyLog(rows);
+    }
+  }
+
+  void markDirty(GroupCursor cursor) {
+    if (!cursor.dirty) {
+      cursor.dirty = true;
+      dirty.add(cursor);
+    }
+  }
+
+  /**
+   * Adds the changed cursors to a commit that closes, and reports the partition of each.
+   *
+   * @param logStamp a time that no other commit has; 0 when the commit must not log
+   */
+  public void close(Commit rows, long logStamp, long nanoTime, Consumer<Partition> changed) {
+    boolean logs = logStamp != 0 && dirty.size() >= loggedMin;
+    for (var cursor : dirty) {
+      cursor.dirty = false;
+      if (logs && cursor.revision > 0) {
+        rows.logCursor(logStamp, cursor.toRow(nanoTime));
+        cursor.written(rows);
+        lagging.add(cursor);
+        logged++;
+        firstStamp = firstStamp == 0 ? logStamp : firstStamp;
+      } else {
+        lagging.remove(cursor);
+        writeRow(rows, cursor, nanoTime);
+      }
+      changed.accept(cursor.partition);
+    }
+    dirty.clear();
+  }
+
+  private static void writeRow(Commit rows, GroupCursor cursor, long nanoTime) {
+    cursor.revision = CursorRow.revisionAfter(cursor.revision);
+    rows.cursor(cursor.toRow(nanoTime));
+    cursor.written(rows);
+  }
+
+  /** Whether the checkpoint must begin before its time. */
+  public boolean isLogFull() {
+    return logged >= LOG_CURSORS_MAX;
+  }
+
+  /** Whether the log has rows, which a checkpoint is to delete. */
+  boolean isCheckpointDue() {
+    return firstStamp != 0;
+  }
+
+  /**
+   * Writes the rows of some lagging cursors, after a {@link #close} that has not logged. True when
+   * none is left; the commit then empties the log.
+   */
+  boolean checkpoint(Commit rows, int cursorsMax) {
+    for (int i = 0; i < cursorsMax && !lagging.isEmpty(); i++) {
+      catchUp(rows, lagging.removeFirst());
+    }
+    if (lagging.isEmpty()) {
+      emptyLog(rows);
+    }
+    return lagging.isEmpty();
+  }
+
+  /** Writes the rows of the lagging cursors of some queues now; between two commits. */
+  void checkpoint(Commit rows, Predicate<Queue> ofQueue) {
+    for (var cursors = lagging.iterator(); cursors.hasNext(); ) {
+      var cursor = cursors.next();
+      if (ofQueue.test(cursor.partition.queue)) {
+        cursors.remove();
+        catchUp(rows, cursor);
+      }
+    }
+  }
+
+  /** The row of a deleted cursor may be gone already. */
+  private void catchUp(Commit rows, GroupCursor cursor) {
+    if (!cursor.gone) {
+      writeRow(rows, cursor, clock.nanoTime());
+    }
+  }
+
+  private void emptyLog(Commit rows) {
+    rows.cursorLogGoneFrom = firstStamp;
+    firstStamp = 0;
+    logged = 0;
+  }
+
+  /** Takes a deleted queue's cursors out of the next checkpoint. */
+  void drop(Queue queue) {
+    lagging.removeIf(cursor -> cursor.partition.queue == queue);
+  }
+}

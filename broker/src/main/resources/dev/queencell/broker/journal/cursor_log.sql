@@ -1,0 +1,16 @@
+-- name: append
+INSERT INTO queen.cursor_log (stamp, cursors) VALUES (?, ?)
+
+-- name: delete
+-- A range of the primary key, which passes over the rows of earlier checkpoints that an old snapshot keeps.
+DELETE FROM queen.cursor_log WHERE stamp >= ?
+
+-- name: read
+-- All rows, which are those of the last seconds of a term, in the order of the primary key.
+SELECT stamp, (extract(epoch FROM now() - logged_at) * 1000)::bigint AS age_ms, cursors
+FROM queen.cursor_log
+ORDER BY stamp
+
+-- name: probe
+-- Did a commit in doubt happen? By primary key.
+SELECT FROM queen.cursor_log WHERE stamp = ?
