@@ -3,8 +3,7 @@ package dev.queencell.broker.engine;
 /**
  * The bounds of the writer's pause between commits, and of the holds of requests.
  *
- * @param cpus that commits may take. A commit counts with its whole duration, because the CPU time
- *     of PostgreSQL can't be seen from here.
+ * @param cpus that commits may take, with an estimate for PostgreSQL's part
  * @param waitMsMax between the end of a commit and the next one
  * @param pollHoldMs how long a pop without a wait may be held for the next messages
  * @param pushHoldMs how long the answer to a push may be held in a full cell

@@ -596,10 +596,10 @@ final class Writer implements WriterWork.Processor {
 
   private void committed(Written written) {
     var closed = written.commit();
+    long start = written.startNanos();
     long end = written.endNanos();
-    long tookNanos = end - written.startNanos();
-    pace.committed(written.startNanos(), end, closed.answers().size(), closed.messages());
-    counters.committed(tookNanos, closed.messages());
+    pace.committed(start, end, written.cpuNanos(), closed.answers().size(), closed.messages());
+    counters.committed(end - start, closed.messages());
     counters.works.committed(closed.answers());
   }
 

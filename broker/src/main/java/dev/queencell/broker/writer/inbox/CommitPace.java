@@ -22,6 +22,12 @@ public final class CommitPace {
   /** After a break, so many more futile waits begin the next one. */
   private static final int FUTILE_WAITS_AFTER_BREAK = 3;
 
+  /**
+   * A commit's CPU time, in multiples of what its thread spends on it. The broker can't see the
+   * backend's time, which is three to six times that of the thread.
+   */
+  private static final int CPU_FACTOR = 6;
+
   private static final long BREAK_NANOS = 250_000_000;
   private static final int WELL_SHARED_REQUESTS = 8;
 
@@ -37,12 +43,16 @@ public final class CommitPace {
   }
 
   /**
-   * Charges a commit's duration. Many small requests share a commit well already, and their
-   * consumers need two commits for each message, so the next wait is half as long at most.
+   * Charges a commit's CPU time, and nothing for its wait for a disk or a network. Many small
+   * requests share a commit well already, and their consumers need two commits for each message, so
+   * the next wait is half as long at most.
+   *
+   * @param threadCpuNanos of the thread that has written the commit
    */
-  public void committed(long startNanos, long endNanos, int requests, long messages) {
+  public void committed(
+      long startNanos, long endNanos, long threadCpuNanos, int requests, long messages) {
     boolean wellShared = requests >= WELL_SHARED_REQUESTS && messages <= requests;
-    pace.take(endNanos - startNanos, startNanos);
+    pace.take(Math.min(CPU_FACTOR * threadCpuNanos, endNanos - startNanos), startNanos);
     pace.limitWait(wellShared ? waitNanosMax / 2 : waitNanosMax, endNanos);
   }
 

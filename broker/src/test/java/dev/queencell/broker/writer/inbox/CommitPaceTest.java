@@ -27,7 +27,7 @@ class CommitPaceTest {
   private long waitedFor(int commits, long commitNanos, int works) {
     long sum = 0;
     for (int i = 0; i < commits; i++) {
-      pace.committed(now, now + commitNanos, 1, 1);
+      pace.committed(now, now + commitNanos, commitNanos, 1, 1);
       now += commitNanos;
       long wait = pace.waitNanos(now);
       if (wait > 0) {
@@ -53,6 +53,15 @@ class CommitPaceTest {
   }
 
   @Test
+  void commitsThatMostlyWaitForADistantDatabaseAreNotPaced() {
+    for (int i = 0; i < 1_000; i++) {
+      pace.committed(now, now + 3 * MS, MS / 25, 1, 1);
+      now += 3 * MS;
+      assertEquals(0, pace.waitNanos(now));
+    }
+  }
+
+  @Test
   void aSlowCommitLeavesNoDebtBeyondTheLongestWait() {
     assertEquals(4 * MS, waitedFor(1, 1_000 * MS, 5));
     assertEquals(9 * COMMIT, waitedFor(1, COMMIT, 5));
@@ -60,9 +69,9 @@ class CommitPaceTest {
 
   @Test
   void manySmallRequestsHalveTheLongestWaitAndBatchesDoNot() {
-    pace.committed(0, 100 * MS, 20, 10);
+    pace.committed(0, 100 * MS, 100 * MS, 20, 10);
     assertEquals(2 * MS, pace.waitNanos(100 * MS));
-    pace.committed(200 * MS, 300 * MS, 20, 1_000);
+    pace.committed(200 * MS, 300 * MS, 100 * MS, 20, 1_000);
     assertEquals(4 * MS, pace.waitNanos(300 * MS));
   }
 
@@ -107,7 +116,7 @@ class CommitPaceTest {
     long start = System.nanoTime();
     long hour = 3_600_000 * MS;
     var endless = new CommitPace(new PaceConfig(1e-9, 3_600_000, 0, 0), start);
-    endless.committed(start, start + MS, 1, 1);
+    endless.committed(start, start + MS, MS, 1, 1);
     var inbox = new Inbox(Host.system().clock(), new WorkMeters(), _ -> true);
     inbox.expedite(Set.of(TENANT), start + hour);
     inbox.put(work(TENANT, WorkKind.PUSH));
