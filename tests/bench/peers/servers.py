@@ -18,7 +18,7 @@ import host
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
 NATS, RABBITMQ, KAFKA = "2.15.3", "4.1.3", "4.1.1"
-ELASTICMQ = "1.7.1"
+ELASTICMQ, QUEEN_MQ = "1.7.1", "1.3.0"
 PASSWORD = secrets.token_hex(16)
 GO_ENV = os.environ | {"CGO_ENABLED": "0"}
 
@@ -162,20 +162,19 @@ class RabbitMq(Peer):
             "rabbitmq-server")
 
 
-class Pgmq(Peer):
-    end_with = signal.SIGQUIT  # ends at once, and frees the shared memory
+class OnPostgres(Peer):
+    """A peer on the cell's PostgreSQL. `configure_postgres(port)` returns the command of that server."""
 
-    def __init__(self, options):
-        super().__init__(options, "pgmq on the cell's PostgreSQL", "pgmq", "-pgmq-sql", options.pgmq_sql)
+    end_with = signal.SIGQUIT  # ends at once, and frees the shared memory
 
     def install(self):
         self.programs = Path(host.run(java(), "-jar", ROOT / "cell/target/cell.jar", "pg", "install"))
 
-    def configure(self):
+    def configure_postgres(self, port):
         self.run(self.programs / "initdb", "-D", "data", "-U", "peers", "-A", "scram-sha-256", "-E", "UTF8",
                  "--locale=C", "--pwfile", self.write("password", PASSWORD))
         self.write(
-            "data/postgresql.conf", "listen_addresses = '127.0.0.1'", f"port = {self.port}", "unix_socket_directories = ''",
+            "data/postgresql.conf", "listen_addresses = '127.0.0.1'", f"port = {port}", "unix_socket_directories = ''",
             # As in a cell of this size.
             "shared_buffers = 1GB", "effective_cache_size = 2380MB", "work_mem = 16MB", "random_page_cost = 1.1",
             "min_wal_size = 512MB", "max_wal_size = 2GB", "checkpoint_timeout = 15min", "io_method = sync",
@@ -184,8 +183,42 @@ class Pgmq(Peer):
             "autovacuum_naptime = 5s", "autovacuum_vacuum_cost_delay = 0")
         return self.programs / "postgres", "-D", "data"
 
+
+class Pgmq(OnPostgres):
+    def __init__(self, options):
+        super().__init__(options, "pgmq on the cell's PostgreSQL", "pgmq", "-pgmq-sql", options.pgmq_sql)
+
+    def configure(self):
+        return self.configure_postgres(self.port)
+
     def ready(self):
         return "ready to accept connections" in self.log.read_text()
+
+
+class QueenMq(OnPostgres):
+    """Queen MQ's own server, under one cap with its database."""
+
+    def __init__(self, options):
+        super().__init__(options, f"Queen MQ {QUEEN_MQ} on the cell's PostgreSQL", "queen-mq", "-keep")
+        self.prefix = self.work / f"queen-mq-{QUEEN_MQ}"
+
+    def install(self):
+        super().install()
+        if not (self.prefix / "bin/queen").exists():
+            host.run("cargo", "install", "queen-engine", "--version", QUEEN_MQ, "--locked", "--root", self.prefix)
+
+    def configure(self):
+        postgres = self.configure_postgres(self.port + 1)
+        self.write("data/postgresql.conf", "max_connections = 120")
+        # Without the first two settings it listens on all addresses.
+        self.env |= {
+            "QUEEN_BIND_ADDR": "127.0.0.1", "QUEEN_SYNC_ENABLED": "false", "PORT": str(self.port),
+            "PG_HOST": "127.0.0.1", "PG_PORT": str(self.port + 1), "PG_USER": "peers", "PG_PASSWORD": PASSWORD,
+            "PG_DATABASE": "postgres", "DB_POOL_SIZE": "64", "FILE_BUFFER_DIR": f"{self.folder}/buffer",
+            "QUEEN_TENANCY_HEADER": "true", "QUEEN_KV_TRUSTED_PROXY": "1",
+        }
+        both = '"$@" & until grep -qs ^ready data/postmaster.pid; do sleep 0.1; done; exec "$0"'
+        return "sh", "-c", both, self.prefix / "bin/queen", *postgres
 
 
 class Kafka(Peer):
@@ -247,6 +280,7 @@ class ElasticMq(Peer):
 PEERS = {
     "rabbitmq": RabbitMq,
     "nats-sync": functools.partial(Nats, syncs=True),
+    "queen-mq": QueenMq,
     "pgmq": Pgmq,
     "nats": functools.partial(Nats, syncs=False),
     "kafka": Kafka,

@@ -41,13 +41,13 @@ type driver interface {
 }
 
 var drivers = map[string]func(*options, *ledger) (driver, error){
-	"proxy": openQueen, "broker": openQueen,
+	"proxy": openQueen, "broker": openQueen, "queen-mq": openQueen,
 	"rabbitmq": openRabbit, "nats": openNats, "pgmq": openPgmq, "kafka": openKafka, "sqs": openSQS,
 }
 
 func parseOptions() (*options, error) {
 	o := &options{runID: strconv.FormatInt(time.Now().UnixMilli(), 36)}
-	flag.StringVar(&o.system, "system", "", "proxy or broker (of a cell), rabbitmq, nats, pgmq, kafka, or sqs (a cell or ElasticMQ)")
+	flag.StringVar(&o.system, "system", "", "proxy or broker (of a cell), queen-mq, rabbitmq, nats, pgmq, kafka, or sqs (a cell or ElasticMQ)")
 	flag.StringVar(&o.home, "home", "", "the home of a running cell with 4 provisioned tenants")
 	flag.StringVar(&o.address, "address", "", "a peer's HOST:PORT; PEERS_PASSWORD holds the password of the user peers")
 	flag.StringVar(&o.cgroup, "cgroup", "", "a peer's control group, for its CPU time")

@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// queen drives a cell over HTTP: a queue for each tenant, a push for each batch, waiting pops with
+// queen drives a cell, or Queen MQ's server, over HTTP: a queue for each tenant, a push for each batch, waiting pops with
 // leases, and one ack request for each pop.
 type queen struct {
 	*options
@@ -31,7 +31,11 @@ func (t knownTenant) host() string { return t.Cluster + ".localhost" }
 
 func openQueen(o *options, l *ledger) (driver, error) {
 	q := &queen{options: o, ledger: l}
-	if err := q.readHome(); err != nil {
+	if o.system == "queen-mq" {
+		for i := range q.headers {
+			q.headers[i] = fmt.Sprintf("Host: %s\r\nX-Queen-Tenant: 00000000-0000-4000-8000-%012d", o.address, i+1)
+		}
+	} else if err := q.readHome(); err != nil {
 		return nil, err
 	}
 	for tenant := range tenants {
