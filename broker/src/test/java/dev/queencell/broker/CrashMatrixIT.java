@@ -65,7 +65,8 @@ class CrashMatrixIT {
 
   /** Each operation writes to one of these; checkpoints, which the clock writes, to none. */
   private static final String WRITTEN_TABLES =
-      "queen.queues, queen.groups, queen.dead_letters, queen.segments, queen.cursors, queen.entries";
+      "queen.queues, queen.groups, queen.dead_letters, queen.segments, queen.cursors,"
+ + " queen.cursor_log, queen.entries";
 
   @TempDir static Path spool;
   @TempDir static Path holds;
@@ -200,6 +201,8 @@ class CrashMatrixIT {
       Await.until(
           "the broker owns its database",
           () -> client.send(Request.get("/health")).body().contains("\"role\":\"owner\""));
+      // The writer answers once it has applied the cursor log, which the views don't read.
+      client.send(CrashClient.pop("applied", ""));
     }
   }
 
@@ -330,12 +333,16 @@ class CrashMatrixIT {
     killUnanswered(answers);
   }
 
-  /** Stops every writer at the gate, and returns when all operations wait for their writers. */
+  /**
+   * Stops every writer at the gate, and returns when all operations wait for their writers. The gate
+   * holds a deletion, which the writer's own thread commits: so no operation is decided ahead.
+   */
   private List<CompletableFuture<HttpResponse<String>>> gather(List<Crashed> crashed)
       throws IOException {
+    CELLS.forEach(cell -> cell.client(NEIGHBOUR).pushNew("gate", "at " + broker.pid()));
     Files.createFile(holds.resolve(CommitHold.GATE));
     for (var cell : CELLS) {
-      var _ = cell.client(NEIGHBOUR).sendAsync(CrashClient.push("gate", "at " + broker.pid()));
+      var _ = cell.client(NEIGHBOUR).sendAsync(Request.delete("/api/v1/resources/queues/gate"));
     }
     awaitAllWritersAt(CommitHold.GATE);
     var answers = new ArrayList<CompletableFuture<HttpResponse<String>>>();
