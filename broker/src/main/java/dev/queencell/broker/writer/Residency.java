@@ -62,11 +62,20 @@ final class Residency {
   /** A tenant that takes more heap is <em>large</em>. */
   private static final long LARGE_BYTES = 8L << 20;
 
-  /** The tenants that the background loads in a second while memory is short. */
-  private static final int SHORT_BATCH_TENANTS_MAX = 8;
+  /**
+   * The tenants of a load in the background: a request may wait for that load, and a tenant without
+   * a summary may be of any size. While memory is short, there are two such loads in a second.
+   */
+  private static final int BACKGROUND_TENANTS_MAX = 4;
 
   /** The rest after a load, in multiples of the load's duration. */
   private static final int REST_FACTOR = 2;
+
+  /**
+   * The same for the background. Its loads follow a start, when compiler and collector spend as much
+   * again on each, and a cell at its cap holds up every request.
+   */
+  private static final int BACKGROUND_REST_FACTOR = 8;
 
   /** The same after a failed load, with its least length. */
   private static final int FAILURE_REST_FACTOR = 20;
@@ -344,10 +353,10 @@ final class Residency {
       var tenants = batch(next, BATCH_TENANTS_MAX, use);
       boolean isSlow = tenants.isEmpty() && Eviction.isShort(use);
       if (tenants.isEmpty() && !rests && now >= sharedLane.backgroundAtMicros) {
-        tenants = batch(due, isSlow ? SHORT_BATCH_TENANTS_MAX : BATCH_TENANTS_MAX, use);
+        tenants = batch(due, BACKGROUND_TENANTS_MAX, use);
       }
       long bytesMax = Math.min(LARGE_BYTES, roomBytes(use));
-      load(sharedLane, tenants, bytesMax, isSlow ? SECOND_MICROS : 0);
+      load(sharedLane, tenants, bytesMax, isSlow ? SECOND_MICROS / 2 : 0);
     }
     if (largeLane.tenants.isEmpty() && !large.isEmpty()) {
       loadLarge(use, now >= largeLane.backgroundAtMicros);
@@ -544,7 +553,7 @@ final class Residency {
     }
     lane.tenants = Map.of();
     lane.loader = null;
-    long restMicros = Math.max(lane.restMicrosMin, REST_FACTOR * tookMicros);
+    long restMicros = Math.max(lane.restMicrosMin, BACKGROUND_REST_FACTOR * tookMicros);
     lane.backgroundAtMicros = commit.nowMicros() + restMicros;
     if (restMicros > 0) {
       clock.atMicros(lane.backgroundAtMicros, () -> {});

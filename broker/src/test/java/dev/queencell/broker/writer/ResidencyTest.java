@@ -298,6 +298,20 @@ class ResidencyTest {
     assertFalse(waits.join().isEmpty());
   }
 
+  @Test
+  void afterAStartARequestDoesNotWaitForTheBackgroundToLoadAllTenantsWithoutASummary() {
+    var queues = IntStream.range(0, 20).mapToObj(tenant -> queue(tenant).configure("")).toList();
+    simulation.hold();
+    simulation.restart();
+    simulation.step();
+    simulation.stepWriter();
+
+    push(queues.getLast(), "first");
+
+    stepUntil(() -> isResident(queues.getLast()));
+    assertTrue(queues.stream().filter(this::isResident).count() < queues.size() / 2);
+  }
+
   private void stepUntil(BooleanSupplier condition) {
     while (!condition.getAsBoolean()) {
       assertTrue(simulation.step());
