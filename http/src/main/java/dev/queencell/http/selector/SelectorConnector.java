@@ -140,7 +140,8 @@ public final class SelectorConnector extends ServerConnector {
    */
   public void upgrade(
       ClientEndPoint socket, SelectorThread selector, Function<ClientEndPoint, Connection> next) {
-    if (selector.equals(socket.selector())) {
+    // A socket that moves counts twice for a moment, and a listener at its limit would close it.
+    if (selector.equals(socket.selector()) || !isAccepting()) {
       socket.upgrade(next.apply(socket));
     } else {
       var channel = socket.release();

@@ -14,9 +14,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One of a listener's selectors. A connection stays with its selector, so its state needs no lock.
- * Jetty lends the selector's thread from its pool, so work on it runs as a <em>turn</em>, by which
- * code knows where it is. A turn must not block.
+ * One of a listener's selectors. A connection stays with its selector, so its state needs no lock;
+ * only a socket that becomes a link may move, and gets a new connection then. Jetty lends the
+ * selector's thread from its pool, so work on it runs as a <em>turn</em>, by which code knows where
+ * it is. A turn must not block.
  */
 public final class SelectorThread extends ManagedSelector {
   private static final Logger LOG = LoggerFactory.getLogger(SelectorThread.class);
