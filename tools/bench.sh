@@ -13,7 +13,8 @@ Usage: tools/bench.sh [OPTIONS]
 
 Measures the standard shapes, each at a rate, in turn and over several rounds, and prints a table:
 messages/s, CPU per message of every process and of the loader, commits and WAL per message,
-latencies, memory, allocation. Leaves the points, bench.json and bench.csv.
+latencies, memory, allocation, and the broker's slowest serial stage with an estimate of the ceiling
+that follows from it. Leaves the points, bench.json and bench.csv.
 
   s1  4 tenants × 8 partitions through the proxy, one message a push, explicit acknowledgement
   s2  the same straight at the broker
