@@ -24,8 +24,8 @@ import java.util.stream.Stream;
  * budget. The rows are the truth.
  *
  * <p>A work may look at or change only keys that are known here. Unknown keys are read beside the
- * writer, for many works at once. The keys of a read stay until its end, and it adds only those
- * that are still unknown, so it never brings an outdated row. Keys leave only between commits.
+ * writer, for many works at once. A read adds only keys that have been unknown since it was asked
+ * for, so it never brings an outdated row. Keys leave only between commits.
  *
  * <p>A read brings the smallest values first, up to a bound. A work whose values were left out gets
  * a read of its own, in its tenant's turn. Works that need more than that go on one at a time, so
@@ -60,6 +60,9 @@ public final class EntryCache {
 
   /** The keys that works' first reads of their own look for, each with the number of its reads. */
   private final Map<EntryKey, Integer> leftOutKeys = new HashMap<>();
+
+  /** Those of them that were here and have left: such a read may bring an outdated row of them. */
+  private final Set<EntryKey> evictedKeys = new HashSet<>();
 
   /** For each tenant: how many of its entries of the kind {@code SQS} are here. */
   private final Map<UUID, Long> sqsEntries = new HashMap<>();
@@ -161,7 +164,10 @@ public final class EntryCache {
     while (bytes > share.getAsLong() && oldest.hasNext()) {
       var next = oldest.next();
       var key = next.getKey();
-      if (!sharedKeys.contains(key) && !largeKeys.contains(key) && !leftOutKeys.containsKey(key)) {
+      if (!sharedKeys.contains(key) && !largeKeys.contains(key)) {
+        if (leftOutKeys.containsKey(key)) {
+          evictedKeys.add(key);
+        }
         count(key, next.getValue(), -1);
         oldest.remove();
       }
@@ -190,6 +196,7 @@ public final class EntryCache {
     read(
         Payer.HOUSE,
         sharedKeys,
+        Set.of(),
         () -> {
           for (var read : served) {
             if (known.keySet().containsAll(read.keys)) {
@@ -208,9 +215,11 @@ public final class EntryCache {
     read(
         read.work.tenant,
         keys,
+        evictedKeys,
         () -> {
           keys.forEach(
               key -> leftOutKeys.compute(key, (_, reads) -> reads == 1 ? null : reads - 1));
+          evictedKeys.retainAll(leftOutKeys.keySet());
           if (known.keySet().containsAll(read.keys)) {
             read.work.resumeInTime();
           } else {
@@ -224,6 +233,7 @@ public final class EntryCache {
     read(
         read.work.tenant,
         largeKeys,
+        Set.of(),
         () -> {
           if (read.work.future.isDone() || known.keySet().containsAll(largeKeys)) {
             read.work.resumeInTime();
@@ -234,8 +244,12 @@ public final class EntryCache {
         });
   }
 
-  /** Reads those of some keys that are unknown. A key whose value is left out stays unknown. */
-  private void read(UUID payer, Collection<EntryKey> keys, Runnable then) {
+  /**
+   * Reads those of some keys that are unknown. A key whose value is left out stays unknown.
+   *
+   * @param outdated the keys whose rows are ignored when they come
+   */
+  private void read(UUID payer, Collection<EntryKey> keys, Set<EntryKey> outdated, Runnable then) {
     var unknown = keys.stream().filter(key -> !known.containsKey(key)).toList();
     reader.askInSteps(
         payer,
@@ -247,7 +261,7 @@ public final class EntryCache {
           for (var key : unknown) {
             var row = rows.get(key);
             boolean isWhole = row == null || row.value() != null || key.kind() != EntryKey.Kind.KV;
-            if (isWhole && !known.containsKey(key)) {
+            if (isWhole && !known.containsKey(key) && !outdated.contains(key)) {
               put(key, row);
             }
           }
