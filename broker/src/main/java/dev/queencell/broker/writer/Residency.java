@@ -71,16 +71,18 @@ final class Residency {
   /** The rest after a load, in multiples of the load's duration. */
   private static final int REST_FACTOR = 2;
 
-  /**
-   * The same for the background. Its loads follow a start, when compiler and collector spend as much
-   * again on each, and a cell at its cap holds up every request.
-   */
-  private static final int BACKGROUND_REST_FACTOR = 8;
-
   /** The same after a failed load, with its least length. */
   private static final int FAILURE_REST_FACTOR = 20;
 
   private static final long FAILURE_REST_MICROS_MIN = 10 * SECOND_MICROS;
+
+  /**
+   * The same after a load in the background, with its longest length. Most of these follow a start,
+   * when the compiler needs the CPU too, and a cell at its cap holds up every request.
+   */
+  private static final int BACKGROUND_REST_FACTOR = 8;
+
+  private static final long BACKGROUND_REST_MICROS_MAX = 10 * SECOND_MICROS;
 
   /** A failed tenant that sends nothing is tried again after this. */
   private static final long FAILURE_WAKE_MICROS = 600 * SECOND_MICROS;
@@ -140,6 +142,7 @@ final class Residency {
     /** Null unless the rows have been read. */
     TenantLoader loader;
 
+    boolean isBackground;
     long beginMicros;
     long restMicrosMin;
     long backgroundAtMicros;
@@ -452,6 +455,7 @@ final class Residency {
     }
     lane.tenants = new LinkedHashMap<>();
     tenants.forEach(tenant -> lane.tenants.put(tenant, presence.summary(tenant)));
+    lane.isBackground = tenants.stream().noneMatch(wanted::containsKey);
     lane.beginMicros = clock.now();
     lane.restMicrosMin = restMicrosMin;
     lane.reader.ask(
@@ -553,7 +557,11 @@ final class Residency {
     }
     lane.tenants = Map.of();
     lane.loader = null;
-    long restMicros = Math.max(lane.restMicrosMin, BACKGROUND_REST_FACTOR * tookMicros);
+    long restMicros = Math.max(lane.restMicrosMin, REST_FACTOR * tookMicros);
+    if (lane.isBackground) {
+      long longerMicros = Math.min(BACKGROUND_REST_MICROS_MAX, BACKGROUND_REST_FACTOR * tookMicros);
+      restMicros = Math.max(restMicros, longerMicros);
+    }
     lane.backgroundAtMicros = commit.nowMicros() + restMicros;
     if (restMicros > 0) {
       clock.atMicros(lane.backgroundAtMicros, () -> {});
