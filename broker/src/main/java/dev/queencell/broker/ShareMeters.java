@@ -77,6 +77,7 @@ record ShareMeters(Meters meters, WriterCalls calls) {
     budgetOfTerm("ledger_bytes", Term::ledger);
     budgetOfTerm("open_messages", Term::openMessages);
     budgetOfTerm("ended_lease_bytes", Term::endedLeases);
+    budgetOfTerm("cursor_log", Term::cursorLog);
   }
 
   /** Between terms such a budget has no capacity. */

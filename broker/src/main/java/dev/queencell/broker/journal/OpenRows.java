@@ -11,8 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a commit changes of open messages, in the order of writing. Each of these rows comes with a
- * row of its cursor, whose revision settles a commit in doubt.
+ * What a commit changes of open messages, in the order of writing. Each of these rows comes with
+ * its cursor, whose row or entry in the log settles a commit in doubt.
  */
 public final class OpenRows {
   /** Before the new rows: a seek and a pop may close and open one offset in the same commit. */

@@ -50,7 +50,7 @@ record Part(String statement, List<Object> parameters) {
     return new Part("insert_cursors", cursorColumns(rows));
   }
 
-  /** Fails the commit unless so many of the rows have the revision before theirs. */
+  /** Updates the rows that have the revision before theirs; fewer than required fail the commit. */
   static Part changedCursors(List<CursorRow> rows, int requiredRows) {
     var parameters = new ArrayList<>(cursorColumns(rows));
     parameters.add(requiredRows);

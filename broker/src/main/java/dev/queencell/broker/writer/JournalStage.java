@@ -50,7 +50,7 @@ final class JournalStage implements AutoCloseable {
    */
   record Written(Closed commit, long startNanos, long endNanos, long cpuNanos) {}
 
-  private record Sent(Closed commit, FutureTask<Written> writing) {}
+  private record Sent(Closed commit, FutureTask<Written> writing, boolean overlaps) {}
 
   /**
    * @param onWritten wakes the writer; runs on the journal's thread, also after a failure
@@ -68,20 +68,17 @@ final class JournalStage implements AutoCloseable {
    * Begins to write a commit, after {@link #await}.
    *
    * @param overlaps whether the writer may go on meanwhile; if not, its next {@link #await} writes
-   * @return whether another thread writes the commit
    */
-  boolean send(Closed commit, boolean overlaps) {
+  void send(Closed commit, boolean overlaps) {
     var writing = new FutureTask<>(() -> write(commit));
-    sent = new Sent(commit, writing);
-    if (overlaps && executor != null) {
+    sent = new Sent(commit, writing, overlaps && executor != null);
+    if (sent.overlaps) {
       executor.execute(
           () -> {
             writing.run();
             onWritten.run();
           });
-      return true;
     }
-    return false;
   }
 
   private Written write(Closed commit) throws SQLException {
@@ -106,6 +103,11 @@ final class JournalStage implements AutoCloseable {
     return sent == null ? null : sent.commit;
   }
 
+  /** Whether a commit is pending that was left to the journal's thread. */
+  boolean isOverlapping() {
+    return sent != null && sent.overlaps;
+  }
+
   /** Whether a commit is pending, and {@link #await} would not block. */
   boolean isWritten() {
     return sent != null && sent.writing.isDone();
@@ -120,7 +122,7 @@ final class JournalStage implements AutoCloseable {
     if (sent == null) {
       return;
     }
-    // Does nothing once the journal's thread has begun.
+    // The writer writes the commit itself, unless the journal's thread has begun to.
     sent.writing.run();
     var written = outcome(sent.writing);
     sent = null;

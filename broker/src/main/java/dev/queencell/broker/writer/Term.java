@@ -234,6 +234,11 @@ public final class Term {
     return writer.ended.use();
   }
 
+  /** The changes of cursors that wait in the cursor log for the checkpoint. */
+  public BudgetUse cursorLog() {
+    return writer.cursorWrites.logUse();
+  }
+
   /** Reads of the writer that wait for their turn. */
   public int coldReadsWaiting() {
     return writer.reader.waiting();

@@ -134,6 +134,7 @@ final class Writer implements WriterWork.Processor {
   final Inbox inbox;
   final WriterClock clock;
   final OpenCommit commit;
+  final CursorWrites cursorWrites;
   final Encryption encryption;
   final TenantPlans plans;
   final Ledger ledger;
@@ -165,7 +166,6 @@ final class Writer implements WriterWork.Processor {
   private final Disk disk;
   private final int loadStepRows;
   private final CommitPace pace;
-  private final CursorWrites cursorWrites;
   private final TailCache cache;
   private final DedupWindows dedup;
   private final Appends appends;
@@ -214,7 +214,7 @@ final class Writer implements WriterWork.Processor {
     pace = new CommitPace(config.pace(), clock.nanoTime());
     inbox = new Inbox(term.clock, counters.works, tenant -> admits(tenant, shares));
     stage = new JournalStage(journal, host, inbox::commitEnded, this::committed);
-    cursorWrites = new CursorWrites(clock, host.loggedCursorsMin());
+    cursorWrites = new CursorWrites(clock, moving, host.loggedCursorsMin());
     commit = new OpenCommit(term::later, new IdMint(host.randomSeed()), cursorWrites);
     encryption = new Encryption(config.cipher());
     history = new QueueMinutes(clock, commit, counters, term.sampler);
@@ -429,12 +429,13 @@ final class Writer implements WriterWork.Processor {
   }
 
   /**
-   * The works and the commit of the pass in which the writer failed.
+   * The works of the pass in which the writer failed, and the failed commit, which may be that of
+   * the pass before.
    *
    * @param works that were gathered
-   * @param turn which of them was being processed; their number when all had been
-   * @param answers those of them and others that the commit was to carry
-   * @param dropped the works that were decided after the failed commit, and never sent
+   * @param turn which of them was being processed for that commit; their number for none
+   * @param answers the works that the commit was to carry
+   * @param dropped the works that were gathered or decided after the failed commit was sent
    */
   record Unfinished(
       List<Work> works, int turn, List<Work> answers, Commit commit, List<Work> dropped) {}
@@ -444,9 +445,16 @@ final class Writer implements WriterWork.Processor {
     var works = List.copyOf(gathered);
     var decided = List.copyOf(commit.answers);
     var failed = stage.pending();
-    return failed == null
-        ? new Unfinished(works, turn, decided, commit.rows(), List.of())
-        : new Unfinished(works, turn, failed.answers(), failed.rows(), decided);
+    if (failed == null) {
+      return new Unfinished(works, turn, decided, commit.rows(), List.of());
+    }
+    if (!stage.isOverlapping()) {
+      return new Unfinished(works, turn, failed.answers(), failed.rows(), List.of());
+    }
+    var dropped = new LinkedHashSet<>(decided);
+    dropped.addAll(works.subList(Math.min(turn, works.size()), works.size()));
+    return new Unfinished(
+        works, works.size(), failed.answers(), failed.rows(), List.copyOf(dropped));
   }
 
   /** One pass of the loop: decides the gathered works, and sends their commit. */
@@ -460,7 +468,8 @@ final class Writer implements WriterWork.Processor {
     clock.runDueAlarms(now);
     sealSegments();
     match.run(now);
-    flush(now, true);
+    // A repeated work must meet a further refusal alone.
+    flush(now, gathered.size() != 1 || gathered.getFirst().strikes == 0);
     gathered.clear();
   }
 
@@ -571,13 +580,25 @@ final class Writer implements WriterWork.Processor {
     commit.answers.clear();
     var rows = commit.rows();
     if (!rows.isEmpty()) {
-      if (!stage.send(new Closed(rows, carried, commit.messagesAppended), overlaps)) {
+      stage.send(new Closed(rows, carried, commit.messagesAppended), overlaps);
+      if (!stage.isOverlapping()) {
         stage.await();
       }
       commit.begin();
       // Later appends of this pass go to a new segment, which needs a later time.
       commit.stamp(clock.stamp(clock.nanoTime()));
     }
+    try {
+      followCommit(rows);
+    } finally {
+      if (!carried.isEmpty()) {
+        stage.whenDurable(() -> answering.accept(() -> carried.forEach(Work::answer)));
+      }
+    }
+  }
+
+  /** Does what is due between two commits; what others would see of it waits for the first. */
+  private void followCommit(Commit rows) {
     cacheBytes = cache.bytes();
     partitionCount = directory.partitionCount();
     shares.ledgerHolds(ledger.use().used());
@@ -589,9 +610,6 @@ final class Writer implements WriterWork.Processor {
     }
     inbox.expedite(commit.behind, clock.nanoTime());
     commit.behind.clear();
-    if (!carried.isEmpty()) {
-      stage.whenDurable(() -> answering.accept(() -> carried.forEach(Work::answer)));
-    }
   }
 
   private void committed(Written written) {

@@ -102,7 +102,6 @@ final class WriterThread {
     int next = Math.min(left.turn() + 1, works.size());
     var behind = new ArrayList<>(left.dropped());
     behind.addAll(works.subList(next, works.size()));
-    behind.removeAll(inCommit);
     inCommit.removeIf(this::isLeftPop);
     behind.removeIf(this::isLeftPop);
     repeated.refused(inCommit, behind);

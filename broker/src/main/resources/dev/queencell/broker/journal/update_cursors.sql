@@ -1,6 +1,6 @@
 -- Compare and set by revision (2 follows the highest), in the order of the arrays (sorted). Reads the primary key
--- backwards to each row's newest version. The whole transaction fails unless so many rows are what the owner
--- remembers.
+-- backwards to each row's newest version. The whole transaction fails if fewer rows than the last parameter
+-- are what the owner remembers: all of them, or none for cursors that are restored from the log.
 -- In FROM, unnest would first copy each array into a store of its own.
 WITH changed AS (
   UPDATE queen.cursors c

@@ -95,9 +95,14 @@ final class RandomClients {
     return promises;
   }
 
-  /** Pushes new messages, and now and then an earlier one again, or only the last one. */
+  /** Pushes new messages, and now and then an earlier one again. */
   void push() {
-    push(!pushed.isEmpty() && random.nextInt(5) == 0 ? List.of(pushed.getLast()) : newItems());
+    push(newItems());
+  }
+
+  /** Pushes the last message again, as a client does that has waited too long for its answer. */
+  void repeatPush() {
+    push(List.of(pushed.getLast()));
   }
 
   private List<PushItem> newItems() {

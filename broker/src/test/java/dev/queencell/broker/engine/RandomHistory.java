@@ -31,7 +31,8 @@ final class RandomHistory implements Simulation.Listener {
 
   /** What happens next, and how often it is drawn. */
   private enum Event {
-    PUSH(14),
+    PUSH(11),
+    IMPATIENT_PUSH(3),
     POP(18),
     ACK(18),
     LEAVE(2),
@@ -121,6 +122,12 @@ final class RandomHistory implements Simulation.Listener {
     var clients = tenants.get(index);
     switch (event) {
       case PUSH -> clients.push();
+      case IMPATIENT_PUSH -> {
+        clients.push();
+        simulation.step();
+        clients.repeatPush();
+        simulation.step();
+      }
       case POP -> clients.pop();
       case ACK -> clients.ack();
       case LEAVE -> clients.leave();

@@ -92,7 +92,7 @@ public final class DedupBudget {
     crowded.remove(partition);
   }
 
-  /** Evicts down to the budget; between commits, so that every forgotten key is in a row. */
+  /** Evicts down to the budget; between commits, so that a later read finds each forgotten key. */
   public void trim() {
     long budget = share.getAsLong();
     expireOne();

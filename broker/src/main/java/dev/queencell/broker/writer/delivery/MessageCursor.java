@@ -438,7 +438,7 @@ public final class MessageCursor extends GroupCursor {
     markDirty();
   }
 
-  /** Shelves some of the visible messages whose rows are durable, unless a read is under way. */
+  /** Shelves some of the visible messages that a commit has taken, unless a read is under way. */
   void shelveReturned() {
     shelvesAtMicros = nowMicros() + SHELVING_PAUSE_MICROS;
     if (gone || fetching || shelved().isReading()) {

@@ -45,7 +45,7 @@ public final class Inbox {
 
   private static final long ENOUGH_BYTES = 512 * 1024;
 
-  /** Fewer works are not decided during a commit: those that follow would wait for two more. */
+  /** The least to decide during a commit: each work that comes after them waits a commit longer. */
   private static final int OVERLAP_WORKS_MIN = 16;
 
   /** How long a lagging tenant ends pauses; a slower consumer loses little by a paced commit. */
@@ -186,7 +186,7 @@ public final class Inbox {
 
   /**
    * Waits for the end of the commit under way, or until about as much work waits as that commit
-   * carries. Under steady traffic the next commit is so decided just in time.
+   * carries. Under steady traffic that is just in time for the next commit.
    *
    * @param hasEnded is asked again after each {@link #commitEnded}
    */

@@ -3,6 +3,7 @@ package dev.queencell.broker.writer.state;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.journal.Snapshot;
 import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.platform.process.BudgetUse;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -16,16 +17,19 @@ import java.util.function.Predicate;
 /**
  * Makes the changes of cursors durable. A commit that changes few cursors updates their rows. One
  * that changes many appends them to the cursor log, in one row, and their own rows lag until the
- * next checkpoint. A busy cursor so costs PostgreSQL one update in some seconds, not one a commit.
+ * next checkpoint. A busy cursor then costs PostgreSQL one update in some seconds, not one a
+ * commit.
  *
  * <p>Only a new term reads the log. Loads and moves read the cursors' rows, so a tenant's rows
- * catch up before it leaves memory or is shut.
+ * catch up before it leaves memory or is shut. Alarms still change a shut tenant's cursors, and
+ * those changes are never logged.
  */
 public final class CursorWrites {
   /** A new term reads the whole log into its heap: 7 MiB, and about as much for the cursors. */
   private static final int LOG_CURSORS_MAX = 100_000;
 
   private final WriterClock clock;
+  private final MovingTenants moving;
   private final int loggedMin;
   private final List<GroupCursor> dirty = new ArrayList<>();
 
@@ -41,13 +45,16 @@ public final class CursorWrites {
   /** The changes of cursors that this term has in the log. */
   private int logged;
 
+  private volatile int loggedAtClose;
+
   private record Key(long partitionId, long groupId) {}
 
   /**
    * @param loggedMin a commit with so many changed cursors logs them
    */
-  public CursorWrites(WriterClock clock, int loggedMin) {
+  public CursorWrites(WriterClock clock, MovingTenants moving, int loggedMin) {
     this.clock = clock;
+    this.moving = moving;
     this.loggedMin = loggedMin;
   }
 
@@ -89,7 +96,7 @@ public final class CursorWrites {
     boolean logs = logStamp != 0 && dirty.size() >= loggedMin;
     for (var cursor : dirty) {
       cursor.dirty = false;
-      if (logs && cursor.revision > 0) {
+      if (logs && cursor.revision > 0 && moving.refusal(cursor.tenant()) == null) {
         rows.logCursor(logStamp, cursor.toRow(nanoTime));
         cursor.written(rows);
         lagging.add(cursor);
@@ -102,12 +109,18 @@ public final class CursorWrites {
       changed.accept(cursor.partition);
     }
     dirty.clear();
+    loggedAtClose = logged;
   }
 
   private static void writeRow(Commit rows, GroupCursor cursor, long nanoTime) {
     cursor.revision = CursorRow.revisionAfter(cursor.revision);
     rows.cursor(cursor.toRow(nanoTime));
     cursor.written(rows);
+  }
+
+  /** The changes of cursors in the log; for any thread. */
+  public BudgetUse logUse() {
+    return new BudgetUse(loggedAtClose, LOG_CURSORS_MAX);
   }
 
   /** Whether the checkpoint must begin before its time. */
@@ -134,8 +147,15 @@ public final class CursorWrites {
     return lagging.isEmpty();
   }
 
-  /** Writes the rows of the lagging cursors of some queues now; between two commits. */
+  /** Writes the rows of the lagging and the changed cursors of some queues now, each once. */
   void checkpoint(Commit rows, Predicate<Queue> ofQueue) {
+    for (var cursor : dirty) {
+      if (ofQueue.test(cursor.partition.queue)) {
+        cursor.dirty = false;
+        lagging.add(cursor);
+      }
+    }
+    dirty.removeIf(cursor -> !cursor.dirty);
     for (var cursors = lagging.iterator(); cursors.hasNext(); ) {
       var cursor = cursors.next();
       if (ofQueue.test(cursor.partition.queue)) {
@@ -145,7 +165,7 @@ public final class CursorWrites {
     }
   }
 
-  /** The row of a deleted cursor may be gone already. */
+  /** Writes a lagging cursor's row, unless the cursor is deleted: its row may be gone already. */
   private void catchUp(Commit rows, GroupCursor cursor) {
     if (!cursor.gone) {
       writeRow(rows, cursor, clock.nanoTime());
@@ -156,6 +176,7 @@ public final class CursorWrites {
     rows.cursorLogGoneFrom = firstStamp;
     firstStamp = 0;
     logged = 0;
+    loggedAtClose = 0;
   }
 
   /** Takes a deleted queue's cursors out of the next checkpoint. */

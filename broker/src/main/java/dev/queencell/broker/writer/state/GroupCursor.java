@@ -45,7 +45,7 @@ public abstract class GroupCursor {
   /** Segments that a read brought for the next delivery, whatever the cache has room for. */
   public List<Segment> fetched = List.of();
 
-  /** The open commit will write the cursor's row. */
+  /** The open commit will write or log the cursor. */
   public boolean dirty;
 
   /** Counts seeks and purges; a read that began before one of them is discarded. */
@@ -114,7 +114,7 @@ public abstract class GroupCursor {
     return partition.queue.key.tenant();
   }
 
-  /** Has the open commit write the cursor's row, as it stands when the commit closes. */
+  /** Has the open commit write or log the cursor, as it stands when the commit closes. */
   public void markDirty() {
     group.changed(this);
   }

@@ -93,7 +93,7 @@ public final class OpenCommit {
     }
   }
 
-  /** Marks a cursor as changed: its row is written as it stands when the commit closes. */
+  /** Marks a cursor as changed: it is written or logged as it stands when the commit closes. */
   void dirty(GroupCursor cursor) {
     cursor.partition.usedAtSeconds = (int) (nowMicros / 1_000_000);
     cursors.markDirty(cursor);
@@ -146,12 +146,12 @@ public final class OpenCommit {
     return cursors.checkpoint(rows, rowsOfEach) && all;
   }
 
-  /** Adds the checkpoint of a tenant's cursors now; between two commits. */
+  /** Adds the checkpoint of a tenant's cursors now. */
   public void checkpointCursors(UUID tenant) {
     cursors.checkpoint(rows, queue -> queue.key.tenant().equals(tenant));
   }
 
-  /** Adds the checkpoint of some queues now, since those leave memory; between two commits. */
+  /** Adds the checkpoint of some queues now, before their cursors are discarded. */
   public void checkpoint(Set<Queue> leaving) {
     cursors.checkpoint(rows, leaving::contains);
     for (var partition : checkpointDue) {
