@@ -2,6 +2,7 @@ package dev.queencell.broker.host;
 
 import dev.queencell.platform.Waits;
 import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Instant;
@@ -16,6 +17,9 @@ final class SystemHost implements Host, Clock {
   static final SystemHost INSTANCE = new SystemHost();
 
   private final Waits waits = new Waits("answer-timeouts");
+
+  /** Kept, since the look-up takes longer than the rest of a small commit. */
+  private final ThreadMXBean threads = ManagementFactory.getThreadMXBean();
 
   private SystemHost() {}
 
@@ -70,7 +74,7 @@ final class SystemHost implements Host, Clock {
 
   @Override
   public long threadCpuNanos() {
-    return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
+    return threads.getCurrentThreadCpuTime();
   }
 
   private static ExecutorService oneThread(String name) {
