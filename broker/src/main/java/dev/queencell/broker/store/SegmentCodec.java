@@ -17,8 +17,8 @@ public final class SegmentCodec implements AutoCloseable {
 
   private static final int LEVEL = 1;
 
-  /** A smaller gain is not worth unpacking for. */
-  private static final double RATIO_MIN = 1.5;
+  /** A smaller gain is not worth unpacking for. Base64 of random bytes still reaches this. */
+  private static final double RATIO_MIN = 1.25;
 
   /** Below this, little text repeats, and the setup alone costs more than PostgreSQL saves. */
   private static final int COMPRESS_BYTES_MIN = 1024;
