@@ -66,7 +66,7 @@ class CrashMatrixIT {
   /** Each operation writes to one of these; checkpoints, which the clock writes, to none. */
   private static final String WRITTEN_TABLES =
       "queen.queues, queen.groups, queen.dead_letters, queen.segments, queen.cursors,"
- + " queen.cursor_log, queen.entries";
+          + " queen.cursor_log, queen.entries";
 
   @TempDir static Path spool;
   @TempDir static Path holds;
@@ -334,8 +334,8 @@ class CrashMatrixIT {
   }
 
   /**
-   * Stops every writer at the gate, and returns when all operations wait for their writers. The gate
-   * holds a deletion, which the writer's own thread commits: so no operation is decided ahead.
+   * Stops every writer at the gate, and returns when all operations wait for their writers. The
+   * gate holds a deletion, which the writer's own thread commits: so no operation is decided ahead.
    */
   private List<CompletableFuture<HttpResponse<String>>> gather(List<Crashed> crashed)
       throws IOException {
