@@ -8,6 +8,7 @@ import com.sun.management.OperatingSystemMXBean;
 import dev.queencell.broker.EngineSetup;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Database;
+import dev.queencell.broker.store.Ring;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.Await;
@@ -101,8 +102,8 @@ class IdleCellIT {
 
   /**
    * The checkpoint covers what was pushed, the history of the minute of the pushes is written when
-   * that minute is over, and PostgreSQL counts both: a session that has just written tells so up to
-   * ten seconds later.
+   * that minute is over, and PostgreSQL counts both, and the slots that retention has opened at the
+   * start: a session that has just written tells so up to ten seconds later.
    */
   private static boolean isSettled(Connection connection) {
     try (var statement = connection.createStatement();
@@ -112,9 +113,14 @@ class IdleCellIT {
                     + " (SELECT n_tup_upd FROM pg_stat_user_tables"
                     + " WHERE schemaname = 'queen' AND relname = 'partitions'),"
                     + " (SELECT sum(n_tup_ins) FROM pg_stat_user_tables"
-                    + " WHERE schemaname = 'queen' AND relname LIKE 'queue_minutes%')")) {
+                    + " WHERE schemaname = 'queen' AND relname LIKE 'queue_minutes%'),"
+                    + " (SELECT n_tup_ins FROM pg_stat_user_tables"
+                    + " WHERE schemaname = 'queen' AND relname = 'buckets')")) {
       row.next();
-      return row.getLong(1) == QUEUES && row.getLong(2) >= QUEUES && row.getLong(3) >= QUEUES;
+      return row.getLong(1) == QUEUES
+          && row.getLong(2) >= QUEUES
+          && row.getLong(3) >= QUEUES
+          && row.getLong(4) >= Ring.values().length;
     } catch (SQLException e) {
       throw new IllegalStateException(e);
     }
