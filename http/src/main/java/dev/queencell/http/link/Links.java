@@ -5,7 +5,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -16,8 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The links of a {@link SelectorClient}, one to each server that offers them. A link is opened
- * beside the calls, which go over HTTP until it is there.
+ * The links of a {@link SelectorClient}, one to each server that offers them. Calls wait for a link
+ * that is being opened: thousands of them come together after a restart, and each would open a
+ * connection of its own. They go over HTTP for a while after an attempt has failed.
  *
  * <p>Used by the selector's thread alone.
  */
@@ -40,25 +43,17 @@ final class Links {
     this.selectorClient = selectorClient;
   }
 
-  /** The link to a server; null while there is none. */
-  LinkClient to(AsyncClient.Address address) {
-    var peer = peers.computeIfAbsent(address, newPeer);
-    if (peer.link != null && (!peer.link.isClosed() || peer.link.hasJustLeft())) {
-      return peer.link;
-    }
-    peer.link = null;
-    if (!peer.opening && System.nanoTime() - peer.notBeforeNanos >= 0) {
-      peer.opening = true;
-      Thread.ofVirtual().name("link").start(peer::open);
-    }
-    return null;
+  void send(Call call) {
+    peers.computeIfAbsent(call.address, newPeer).send(call);
   }
 
   /** The link to one server, or the state of the attempt to open it. */
   private final class Peer implements OutboundConnection {
     private final AsyncClient.Address address;
     private LinkClient link;
-    private boolean opening;
+
+    /** The calls that wait for the attempt under way; empty between attempts. */
+    private final List<Call> waiting = new ArrayList<>();
 
     /** Made on another thread, and {@link #link} once the selector serves it. */
     private volatile LinkClient made;
@@ -69,6 +64,20 @@ final class Links {
 
     Peer(AsyncClient.Address address) {
       this.address = address;
+    }
+
+    private void send(Call call) {
+      if (link != null && link.isClosed() && !link.hasJustLeft()) {
+        link = null;
+      }
+      if (link != null || System.nanoTime() - notBeforeNanos < 0) {
+        selectorClient.send(call, link);
+        return;
+      }
+      waiting.add(call);
+      if (waiting.size() == 1) {
+        Thread.ofVirtual().name("link").start(this::open);
+      }
     }
 
     private void open() {
@@ -136,7 +145,7 @@ final class Links {
       selectorClient.later(
           () -> {
             link = made;
-            opening = false;
+            sendWaiting();
           });
     }
 
@@ -146,8 +155,14 @@ final class Links {
     }
 
     private void notBefore(long nanos) {
-      opening = false;
       notBeforeNanos = System.nanoTime() + nanos;
+      sendWaiting();
+    }
+
+    private void sendWaiting() {
+      var calls = List.copyOf(waiting);
+      waiting.clear();
+      calls.forEach(call -> selectorClient.send(call, link));
     }
   }
 }

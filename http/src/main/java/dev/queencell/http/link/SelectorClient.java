@@ -48,10 +48,20 @@ final class SelectorClient {
 
   /** Sends a call over the link if it can, else over HTTP. On the selector's thread. */
   void send(Call call) {
+    if (links == null || call.overHttp) {
+      send(call, null);
+    } else {
+      links.send(call);
+    }
+  }
+
+  /**
+   * @param link null when the call's server has none
+   */
+  void send(Call call, LinkClient link) {
     if (call.isOver()) {
       return;
     }
-    var link = links == null || call.overHttp ? null : links.to(call.address);
     if (link != null && link.isLeaving()) {
       call.fail(AnswerReceiver.Failure.UNREACHABLE);
     } else if (link == null || !link.begin(call)) {

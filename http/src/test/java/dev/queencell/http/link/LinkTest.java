@@ -122,7 +122,7 @@ class LinkTest {
     exchange.send(200, body, body.length, () -> {});
   }
 
-  /** The first calls go over HTTP while the link is being opened. */
+  /** Calls go over HTTP for a moment after an attempt to open the link has failed. */
   private void awaitLink() throws Exception {
     int before = linked.get();
     while (linked.get() == before) {
@@ -181,6 +181,20 @@ class LinkTest {
     }
     assertEquals(before + CALLS, linked.get());
     assertEquals(0, client.connectionsInUse());
+  }
+
+  @Test
+  void theFirstCallsToAServerWaitForItsLinkAndOpenNoConnectionEach() throws Exception {
+    try (var fresh = server(0, 1_000)) {
+      var answers = new ArrayList<CollectedAnswer>();
+      for (int i = 0; i < CALLS; i++) {
+        answers.add(call(fresh.port(), "POST", "/echo", "body " + i));
+      }
+      for (int i = 0; i < CALLS; i++) {
+        assertEquals("body " + i, answers.get(i).text());
+      }
+      assertEquals(0, overHttp.get());
+    }
   }
 
   @Test
