@@ -20,7 +20,7 @@ final class TurnPace {
   /** A selector with no more connections never waits. */
   private static final int FEW_CONNECTIONS = 500;
 
-  private static final long WAIT_NANOS_PER_CONNECTION = 6_000;
+  private static final long WAIT_NANOS_PER_CONNECTION = 12_000;
   private static final long WAIT_NANOS_MAX = 16_000_000;
 
   /** A shorter wait costs more than it saves. */

@@ -41,7 +41,7 @@ class TurnPaceTest {
 
   @Test
   void fewerConnectionsWaitLess() {
-    assertEquals(2 * MS, waitNanos(1_000, MS, 0));
+    assertEquals(2 * MS, waitNanos(750, MS, 0));
     assertEquals(0, waitNanos(500, MS, 0));
   }
 
