@@ -144,10 +144,9 @@ public final class Retention implements Runnable {
 
   private void cycle(Connection session) throws SQLException, InterruptedException {
     var store = new RetentionStore(session);
-    while (!term.isOver() && writer.isDue()) {
-      if (!expire(store)) {
-        break;
-      }
+    boolean isDue = true;
+    while (isDue) {
+      isDue = inSteps(() -> writer.isDue() && expire(store));
     }
     // In every cycle, since a tenant that was loaded for this may leave again within seconds.
     inSteps(() -> cleanUp(store));
@@ -242,7 +241,7 @@ public final class Retention implements Runnable {
 
   private interface Step {
     /** False when nothing was left to do. */
-    boolean take() throws SQLException;
+    boolean take() throws SQLException, InterruptedException;
   }
 
   /** Cuts the statement under way, and waits for the thread. The term is over, or never began. */
