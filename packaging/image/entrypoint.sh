@@ -32,7 +32,7 @@ serve() {
     { (register) || kill $$; } &
   fi
   note "$1 gets ${flags[*]}"
-  export QUEENCELL_WARM_UP_MS=${QUEENCELL_WARM_UP_MS:-12000}
+  export QUEENCELL_WARM_UP_MS=${QUEENCELL_WARM_UP_MS:-30000}
   exec java "${flags[@]}" "-Djava.io.tmpdir=$tmp" -jar "$ROOT/lib/${1/state/state-db}.jar"
 }
 

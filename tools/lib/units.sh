@@ -5,7 +5,7 @@
 UNITS=(pg statepg state broker proxy)
 
 UNIT_READY_DEADLINE_MS=$((60000 * PATIENCE))
-WARM_UP_MS_DEFAULT=12000
+WARM_UP_MS_DEFAULT=30000
 HOLD_PORT_CLASS=dev.queencell.cell.process.HoldPort
 
 # The file that a unit's output goes to; what that held before it was full is beside it, in `.1`.
