@@ -35,12 +35,15 @@ if [[ ! -f $(jar_path loader) ]]; then
 fi
 flags=(-XX:+UseParallelGC -Djdk.trackAllThreads=false)
 # On a small machine the optimising compiler takes more CPU than it saves in a point, and threads
-# that wake each other take the cell's CPUs. Fresh pages are costly, so the young generation starts
-# small and grows only when collections take 5% of the time.
+# that wake each other take the cell's CPUs. A collection delays the messages that are due, so the young
+# generation starts large enough to keep collections out of p99. Fresh pages are costly, so it grows
+# only when collections take 5% of the time.
 cpus=$(nproc)
 if ((cpus <= 4)); then
   threads=$(((cpus + 1) / 2))
-  flags+=(-XX:TieredStopAtLevel=1 -XX:NewSize=48m -XX:GCTimeRatio=19)
+  read -r _ memory_kib _ </proc/meminfo
+  young_mib=$((memory_kib >= 4 << 20 ? 320 : 48))
+  flags+=(-XX:TieredStopAtLevel=1 "-XX:NewSize=${young_mib}m" -XX:GCTimeRatio=19)
   flags+=("-XX:ParallelGCThreads=$threads" "-Djdk.virtualThreadScheduler.parallelism=$threads")
 fi
 # shellcheck disable=SC2086 # a list of flags
