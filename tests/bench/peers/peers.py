@@ -68,7 +68,7 @@ def parse_options():
     option("--pgmq-sql", "FILE", "pgmq-extension/sql/pgmq.sql from pgmq's sources", type=Path)
     option("--rounds", "N", "interleaved rounds", 1, type=whole(1, 99))
     option("--seconds", "N", "measured seconds of a point", 15, type=whole(1, 600))
-    option("--points", "N", "least number of paced points in a search", 4, type=whole(1, 20))
+    option("--points", "N", "least number of paced points in a search; 0 takes the rate of a closed loop", 4, type=whole(0, 20))
     option("--warm", "N", "seconds of full load before a JVM's first search", 60, type=whole(0, 600))
     option("--work", "DIR", "folder for programs and data", "/var/cache/queencell-peers", type=lambda text: Path(text).resolve())
     option("--out", "FILE", "file that points are added to, instead of a new one in --work", type=Path)
@@ -152,7 +152,8 @@ def record_points(options, labels, flags):
 def search(options, server, title, batch, warm):
     say(f"{title}, batch {batch}")
     labels = {"row": title, "batch": batch, "syncs": server.syncs, "search": time.time()}
-    return record_points(options, labels, server.rows[title] + ["-batch", batch, "-search", options.points, "-warm", max(1, warm)])
+    method = ["-search", options.points] if options.points else ["-closed-loop"]
+    return record_points(options, labels, server.rows[title] + ["-batch", batch, *method, "-warm", max(1, warm)])
 
 
 def compare_with_haproxy(options, cell, group):

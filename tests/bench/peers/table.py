@@ -28,7 +28,11 @@ def spread(points, key):
 
 
 def top(search):
-    return max((p for p in search if p["kind"] == "search" and p["held"]), key=lambda p: p["rate"])
+    """The point of the highest rate that held. Without paced points that is the burst, at the rate that it delivered."""
+    kinds = grouped(search, "kind")
+    if "search" not in kinds:
+        return kinds["burst"][0] | {"rate": kinds["burst"][0]["deliveredPerSec"]}
+    return max((p for p in kinds["search"] if p["held"]), key=lambda p: p["rate"])
 
 
 def cells(points):
@@ -37,8 +41,8 @@ def cells(points):
     complete = [search for search in searches if "half" in grouped(search, "kind")]
     if not complete:
         return ["no result", "", "", "", ""]
-    paced = [grouped(search, "kind")["search"] for search in complete]
-    tops = [top(search) for search in paced]
+    paced = [kinds["search"] for search in complete if "search" in (kinds := grouped(search, "kind"))]
+    tops = [top(search) for search in complete]
     rate = spread(tops, "rate")
     if any(all(p["held"] for p in search) for search in paced) or any(p["loadCores"] > p["serverCores"] for p in tops):
         rate = "≥ " + rate

@@ -65,7 +65,7 @@ func (b *bench) run() error {
 	if err := b.drain(); err != nil {
 		return err
 	}
-	if b.search == 0 {
+	if b.search == 0 && !b.closedLoop {
 		_, err := b.measure("single", b.rate, b.warm)
 		return err
 	}
@@ -73,9 +73,12 @@ func (b *bench) run() error {
 	if err != nil {
 		return err
 	}
-	top, err := highestRate(burst.DeliveredPerSec, b.search, func(rate float64) (point, error) {
-		return b.measure("search", rate, leadInSeconds)
-	})
+	top := burst.DeliveredPerSec
+	if !b.closedLoop {
+		top, err = highestRate(top, b.search, func(rate float64) (point, error) {
+			return b.measure("search", rate, leadInSeconds)
+		})
+	}
 	if err == nil {
 		_, err = b.measure("half", math.Ceil(top/2), leadInSeconds)
 	}

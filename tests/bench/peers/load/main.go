@@ -27,7 +27,7 @@ type options struct {
 	frontPid, libraryPid                          int
 	overloads                                     []float64
 	rate, warm, seconds                           float64
-	ordered, atomic, keep, ackAndPop              bool
+	ordered, atomic, keep, ackAndPop, closedLoop  bool
 }
 
 // queue names a tenant's queue, stream or topic. Every run has new ones.
@@ -58,6 +58,7 @@ func parseOptions() (*options, error) {
 	flag.StringVar(&o.pgmqSQL, "pgmq-sql", "", "pgmq: the file that creates its schema")
 	flag.Float64Var(&o.rate, "rate", 0, "messages a second; 0 sends as fast as messages are delivered")
 	flag.IntVar(&o.search, "search", 0, "search for the highest rate with this many paced points")
+	flag.BoolVar(&o.closedLoop, "closed-loop", false, "instead of a search, the rate of the burst counts as the highest")
 	flag.Func("overload", "after a search, offer so many times the highest rate; may be repeated", func(text string) error {
 		factor, err := strconv.ParseFloat(text, 64)
 		o.overloads = append(o.overloads, factor)
