@@ -50,6 +50,8 @@ services:
       QUEENCELL_SQS_SECRET: ${SQS_SECRET}
       QUEENCELL_OPERATOR_PASSWORD: ${OPERATOR_PASSWORD:?see docs/operators/containers.md}
       QUEEN_PROXY_OPERATOR_ENABLED: "true"
+      # Invitations and reset links begin with it, unless QUEEN_PROXY_PUBLIC_URL is added here.
+      QUEENCELL_PROXY_URL: http://127.0.0.1:6711
       QUEENCELL_STATE_CELL: main
       QUEENCELL_BROKER_URL: http://broker:6632
     volumes: ["state:/var/lib/queencell"]

@@ -113,6 +113,13 @@ encrypt() { [[ $(queen configure -d "{\"queue\":\"$1\",\"options\":{\"encryption
   [[ $(sort <<<"$output" | xargs) == 'queen-cell_broker queen-cell_postgres queen-cell_proxy queen-cell_state' ]]
 }
 
+@test "up: an invitation links to the published port" {
+  shared_cell
+  create_tenant inviting
+  run queencell tenant link inviting ann@example.com --invite admin
+  has http://127.0.0.1:6711/console
+}
+
 @test "commands: the image explains itself, tenant and queue without a cell" {
   run engine run --rm --network none "$IMAGE" -h
   exits 0
