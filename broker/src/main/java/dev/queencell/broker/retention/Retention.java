@@ -144,9 +144,12 @@ public final class Retention implements Runnable {
 
   private void cycle(Connection session) throws SQLException, InterruptedException {
     var store = new RetentionStore(session);
-    boolean isDue = true;
-    while (isDue) {
-      isDue = inSteps(() -> writer.isDue() && expire(store));
+    // What falls due meanwhile waits for the next cycle, or a busy cell would never get further.
+    long beginMicros = term.nowMicros();
+    while (!term.isOver() && writer.isDueBy(beginMicros)) {
+      if (!expire(store)) {
+        break;
+      }
     }
     // In every cycle, since a tenant that was loaded for this may leave again within seconds.
     inSteps(() -> cleanUp(store));
@@ -187,6 +190,7 @@ public final class Retention implements Runnable {
 
   /** Deletes the expired segments of some partitions; false when there were none. */
   private boolean expire(RetentionStore store) throws SQLException, InterruptedException {
+    long beginNanos = term.clock.nanoTime();
     var due = writer.takeDue(PARTITIONS_MAX);
     if (due.isEmpty()) {
       return false;
@@ -194,6 +198,7 @@ public final class Retention implements Runnable {
     try {
       int headsMax = Math.max(2, config.batchSize() / due.size());
       var starts = writer.expire(store.heads(due, headsMax));
+      rest(beginNanos);
       boolean more = !starts.isEmpty();
       while (more) {
         more = inSteps(() -> store.sweep(starts, config.batchSize()) == config.batchSize());
@@ -222,17 +227,21 @@ public final class Retention implements Runnable {
   }
 
   /**
-   * Takes steps of a clean-up, and rests after each for as long as it took, so that requests come
-   * first; false when nothing is left. A rest lasts a second at most, also after a leap of the
-   * clock.
+   * Rests for as long as a step took, so that requests come first; false when the term is over. A
+   * rest lasts a second at most, also after a leap of the clock.
    */
+  private boolean rest(long stepBeginNanos) throws InterruptedException {
+    long tookNanos = term.clock.nanoTime() - stepBeginNanos;
+    return !term.awaitEnd(Math.min(tookNanos, RECLAIM_NANOS) / 1_000_000);
+  }
+
+  /** Takes steps of a clean-up, and rests after each; false when nothing is left. */
   private boolean inSteps(Step step) throws SQLException, InterruptedException {
     var clock = term.clock;
     long begin = clock.nanoTime();
     for (long start = begin; start - begin < RECLAIM_NANOS; start = clock.nanoTime()) {
       disk.limitWal();
-      if (!step.take()
-          || term.awaitEnd(Math.min(clock.nanoTime() - start, RECLAIM_NANOS) / 1_000_000)) {
+      if (!step.take() || !rest(start)) {
         return false;
       }
     }
@@ -241,7 +250,7 @@ public final class Retention implements Runnable {
 
   private interface Step {
     /** False when nothing was left to do. */
-    boolean take() throws SQLException, InterruptedException;
+    boolean take() throws SQLException;
   }
 
   /** Cuts the statement under way, and waits for the thread. The term is over, or never began. */

@@ -34,9 +34,9 @@ public final class RetentionCalls {
     this.term = term;
   }
 
-  /** Whether some partition may be due. Does not wait for the writer. */
-  public boolean isDue() {
-    return term.writer.retention.nextMicros() <= term.nowMicros();
+  /** Whether some partition may be due by a time. Does not wait for the writer. */
+  public boolean isDueBy(long micros) {
+    return term.writer.retention.nextMicros() <= micros;
   }
 
   /** Begins a round with partitions that have a segment old enough to go. */

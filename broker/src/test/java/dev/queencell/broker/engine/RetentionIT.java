@@ -18,6 +18,8 @@ import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -277,6 +279,37 @@ class RetentionIT {
     var got = cell.pop("deleted", 10);
     assertEquals(List.of("new"), texts(got));
     assertFalse(PartitionId.parse(got.getFirst().partitionId()).partition() <= id);
+  }
+
+  @Test
+  void messagesThatExpireAllTheTimeDoNotHoldUpTheOtherCleanUps() throws Exception {
+    cell.push("in-line", "p", "1");
+    configure("steady", "retentionEnabled", "true", "retentionSeconds", "1");
+    // Each round then lasts until further messages have expired.
+    execute(
+        """
+        CREATE FUNCTION public.linger() RETURNS trigger LANGUAGE plpgsql
+          AS 'BEGIN PERFORM pg_sleep(0.1); RETURN NULL; END';
+        CREATE TRIGGER linger BEFORE DELETE ON queen.segments_0 EXECUTE FUNCTION public.linger()""");
+    try {
+      var pushed = new AtomicInteger();
+      Runnable push = () -> cell.push("steady", "p" + pushed.incrementAndGet(), "m");
+      awaitWhile(push, "messages expire", () -> view("steady").retained() < pushed.get());
+      assertTrue(cell.engine.deleteQueue(TENANT, "in-line"));
+      awaitWhile(push, "the deleted queue's rows are gone", () -> number(LEFT_BEHIND) == 0);
+    } finally {
+      execute("DROP FUNCTION public.linger() CASCADE");
+    }
+    awaitEmpty("steady");
+  }
+
+  private static void awaitWhile(Runnable meanwhile, String what, BooleanSupplier condition) {
+    Await.until(
+        what,
+        () -> {
+          meanwhile.run();
+          return condition.getAsBoolean();
+        });
   }
 
   /** Rows of queues, groups and partitions that are gone, and what tells of them. */
