@@ -252,13 +252,12 @@ class LinkedEdgeIT extends EdgeFixture {
           var withThread = call("POST", "/api/v1/push").chunked(ONE).open();
           var read = call("GET", "/api/v1/resources/queues").open()) {
         Await.until("all wait", () -> waits() == 5);
-        broker = new LinkedBroker(port);
+        broker = LinkedBroker.successor(port, false);
         assertEquals(201, EdgeClient.read(push.getInputStream(), "POST").status());
         assertEquals(200, EdgeClient.read(ack.getInputStream(), "POST").status());
         assertEquals(201, EdgeClient.read(withThread.getInputStream(), "POST").status());
         assertEquals(200, EdgeClient.read(read.getInputStream(), "GET").status());
       }
-      // Over the link or HTTP, whichever is there first.
       var answer = EdgeClient.read(parked.getInputStream(), "GET");
       assertEquals(200, answer.status());
     }
@@ -315,9 +314,8 @@ class LinkedEdgeIT extends EdgeFixture {
     try (var push = call("POST", "/api/v1/push").body(body).open()) {
       broker.parked.take();
       broker.close();
-      broker = new LinkedBroker(port);
+      broker = LinkedBroker.successor(port, false);
       assertEquals(201, EdgeClient.read(push.getInputStream(), "POST").status());
-      // Over HTTP: the new broker's link is opened beside it.
       assertEquals(List.of("again=true"), List.copyOf(broker.pushQueries));
     }
   }
@@ -332,7 +330,7 @@ class LinkedEdgeIT extends EdgeFixture {
     try (var push = call("POST", "/api/v1/push").body(body).open()) {
       var name = broker.parked.take().header("x-queen-lease");
       broker.close();
-      broker = new LinkedBroker(port, finds);
+      broker = LinkedBroker.successor(port, finds);
       assertEquals(finds ? 201 : 502, EdgeClient.read(push.getInputStream(), "POST").status());
       assertEquals(finds ? List.of(name) : List.of(), List.copyOf(broker.pushNames));
     }
@@ -349,7 +347,7 @@ class LinkedEdgeIT extends EdgeFixture {
     try (var push = call("POST", "/api/v1/push").body(body).open()) {
       broker.parked.take();
       broker.close();
-      broker = new LinkedBroker(port);
+      broker = LinkedBroker.successor(port, false);
 
       var answer = EdgeClient.read(push.getInputStream(), "POST");
 
@@ -404,13 +402,20 @@ class LinkedEdgeIT extends EdgeFixture {
         "0123456789abcdef".repeat(LARGE_BYTES / 16).getBytes(StandardCharsets.UTF_8);
     private final HttpServer server;
     private final boolean findsRepeats;
+    private final boolean handsBack;
 
     LinkedBroker(int port) {
-      this(port, false);
+      this(port, false, false);
     }
 
-    LinkedBroker(int port, boolean findsRepeats) {
+    /** Hands every request back to HTTP, where it holds none and notes each push. */
+    static LinkedBroker successor(int port, boolean findsRepeats) {
+      return new LinkedBroker(port, findsRepeats, true);
+    }
+
+    private LinkedBroker(int port, boolean findsRepeats, boolean handsBack) {
       this.findsRepeats = findsRepeats;
+      this.handsBack = handsBack;
       server =
           HttpServer.start(
               Listener.on("127.0.0.1", port),
@@ -447,7 +452,7 @@ class LinkedEdgeIT extends EdgeFixture {
     }
 
     private boolean begin(AsyncExchange exchange) {
-      if (exchange.path().contains("%") || exchange.path().endsWith("/batch")) {
+      if (handsBack || exchange.path().contains("%") || exchange.path().endsWith("/batch")) {
         return false;
       }
       linked.incrementAndGet();

@@ -118,8 +118,10 @@ public final class Call {
     return this;
   }
 
-  void closeIdleOfItsServer() {
+  /** No connection could be opened, so the idle ones are most likely dead too. */
+  void findsNoServer() {
     client.closeIdle(address);
+    failSoon(AnswerReceiver.Failure.UNREACHABLE);
   }
 
   void failSoon(AnswerReceiver.Failure failure) {
@@ -213,7 +215,7 @@ public final class Call {
       return;
     }
     if (!answered) {
-      closeIdleOfItsServer();
+      client.closeIdle(address);
     }
     if (!answered && repeatable && !repeated && !halfClosed && broken.isReused()) {
       repeated = true;

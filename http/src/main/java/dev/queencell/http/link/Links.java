@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
@@ -71,7 +72,7 @@ final class Links {
         link = null;
       }
       if (link != null || System.nanoTime() - notBeforeNanos < 0) {
-        selectorClient.send(call, link);
+        sendWithoutWaiting(call);
         return;
       }
       waiting.add(call);
@@ -82,14 +83,22 @@ final class Links {
 
     private void open() {
       try {
-        var channel = OutboundConnection.connect(address.host(), address.port());
+        upgrade(OutboundConnection.connect(address.host(), address.port()));
+      } catch (IOException | RuntimeException e) {
+        LOG.debug("no connection to {}: {}", address, e.toString());
+        selectorClient.later(() -> endAttempt(RETRY_NANOS, Call::findsNoServer));
+      }
+    }
+
+    private void upgrade(SocketChannel channel) {
+      try {
         var status = requestUpgrade(channel);
         if (status.startsWith("101 ")) {
           selectorClient.register(channel, this);
         } else {
           channel.close();
           long pauseNanos = status.startsWith("503 ") ? RETRY_NANOS : REFUSED_NANOS;
-          selectorClient.later(() -> notBefore(pauseNanos));
+          selectorClient.later(() -> endAttempt(pauseNanos, this::sendWithoutWaiting));
         }
       } catch (IOException | RuntimeException e) {
         LOG.debug("no link to {}: {}", address, e.toString());
@@ -145,24 +154,24 @@ final class Links {
       selectorClient.later(
           () -> {
             link = made;
-            sendWaiting();
+            endAttempt(0, this::sendWithoutWaiting);
           });
     }
 
     @Override
     public void failed() {
-      selectorClient.later(() -> notBefore(RETRY_NANOS));
+      selectorClient.later(() -> endAttempt(RETRY_NANOS, this::sendWithoutWaiting));
     }
 
-    private void notBefore(long nanos) {
-      notBeforeNanos = System.nanoTime() + nanos;
-      sendWaiting();
-    }
-
-    private void sendWaiting() {
-      var calls = List.copyOf(waiting);
+    /** Each call gets a task of its own, so that an exception in one does not strand the others. */
+    private void endAttempt(long pauseNanos, Consumer<Call> next) {
+      notBeforeNanos = System.nanoTime() + pauseNanos;
+      waiting.forEach(call -> selectorClient.later(() -> next.accept(call)));
       waiting.clear();
-      calls.forEach(call -> selectorClient.send(call, link));
+    }
+
+    private void sendWithoutWaiting(Call call) {
+      selectorClient.send(call, link);
     }
   }
 }

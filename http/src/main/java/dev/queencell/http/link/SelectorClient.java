@@ -100,8 +100,7 @@ final class SelectorClient {
         register(OutboundConnection.connect(call.address.host(), call.address.port()), this);
       } catch (IOException | RuntimeException e) {
         LOG.debug("no connection to {}: {}", call.address, e.toString());
-        call.closeIdleOfItsServer();
-        failed();
+        call.findsNoServer();
       }
     }
 
