@@ -33,6 +33,17 @@ find_jdk
 if [[ ! -f $(jar_path loader) ]]; then
   die "loader/target/loader.jar is not built" "$(quoted "$QUEENCELL_ROOT/vm-cell.sh" up)"
 fi
+
+# has_gib N: the machine has so much memory, and a container's limit allows it.
+has_gib() {
+  local kib file bytes
+  read -r _ kib _ </proc/meminfo
+  for file in /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory/memory.limit_in_bytes; do
+    if [[ -r $file ]] && read -r bytes <"$file" && [[ $bytes != max ]] && ((bytes < $1 << 30)); then return 1; fi
+  done
+  ((kib >= $1 << 20))
+}
+
 flags=(-XX:+UseParallelGC -Djdk.trackAllThreads=false)
 # On a small machine the optimising compiler takes more CPU than it saves in a point, and threads
 # that wake each other take the cell's CPUs. A collection delays the messages that are due, so the young
@@ -41,8 +52,8 @@ flags=(-XX:+UseParallelGC -Djdk.trackAllThreads=false)
 cpus=$(nproc)
 if ((cpus <= 4)); then
   threads=$(((cpus + 1) / 2))
-  read -r _ memory_kib _ </proc/meminfo
-  young_mib=$((memory_kib >= 4 << 20 ? 320 : 48))
+  young_mib=48
+  if has_gib 4; then young_mib=320; fi
   flags+=(-XX:TieredStopAtLevel=1 "-XX:NewSize=${young_mib}m" -XX:GCTimeRatio=19)
   flags+=("-XX:ParallelGCThreads=$threads" "-Djdk.virtualThreadScheduler.parallelism=$threads")
 fi
