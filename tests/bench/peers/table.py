@@ -46,6 +46,8 @@ def cells(points):
     rate = spread(tops, "rate")
     if any(all(p["held"] for p in search) for search in paced) or any(p["loadCores"] > p["serverCores"] for p in tops):
         rate = "≥ " + rate
+    if len(paced) < len(complete):
+        rate += " in a closed loop"
     if len(complete) < len(searches):
         rate += f", {len(complete)} of {len(searches)} rounds"
     cores = ", ".join(median(tops, key) for key in ("serverCores", "loadCores", "otherCores"))
