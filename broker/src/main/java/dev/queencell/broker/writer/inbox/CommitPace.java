@@ -24,9 +24,10 @@ public final class CommitPace {
 
   /**
    * A commit's CPU time, in multiples of what its thread spends on it. The broker can't see the
-   * backend's time, which is three to six times that of the thread.
+   * backend's time, which is three to six times that of the thread. Each commit also costs a pass
+   * of the writer, a turn of the selectors and a round of pops.
    */
-  private static final int CPU_FACTOR = 6;
+  private static final int CPU_FACTOR = 12;
 
   private static final long BREAK_NANOS = 250_000_000;
   private static final int WELL_SHARED_REQUESTS = 8;
