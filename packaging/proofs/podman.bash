@@ -15,6 +15,8 @@ start_engine() {
   write_engine_settings
   ip netns add "$NETWORK"
   in_network ip link set lo up
+  # A container that joins may change the bridge's MAC address, which cuts the others off from DNS until they hear of it.
+  in_network tee /proc/sys/net/ipv4/conf/{all,default}/arp_notify <<<1 >/dev/null
   nsenter "--net=/run/netns/$NETWORK" podman system service --time 0 "$DOCKER_HOST" &>"$ENGINE/service.log" 3>&- &
   echo $! >"$ENGINE/service.pid"
   eventually 30 test -S "$ENGINE/socket"
