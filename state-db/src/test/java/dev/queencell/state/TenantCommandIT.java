@@ -266,6 +266,7 @@ class TenantCommandIT {
     assertEquals(1, run("sign-up", "ajar").code());
     var terms =
         Files.writeString(folder.resolve("terms.txt"), "Be kind.\nPay nothing.\n").toString();
+    assertTrue(run("sign-up", "--terms-file", terms + "x").err().contains("x: no such file"));
     var first = run("sign-up", "code", "--plan", "dev", "--terms-file", terms, "--json").json();
     var changed = run("sign-up", "--per-day", "5").out();
     assertEquals(

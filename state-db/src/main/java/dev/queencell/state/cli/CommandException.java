@@ -1,6 +1,10 @@
 package dev.queencell.state.cli;
 
+import java.io.IOException;
 import java.io.Serial;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
 
 /** A command that could not be done; the text says why. */
 final class CommandException extends RuntimeException {
@@ -17,6 +21,16 @@ final class CommandException extends RuntimeException {
   CommandException(String text, String code) {
     super("%s (%s)".formatted(text, code), null, false, false);
     this.code = code;
+  }
+
+  static CommandException unreadable(Path file, IOException cause) {
+    var reason =
+        switch (cause) {
+          case NoSuchFileException _ -> "no such file";
+          case AccessDeniedException _ -> "permission denied";
+          default -> cause.getMessage();
+        };
+    return new CommandException("can't read %s: %s".formatted(file, reason));
   }
 
   /** The code of a refusal; empty for everything else. */

@@ -396,7 +396,8 @@ final class Commands {
             .put("capacity", capacity)
             .put("class", cellClass)
             .put("cell_secret", Secrets.readOrNull(secretFile));
-    print(plane.post("/cells", body), "cell %s is at %s".formatted(slug, String.join(" ", urls)));
+    var text = "cell %s is at %s".formatted(slug, String.join(" ", urls));
+    print(plane.post("/cells", body), capacity == null ? text : text + ", capacity " + capacity);
   }
 
   @Command

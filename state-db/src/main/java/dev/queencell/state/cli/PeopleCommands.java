@@ -84,7 +84,7 @@ final class PeopleCommands {
             .put("contact", contact)
             .put("terms", termsFile == null ? null : TextFile.read(termsFile).strip());
       } catch (IOException e) {
-        throw new CommandException("can't read %s: %s".formatted(termsFile, e));
+        throw CommandException.unreadable(termsFile, e);
       }
     }
 

@@ -21,7 +21,7 @@ final class Secrets {
         return lines.getFirst().strip();
       }
     } catch (IOException e) {
-      throw new CommandException("can't read %s: %s".formatted(file, e));
+      throw CommandException.unreadable(Path.of(file), e);
     }
     throw new CommandException("%s is empty".formatted(file));
   }
