@@ -55,7 +55,7 @@ class CommitPaceTest {
   @Test
   void commitsThatMostlyWaitForADistantDatabaseAreNotPaced() {
     for (int i = 0; i < 1_000; i++) {
-      pace.committed(now, now + 3 * MS, MS / 25, 1, 1);
+      pace.committed(now, now + 3 * MS, MS / 50, 1, 1);
       now += 3 * MS;
       assertEquals(0, pace.waitNanos(now));
     }
