@@ -36,12 +36,11 @@ fi
 
 # has_gib N: the machine has so much memory, and a container's limit allows it.
 has_gib() {
-  local kib file bytes
-  read -r _ kib _ </proc/meminfo
+  local file bytes
   for file in /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory/memory.limit_in_bytes; do
     if [[ -r $file ]] && read -r bytes <"$file" && [[ $bytes != max ]] && ((bytes < $1 << 30)); then return 1; fi
   done
-  ((kib >= $1 << 20))
+  (($(thousandths "$(machine_mem_gib)") >= $1 * 1000))
 }
 
 flags=(-XX:+UseParallelGC -Djdk.trackAllThreads=false)

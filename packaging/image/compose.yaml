@@ -50,7 +50,7 @@ services:
       QUEENCELL_SQS_SECRET: ${SQS_SECRET}
       QUEENCELL_OPERATOR_PASSWORD: ${OPERATOR_PASSWORD:?see docs/operators/containers.md}
       QUEEN_PROXY_OPERATOR_ENABLED: "true"
-      # Invitations and reset links begin with it, unless QUEEN_PROXY_PUBLIC_URL is added here.
+      # The start of invitation and reset links. Add QUEEN_PROXY_PUBLIC_URL before you turn on mail.
       QUEENCELL_PROXY_URL: http://127.0.0.1:6711
       QUEENCELL_STATE_CELL: main
       QUEENCELL_BROKER_URL: http://broker:6632

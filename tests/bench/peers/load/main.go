@@ -58,7 +58,7 @@ func parseOptions() (*options, error) {
 	flag.StringVar(&o.pgmqSQL, "pgmq-sql", "", "pgmq: the file that creates its schema")
 	flag.Float64Var(&o.rate, "rate", 0, "messages a second; 0 sends as fast as messages are delivered")
 	flag.IntVar(&o.search, "search", 0, "search for the highest rate with this many paced points")
-	flag.BoolVar(&o.closedLoop, "closed-loop", false, "instead of a search, the rate of the burst counts as the highest")
+	flag.BoolVar(&o.closedLoop, "closed-loop", false, "take the burst's rate as the highest; overrides -search and -rate")
 	flag.Func("overload", "after a search, offer so many times the highest rate; may be repeated", func(text string) error {
 		factor, err := strconv.ParseFloat(text, 64)
 		o.overloads = append(o.overloads, factor)

@@ -144,7 +144,7 @@ public final class Retention implements Runnable {
 
   private void cycle(Connection session) throws SQLException, InterruptedException {
     var store = new RetentionStore(session);
-    // What falls due meanwhile waits for the next cycle, or a busy cell would never get further.
+    // Stops at the cycle's start time, so that steady expiry can't starve the other clean-ups.
     long beginMicros = term.nowMicros();
     while (!term.isOver() && writer.isDueBy(beginMicros)) {
       if (!expire(store)) {

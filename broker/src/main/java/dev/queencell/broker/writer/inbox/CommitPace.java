@@ -23,9 +23,8 @@ public final class CommitPace {
   private static final int FUTILE_WAITS_AFTER_BREAK = 3;
 
   /**
-   * A commit's CPU time, in multiples of what its thread spends on it. The broker can't see the
-   * backend's time, which is three to six times that of the thread. Each commit also costs a pass
-   * of the writer, a turn of the selectors and a round of pops.
+   * A commit's whole CPU time, in multiples of what its thread spends on it: three to six in the
+   * backend, which the broker can't see, and the rest in the writer, the selectors and the pops.
    */
   private static final int CPU_FACTOR = 12;
 
