@@ -50,7 +50,9 @@ public final class Analytics implements AutoCloseable {
    */
   Window fitted(Scope scope, Window asked) {
     var minutesFrom = Instant.now().minus(HistoryTiers.MINUTES_KEPT);
-    if (!asked.from().isBefore(minutesFrom) || asked.to().isBefore(asked.from())) {
+    if (!asked.from().isBefore(minutesFrom)
+        || asked.to().isBefore(asked.from())
+        || scope.namesNothing()) {
       return asked;
     }
     int grainMinutes =
@@ -69,6 +71,9 @@ public final class Analytics implements AutoCloseable {
 
   /** The counts of a scope, oldest first, by key. */
   List<Interval> intervals(Scope scope, Window window, GroupBy groupBy) {
+    if (scope.namesNothing()) {
+      return List.of();
+    }
     var unwritten = history.unwritten(scope);
     var all = new ArrayList<Interval>();
     for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {

@@ -160,6 +160,8 @@ class AnalyticsIT {
     var past = ANALYTICS + "queue-ops?from=2020-01-01T00:00:00Z&to=2020-01-01T06:00:00Z";
     assertEquals(5, client.get(past).json().get("bucketMinutes").intValue());
     assertEquals(0, client.get(past).json().get("series").size());
+    var impossible = client.get(ANALYTICS + "queue-ops?from=2020-01-01T00:00:00Z&queue=%00");
+    assertEquals(0, impossible.json().get("series").size());
     assertEquals(400, client.get(ANALYTICS + "queue-ops?from=then").status());
   }
 
