@@ -41,6 +41,8 @@ final class DrawnInputs {
   enum Mood {
     /** To keep the most: long lists of long names, small payloads, few options. */
     HOARDS,
+    /** To be served: short lists of short names, small payloads, few options. */
+    MODEST,
     /** Anything. */
     VARIES,
     /** The same, and the request may wait for messages. */
@@ -126,8 +128,7 @@ final class DrawnInputs {
     } else if (schema.path("additionalProperties").isObject()) {
       return map(field, schema);
     }
-    var type = schema.path("type");
-    return switch ((type.isArray() ? type.get(0) : type).asString("")) {
+    return switch (typeOf(schema)) {
       case "string" -> NODES.stringNode(text(field, schema));
       case "integer", "number" -> number(field, schema);
       case "boolean" -> NODES.booleanNode(chance(field, "value", 0.5));
@@ -136,10 +137,16 @@ final class DrawnInputs {
     };
   }
 
+  /** The first of a schema's types; empty where any JSON value will do. */
+  static String typeOf(JsonNode schema) {
+    var type = schema.path("type");
+    return (type.isArray() ? type.get(0) : type).asString("");
+  }
+
   private JsonNode object(JsonNode schema) {
     var object = NODES.objectNode();
     var required = schema.path("required").valueStream().map(JsonNode::asString).toList();
-    double share = mood == Mood.HOARDS ? 0.02 : pick("", "options", List.of(0.05, 0.2, 0.5));
+    double share = varies() ? pick("", "options", List.of(0.05, 0.2, 0.5)) : 0.02;
     for (var property : schema.get("properties").properties()) {
       var field = property.getKey();
       var described = calls.schema(field, property.getValue());
@@ -241,7 +248,7 @@ final class DrawnInputs {
   }
 
   private String payload(String field) {
-    double size = mood == Mood.HOARDS ? 1 : choice(field, "size").nextDouble();
+    double size = varies() ? choice(field, "size").nextDouble() : 1;
     var payload = newName(size < 0.04 ? PAYLOAD_BYTES_MAX : size < 0.2 ? 2_000 : 0);
     textBytes += payload.length();
     return payload;
@@ -253,11 +260,15 @@ final class DrawnInputs {
 
   /** In one shape of eight, some fields have values at the edge of their types. */
   private boolean isOdd(String field) {
-    return mood != Mood.HOARDS && chance("", "odd", 0.125) && chance(field, "odd", 0.25);
+    return varies() && chance("", "odd", 0.125) && chance(field, "odd", 0.25);
   }
 
   private boolean isLong(String field, double share) {
-    return mood == Mood.HOARDS || chance(field, "long", share);
+    return varies() ? chance(field, "long", share) : mood == Mood.HOARDS;
+  }
+
+  private boolean varies() {
+    return mood == Mood.VARIES || mood == Mood.WAITS;
   }
 
   private <T> T pick(String field, String question, List<T> answers) {

@@ -57,6 +57,11 @@ final class GreedyTenant implements AutoCloseable {
     var _ = isServed(request(call, random.nextLong(), random, Mood.HOARDS));
   }
 
+  /** Sends a call once, and as small as it can be. */
+  void sendModest(Call call, SplittableRandom random) throws IOException {
+    var _ = isServed(request(call, random.nextLong(), random, Mood.MODEST));
+  }
+
   /** Sends a call in one shape, once or many times. */
   void send(Call call, SplittableRandom random) throws IOException {
     long shape = random.nextLong();

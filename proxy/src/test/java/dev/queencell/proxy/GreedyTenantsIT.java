@@ -34,7 +34,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * for its rates, which would only stretch the run.
  *
  * <p>{@code -Dqueencell.seed=N} repeats the draws, though ids and the order of unread calls differ.
- * {@code -Dqueencell.rounds=N} runs longer; each round brings new tenants.
+ * {@code -Dqueencell.rounds=N} runs longer; each round brings new tenants, and one more odd value
+ * for every field.
  */
 class GreedyTenantsIT {
   private static final int ROUNDS = Integer.getInteger("queencell.rounds", 1);
@@ -42,6 +43,13 @@ class GreedyTenantsIT {
 
   /** How often a tenant sends a call that stores or takes messages, to fill its plan. */
   private static final int HOARDINGS = 7;
+
+  /** Queues come first, then messages, then leases. */
+  private static final List<Billing> HOARDING_ORDER =
+      List.of(Billing.CONFIGURE, Billing.PUSH, Billing.TXN, Billing.DELIVERY, Billing.READ);
+
+  /** Odd calls use up leases and delete queues, so their tenant makes new ones this often. */
+  private static final int ODD_CALLS_A_STOCK = 200;
 
   private static final int DRAWS_MAX = 20;
   private static final int PASSES_MAX = 10;
@@ -124,6 +132,7 @@ class GreedyTenantsIT {
         runRound(TENANTS_A_ROUND, HOARDINGS);
         assertCounted(start, weigh());
       }
+      sendOddValues();
       assertEveryCallGetsPastValidation();
       System.out.printf("greedy tenants: answers by status %s%n", statuses);
       lastRefusals.keySet().removeAll(served);
@@ -162,18 +171,37 @@ class GreedyTenantsIT {
     }
   }
 
-  /** Queues come first, then messages, then leases. */
+  private List<Call> hoardingCalls() {
+    return HOARDING_ORDER.stream()
+        .flatMap(billing -> calls.all().stream().filter(call -> call.billing() == billing))
+        .filter(Call::hoards)
+        .toList();
+  }
+
   private void hoard(GreedyTenant tenant, int times) throws IOException {
-    var order =
-        List.of(Billing.CONFIGURE, Billing.PUSH, Billing.TXN, Billing.DELIVERY, Billing.READ);
-    for (var billing : order) {
-      for (var call : calls.all().stream().filter(Call::hoards).toList()) {
-        // Pushes make the partitions, of which a plan allows the most.
-        boolean isPush = call.route() != null && call.route().is(Operation.PUSH);
-        int sends = isPush ? 7 * times : billing == Billing.READ ? 1 + times / 3 : times;
-        for (int i = 0; i < sends && call.billing() == billing; i++) {
-          tenant.hoard(call, random.split());
+    for (var call : hoardingCalls()) {
+      // Pushes make the partitions, of which a plan allows the most.
+      boolean isPush = call.route() != null && call.route().is(Operation.PUSH);
+      int sends = isPush ? 7 * times : call.billing() == Billing.READ ? 1 + times / 3 : times;
+      for (int i = 0; i < sends; i++) {
+        tenant.hoard(call, random.split());
+      }
+    }
+  }
+
+  /** Sends the {@link OddCalls} as a tenant without limits, so that the broker gets them all. */
+  private void sendOddValues() throws IOException {
+    var odd = new OddCalls(calls, ROUNDS).all();
+    Collections.shuffle(odd, random);
+    try (var tenant =
+        new GreedyTenant(calls, client, cell.bench.state.tenant("bench"), this::saw)) {
+      for (int i = 0; i < odd.size(); i++) {
+        if (i % ODD_CALLS_A_STOCK == 0) {
+          for (var call : hoardingCalls()) {
+            tenant.sendModest(call, random.split());
+          }
         }
+        tenant.sendModest(odd.get(i), random.split());
       }
     }
   }
