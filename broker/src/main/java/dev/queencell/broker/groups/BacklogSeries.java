@@ -93,8 +93,8 @@ public final class BacklogSeries {
         watchedSince = Instant.now();
       }
       var measured = Backlog.of(GroupCalls.listedBacklogs(term, all));
-      var groups = new Groups(calls);
-      measured.stream().map(Backlog::group).filter(Objects::nonNull).forEach(groups::readDueTimes);
+      var groups = measured.stream().map(Backlog::group).filter(Objects::nonNull).toList();
+      new Groups(calls).readDueTimes(groups);
       samples = measured;
     } catch (EngineUnavailableException | IllegalStateException e) {
       LOG.debug("backlogs can't be measured now: {}", e.getMessage());

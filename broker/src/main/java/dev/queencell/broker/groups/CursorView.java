@@ -78,6 +78,11 @@ public final class CursorView {
     return copy;
   }
 
+  /** Takes the due time from when the next message was written, and from its queue's delay. */
+  void takeDueTime(long writtenMicros) {
+    dueAt = Times.instant(writtenMicros + Visibility.delayMicros(group.options));
+  }
+
   /** Takes the due time from the next message's segment, which knows a message's own delay. */
   void takeDueTime(Segment segment) {
     dueAt = Times.instant(Visibility.dueMicros(segment, state.nextOffset(), group.options));

@@ -3,16 +3,15 @@ package dev.queencell.broker.groups;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.engine.Limits;
-import dev.queencell.broker.http.Times;
-import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.store.SegmentReader;
+import dev.queencell.broker.store.SegmentReader.Place;
 import dev.queencell.broker.writer.GroupCalls;
 import dev.queencell.broker.writer.WriterCalls;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.PriorityQueue;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
@@ -27,8 +26,8 @@ public record Groups(WriterCalls calls) {
   /** Ages that one statement reads. */
   private static final int TIMES_PER_READ = 10_000;
 
-  /** Segments that are read for the delays of their messages; the others count from the queue's. */
-  private static final int DELAYS_PER_READ = 1_000;
+  /** Segments that are read for their messages' own delays; the others count the queue's delay. */
+  private static final int DELAYS_PER_GROUP = 1_000;
 
   /**
    * A tenant's groups, once for each queue that they read, ordered by name and queue. The stream
@@ -37,7 +36,7 @@ public record Groups(WriterCalls calls) {
    * @param name null for all
    */
   public Stream<GroupView> list(UUID tenant, String name) {
-    return new GroupCalls(calls).list(tenant, name).map(this::view);
+    return new GroupCalls(calls).list(tenant, name).flatMap(this::views);
   }
 
   /** The cursors whose next message has been due at least this long, the oldest first. */
@@ -66,37 +65,50 @@ public record Groups(WriterCalls calls) {
         .toList();
   }
 
-  private GroupView view(GroupState state) {
-    var view = new GroupView(state);
-    readDueTimes(view);
-    return view;
+  private Stream<GroupView> views(List<GroupState> states) {
+    var views = states.stream().map(GroupView::new).toList();
+    readDueTimes(views);
+    return views.stream();
   }
 
-  /** Reads the due times that the writer did not have in memory. */
-  void readDueTimes(GroupView group) {
-    var unknown = group.lagging().filter(cursor -> cursor.dueAt == null);
-    for (var some : unknown.gather(Gatherers.windowFixed(TIMES_PER_READ)).toList()) {
-      var offsets = new HashMap<Long, Long>();
-      some.forEach(
-          cursor -> offsets.put(cursor.state.partitionId().partition(), cursor.state.nextOffset()));
-      var written = calls.readSegments(reader -> reader.times(offsets));
-      for (var cursor : some) {
-        var micros = written.get(cursor.state.partitionId().partition());
-        if (micros != null) {
-          cursor.dueAt = Times.instant(micros + Visibility.delayMicros(group.options));
-        }
-      }
-      if (group.options.delaysMessages()) {
-        some.stream().limit(DELAYS_PER_READ).forEach(this::readOwnDelay);
-      }
+  /**
+   * Reads the due times that the writer did not have in memory. Cursors that stand at the same
+   * message share a read.
+   */
+  void readDueTimes(List<GroupView> groups) {
+    var unknown =
+        groups.stream()
+            .flatMap(GroupView::lagging)
+            .filter(cursor -> cursor.dueAt == null)
+            .collect(Collectors.groupingBy(Groups::next));
+    for (var some :
+        unknown.keySet().stream().gather(Gatherers.windowFixed(TIMES_PER_READ)).toList()) {
+      calls
+          .readSegments(reader -> reader.times(some))
+          .forEach((place, micros) -> unknown.get(place).forEach(one -> one.takeDueTime(micros)));
     }
+    groups.stream()
+        .filter(group -> group.options.delaysMessages())
+        .flatMap(
+            group ->
+                group
+                    .lagging()
+                    .map(Groups::next)
+                    .filter(unknown::containsKey)
+                    .limit(DELAYS_PER_GROUP))
+        .distinct()
+        .forEach(place -> readOwnDelay(place, unknown.get(place)));
   }
 
-  private void readOwnDelay(CursorView cursor) {
-    var source = SegmentReader.Source.of(cursor.state.partitionId().partition());
-    long offset = cursor.state.nextOffset();
+  private static Place next(CursorView cursor) {
+    return new Place(cursor.state.partitionId().partition(), cursor.state.nextOffset());
+  }
+
+  private void readOwnDelay(Place place, List<CursorView> cursors) {
+    var source = SegmentReader.Source.of(place.partitionId());
+    long offset = place.offset();
     calls
         .readSegments(reader -> reader.forward(source, offset, offset + 1, 1, Long.MAX_VALUE))
-        .forEach(cursor::takeDueTime);
+        .forEach(segment -> cursors.forEach(cursor -> cursor.takeDueTime(segment)));
   }
 }

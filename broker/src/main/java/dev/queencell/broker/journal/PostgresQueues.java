@@ -13,10 +13,12 @@ import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /** Reads tenants' rows in one transaction, so that the driver fetches them in pieces. */
 final class PostgresQueues implements StoredQueues {
@@ -171,7 +173,11 @@ final class PostgresQueues implements StoredQueues {
 
   @Override
   public Map<Long, Long> messageTimes(Map<Long, Long> offsets) throws SQLException {
-    return new SegmentReader(session).times(offsets);
+    var places = new ArrayList<SegmentReader.Place>();
+    offsets.forEach((partition, offset) -> places.add(new SegmentReader.Place(partition, offset)));
+    return new SegmentReader(session)
+        .times(places).entrySet().stream()
+            .collect(Collectors.toMap(time -> time.getKey().partitionId(), Map.Entry::getValue));
   }
 
   @Override

@@ -6,6 +6,7 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -177,17 +178,18 @@ public final class SegmentReader implements StoredSegments {
     return high;
   }
 
-  /**
-   * For each partition when the message at an offset, or the next one that is left, was written.
-   *
-   * @param offsets by partition
-   */
-  public Map<Long, Long> times(Map<Long, Long> offsets) throws SQLException {
-    return tx.byId(
+  /** An offset in a partition. */
+  public record Place(long partitionId, long offset) {}
+
+  /** For each place when its message, or the next one that is left, was written. */
+  public Map<Place, Long> times(List<Place> places) throws SQLException {
+    var times = new HashMap<Place, Long>();
+    tx.visit(
         "segment_times",
-        row -> row.getLong(2),
-        offsets.keySet().toArray(Long[]::new),
-        offsets.values().toArray(Long[]::new));
+        row -> times.put(new Place(row.getLong(1), row.getLong(2)), row.getLong(3)),
+        places.stream().mapToLong(Place::partitionId).toArray(),
+        places.stream().mapToLong(Place::offset).toArray());
+    return times;
   }
 
   private static Segment segment(ResultSet row, byte[] stored) throws SQLException {

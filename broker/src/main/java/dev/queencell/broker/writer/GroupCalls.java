@@ -35,14 +35,14 @@ public record GroupCalls(WriterCalls calls) {
 
   /**
    * A tenant's groups, once for each queue that they read, ordered by name and queue. Groups times
-   * partitions can be millions of cursors, so the writer copies some groups at a time, as the
-   * stream is read. Those steps are long work of the tenant.
+   * partitions can be millions of cursors, so the writer copies one list of groups at a time, as
+   * the stream is read. Those steps are long work of the tenant.
    *
    * @param name null for all
    */
-  public Stream<GroupState> list(UUID tenant, String name) {
+  public Stream<List<GroupState>> list(UUID tenant, String name) {
     return calls.onWriter(tenant, writer -> writer.groupStates.steps(tenant, name)).stream()
-        .flatMap(names -> copy(tenant, names).stream());
+        .map(names -> copy(tenant, names));
   }
 
   private List<GroupState> copy(UUID tenant, List<GroupStates.Name> names) {

@@ -1,6 +1,6 @@
 -- When the segments were written that hold, or come next after, given offsets; by primary key, one probe or two
 -- per offset. No row where nothing is left.
-SELECT n.partition_id, coalesce(at.created_at_micros, after.created_at_micros) AS created_at_micros
+SELECT n.partition_id, n.wanted, coalesce(at.created_at_micros, after.created_at_micros) AS created_at_micros
 FROM unnest(?::bigint[], ?::bigint[]) AS n (partition_id, wanted)
 LEFT JOIN LATERAL (
   SELECT s.created_at_micros, s.base_offset + s.message_count AS end_offset

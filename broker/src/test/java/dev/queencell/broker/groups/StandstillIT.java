@@ -2,6 +2,7 @@ package dev.queencell.broker.groups;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.api.plan.PlanHeaders;
@@ -20,8 +21,10 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -108,6 +111,33 @@ class StandstillIT {
     assertTrue(group("caught_up").get("head").isNull());
     client.configure("q", "{\"paused\":{\"pops\":true}}");
     assertEquals("queue", group("paused").get("pausedBy").stringValue());
+  }
+
+  @Test
+  void groupsInOnePartitionKeepTheirOwnAgesThroughARestart() {
+    List.of("a", "b", "c").forEach(text -> client.push("q", "p", text));
+    var read = Map.of("slow", 1, "twin", 1, "fast", 2);
+    read.forEach(
+        (group, batch) ->
+            client.pop(
+                "q",
+                "subscriptionMode=all&autoAck=true&consumerGroup=%s&batch=%d"
+                    .formatted(group, batch)));
+    var fromMemory = oldestUnconsumed();
+    assertEquals(read.keySet(), fromMemory.keySet());
+    assertNotEquals(fromMemory.get("slow"), fromMemory.get("fast"));
+    restart();
+    assertEquals(fromMemory, oldestUnconsumed());
+  }
+
+  private Map<String, String> oldestUnconsumed() {
+    var lagging = client.get("/api/v1/consumer-groups/lagging?minLagSeconds=0").json();
+    return lagging
+        .valueStream()
+        .collect(
+            Collectors.toMap(
+                row -> row.get("consumer_group").stringValue(),
+                row -> row.get("oldest_unconsumed_at").stringValue()));
   }
 
   @Test

@@ -136,6 +136,7 @@ record SimulatedQueue(Simulation simulation, UUID tenant, String name) {
   GroupState.Cursor cursor() {
     var groups = new GroupCalls(simulation.engine().calls()).list(tenant, null);
     return groups
+        .flatMap(List::stream)
         .filter(group -> group.queue().equals(name))
         .findFirst()
         .orElseThrow()

@@ -92,7 +92,7 @@ class UnreadPartitionsTest {
   }
 
   private List<Long> lags(String group) {
-    var state = groups().list(tenant, group).findFirst().orElseThrow();
+    var state = groups().list(tenant, group).findFirst().orElseThrow().getFirst();
     return state.cursors().stream().map(GroupState.Cursor::lag).sorted().toList();
   }
 
