@@ -15,7 +15,7 @@ public record Scope(UUID tenant, String queue, String namespace, String task) {
   /**
    * Whether a name holds U+0000. No queue has such a name, and PostgreSQL refuses to compare it.
    */
-  public boolean namesNothing() {
+  public boolean hasImpossibleName() {
     return Stream.of(queue, namespace, task).anyMatch(name -> name != null && name.contains("\0"));
   }
 

@@ -26,7 +26,9 @@ public record Groups(WriterCalls calls) {
   /** Ages that one statement reads. */
   private static final int TIMES_PER_READ = 10_000;
 
-  /** Segments that are read for their messages' own delays; the others count the queue's delay. */
+  /**
+   * Cursors of a group whose message's own delay is read; further cursors use the queue's delay.
+   */
   private static final int DELAYS_PER_GROUP = 1_000;
 
   /**

@@ -52,7 +52,7 @@ public final class Analytics implements AutoCloseable {
     var minutesFrom = Instant.now().minus(HistoryTiers.MINUTES_KEPT);
     if (!asked.from().isBefore(minutesFrom)
         || asked.to().isBefore(asked.from())
-        || scope.namesNothing()) {
+        || scope.hasImpossibleName()) {
       return asked;
     }
     int grainMinutes =
@@ -71,7 +71,7 @@ public final class Analytics implements AutoCloseable {
 
   /** The counts of a scope, oldest first, by key. */
   List<Interval> intervals(Scope scope, Window window, GroupBy groupBy) {
-    if (scope.namesNothing()) {
+    if (scope.hasImpossibleName()) {
       return List.of();
     }
     var unwritten = history.unwritten(scope);

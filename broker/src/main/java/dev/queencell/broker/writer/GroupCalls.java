@@ -35,8 +35,8 @@ public record GroupCalls(WriterCalls calls) {
 
   /**
    * A tenant's groups, once for each queue that they read, ordered by name and queue. Groups times
-   * partitions can be millions of cursors, so the writer copies one list of groups at a time, as
-   * the stream is read. Those steps are long work of the tenant.
+   * partitions can be millions of cursors, so the writer copies them in short steps, as the stream
+   * is read. Each list is one step, and the steps are long work of the tenant.
    *
    * @param name null for all
    */
