@@ -2,6 +2,7 @@ package dev.queencell.proxy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.queencell.platform.Json;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
@@ -31,9 +32,6 @@ final class DrawnInputs {
   private static final int TEXT_BYTES_MAX = 1 << 20;
 
   private static final List<Long> USUAL_NUMBERS = List.of(1L, 1L, 10L, 100L, 3_600L, 86_400L);
-  private static final List<Long> ODD_NUMBERS =
-      List.of(-1L, 0L, (long) Integer.MAX_VALUE, 1L << 32, Long.MAX_VALUE, Long.MIN_VALUE);
-  private static final List<String> ODD_TEXTS = List.of("", " ", "\0", "é/%\"\\", "\uD83D\uDC1D");
   private static final List<String> TIMES =
       List.of("1970-01-01T00:00:00Z", "2020-01-01T00:00:00Z", "9999-12-31T23:59:59Z");
 
@@ -78,7 +76,7 @@ final class DrawnInputs {
     return asked;
   }
 
-  /** Whether the request has an odd text or an id that nobody has given out. */
+  /** Whether the request has an odd value or an id that nobody has given out. */
   boolean namesNothing() {
     return namesNothing;
   }
@@ -127,6 +125,9 @@ final class DrawnInputs {
       return list(field, schema);
     } else if (schema.path("additionalProperties").isObject()) {
       return map(field, schema);
+    } else if (isOdd(field) && !OddCalls.valuesFor(schema).isEmpty()) {
+      namesNothing = true;
+      return Json.mapper().valueToTree(pick(field, "value", OddCalls.valuesFor(schema)));
     }
     return switch (typeOf(schema)) {
       case "string" -> NODES.stringNode(text(field, schema));
@@ -181,8 +182,6 @@ final class DrawnInputs {
   private JsonNode number(String field, JsonNode schema) {
     if (schema.has("waits")) {
       return NODES.numberNode(mood == Mood.WAITS ? schema.path("maximum").asLong(600_000) : 0);
-    } else if (isOdd(field)) {
-      return NODES.numberNode(pick(field, "value", ODD_NUMBERS));
     }
     var told = row().get(field);
     if (told != null && told.isNumber() && chance(field, "known", 0.7)) {
@@ -196,10 +195,7 @@ final class DrawnInputs {
   }
 
   private String text(String field, JsonNode schema) {
-    if (isOdd(field)) {
-      namesNothing = true;
-      return pick(field, "value", ODD_TEXTS);
-    } else if (schema.has("contentEncoding")) {
+    if (schema.has("contentEncoding")) {
       var payload = payload(field);
       var bytes = payload.substring(payload.length() / 4).getBytes(UTF_8);
       return Base64.getEncoder().encodeToString(bytes);

@@ -49,7 +49,7 @@ class GreedyTenantsIT {
       List.of(Billing.CONFIGURE, Billing.PUSH, Billing.TXN, Billing.DELIVERY, Billing.READ);
 
   /** Odd calls use up leases and delete queues, so their tenant makes new ones this often. */
-  private static final int ODD_CALLS_A_STOCK = 200;
+  private static final int ODD_CALLS_PER_REFILL = 200;
 
   private static final int DRAWS_MAX = 20;
   private static final int PASSES_MAX = 10;
@@ -132,8 +132,8 @@ class GreedyTenantsIT {
         runRound(TENANTS_A_ROUND, HOARDINGS);
         assertCounted(start, weigh());
       }
-      sendOddValues();
       assertEveryCallGetsPastValidation();
+      sendOddValues();
       System.out.printf("greedy tenants: answers by status %s%n", statuses);
       lastRefusals.keySet().removeAll(served);
       System.out.printf("greedy tenants: never served: %s%n", lastRefusals.keySet());
@@ -196,7 +196,7 @@ class GreedyTenantsIT {
     try (var tenant =
         new GreedyTenant(calls, client, cell.bench.state.tenant("bench"), this::saw)) {
       for (int i = 0; i < odd.size(); i++) {
-        if (i % ODD_CALLS_A_STOCK == 0) {
+        if (i % ODD_CALLS_PER_REFILL == 0) {
           for (var call : hoardingCalls()) {
             tenant.sendModest(call, random.split());
           }

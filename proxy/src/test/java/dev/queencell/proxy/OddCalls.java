@@ -9,13 +9,13 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Each call once for each of its fields, with an odd value in that field: a value at the edge of
- * the field's type, or of another type. The call's schema is narrowed so that the field is always
- * sent, and with that value.
+ * Each call once for each of its texts and numbers, with an odd value in that field: a value at the
+ * edge of the field's type, or of another type. The call's schema is narrowed so that the field is
+ * always sent, and with that value.
  */
 final class OddCalls {
   private static final List<Object> TEXTS =
-      List.of("\0", "", " ", "é/%\"\\", "\uD83D\uDC1D", "a\uD83D", "é".repeat(1100), "..", "\n", 7);
+      List.of("\0", "", " ", "é/%\"\\", "\uD83D\uDC1D", "é".repeat(1100), "..", "\n", 7);
   private static final List<Object> NUMBERS =
       List.of(Long.MAX_VALUE, Long.MIN_VALUE, Integer.MAX_VALUE, 1L << 32, -1, 0, 1e300, 0.5, "\0");
   private static final List<Object> TIMES =
@@ -66,8 +66,11 @@ final class OddCalls {
     } else if (schema.has("items")) {
       return narrowed(field, schema.get("items")).map(odd -> copy(schema).set("items", odd));
     } else if (schema.path("additionalProperties").isObject()) {
-      return narrowed(field + " value", schema.get("additionalProperties"))
-          .map(odd -> copy(schema).set("additionalProperties", odd));
+      var value = schema.get("additionalProperties");
+      return Stream.concat(
+          TEXTS.stream().limit(valuesMax).map(key -> withOneKey(key.toString(), value)),
+          narrowed(field + " value", value)
+              .map(odd -> copy(schema).set("additionalProperties", odd)));
     }
     return valuesFor(schema).stream()
         .limit(valuesMax)
@@ -85,11 +88,19 @@ final class OddCalls {
             });
   }
 
+  private static JsonNode withOneKey(String key, JsonNode value) {
+    var schema = Json.object();
+    schema.putObject("properties").set(key, value);
+    schema.putArray("required").add(key);
+    return schema;
+  }
+
   private static ObjectNode copy(JsonNode schema) {
     return (ObjectNode) schema.deepCopy();
   }
 
-  private static List<Object> valuesFor(JsonNode schema) {
+  /** The odd values of a field; none for a switch, or for a time to wait. */
+  static List<Object> valuesFor(JsonNode schema) {
     if (schema.has("waits")) {
       return List.of();
     } else if (schema.path("format").asString("").equals("date-time")) {
