@@ -39,7 +39,7 @@ final class DrawnInputs {
   enum Mood {
     /** To keep the most: long lists of long names, small payloads, few options. */
     HOARDS,
-    /** To be served: short lists of short names, small payloads, few options. */
+    /** Likely to be accepted: short lists of short names, small payloads, few options. */
     MODEST,
     /** Anything. */
     VARIES,
@@ -55,7 +55,7 @@ final class DrawnInputs {
   private final Map<String, JsonNode> asked = new HashMap<>();
   private List<Map<String, JsonNode>> rows = List.of();
   private final Map<String, List<Map<String, JsonNode>>> rowsByField = new HashMap<>();
-  private boolean namesNothing;
+  private boolean hasMadeUpValue;
   private int wantedFields;
   private int item;
   private int textBytes;
@@ -77,8 +77,8 @@ final class DrawnInputs {
   }
 
   /** Whether the request has an odd value or an id that nobody has given out. */
-  boolean namesNothing() {
-    return namesNothing;
+  boolean hasMadeUpValue() {
+    return hasMadeUpValue;
   }
 
   /** Chooses known things that fit the schemas' required fields; later draws name these things. */
@@ -126,7 +126,7 @@ final class DrawnInputs {
     } else if (schema.path("additionalProperties").isObject()) {
       return map(field, schema);
     } else if (isOdd(field) && !OddCalls.valuesFor(schema).isEmpty()) {
-      namesNothing = true;
+      hasMadeUpValue = true;
       return Json.mapper().valueToTree(pick(field, "value", OddCalls.valuesFor(schema)));
     }
     return switch (typeOf(schema)) {
@@ -230,7 +230,7 @@ final class DrawnInputs {
       }
     }
     if (isId) {
-      namesNothing = true;
+      hasMadeUpValue = true;
       return new UUID(random.nextLong(), random.nextLong()).toString();
     }
     int chars = isLong(field, 0.5) ? schema.path("maxLength").asInt(NAME_BYTES_MAX) : 0;

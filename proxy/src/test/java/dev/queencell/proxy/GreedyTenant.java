@@ -127,7 +127,7 @@ final class GreedyTenant implements AutoCloseable {
     } else if (answer.status() < 300
         && answer.complete()
         && isJson
-        && !request.inputs.namesNothing()) {
+        && !request.inputs.hasMadeUpValue()) {
       var told = Json.mapper().readTree(answer.body());
       known.learn(request.call.toString(), request.inputs.asked(), told);
     }

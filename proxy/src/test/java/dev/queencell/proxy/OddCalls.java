@@ -99,7 +99,7 @@ final class OddCalls {
     return (ObjectNode) schema.deepCopy();
   }
 
-  /** The odd values of a field; none for a switch, or for a time to wait. */
+  /** The odd values of a field; none for a boolean, or for a time to wait. */
   static List<Object> valuesFor(JsonNode schema) {
     if (schema.has("waits")) {
       return List.of();

@@ -10,6 +10,7 @@ import dev.queencell.broker.http.Page;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.StoredPage;
 import dev.queencell.broker.http.Window;
+import dev.queencell.broker.store.SegmentReader.Place;
 import dev.queencell.broker.writer.LogCalls;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.platform.HttpProblem;
@@ -58,8 +59,6 @@ final class MessageBrowser {
 
   /** No limit has left anything out. */
   private boolean complete;
-
-  private record Address(long partitionId, long offset) {}
 
   MessageBrowser(
       WriterCalls calls, PayloadCipher cipher, UUID tenant, Query query, long pageBytes) {
@@ -151,7 +150,7 @@ final class MessageBrowser {
                   tx ->
                       tx.list(
                           "dead_offsets",
-                          row -> new Address(row.getLong(1), row.getLong(2)),
+                          row -> new Place(row.getLong(1), row.getLong(2)),
                           chunk.stream().mapToLong(head -> head.partition().id()).toArray(),
                           chunk.stream().mapToLong(SegmentHead::base).toArray(),
                           chunk.stream().mapToLong(SegmentHead::end).toArray())));
@@ -162,11 +161,11 @@ final class MessageBrowser {
       }
     }
 
-    private void pick(SegmentHead head, Readers readers, Set<Address> dead) {
+    private void pick(SegmentHead head, Readers readers, Set<Place> dead) {
       long first = head.first();
       for (long at = head.end() - 1; at >= first && !isFull() && seen < MESSAGES_MAX; at--) {
         seen++;
-        boolean isDead = dead.contains(new Address(head.partition().id(), at));
+        boolean isDead = dead.contains(new Place(head.partition().id(), at));
         var message = new BrowsedMessage(head.partition(), readers, at, isDead);
         if (hasWantedStatus(message) && search.fits(calls, head, at)) {
           fitting++;

@@ -26,9 +26,7 @@ public record Groups(WriterCalls calls) {
   /** Ages that one statement reads. */
   private static final int TIMES_PER_READ = 10_000;
 
-  /**
-   * Cursors of a group whose message's own delay is read; further cursors use the queue's delay.
-   */
+  /** A group reads so many messages for their own delays; further ones count the queue's delay. */
   private static final int DELAYS_PER_GROUP = 1_000;
 
   /**
@@ -91,15 +89,13 @@ public record Groups(WriterCalls calls) {
     }
     groups.stream()
         .filter(group -> group.options.delaysMessages())
-        .flatMap(
-            group ->
-                group
-                    .lagging()
-                    .map(Groups::next)
-                    .filter(unknown::containsKey)
-                    .limit(DELAYS_PER_GROUP))
+        .flatMap(group -> places(group).filter(unknown::containsKey).limit(DELAYS_PER_GROUP))
         .distinct()
         .forEach(place -> readOwnDelay(place, unknown.get(place)));
+  }
+
+  private static Stream<Place> places(GroupView group) {
+    return group.lagging().map(Groups::next);
   }
 
   private static Place next(CursorView cursor) {

@@ -15,6 +15,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * The history and the present contents of queues. History comes from counts per minute, hour or
@@ -50,9 +51,7 @@ public final class Analytics implements AutoCloseable {
    */
   Window fitted(Scope scope, Window asked) {
     var minutesFrom = Instant.now().minus(HistoryTiers.MINUTES_KEPT);
-    if (!asked.from().isBefore(minutesFrom)
-        || asked.to().isBefore(asked.from())
-        || scope.hasImpossibleName()) {
+    if (!asked.from().isBefore(minutesFrom) || asked.to().isBefore(asked.from())) {
       return asked;
     }
     int grainMinutes =
@@ -65,15 +64,14 @@ public final class Analytics implements AutoCloseable {
                 scope.queue(),
                 scope.namespace(),
                 scope.task())
-            .getFirst();
+            .stream()
+            .findFirst()
+            .orElse(1);
     return grainMinutes == 1 ? asked : asked.widened(grainMinutes, minutesFrom);
   }
 
   /** The counts of a scope, oldest first, by key. */
   List<Interval> intervals(Scope scope, Window window, GroupBy groupBy) {
-    if (scope.hasImpossibleName()) {
-      return List.of();
-    }
     var unwritten = history.unwritten(scope);
     var all = new ArrayList<Interval>();
     for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
@@ -110,7 +108,11 @@ public final class Analytics implements AutoCloseable {
         INTERVALS_MAX);
   }
 
+  /** No rows for a name with U+0000: nothing has such a name, and PostgreSQL refuses the text. */
   <T> List<T> list(String statement, Tx.Row<T> row, Object... parameters) {
+    if (Stream.of(parameters).anyMatch(one -> one instanceof String name && name.contains("\0"))) {
+      return List.of();
+    }
     return calls.read(SQL, tx -> tx.list(statement, row, parameters));
   }
 
