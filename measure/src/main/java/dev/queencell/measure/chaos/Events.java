@@ -22,7 +22,7 @@ final class Events {
   private final List<Event> events = new ArrayList<>();
 
   /**
-   * A row of docs/contributors/measurement-files.md; {@code ms} is null where no time belongs to
+   * A row of docs/operators/measurement-files.md; {@code ms} is null where no time belongs to
    * the event.
    */
   record Event(long epochMs, String fault, String event, Long ms, String note) {}
