@@ -58,6 +58,7 @@
     <!-- For tests: the proxy's check of signatures is held to this SDK's signer. -->
     <aws-sdk.version>2.59.7</aws-sdk.version>
     <bcrypt.version>0.10.2</bcrypt.version>
+    <bucket4j.version>8.19.0</bucket4j.version>
     <caffeine.version>3.3.1</caffeine.version>
     <cron-utils.version>9.2.1</cron-utils.version>
     <checker-qual.version>3.55.1</checker-qual.version>
@@ -310,6 +311,11 @@
         <groupId>at.favre.lib</groupId>
         <artifactId>bcrypt</artifactId>
         <version>${bcrypt.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.bucket4j</groupId>
+        <artifactId>bucket4j_jdk17-core</artifactId>
+        <version>${bucket4j.version}</version>
       </dependency>
       <dependency>
         <groupId>com.github.ben-manes.caffeine</groupId>

@@ -173,7 +173,7 @@ public final class Allowance {
 
   /** The request has paused, and goes on. */
   public void resume() {
-    use.bookBytes(-advanceBytes);
+    use.giveBackBytes(advanceBytes);
     advanceBytes = 0;
   }
 

@@ -60,7 +60,7 @@ public final class ClusterUse {
   private volatile Limit messages;
   private volatile String policy;
   private volatile long lastUsedNs;
-  private volatile Pace bytes;
+  private volatile LocalLimit bytes;
   private volatile long largeAnswerBytes;
   private volatile Holdings holdings;
 
@@ -181,14 +181,21 @@ public final class ClusterUse {
 
   /** How long the bytes that the cluster has moved hold back its next request. */
   public long bytesPauseMs() {
-    var pace = bytes;
-    return pace == null ? 0 : TimeUnit.NANOSECONDS.toMillis(pace.waitNanos(cell.clock.getAsLong()));
+    var bucket = bytes;
+    return bucket == null ? 0 : bucket.debtMs();
   }
 
   void bookBytes(long count) {
-    var pace = bytes;
-    if (pace != null && count != 0) {
-      pace.take(count, cell.clock.getAsLong());
+    var bucket = bytes;
+    if (bucket != null) {
+      bucket.takeRegardless(count);
+    }
+  }
+
+  void giveBackBytes(long count) {
+    var bucket = bytes;
+    if (bucket != null) {
+      bucket.giveBack(count);
     }
   }
 
@@ -339,11 +346,8 @@ public final class ClusterUse {
     if (bytesPerSecond <= 0) {
       bytes = null;
     } else if (limits == null || bytesPerSecond != limits.get(PlanLimit.MAX_BYTES_PER_SEC)) {
-      bytes =
-          new Pace(
-              (double) bytesPerSecond,
-              (double) PlanLimit.defaultBurst(bytesPerSecond),
-              cell.clock.getAsLong());
+      var ofBytes = new Limit.Rate(bytesPerSecond, PlanLimit.defaultBurst(bytesPerSecond));
+      bytes = new LocalLimit(ofBytes, cell.clock);
     }
     limits = wanted;
   }

@@ -82,6 +82,19 @@ class LocalLimitTest {
   }
 
   @Test
+  void aDebtIsPaidByTheRefillAndByReturnedTokens() {
+    var limit = new LocalLimit(new Limit.Rate(1000, 2000), clock);
+    limit.takeRegardless(3500);
+    assertEquals(1500, limit.debtMs());
+    clock.pass(Duration.ofMillis(500));
+    limit.giveBack(400);
+    assertEquals(600, limit.debtMs());
+    limit.giveBack(9000);
+    assertEquals(0, limit.debtMs());
+    assertEquals(2000, limit.remaining());
+  }
+
+  @Test
   void noMessagesAreAlwaysFree() {
     var limit = new LocalLimit(new Limit.Rate(1, 1), clock);
     limit.takeRegardless(50);
