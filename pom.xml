@@ -58,6 +58,10 @@
     <!-- For tests: the proxy's check of signatures is held to this SDK's signer. -->
     <aws-sdk.version>2.59.7</aws-sdk.version>
     <bcrypt.version>0.10.2</bcrypt.version>
+    <java-otp.version>0.4.0</java-otp.version>
+    <commons-codec.version>1.22.1</commons-codec.version>
+    <qrcodegen.version>1.8.0</qrcodegen.version>
+    <zxcvbn.version>1.9.0</zxcvbn.version>
     <bucket4j.version>8.19.0</bucket4j.version>
     <caffeine.version>3.3.1</caffeine.version>
     <cron-utils.version>9.2.1</cron-utils.version>
@@ -311,6 +315,26 @@
         <groupId>at.favre.lib</groupId>
         <artifactId>bcrypt</artifactId>
         <version>${bcrypt.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.eatthepath</groupId>
+        <artifactId>java-otp</artifactId>
+        <version>${java-otp.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>commons-codec</groupId>
+        <artifactId>commons-codec</artifactId>
+        <version>${commons-codec.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.nayuki</groupId>
+        <artifactId>qrcodegen</artifactId>
+        <version>${qrcodegen.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.nulab-inc</groupId>
+        <artifactId>zxcvbn</artifactId>
+        <version>${zxcvbn.version}</version>
       </dependency>
       <dependency>
         <groupId>com.bucket4j</groupId>
