@@ -21,5 +21,28 @@
       <groupId>org.mvnpm</groupId>
       <artifactId>htm</artifactId>
     </dependency>
+    <dependency>
+      <groupId>org.apache.commons</groupId>
+      <artifactId>commons-compress</artifactId>
+    </dependency>
   </dependencies>
+
+  <build>
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+      </resource>
+      <!-- The sources from which the console packs the wheel and the npm tarball. -->
+      <resource>
+        <directory>../client</directory>
+        <targetPath>dev/queencell/console/libraries</targetPath>
+        <includes>
+          <include>python/pyproject.toml</include>
+          <include>python/queencell/*</include>
+          <include>typescript/package.json</include>
+          <include>typescript/src/*</include>
+        </includes>
+      </resource>
+    </resources>
+  </build>
 </project>
