@@ -35,7 +35,7 @@ import java.util.stream.Stream;
  * that even a text that got past the escaping would neither run nor load anything.
  */
 public final class Page {
-  private static final String CHART_POM = "/META-INF/maven/org.webjars.npm/echarts/pom.properties";
+  private static final String CHART_POM = "/META-INF/maven/org.mvnpm/echarts/pom.properties";
   private static final Pattern SPECIAL_IN_MARKDOWN = Pattern.compile("[\\\\`*_{}\\[\\]>()#|~!$@]");
 
   private final Findings findings;
@@ -160,12 +160,13 @@ public final class Page {
     }
   }
 
+  /** The "common" build of ECharts, which lacks the series type "lines" of CVE-2026-45249. */
   private static String chartLibrary() throws IOException {
     var properties = new Properties();
     properties.load(new StringReader(Resource.text(Page.class, CHART_POM)));
     return Resource.text(
         Page.class,
-        "/META-INF/resources/webjars/echarts/%s/dist/echarts.min.js"
+        "/META-INF/resources/_static/echarts/%s/dist/echarts.common.min.js"
             .formatted(properties.getProperty("version")));
   }
 }

@@ -351,7 +351,7 @@
     const widest = labelled(figure) ? Math.min(170, 14 + 7 * Math.max(...names(figure).map((name) => name.length))) : ['offered', 'tenants'].includes(figure.axis) ? 40 : 18;
     figure.panes.forEach((pane, index) => {
       top += PANE_HEAD;
-      grids.push({left: LEFT, right: widest, top, height: paneHeight(figure, pane)});
+      grids.push({left: LEFT, right: widest, top, height: paneHeight(figure, pane), outerBoundsMode: 'none'});
       top += paneHeight(figure, pane);
       xs.push(xAxis(figure, index, theme));
       ys.push(yAxis(figure, pane, index, theme));
