@@ -27,7 +27,8 @@ public final class Cron {
   /**
    * The times of an expression, in UTC.
    *
-   * @param expression five fields: minute, hour, day of the month, month and day of the week
+   * @param expression five fields: minute, hour, day of the month, month and day of the week; or a
+   *     macro such as {@code @daily}
    */
   public static Cron of(String expression) {
     return new Cron(Map.of("cron", expression));

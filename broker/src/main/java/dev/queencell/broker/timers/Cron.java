@@ -1,23 +1,14 @@
 package dev.queencell.broker.timers;
 
-import com.cronutils.model.CronType;
-import com.cronutils.model.definition.CronDefinitionBuilder;
-import com.cronutils.model.field.CronField;
-import com.cronutils.model.field.CronFieldName;
-import com.cronutils.model.time.generator.FieldValueGeneratorFactory;
-import com.cronutils.parser.CronParser;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
-import java.util.Locale;
-import java.util.regex.Pattern;
 
 /**
- * A cron expression of five fields in a time zone. The library cron-utils reads the expression;
- * each field is kept as a set of bits, so that a run needs no parser. Times are seconds since the
- * epoch.
+ * A cron expression of five fields in a time zone. Each field is kept as a set of bits, so that a
+ * run needs no parser. Times are seconds since the epoch.
  *
  * <p>Days and summer time follow cron(8). A field that begins with {@code *} is unrestricted. Two
  * restricted day fields mean either. An expression with a restricted minute and hour names fixed
@@ -25,7 +16,7 @@ import java.util.regex.Pattern;
  * the first time. Any other expression follows the clock.
  *
  * @param expression with single blanks, as its tenant spelled it
- * @param weekdays bit 0 is Sunday
+ * @param weekdays bit 0 is Sunday; see also {@link #nthWeekday}
  */
 record Cron(
     String expression,
@@ -44,11 +35,14 @@ record Cron(
 
   private static final long DAY_SECONDS = 86_400;
 
-  /** The library also takes syntax of its own, and ignores what follows a second slash. */
-  private static final Pattern PART = Pattern.compile("(\\*|\\w+(-\\w+)?)(/\\d+)?");
+  /** The bit of a month's last day in {@link #days}; the next 30 bits count back from that day. */
+  static final int LAST_DAY = 32;
 
-  private static final CronParser PARSER =
-      new CronParser(CronDefinitionBuilder.instanceDefinitionFor(CronType.UNIX));
+  /** The bit in {@link #days} of a month's last day from Monday to Friday. */
+  static final int LAST_WORKING_DAY = 63;
+
+  /** Stands for a weekday's last occurrence in {@link #nthWeekday}. */
+  static final int LAST_WEEK = 6;
 
   /**
    * The runs that are due together.
@@ -63,52 +57,12 @@ record Cron(
    * @throws IllegalArgumentException with a text for the tenant
    */
   static Cron parse(String text, ZoneId zone) {
-    var fields = text.strip().split("\\s+");
-    if (fields.length != 5) {
-      throw new IllegalArgumentException(
-          "must have five fields: minute, hour, day of the month, month and day of the week");
-    }
-    for (var part : String.join(",", fields).split(",", -1)) {
-      if (!PART.matcher(part).matches()) {
-        throw new IllegalArgumentException(
-            "has the part '%s'; a part is *, a value or a range, with /step if needed"
-                .formatted(part));
-      }
-    }
-    var expression = String.join(" ", fields);
-    var parsed = parsed(expression);
-    long weekdays = bits(parsed.retrieve(CronFieldName.DAY_OF_WEEK));
-    return new Cron(
-        expression,
-        zone.getId(),
-        bits(parsed.retrieve(CronFieldName.MINUTE)),
-        bits(parsed.retrieve(CronFieldName.HOUR)),
-        bits(parsed.retrieve(CronFieldName.DAY_OF_MONTH)),
-        bits(parsed.retrieve(CronFieldName.MONTH)),
-        (weekdays | weekdays >> 7) & 0x7F,
-        !fields[2].startsWith("*") && !fields[4].startsWith("*"),
-        !fields[0].startsWith("*") && !fields[1].startsWith("*"));
+    return CronSyntax.parse(text, zone);
   }
 
-  private static com.cronutils.model.Cron parsed(String expression) {
-    try {
-      // The library reads SUN as 7, which can't begin a range.
-      var upper = expression.toUpperCase(Locale.ROOT);
-      return PARSER.parse(upper.replace("SUN-SUN", "0-0").replace("SUN-", "0-"));
-    } catch (IllegalArgumentException e) {
-      var cause = e.getCause() == null ? e : e.getCause();
-      throw new IllegalArgumentException("is no cron expression: " + cause.getMessage(), e);
-    }
-  }
-
-  private static long bits(CronField field) {
-    var values = FieldValueGeneratorFactory.forCronField(field);
-    var range = field.getConstraints();
-    long bits = 0;
-    for (int value = range.getStartRange(); value <= range.getEndRange(); value++) {
-      bits |= values.isMatch(value) ? 1L << value : 0;
-    }
-    return bits;
+  /** The bit in {@link #weekdays} of a weekday's first to fifth occurrence in a month. */
+  static int nthWeekday(int nth, int weekday) {
+    return 8 * nth + weekday;
   }
 
   /** Whether another expression names the same times, however it is spelled. */
@@ -174,8 +128,23 @@ record Cron(
   }
 
   private boolean runsOn(LocalDate date) {
-    boolean byDay = has(days, date.getDayOfMonth());
-    boolean byWeekday = has(weekdays, date.getDayOfWeek().getValue() % 7);
+    int day = date.getDayOfMonth();
+    int daysLeft = date.lengthOfMonth() - day;
+    int weekday = date.getDayOfWeek().getValue() % 7;
+    boolean isLastWorkingDay =
+        switch (date.getDayOfWeek()) {
+          case SATURDAY, SUNDAY -> false;
+          case FRIDAY -> daysLeft <= 2;
+          default -> daysLeft == 0;
+        };
+    boolean byDay =
+        has(days, day)
+            || has(days, LAST_DAY + daysLeft)
+            || (isLastWorkingDay && has(days, LAST_WORKING_DAY));
+    boolean byWeekday =
+        has(weekdays, weekday)
+            || has(weekdays, nthWeekday((day + 6) / 7, weekday))
+            || (daysLeft < 7 && has(weekdays, nthWeekday(LAST_WEEK, weekday)));
     return eitherDay ? byDay || byWeekday : byDay && byWeekday;
   }
 

@@ -34,6 +34,13 @@ class CronTest {
           seven is Sunday | 0 0 * * 7 | UTC | 2030-01-01T00:00Z | 01-06T00:00Z 01-13T00:00Z 01-20T00:00Z
           restricted day fields mean either | 0 0 13 * 5 | UTC | 2030-01-05T00:00Z | 01-11T00:00Z 01-13T00:00Z 01-18T00:00Z
           a day field with a star needs both | 0 0 */2 * 5 | UTC | 2030-01-01T00:00Z | 01-11T00:00Z 01-25T00:00Z 02-01T00:00Z
+          a macro | @Daily | Asia/Tokyo | 2030-01-01T00:00Z | 01-02T00:00+09:00 01-03T00:00+09:00 01-04T00:00+09:00
+          the last day | 0 0 L * ? | UTC | 2030-01-01T00:00Z | 01-31T00:00Z 02-28T00:00Z 03-31T00:00Z
+          days before the last, in a list | 0 0 15,l-2 * * | UTC | 2030-01-16T00:00Z | 01-29T00:00Z 02-15T00:00Z 02-26T00:00Z
+          the last working day | 0 0 LW 3,7,8 * | UTC | 2030-01-01T00:00Z | 03-29T00:00Z 07-31T00:00Z 08-30T00:00Z
+          the last Friday | 0 0 ? JUL-SEP 5L | UTC | 2030-01-01T00:00Z | 07-26T00:00Z 08-30T00:00Z 09-27T00:00Z
+          the first Monday and second Sunday | 0 0 * * MON#1,7#2 | UTC | 2030-01-01T00:00Z | 01-07T00:00Z 01-13T00:00Z 02-04T00:00Z
+          not every month has a fifth Friday | 0 0 * * 5#5 | UTC | 2030-01-01T00:00Z | 03-29T00:00Z 05-31T00:00Z 08-30T00:00Z
           a short month has no 31st | 0 0 31 * * | UTC | 2030-01-01T00:00Z | 01-31T00:00Z 03-31T00:00Z 05-31T00:00Z
           a skipped time runs at the gap's end | 30 2 * * * | Europe/Berlin | 2030-03-30T00:00Z | 03-30T02:30+01:00 03-31T03:00+02:00 04-01T02:30+02:00
           so it does a second before the gap | 30 2 * * * | Europe/Berlin | 2030-03-31T00:59:59Z | 03-31T03:00+02:00 04-01T02:30+02:00 04-02T02:30+02:00
@@ -70,7 +77,8 @@ class CronTest {
   @ValueSource(
       strings = {
         "",
-        "@daily",
+        "@reboot",
+        "@daily 5",
         "* * * *",
         "0 * * * * *",
         "60 * * * *",
@@ -84,10 +92,14 @@ class CronTest {
         "5-1 * * * *",
         "1, * * * *",
         "1|2 * * * *",
-        "* * L * *",
+        "* * L-31 * *",
+        "* * * L *",
         "* * 1W * *",
-        "* * ? * *",
-        "* * * * 1#2",
+        "? * * * *",
+        "60/60 * * * *",
+        "* * * * 1#6",
+        "* * * * 8#1",
+        "* * 1#2 * *",
         "x * * * *",
         "L-W * * * *",
         "L-3 * * * *",
@@ -96,6 +108,29 @@ class CronTest {
       })
   void whatIsNoExpressionIsRefused(String text) {
     assertThrows(IllegalArgumentException.class, () -> Cron.parse(text, ZoneOffset.UTC));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "@yearly, 0 0 1 1 *",
+    "@annually, 0 0 1 1 *",
+    "@monthly, 0 0 1 * *",
+    "@weekly, 0 0 * * 0",
+    "@midnight, 0 0 * * *",
+    "@hourly, 0 * * * *",
+    "*/60 * * * *, 0 * * * *",
+    "5-59/60 0/24 * * *, 5 0 * * *",
+    "0 0 */31 */12 *, 0 0 1 1 *",
+    "0 0 */45 */24 *, 0 0 1 1 *",
+    "0 0 * * */14, 0 0 * * SUN",
+    "0 0 ? * MON, 0 0 * * 1",
+    "0 0 * * friL, 0 0 * * L5",
+    "0 0 * * L, 0 0 * * SAT"
+  })
+  void aShorthandRunsLikeItsLongForm(String shorthand, String longForm) {
+    var cron = Cron.parse(shorthand, ZoneOffset.UTC);
+    assertEquals(shorthand, cron.expression());
+    assertTrue(cron.runsLike(Cron.parse(longForm, ZoneOffset.UTC)));
   }
 
   @Test
