@@ -36,6 +36,12 @@ public final class Firing implements Rider {
   /** Unpacked payloads of one tenant in one commit; the other timers stay due. */
   private static final long BATCH_BYTES = 2L * 1024 * 1024;
 
+  /** How many groups the cause of a skipped run names. */
+  private static final int GROUPS_NAMED_MAX = 3;
+
+  /** A run that makes no message, with the text for the schedule's {@code lastError}. */
+  private record Skipped(Skip reason, String cause) {}
+
   private final UUID tenant;
   private final FiringCounts counts;
   private final List<DueTimer> timers = new ArrayList<>();
@@ -151,36 +157,58 @@ public final class Firing implements Rider {
       totals = totals.plus(0, 1);
       counts.runs.increment();
     } else {
-      schedule = schedule.left(due.runs(), skip);
-      counts.skips.get(skip).increment();
+      schedule = schedule.left(due.runs(), skip.reason);
+      counts.skips.get(skip.reason).increment();
     }
     if (schedule.plannedSeconds() == Cron.NEVER) {
       removeSchedule(context, due);
     } else {
       var key = due.entry().key();
-      var timer = due.timer().setAgain(key, schedule, context.mintId(), due.problem(context));
+      var timer =
+          due.timer().setAgain(key, schedule, context.mintId(), skip == null ? null : skip.cause);
       context.put(key, timer.deliverAtMicros(), timer.attributes(), due.entry().value());
     }
   }
 
   /** Why a schedule's latest due run makes no message; null when it makes one. */
-  private Skip skip(RiderContext context, DueTimer due) {
+  private Skipped skip(RiderContext context, DueTimer due) {
     var queue = due.message().queue();
     var schedule = due.timer().schedule();
     var last = schedule.rule().skipsOverlap() ? schedule.lastRun() : null;
     if (due.runs().tooLate()) {
-      return Skip.MISSED;
-    } else if (totals.blocked() || context.isDiskFull() || !context.hasRoomFor(due.message())) {
-      return Skip.BLOCKED;
+      return new Skipped(Skip.MISSED, "the run was more than 60 s late");
+    } else if (totals.blocked()) {
+      return new Skipped(Skip.BLOCKED, "the cluster's status, quota or plan allows no pushes");
+    } else if (context.isDiskFull()) {
+      return new Skipped(Skip.BLOCKED, "the cell's disk is full");
+    } else if (!context.hasRoomFor(due.message())) {
+      return new Skipped(Skip.BLOCKED, "the broker has no memory for a new partition");
     } else if (due.problem(context) != null) {
-      return Skip.FAILED;
+      return new Skipped(Skip.FAILED, due.problem(context));
     } else if (context.isPaused(queue)) {
-      return Skip.QUEUE_PAUSED;
-    } else if (last != null
-        && context.isPending(queue, last.partition(), last.offset(), last.atMicros())) {
-      return Skip.OVERLAP;
+      return new Skipped(Skip.QUEUE_PAUSED, "pushes to the queue are paused");
     }
-    return context.isFull(queue) ? Skip.QUEUE_FULL : null;
+    var awaited =
+        last == null
+            ? null
+            : context.awaitedGroups(queue, last.partition(), last.offset(), last.atMicros());
+    if (awaited != null) {
+      return new Skipped(Skip.OVERLAP, overlapCause(awaited));
+    }
+    return context.isFull(queue)
+        ? new Skipped(Skip.QUEUE_FULL, "the queue has reached its maxSize")
+        : null;
+  }
+
+  private static String overlapCause(List<String> groups) {
+    if (groups.isEmpty()) {
+      return "no consumer group has read the previous run";
+    }
+    int named = Math.min(groups.size(), GROUPS_NAMED_MAX);
+    return "the previous run has not been completed by the consumer "
+        + (named == 1 ? "group " : "groups ")
+        + String.join(", ", groups.subList(0, named))
+        + (named < groups.size() ? " and %d more".formatted(groups.size() - named) : "");
   }
 
   private void removeSchedule(RiderContext context, DueTimer due) {

@@ -64,7 +64,7 @@ record PendingTimer(
   /**
    * The timer of a schedule's next run.
    *
-   * @param error why the schedule can't make messages; null when it can
+   * @param error why the last run was skipped; null when it made a message
    */
   PendingTimer setAgain(EntryKey key, Schedule next, UUID nextId, String error) {
     return with(nextId, next.deliverAtMicros(key), attempts, error, next);

@@ -1,5 +1,6 @@
 package dev.queencell.broker.timers;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.store.EntryKey;
 import java.time.Instant;
@@ -15,9 +16,16 @@ import tools.jackson.databind.node.ObjectNode;
  * @param plannedSeconds the instant of the next run without jitter, or {@link Cron#NEVER}
  * @param runs how many messages the schedule has made
  * @param lastRun null before the first message
+ * @param followingSeconds the run after the next, while the next run is one that an edit has kept;
+ *     else null
  */
 record Schedule(
-    ScheduleRule rule, long plannedSeconds, long runs, LastRun lastRun, Map<Skip, Long> skipped) {
+    ScheduleRule rule,
+    long plannedSeconds,
+    long runs,
+    LastRun lastRun,
+    Map<Skip, Long> skipped,
+    @JsonInclude(JsonInclude.Include.NON_NULL) Long followingSeconds) {
   private static final long SECOND_MICROS = 1_000_000;
   private static final int RUNS_SHOWN = 3;
 
@@ -38,18 +46,52 @@ record Schedule(
   record Due(long plannedSeconds, long missed, boolean tooLate, long nextSeconds) {}
 
   /**
-   * The schedule of a rule. A rule with the times of the former schedule takes over its next run
-   * and its counts.
+   * The schedule of a rule. An edit keeps the counts and the last run. It keeps the next run if the
+   * new times include that run, or if its planned instant has come.
    *
    * @param former null for none
    * @param delayMs the first run of new times is not sooner
    */
   static Schedule of(ScheduleRule rule, Schedule former, long nowMicros, long delayMs) {
-    if (former != null && former.rule.cron().runsLike(rule.cron())) {
-      return new Schedule(rule, former.plannedSeconds, former.runs, former.lastRun, former.skipped);
-    }
     long afterMicros = Math.max(nowMicros, nowMicros + delayMs * 1_000 - 1);
-    return new Schedule(rule, rule.cron().next(afterMicros / SECOND_MICROS), 0, null, Map.of());
+    long first = rule.cron().next(afterMicros / SECOND_MICROS);
+    return former == null || first == Cron.NEVER
+        ? new Schedule(rule, first, 0, null, Map.of(), null)
+        : former.edited(rule, first, nowMicros / SECOND_MICROS);
+  }
+
+  private Schedule edited(ScheduleRule edit, long firstSeconds, long nowSeconds) {
+    var cron = edit.cron();
+    boolean hasCome = plannedSeconds <= nowSeconds;
+    long planned = plannedSeconds;
+    var following = followingSeconds;
+    if (rule.cron().runsLike(cron)) {
+      if (hasCome && edit.jitterSeconds() < rule.jitterSeconds()) {
+        // A shorter jitter must not make the waiting run count as missed.
+        following = after(planned);
+      }
+    } else if (hasCome) {
+      following = earlierOf(firstSeconds, after(planned), cron);
+    } else {
+      planned = earlierOf(firstSeconds, planned, cron);
+      following = null;
+    }
+    return new Schedule(edit, planned, runs, lastRun, skipped, following);
+  }
+
+  /**
+   * The first run of new times, or an earlier run of the former times that the new ones include.
+   */
+  private static long earlierOf(long firstSeconds, long formerSeconds, Cron cron) {
+    return formerSeconds < firstSeconds && cron.next(formerSeconds - 1) == formerSeconds
+        ? formerSeconds
+        : firstSeconds;
+  }
+
+  private long after(long runSeconds) {
+    return followingSeconds != null && runSeconds == plannedSeconds
+        ? followingSeconds
+        : rule.cron().next(runSeconds);
   }
 
   /** When the next run fires. */
@@ -59,6 +101,9 @@ record Schedule(
 
   /** The runs that are due by a time, at least the next one. */
   Due due(EntryKey key, long nowMicros) {
+    if (followingSeconds != null) {
+      return new Due(plannedSeconds, 0, false, followingSeconds);
+    }
     long lateMicros = Math.max(0, nowMicros - deliverAtMicros(key));
     var due = rule.cron().due(plannedSeconds, plannedSeconds + lateMicros / SECOND_MICROS);
     boolean tooLate = rule.skipsMissed() && lateMicros > LATE_MICROS_MAX;
@@ -67,14 +112,14 @@ record Schedule(
 
   /** The schedule after the latest due run has made a message. */
   Schedule ran(Due due, LastRun run) {
-    return new Schedule(rule, due.nextSeconds, runs + 1, run, withMissed(due));
+    return new Schedule(rule, due.nextSeconds, runs + 1, run, withMissed(due), null);
   }
 
   /** The schedule after the latest due run was left out. */
   Schedule left(Due due, Skip why) {
     var counts = withMissed(due);
     counts.merge(why, 1L, Long::sum);
-    return new Schedule(rule, due.nextSeconds, runs, lastRun, counts);
+    return new Schedule(rule, due.nextSeconds, runs, lastRun, counts, null);
   }
 
   private Map<Skip, Long> withMissed(Due due) {
@@ -97,7 +142,7 @@ record Schedule(
         .put("missed", rule.skipsMissed() ? ScheduleRule.SKIP : ScheduleRule.MISSED_DEFAULT)
         .put("overlap", rule.skipsOverlap() ? ScheduleRule.SKIP : ScheduleRule.OVERLAP_DEFAULT)
         .put("jitterSeconds", rule.jitterSeconds());
-    LongStream.iterate(plannedSeconds, run -> run != Cron.NEVER, rule.cron()::next)
+    LongStream.iterate(plannedSeconds, run -> run != Cron.NEVER, this::after)
         .limit(RUNS_SHOWN)
         .mapToObj(run -> Times.text(run * SECOND_MICROS))
         .forEach(timer.putArray("nextRuns")::add);

@@ -184,7 +184,7 @@ public final class TimerBatch implements Rider {
             seals,
             producer,
             0,
-            null,
+            schedule == null || before[index] == null ? null : before[index].lastError(),
             headers == null ? null : headers.text(),
             schedule);
     var payload = seals ? context.sealed(Slice.of(put.payload())) : put.payload();

@@ -15,13 +15,14 @@ import dev.queencell.broker.writer.entries.Entries;
 import dev.queencell.broker.writer.inbox.WriterWork;
 import dev.queencell.broker.writer.intake.Appends;
 import dev.queencell.broker.writer.state.Encryption;
+import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.MovingTenants;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
-import java.util.stream.Stream;
 
 /**
  * All that a {@link Rider} may read and do in its transaction: entries, messages, and a stream's
@@ -29,6 +30,9 @@ import java.util.stream.Stream;
  * Valid only during the rider's method that gets it, on the writer's thread.
  */
 public final class RiderContext {
+
+  /** A group without a lease counts as idle so long after its last pop or acknowledgement. */
+  private static final long IDLE_MICROS = 300_000_000;
 
   private final OpenCommit commit;
   private final Encryption encryption;
@@ -217,20 +221,36 @@ public final class RiderContext {
   }
 
   /**
-   * Whether some group has yet to complete a message of a queue that exists. Where no group reads,
-   * a message is pending as long as it is stored.
+   * The groups that have yet to complete a message of a queue that exists, by name. Once one group
+   * has completed the message, idle groups are left out.
    *
    * @param appendedAtMicros a partition that is younger has only the name of the message's
+   * @return null when the message waits for nobody; empty when it is stored and no group reads it
    */
-  public boolean isPending(
+  public List<String> awaitedGroups(
       String queueName, String partitionName, long offset, long appendedAtMicros) {
     var partition = queue(queueName).partitions.get(partitionName);
     if (partition == null || partition.createdAtMicros > appendedAtMicros) {
-      return false;
+      return null;
     }
-    boolean isAllPending = partition.cursors().length == 0 || partition.isUnread();
-    return (isAllPending && offset >= partition.firstOffset)
-        || Stream.of(partition.cursors()).anyMatch(cursor -> cursor.isPending(offset));
+    boolean isStored = offset >= partition.firstOffset;
+    boolean isCompleted = false;
+    var awaited = new ArrayList<Group>();
+    for (var group : partition.queue.groups.values()) {
+      var cursor = partition.cursor(group);
+      if (cursor == null ? group.subscribes() && isStored : cursor.isPending(offset)) {
+        awaited.add(group);
+      } else {
+        isCompleted |= cursor != null;
+      }
+    }
+    if (isCompleted) {
+      long sinceMicros = Math.max(appendedAtMicros, commit.nowMicros() - IDLE_MICROS);
+      awaited.removeIf(group -> !group.isActive(partition, sinceMicros));
+    }
+    return awaited.isEmpty() && (isCompleted || !isStored)
+        ? null
+        : awaited.stream().map(group -> group.name).sorted().toList();
   }
 
   /** Creates a queue as a push would, unless it exists. */

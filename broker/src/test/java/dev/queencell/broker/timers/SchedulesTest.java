@@ -3,6 +3,7 @@ package dev.queencell.broker.timers;
 import static dev.queencell.broker.timers.SimulatedSchedules.operation;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -24,6 +25,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The rules of schedules, on a simulated clock that starts 10 s after a new year. */
 class SchedulesTest {
@@ -78,7 +81,7 @@ class SchedulesTest {
   }
 
   @Test
-  void theSameTimesKeepTheNextRunAndTheCountsAndOtherTimesBeginAnew() {
+  void anEditKeepsTheCountsAndTheNextRunUnlessTheNewTimesLackIt() {
     cell.set("s", MINUTELY);
     cell.pass(MINUTE);
     var before = cell.read("s");
@@ -92,7 +95,73 @@ class SchedulesTest {
 
     var anew = cell.set("s", "'cron':'*/5 * * * *','delayMs':600000");
     assertEquals("s:2030-01-01T00:15:00Z", anew.get("txn").stringValue());
+    assertEquals("2", counts("s"));
+    var rarer = cell.set("s", "'cron':'*/15 * * * *','delayMs':3600000");
+    assertEquals(anew.get("messageId"), rarer.get("messageId"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"'cron':'* * * 1-6 *'", MINUTELY + ",'timeZone':'Asia/Tokyo','partition':'other'"})
+  void anEditedScheduleWaitsForItsRunInProgress(String edit) {
+    cell.set("s", MINUTELY);
+    cell.pass(MINUTE);
+    cell.pop("s", "workers", false);
+    cell.set("s", edit + ",'overlap':'skip'");
+    cell.pass(MINUTE);
+    assertEquals("1 overlap=1", counts("s"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "'cron':'5 0 * 1-6 *','jitterSeconds':86400",
+        "'cron':'5 0 * * *'",
+        MINUTELY,
+        "'cron':'0 0 1 6 *'"
+      })
+  void anEditKeepsTheRunThatWaitsForItsJitter(String edit) {
+    var promise = cell.set("s", "'cron':'5 0 * * *','jitterSeconds':86400");
+    cell.pass(Duration.ofMinutes(10));
     assertEquals("0", counts("s"));
+    assertThrows(Refusal.class, () -> cell.set("s", "'cron':'0 0 30 2 *'"));
+    cell.set("s", edit + ",'missed':'skip'");
+    var edited = cell.set("s", edit + ",'missed':'skip'");
+    var wait = Duration.between(cell.now(), Instant.parse(edited.get("deliverAt").stringValue()));
+    cell.pass(wait.isNegative() ? Duration.ZERO : wait.plusSeconds(1));
+    cell.pass(Duration.ZERO);
+
+    assertEquals("1", counts("s"));
+    var run = cell.take("s").getFirst();
+    assertEquals(promise.get("txn").stringValue(), run.txn());
+    assertEquals(promise.get("messageId").stringValue(), run.id().toString());
+    assertEquals(edited.at("/nextRuns/1"), cell.read("s").at("/nextRuns/0"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"span", "shared", "ordered"})
+  void anIdleGroupHoldsUpNoScheduleThatAnotherGroupServes(String delivery) {
+    cell.configure("s", "'delivery':'%s'".formatted(delivery));
+    cell.pop("s", "forgotten", false);
+    cell.set("s", MINUTELY + ",'overlap':'skip'");
+    for (int run = 0; run < 3; run++) {
+      cell.pass(MINUTE);
+      assertEquals(1, cell.take("s").size());
+    }
+
+    cell.pop("s", "curious", false);
+    cell.pass(MINUTE);
+    cell.set("s", MINUTELY + ",'overlap':'skip'");
+    assertEquals(
+        "the previous run has not been completed by the consumer group curious", lastError("s"));
+    IntStream.range(0, 3).forEach(_ -> cell.pass(MINUTE));
+    cell.pass(MINUTE.plusSeconds(1));
+    assertEquals("4 overlap=4", counts("s"));
+    assertNull(lastError("s"));
+  }
+
+  private String lastError(String name) {
+    return cell.read(name).get("lastError").stringValue(null);
   }
 
   @Test
@@ -112,6 +181,7 @@ class SchedulesTest {
     cell.pass(MINUTE);
     cell.pass(MINUTE);
     assertEquals("1 overlap=1", counts("s"), "nobody reads");
+    assertEquals("no consumer group has read the previous run", lastError("s"));
     assertEquals(1, cell.pop("s", "quick", true).size());
     assertEquals(1, cell.pop("s", "slow", false).size());
     simulation.restart();
@@ -137,6 +207,8 @@ class SchedulesTest {
     assertEquals("1 queueFull=5", counts("full"));
     assertEquals("0 queuePaused=6", counts("paused"));
     assertEquals("0 failed=6", counts("bad"));
+    assertEquals("the queue has reached its maxSize", lastError("full"));
+    assertEquals("pushes to the queue are paused", lastError("paused"));
     assertTrue(cell.read("bad").get("lastError").stringValue().contains("zstd"));
 
     cell.take("full");

@@ -161,6 +161,14 @@ public final class Group {
     return name.equals(PopRequest.QUEUE_MODE);
   }
 
+  /** Whether the group holds a lease in a partition, long-polls, or has called since a time. */
+  public boolean isActive(Partition partition, long sinceMicros) {
+    var cursor = partition.cursor(this);
+    return (cursor != null && cursor.processing() > 0)
+        || consumers.count() > 0
+        || Math.max(createdAtMicros, Math.max(lastPopMicros, lastAckMicros)) >= sinceMicros;
+  }
+
   /** Notes that a pop has come or ended. */
   public void popped() {
     lastPopMicros = commit.nowMicros();
