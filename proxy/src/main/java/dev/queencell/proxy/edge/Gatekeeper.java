@@ -47,6 +47,9 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, E
   ClusterView admit(Exchange exchange, boolean mayAsk) {
     try {
       return exchange.wire.authorize(this, exchange, mayAsk);
+    } catch (HttpProblem e) {
+      noteUse(exchange.credential);
+      throw e;
     } catch (StateAwayException e) {
       throw Refusals.stateAway();
     }
@@ -75,6 +78,20 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, E
     checkKey(known.key(), known.cluster(), exchange.route, exchange.route.routeClass());
     noteKey(exchange, known.key());
     return known.cluster();
+  }
+
+  /**
+   * Counts a key as used although its request is refused or goes to the tenant state, so that its
+   * tenant is not taken for dormant. Never waits.
+   */
+  void noteUse(Credential credential) {
+    if (credential.keyHash() != null) {
+      try {
+        directory.keyByHash(credential.keyHash(), false).map(KeyView::id).ifPresent(usedKeys::note);
+      } catch (NotRememberedException | StateAwayException e) {
+        // A request with a key that the proxy does not know must not cost a lookup.
+      }
+    }
   }
 
   private void noteKey(Exchange exchange, KeyView key) {
