@@ -154,6 +154,13 @@ groups:
         annotations:
           summary: "The proxy at {{ $labels.instance }} gets no answer from the tenant state"
 
+      - alert: QueenCellMailFailing
+        expr: max by (cell) (queencell_mail_consecutive_failures) >= 3
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The last {{ $value }} attempts to send mail have failed; tools/tenant.sh mail shows the error"
+
       - alert: QueenCellCertificateExpiring
         expr: queencell_proxy_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400 > 0
         for: 5m

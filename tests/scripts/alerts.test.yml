@@ -1,5 +1,18 @@
 rule_files: [../../docs/monitoring/alerts.yml]
 tests:
+  # One rejected recipient, and later an outage of the SMTP server.
+  - interval: 1m
+    input_series:
+      - {series: 'queencell_mail_consecutive_failures{cell="c",instance="a"}', values: "1+0x19 4+0x9 0+0x9"}
+    alert_rule_test:
+      - {eval_time: 19m, alertname: QueenCellMailFailing, exp_alerts: []}
+      - eval_time: 28m
+        alertname: QueenCellMailFailing
+        exp_alerts:
+          - exp_labels: {severity: warning, cell: c}
+            exp_annotations: {summary: "The last 4 attempts to send mail have failed; tools/tenant.sh mail shows the error"}
+      - {eval_time: 32m, alertname: QueenCellMailFailing, exp_alerts: []}
+
   # A take-over with three minutes without an owner, and later one new dead letter.
   - interval: 1m
     input_series:

@@ -199,6 +199,7 @@ public final class ProxyMain implements AutoCloseable {
   private static void addAlertGauges(
       EdgeMetrics metrics, Tls tls, Directory directory, ChangeFollower follower) {
     metrics.stateAges(follower::ages);
+    metrics.stateMail(follower::mailCount);
     metrics.gauge(
         "change_feed_connected",
         "1 while the tenant state's changes are followed",

@@ -14,6 +14,7 @@ import dev.queencell.state.edge.ChangeFeed;
 import dev.queencell.state.http.StateApi;
 import dev.queencell.state.mail.Mailer;
 import dev.queencell.state.move.Mover;
+import dev.queencell.state.purge.ClosedTenants;
 import dev.queencell.state.purge.Dormancy;
 import dev.queencell.state.purge.Purger;
 import dev.queencell.state.purge.Sweeps;
@@ -34,6 +35,7 @@ public final class StateMain implements AutoCloseable {
   private static final long SWEEP_INTERVAL_MS = 3_600_000;
   private static final long LOOK_INTERVAL_MS = 1_000;
   private static final long MONTH_INTERVAL_MS = 20_000;
+  private static final long REOPEN_INTERVAL_MS = 30_000;
 
   private final Database database;
   private final ChangeFeed feed;
@@ -70,10 +72,7 @@ public final class StateMain implements AutoCloseable {
         .every(
             "begin a month", 0, MONTH_INTERVAL_MS, () -> ledger.change(ChangeFeed::announceMonth))
         .every("sweep old rows", 0, SWEEP_INTERVAL_MS, new Sweeps(ledger)::run);
-    // The first round waits, so that after an outage tenants and spooled usage come back before it.
-    long dormancyMs = config.usage().rollUpMs();
-    var dormancy = new Dormancy(ledger, config.smtp().isPresent());
-    housekeeping.every("look for dormant tenants", dormancyMs, dormancyMs, dormancy::run);
+    watchLeavingTenants(ledger, config);
     addingUp.every("add usage up", 0, config.usage().rollUpMs(), addUp);
     var mailer = new Mailer(ledger, config.smtp(), config.links());
     mailing.every("drop old mails", 0, SWEEP_INTERVAL_MS, mailer::giveUp);
@@ -91,6 +90,17 @@ public final class StateMain implements AutoCloseable {
       long intervalMs = config.history().intervalMs();
       sampling.every("sample the cell", intervalMs, intervalMs, history::sample);
     }
+  }
+
+  private void watchLeavingTenants(Ledger ledger, StateConfig config) {
+    // The first round waits, so that after an outage tenants and spooled usage come back before it.
+    long roundMs = config.usage().rollUpMs();
+    boolean mails = config.smtp().isPresent();
+    var closed = new ClosedTenants(ledger, mails);
+    housekeeping
+        .every("look for dormant tenants", roundMs, roundMs, new Dormancy(ledger, mails)::run)
+        .every("delete closed tenants", roundMs, roundMs, closed::deleteDue)
+        .every("reopen used tenants", REOPEN_INTERVAL_MS, REOPEN_INTERVAL_MS, closed::reopenUsed);
   }
 
   /** Runs until the process is told to stop. */

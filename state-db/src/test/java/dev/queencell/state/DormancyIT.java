@@ -11,7 +11,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Who is warned and removed for being idle. Days pass by moving the stored times back. */
+/** Who is warned and closed for being idle. Days pass by moving the stored times back. */
 class DormancyIT extends FrontFixture {
   private static final String TERMS = "{\"max_idle_days\": 30, \"max_dormant_days\": 14}";
 
@@ -21,7 +21,7 @@ class DormancyIT extends FrontFixture {
   }
 
   @Test
-  void aTenantIsRemovedOnlyAfterAWarningHasHadItsTimeAndActivityCancelsTheWarning()
+  void aTenantIsClosedOnlyAfterAWarningHasHadItsTimeAndActivityCancelsTheWarning()
       throws Exception {
     pass(400);
     assertEquals("", warned(), "off by default");
@@ -38,9 +38,9 @@ class DormancyIT extends FrontFixture {
     var minute = Instant.now().truncatedTo(ChronoUnit.MINUTES).toString();
     state.usage(UUID.randomUUID(), List.of(RunningState.row(acme, minute, "read", 0)));
     assertTrue(json(console("GET", "/overview", null, ann)).get("dormant").isNull());
-    assertEquals("", removed());
+    assertEquals("", closed());
     pass(1);
-    assertEquals("other", removed());
+    assertEquals("other", closed());
     pass(28);
     assertEquals("", warned());
     pass(1);
@@ -52,7 +52,7 @@ class DormancyIT extends FrontFixture {
 
     state.execute("UPDATE queen_proxy.api_keys SET last_used_at = now() + interval '1 second'");
     pass(40);
-    assertEquals("other", removed(), "a key was used after the warning, though long ago");
+    assertEquals("other", closed(), "a key was used after the warning, though long ago");
   }
 
   @Test
@@ -67,16 +67,17 @@ class DormancyIT extends FrontFixture {
     state.override(acme, "{\"max_dormant_days\": 7}");
     state.override(other, "{\"max_dormant_days\": 9223372036854775807}");
     pass(13);
-    assertEquals("", removed());
+    assertEquals("", closed());
     pass(1);
-    assertEquals("acme", removed());
+    assertEquals("acme", closed());
   }
 
   @Test
   void anOverrideThatWasWrittenBySqlCountsAsEverywhereElse() throws Exception {
     state.client().put("/api/cp/plans/free", TERMS);
     var update =
-        "UPDATE queen_proxy.clusters SET limit_overrides = '{\"max_idle_days\": %s}' WHERE id = '%s'";
+        "UPDATE queen_proxy.clusters SET limit_overrides = '{\"max_idle_days\": %s}' WHERE id ="
+            + " '%s'";
     state.execute(update.formatted("90.0", acme));
     state.execute(update.formatted("90.5", other));
     pass(30);
@@ -94,28 +95,32 @@ class DormancyIT extends FrontFixture {
     var client = state.client();
     client.put("/api/cp/plans/free", TERMS);
     state.override(state.tenant("exempt"), "{\"max_idle_days\": null}");
-    List.of("idle", "pays").forEach(state::tenant);
+    List.of("idle", "owes", "pays").forEach(state::tenant);
     client.post("/api/cp/tenants", "{\"slug\": \"empty\"}");
     pass(30);
-    assertEquals("acme idle other pays", warned());
+    assertEquals("acme idle other owes pays", warned());
 
     client.put("/api/cp/operators", "{\"email\": \"vic@acme.test\", \"enabled\": true}");
+    client.put("/api/cp/tenants/owes/status", "{\"status\": \"grace\"}");
     client.put("/api/cp/tenants/other/status", "{\"status\": \"suspended\"}");
     client.post(
         "/api/cp/clusters", "{\"tenant_slug\": \"pays\", \"slug\": \"two\", \"plan\": \"pro\"}");
     pass(400);
     assertEquals("", warned());
-    assertEquals("idle", removed());
+    assertEquals("idle", closed());
   }
 
   @Test
-  void withMailAWarningThatWasNeverSentRemovesNobodyWhoHasAnAdmin() throws Exception {
+  void withMailAWarningThatWasNeverSentClosesNobodyWhoHasAMember() throws Exception {
     state.client().put("/api/cp/plans/free", TERMS);
     state.tenant("nobody");
+    state.execute(
+        "UPDATE queen_proxy.cluster_roles SET role = 'viewer' WHERE cluster_id = '%s'"
+            .formatted(other));
     pass(30, true);
     pass(14, true);
-    assertEquals("nobody", removed());
-    assertEquals(5, notices(), "the two with an admin are warned anew");
+    assertEquals("nobody", closed());
+    assertEquals(5, notices(), "the two with a member are warned anew");
   }
 
   private void pass(int days) throws Exception {
@@ -131,8 +136,8 @@ class DormancyIT extends FrontFixture {
     return slugs("dormant_since IS NOT NULL AND NOT closed");
   }
 
-  private String removed() throws Exception {
-    return slugs("status = 'deleting' AND closed");
+  private String closed() throws Exception {
+    return slugs("status = 'suspended' AND deletion_at IS NOT NULL");
   }
 
   private String slugs(String condition) throws Exception {

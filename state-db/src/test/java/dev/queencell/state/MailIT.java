@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.icegreen.greenmail.util.GreenMail;
 import com.icegreen.greenmail.util.ServerSetup;
 import dev.queencell.platform.Json;
+import dev.queencell.state.purge.ClosedTenants;
 import dev.queencell.state.purge.Dormancy;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Ports;
@@ -67,7 +68,7 @@ class MailIT {
       assertTrue(mails[0].getContent().toString().contains("9 of its 10"));
       assertEquals(1, state.client().get("/api/cp/outbox").body().get("messages").size());
       linksAreMailedOnlyToAccountsAndOnlySoOften(state, server);
-      aNameThatLooksEncodedStaysText(state, server);
+      aTenantsNameStaysOutOfTheSubject(state, server);
       eachStatusIsMailedOnceWithItsReason(state, server);
       aMailedWarningLetsADormantTenantBeRemoved(state, server, acme);
     } finally {
@@ -100,15 +101,16 @@ class MailIT {
     }
   }
 
-  private static void aNameThatLooksEncodedStaysText(RunningState state, GreenMail server)
+  private static void aTenantsNameStaysOutOfTheSubject(RunningState state, GreenMail server)
       throws Exception {
     server.purgeEmailFromAllMailboxes();
     var tenant = Json.object().put("tenant_slug", "odd").put("tenant_name", "=?utf-8?q?a=0Ab?=");
     state.client().post("/api/cp/bootstrap", tenant.toString());
     var invited = Json.object().put("email", "new@odd.test").put("role", "viewer");
     state.client().post("/api/cp/clusters/odd/members/invitations", invited.toString());
-    var subject = allMailed(state, server)[0].getSubject();
-    assertEquals("You are invited to =?utf-8?q?a=0Ab?=", subject.replaceAll("\\p{Cf}", ""));
+    var mail = allMailed(state, server)[0];
+    assertEquals("You are invited to join a team", mail.getSubject());
+    assertTrue(mail.getContent().toString().contains("\"=?utf-8?q?a=0Ab?=\""));
   }
 
   private static void eachStatusIsMailedOnceWithItsReason(RunningState state, GreenMail server)
@@ -132,6 +134,9 @@ class MailIT {
       RunningState state, GreenMail server, String acme) throws Exception {
     server.purgeEmailFromAllMailboxes();
     state.takeBrokerAway();
+    state
+        .client()
+        .put("/api/cp/sign-up", "{\"mode\": \"off\", \"contact\": \"help@example.test\"}");
     state.override(acme, "{\"max_idle_days\": 30, \"max_dormant_days\": 7}");
     state.age(30);
     state.withLedger(ledger -> new Dormancy(ledger, true).run());
@@ -145,9 +150,15 @@ class MailIT {
             .split("T", -1)[0];
     var mails = allMailed(state, server);
     assertEquals(1, mails.length);
-    assertEquals("acme will be removed on " + day, mails[0].getSubject());
+    assertEquals("acme will be closed on " + day, mails[0].getSubject());
     state.age(7);
     state.withLedger(ledger -> new Dormancy(ledger, true).run());
+    assertEquals(
+        3, allMailed(state, server).length, "the closing goes to the admin and the operator");
+    var toOperator = server.getReceivedMessagesForDomain("help@example.test")[0];
+    assertTrue(toOperator.getContent().toString().contains("tools/tenant.sh reopen acme"));
+    state.age(7);
+    state.withLedger(ledger -> new ClosedTenants(ledger, true).deleteDue());
     assertEquals("deleting", state.client().get("/api/cp/tenants/acme").text("status"));
   }
 

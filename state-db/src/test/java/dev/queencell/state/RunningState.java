@@ -178,7 +178,8 @@ final class RunningState implements AutoCloseable {
     execute(
         """
         SET search_path = queen_proxy;
-        UPDATE tenants SET dormant_since = dormant_since - AGO, removal_at = removal_at - AGO;
+        UPDATE tenants SET dormant_since = dormant_since - AGO, removal_at = removal_at - AGO,
+          closed_at = closed_at - AGO, deletion_at = deletion_at - AGO, reopened_at = reopened_at - AGO;
         UPDATE clusters SET created_at = created_at - AGO;
         UPDATE users SET role_lost_at = role_lost_at - AGO;
         UPDATE usage_months SET last_active_at = last_active_at - AGO;
@@ -187,7 +188,8 @@ final class RunningState implements AutoCloseable {
         UPDATE revoked_tokens SET expires_at = expires_at - AGO;
         UPDATE outbox SET created_at = created_at - AGO;
         UPDATE moves SET next_attempt_at = next_attempt_at - AGO;
-        UPDATE deleted_clusters SET deleted_at = deleted_at - AGO"""
+        UPDATE deleted_clusters SET deleted_at = deleted_at - AGO\
+        """
             .replace("AGO", "interval '%d hours'".formatted(24 * days)));
   }
 

@@ -70,7 +70,7 @@ final class HttpHealth implements AutoCloseable {
       var end = answer.path("certificateNotAfter").asString("");
       if (end.isEmpty()) {
         var disk = answer.has("disk") ? ", disk " + answer.get("disk").asString("") : "";
-        return Health.well(answer.path("role").asString("") + disk);
+        return Health.well(answer.path("role").asString("") + disk + failingMail(answer));
       }
       return Instant.parse(end).isAfter(Instant.now())
           ? Health.well("certificate valid until " + end)
@@ -78,6 +78,14 @@ final class HttpHealth implements AutoCloseable {
     } catch (JacksonException | DateTimeParseException e) {
       return Health.well("");
     }
+  }
+
+  /** Failing mail leaves the tenant-state service healthy: it still serves every request. */
+  private static String failingMail(JsonNode answer) {
+    long failures = answer.at("/mail/consecutive_failures").asLong(0);
+    return failures == 0
+        ? ""
+        : "MAIL FAILS (%d in a row, see tools/tenant.sh mail)".formatted(failures);
   }
 
   private static String shortened(String text) {

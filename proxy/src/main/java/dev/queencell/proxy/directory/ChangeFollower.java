@@ -1,6 +1,7 @@
 package dev.queencell.proxy.directory;
 
 import dev.queencell.platform.Interrupts;
+import dev.queencell.platform.Json;
 import dev.queencell.platform.sql.DatabaseAges;
 import java.util.HashSet;
 import java.util.Optional;
@@ -9,6 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Keeps the directory true: follows the change feed, reads what the feed names, and loads all
@@ -71,6 +73,7 @@ public final class ChangeFollower implements AutoCloseable {
   private volatile boolean connected;
   private volatile long lostAtNanos = System.nanoTime();
   private volatile DatabaseAges ages = DatabaseAges.NONE;
+  private volatile JsonNode mail = Json.object();
   private Cursor loading = FIRST_PAGE;
 
   /** What the last page took. The first guess lets the clients of a restart go first. */
@@ -141,6 +144,11 @@ public final class ChangeFollower implements AutoCloseable {
     return ages;
   }
 
+  /** One of the tenant state's counts of mails, as of the feed's last response. */
+  public long mailCount(String name) {
+    return mail.path(name).asLong(0);
+  }
+
   /** Stops following; the interrupt cuts the connection of a running poll. */
   @Override
   public void close() {
@@ -207,6 +215,7 @@ public final class ChangeFollower implements AutoCloseable {
 
   private void take(StateClient.Feed page) {
     ages = page.ages();
+    mail = page.mail();
     var changed = new Names();
     var endedSessions = new HashSet<String>();
     boolean all = page.reset();

@@ -61,9 +61,15 @@ public final class StateClient {
    *
    * @param complete whether the service announces every change now; an older service never does
    * @param ages of the tenant state's database
+   * @param mail the tenant state's counts of sent and failed mails
    */
   record Feed(
-      Position position, boolean reset, JsonNode changes, boolean complete, DatabaseAges ages) {}
+      Position position,
+      boolean reset,
+      JsonNode changes,
+      boolean complete,
+      DatabaseAges ages,
+      JsonNode mail) {}
 
   /** The time for an answer while the change feed answers: the service is then slow, not away. */
   static final long PATIENT_MS = 8_000;
@@ -219,7 +225,8 @@ public final class StateClient {
           page.get("reset").booleanValue(),
           page.get("changes"),
           page.path("complete").asBoolean(false),
-          DatabaseAges.of(page.path("ages")));
+          DatabaseAges.of(page.path("ages")),
+          page.path("mail"));
     } catch (StateAwayException e) {
       feedAnswers.set(false);
       throw e;

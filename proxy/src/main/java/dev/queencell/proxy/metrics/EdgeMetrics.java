@@ -22,6 +22,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 
 /**
  * Requests by class and outcome, refusals by code, and gauges of everything here that has a bound.
@@ -101,6 +102,27 @@ public final class EdgeMetrics implements AutoCloseable {
       tagged(
           age.name(), age.help(), () -> age.value().applyAsLong(ages.get()), "database", "state");
     }
+  }
+
+  /** Shows the tenant state's counts of mails, which the function gives by name. */
+  public void stateMail(ToLongFunction<String> counts) {
+    tagged(
+        "queencell_mail_consecutive_failures",
+        "Failed attempts to send mail since the last sent mail",
+        () -> counts.applyAsLong("consecutive_failures"));
+    Map.of(
+            "sent",
+            "Mails that the SMTP server accepted",
+            "failed_attempts",
+            "Failed attempts to send mail",
+            "dropped",
+            "Mails that were rejected permanently, or failed for a day")
+        .forEach(
+            (name, help) ->
+                FunctionCounter.builder(
+                        "queencell_mail_" + name, this, _ -> (double) counts.applyAsLong(name))
+                    .description(help)
+                    .register(registry));
   }
 
   /** Shows the series of tenants, which come and go; they are told whether all are wanted. */

@@ -57,11 +57,17 @@ public final class Tenants {
     return new StatusSet(id, clusters);
   }
 
-  /** Sets the status with the reason that the tenant is shown; null removes the reason. */
+  /**
+   * Sets the status with the reason that the tenant is shown; null removes the reason. Any status
+   * but {@code deleting} cancels a closing, so that no admin can lift the operator's suspension.
+   */
   public static StatusSet setStatus(Mutation tx, String slug, String status, String reason)
       throws SQLException {
     var before = lock(tx, slug);
     var set = setStatus(tx, slug, status);
+    if (!status.equals("deleting")) {
+      Closings.cancel(tx, before, "the operator");
+    }
     boolean reasonChanged = tx.change("tenants/set_status_reason", reason, set.tenantId()) > 0;
     new StatusChange(before.target(), before.status(), status, reason, reasonChanged).announce(tx);
     return set;

@@ -2,6 +2,7 @@ package dev.queencell.state.edge;
 
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.sql.Tx;
+import dev.queencell.state.control.MailHealth;
 import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.control.SqsPairs;
@@ -33,6 +34,7 @@ public final class ChangeFeed implements AutoCloseable {
    * @param changes what to forget, each with its number {@code seq}
    * @param complete false while the database can't commit: the end of a key is not announced then
    * @param ages of the database, for the metrics of the proxy
+   * @param mail the counts of sent and failed mails, for the same metrics
    */
   public record Page(
       UUID epoch,
@@ -40,7 +42,8 @@ public final class ChangeFeed implements AutoCloseable {
       boolean reset,
       List<ObjectNode> changes,
       boolean complete,
-      JsonNode ages) {}
+      JsonNode ages,
+      JsonNode mail) {}
 
   private record Position(UUID epoch, long firstSeq, long lastSeq) {}
 
@@ -143,16 +146,17 @@ public final class ChangeFeed implements AutoCloseable {
     var primary = database.primary();
     boolean complete = primary.unwritable() == null;
     var ages = primary.ages().json();
+    var mail = MailHealth.read(tx).counts();
     var now = tx.one("edge/feed_position", Position.class).orElseThrow();
     var current = sqsPairs.feedEpoch(now.epoch());
     if (!current.equals(epoch) || seq > now.lastSeq() || seq < now.firstSeq() - 1) {
-      return new Page(current, now.lastSeq(), true, List.of(), complete, ages);
+      return new Page(current, now.lastSeq(), true, List.of(), complete, ages, mail);
     }
     if (seq == now.lastSeq()) {
-      return new Page(current, seq, false, List.of(), complete, ages);
+      return new Page(current, seq, false, List.of(), complete, ages, mail);
     }
     var changes = tx.list("edge/changes_after", ObjectNode.class, seq, PAGE_ROWS_MAX);
     long next = changes.isEmpty() ? seq : changes.getLast().get("seq").longValue();
-    return new Page(current, next, false, changes, complete, ages);
+    return new Page(current, next, false, changes, complete, ages, mail);
   }
 }

@@ -48,7 +48,13 @@ record ConsoleRoutes(Ledger ledger, Sessions sessions, SqsPairs sqsPairs, int wa
   private static final int HOURS_DEFAULT = 24;
 
   /** The cluster and role of an admitted call; the ledger names the person in audit rows. */
-  record Visit(UUID clusterId, ObjectNode cluster, String role, Ledger ledger) {}
+  record Visit(UUID clusterId, ObjectNode cluster, String role, Ledger ledger) {
+    void requireAdmin() {
+      if (!role.equals("admin")) {
+        throw Refusal.forbidden("this needs the role admin");
+      }
+    }
+  }
 
   void addTo(RoutesConfig routes) {
     routes.get(PREFIX + "/overview", json(this::overview));
@@ -244,6 +250,17 @@ record ConsoleRoutes(Ledger ledger, Sessions sessions, SqsPairs sqsPairs, int wa
   }
 
   Visit enter(Context ctx, boolean adminOnly) {
+    var visit = enterEvenIfSuspended(ctx);
+    if (visit.cluster().get("status").stringValue().equals("suspended")) {
+      throw suspended(visit.clusterId());
+    }
+    if (adminOnly) {
+      visit.requireAdmin();
+    }
+    return visit;
+  }
+
+  Visit enterEvenIfSuspended(Context ctx) {
     var caller = Caller.of(ctx);
     if (caller.hostCluster().isEmpty() && !caller.sharedHost()) {
       throw new HttpProblem(421, "no cluster is served under this name", "cluster_unknown");
@@ -258,12 +275,6 @@ record ConsoleRoutes(Ledger ledger, Sessions sessions, SqsPairs sqsPairs, int wa
     var act = caller.sharedHost() ? caller.actCluster() : Optional.<String>empty();
     var acting = sessions.act(person, caller.hostCluster(), act, caller.sharedHost());
     var cluster = ledger.read(tx -> EdgeViews.clusterById(tx, acting.clusterId()));
-    if (cluster.get("status").stringValue().equals("suspended")) {
-      throw suspended(acting.clusterId());
-    }
-    if (adminOnly && !acting.role().equals("admin")) {
-      throw Refusal.forbidden("this needs the role admin");
-    }
     return new Visit(acting.clusterId(), cluster, acting.role(), ledger.atConsole(person.id()));
   }
 

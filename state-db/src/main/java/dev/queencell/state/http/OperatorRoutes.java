@@ -6,6 +6,7 @@ import dev.queencell.http.server.HttpServer;
 import dev.queencell.state.broker.CellBroker;
 import dev.queencell.state.control.FirstOperator;
 import dev.queencell.state.control.Ledger;
+import dev.queencell.state.control.MailHealth;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.watch.CellHistory;
 import dev.queencell.state.watch.CellProcesses;
@@ -37,6 +38,7 @@ record OperatorRoutes(
   void addTo(RoutesConfig routes) {
     routes.put("/api/cp/operators/first", json(this::ensureOperator));
     routes.get("/api/cp/audit", json(ctx -> Reports.audit(ledger, ctx, null)));
+    routes.get("/api/cp/mail", json(_ -> ledger.read(MailHealth::read)));
     routes.get("/api/cp/history", json(this::samples));
     routes.get("/api/cp/processes", json(ctx -> processes.table()));
     routes.get("/api/cp/points", json(ctx -> points.list()));

@@ -96,10 +96,10 @@ record SignUpRoutes(Ledger ledger, Sessions sessions, Links links, LinkRoutes li
       ledger
           .atConsole(person.id())
           .change(tx -> Leaving.deleteAccount(tx, person.account().email()));
-    } else {
-      ledger.change(tx -> Leaving.close(tx, tenant, person.id()));
-      sessions.end(person);
+      return Answers.ok();
     }
-    return Answers.ok();
+    var closing =
+        ledger.write(tx -> Leaving.close(tx, tenant, person.id(), person.account().email()));
+    return Answers.ok().putPOJO("closing", closing);
   }
 }

@@ -7,6 +7,7 @@ import dev.queencell.platform.process.BuildIdentity;
 import dev.queencell.state.broker.CellBroker;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Links;
+import dev.queencell.state.control.MailHealth;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.control.SqsPairs;
 import dev.queencell.state.edge.ChangeFeed;
@@ -94,6 +95,7 @@ public final class StateApi {
               .addTo(routes);
           new StandingRoutes(ledger, new Backlogs(broker, InstantSource.system())).addTo(routes);
           new BillingRoutes(ledger).addTo(routes);
+          new ClosingRoutes(ledger, parts.sessions(), console).addTo(routes);
           new UseRoutes(ledger, parts.quotas().warnPercent()).addTo(routes);
           new PlanRoutes(ledger, parts.quotas()).addTo(routes);
         });
@@ -114,7 +116,7 @@ public final class StateApi {
             .put("version", identity.version())
             .put("commit", identity.commit());
     try {
-      database.ping();
+      answer.set("mail", database.transaction(MailHealth::read).counts());
       database.requireWritable();
     } catch (HttpProblem problem) {
       status = problem.status();

@@ -6,6 +6,7 @@ import static dev.queencell.state.http.Answers.tree;
 
 import dev.queencell.platform.Json;
 import dev.queencell.state.control.BootstrapBatch;
+import dev.queencell.state.control.Closings;
 import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.Keys;
 import dev.queencell.state.control.Ledger;
@@ -151,7 +152,11 @@ record TenantRoutes(Ledger ledger, SqsPairs sqsPairs) {
   private Object showTenant(Context ctx) {
     var tenant = ledger.read(tx -> Tenants.bySlug(tx, slug(ctx)));
     var warning = ledger.read(tx -> Dormancy.warning(tx, tenant.tenantId())).orElse(null);
-    return tree(tenant).putPOJO("dormant", warning).putPOJO("clusters", clusters(tenant));
+    var closing = ledger.read(tx -> Closings.of(tx, tenant.tenantId())).orElse(null);
+    return tree(tenant)
+        .putPOJO("dormant", warning)
+        .putPOJO("closing", closing)
+        .putPOJO("clusters", clusters(tenant));
   }
 
   private Object setStatus(Context ctx) {

@@ -6,6 +6,7 @@ import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.sql.Tx;
 import dev.queencell.platform.token.Sha256;
+import dev.queencell.state.control.Closings;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.edge.EdgeViews;
@@ -106,6 +107,9 @@ record UseRoutes(Ledger ledger, int warnPercent) {
             .put("status", cluster.get("status").stringValue())
             .put("status_reason", use.statusReason());
     answer.putPOJO("dormant", Dormancy.warning(tx, use.tenantId()).orElse(null));
+    answer.put(
+        "deletion_at",
+        Closings.of(tx, use.tenantId()).map(Closings.Closing::deletionAt).orElse(null));
     answer.set("limits", cluster.get("limits")).set("blocks", cluster.get("blocks"));
     var features = answer.putObject("features");
     Features.NAMES.forEach(

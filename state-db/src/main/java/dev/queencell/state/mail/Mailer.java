@@ -1,14 +1,13 @@
 package dev.queencell.state.mail;
 
 import dev.queencell.platform.sql.Tx;
+import dev.queencell.state.control.Closings;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Links;
 import jakarta.mail.MessagingException;
-import jakarta.mail.internet.AddressException;
 import java.sql.SQLException;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import tools.jackson.databind.node.ObjectNode;
@@ -16,17 +15,28 @@ import tools.jackson.databind.node.ObjectNode;
 /**
  * Mails the outbox. A notice is first copied for each of its recipients, so that one bad address
  * neither holds up nor repeats the others' mails. A copy is removed after the server has taken it:
- * a crash in between sends the mail twice. The notice itself stays for the operator.
+ * a crash in between sends the mail twice. The notice itself stays for the operator. The outcome of
+ * each attempt is counted for status and metrics, and a link keeps the outcome of its mail.
  *
  * <p>Thread-safe; several processes share the work.
  */
 public final class Mailer {
-  private record Row(UUID id, String kind, ObjectNode payload, String recipient, int attempts) {}
+  private record Row(UUID id, String kind, ObjectNode payload, String recipient, int attempts) {
+    boolean isLink() {
+      return kind.equals("link");
+    }
+
+    UUID linkId() {
+      return UUID.fromString(text("id"));
+    }
+
+    /** A field of the payload; null where it is missing. */
+    String text(String field) {
+      return payload.path(field).stringValue(null);
+    }
+  }
 
   private static final Logger LOG = LoggerFactory.getLogger(Mailer.class);
-
-  /** A server that refuses a mail may quote the link in it. */
-  private static final Pattern TOKEN = Pattern.compile("[0-9a-f]{16,}");
 
   private final Links links;
   private final Ledger ledger;
@@ -64,31 +74,67 @@ public final class Mailer {
     if (claimed.isPresent() && claimed.get().recipient() == null) {
       var notice = claimed.get();
       if (smtp.isPresent() && Notices.of(notice.kind(), notice.payload()).isPresent()) {
-        tx.change("mail/address_to_admins", notice.id());
+        address(tx, notice);
       }
       tx.change("mail/addressed", notice.id());
     }
     return claimed;
   }
 
+  private static void address(Tx tx, Row notice) throws SQLException {
+    var admins =
+        tx.list(
+            "contacts/of_tenant",
+            String.class,
+            notice.text("tenant_id"),
+            notice.text("cluster_id"));
+    tx.change("mail/copy_to", false, admins, notice.id());
+    if (Notices.concernsOperators(notice.kind())) {
+      var operators =
+          tx.list("contacts/operators", String.class).stream().filter(one -> !admins.contains(one));
+      tx.change("mail/copy_to", true, operators.toList(), notice.id());
+    }
+  }
+
   /**
-   * Each attempt has a new token, so that none is stored. A link that does not work has no mail.
+   * Each attempt has a new token, so that none is stored; the tokens of earlier attempts stay
+   * valid. A link that does not work has no mail.
    */
   private Optional<Mail> ofLink(Tx tx, Row row) throws SQLException {
-    var id = UUID.fromString(row.payload().get("id").stringValue());
+    var id = row.linkId();
+    tx.change("mail/keep_token", id);
     var link = Links.live(tx, id);
     return link.isEmpty()
         ? Optional.empty()
         : Optional.of(Notices.ofLink(link.get(), links.mint(tx, id)));
   }
 
-  /** A dormant tenant is removed only after its warning was sent. */
-  private void noteSent(Row row) {
-    if (row.kind().equals(Notices.DORMANT)) {
-      var tenantId = row.payload().get("tenant_id").stringValue();
-      var since = row.payload().get("since").stringValue();
-      ledger.change(tx -> tx.change("dormancy/mailed", tenantId, since));
+  /** A tenant is closed or deleted only after one of its own people was mailed the date. */
+  private static void noteSent(Tx tx, Row row) throws SQLException {
+    if (row.isLink()) {
+      tx.change("mail/set_link_status", "sent", row.linkId());
+    } else if (row.kind().equals(Notices.DORMANT)) {
+      tx.change("dormancy/mailed", row.text("tenant_id"), row.text("since"));
+    } else if (row.kind().equals(Closings.CLOSED)
+        && !row.payload().path("to_operator").asBoolean(false)) {
+      tx.change("closings/mailed", row.text("tenant_id"), row.text("deletion_at"));
     }
+    tx.change("mail/remove", row.id());
+    tx.change("mail/count_sent");
+  }
+
+  private static void noteFailure(Tx tx, Row row, Failure failure) throws SQLException {
+    if (row.isLink()) {
+      tx.change(
+          "mail/set_link_status", failure.isPermanent() ? "rejected" : "retrying", row.linkId());
+    }
+    if (failure.isPermanent()) {
+      tx.change("mail/remove", row.id());
+    }
+    tx.change(
+        "mail/count_failure",
+        failure.isPermanent(),
+        failure.cause().text + ": " + failure.detail());
   }
 
   private void send(Row row) {
@@ -97,24 +143,25 @@ public final class Mailer {
       return;
     }
     var mail =
-        row.kind().equals("link")
+        row.isLink()
             ? ledger.write(tx -> ofLink(tx, row))
             : Notices.of(row.kind(), row.payload()).map(one -> one.withConsole(links.address()));
-    try {
-      if (mail.isPresent()) {
-        smtp.get().send(row.recipient(), mail.get());
-        noteSent(row);
-      }
-    } catch (AddressException e) {
-      LOG.warn("dropped mail {}: {}", row.id(), e.getMessage());
-    } catch (MessagingException e) {
-      LOG.warn(
-          "mail {}, attempt {}: {}",
-          row.id(),
-          row.attempts(),
-          TOKEN.matcher(e.toString()).replaceAll("…"));
+    if (mail.isEmpty()) {
+      ledger.change(tx -> tx.change("mail/remove", row.id()));
       return;
     }
-    ledger.change(tx -> tx.change("mail/remove", row.id()));
+    try {
+      smtp.get().send(row.recipient(), mail.get());
+      ledger.change(tx -> noteSent(tx, row));
+    } catch (MessagingException e) {
+      var failure = Failure.of(e);
+      // The log thins out repeated formats. With a format for each cause, no cause hides another.
+      LOG.warn(
+          failure.cause().text + ": mail {}, attempt {}: {}",
+          row.id(),
+          row.attempts(),
+          failure.detail());
+      ledger.change(tx -> noteFailure(tx, row, failure));
+    }
   }
 }

@@ -1,5 +1,6 @@
 package dev.queencell.state.mail;
 
+import dev.queencell.state.control.Closings;
 import dev.queencell.state.control.Links;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -14,7 +15,23 @@ import tools.jackson.databind.JsonNode;
 final class Notices {
   static final String DORMANT = "tenant_dormant";
 
+  private static final int QUOTED_CHARS_MAX = 100;
+
   private Notices() {}
+
+  /** Whether the operators get a copy of this kind of notice. */
+  static boolean concernsOperators(String kind) {
+    return kind.equals(Closings.CLOSED) || kind.equals(Closings.REOPENED);
+  }
+
+  /**
+   * A user's text in quotes, shortened and on one line, so that it can't pass for the mail's own
+   * words.
+   */
+  static String quoted(String text) {
+    var line = text.replaceAll("[\\p{C}\\p{Z}\"]+", " ");
+    return '"' + line.replaceFirst("^(.{%d}).+".formatted(QUOTED_CHARS_MAX), "$1…") + '"';
+  }
 
   /** The mail of an outbox row; nothing for a kind that only the operator reads. */
   static Optional<Mail> of(String kind, JsonNode payload) {
@@ -41,6 +58,12 @@ final class Notices {
                       + "Pushes are refused until the cluster stores less or the quota is raised.");
           case "status_set" -> ofStatus(slug, payload);
           case DORMANT -> ofDormancy(slug, payload);
+          case Closings.CLOSED -> ofClosing(slug, payload);
+          case Closings.REOPENED ->
+              new Mail(
+                  slug + " will not be deleted",
+                  "The closing of the tenant %s was undone by %s."
+                      .formatted(slug, payload.path("by").asString("")));
           default -> null;
         });
   }
@@ -55,8 +78,10 @@ final class Notices {
     }
     return link.invites()
         ? new Mail(
-            "You are invited to " + link.tenantName(),
-            text.formatted("Choose a password to join as " + link.role() + ":", address, "a week"))
+            "You are invited to join a team",
+            text.formatted("Choose a password to join as " + link.role() + ":", address, "a week")
+                + "\nThe name that the team has given itself: "
+                + quoted(link.tenantName()))
         : new Mail(
             "Reset your password", text.formatted("Choose a new password here:", address, "a day"));
   }
@@ -90,14 +115,37 @@ final class Notices {
       return new Mail(
           slug + " is dormant", idle + "If you no longer need it, close it in the console.");
     }
-    var day =
-        LocalDate.ofInstant(Instant.parse(payload.get("removal_at").asString()), ZoneOffset.UTC);
+    var day = day(payload.get("removal_at"));
     return new Mail(
-        "%s will be removed on %s".formatted(slug, day),
+        "%s will be closed on %s".formatted(slug, day),
         idle
-            + "On %s (UTC) it will be removed, with its queues, messages, keys and accounts.\n"
-                .formatted(day)
-            + "To keep it, use one of its keys before that day, or open its queues in the console.");
+            + "On %s (UTC) it will be suspended, and %d days later deleted with its queues, messages and API keys.\n"
+                .formatted(day, Closings.DAYS)
+            + "To keep it, use one of its keys before that day, or open its queues in the"
+            + " console.");
+  }
+
+  private static Mail ofClosing(String slug, JsonNode payload) {
+    var day = day(payload.get("deletion_at"));
+    boolean dormant = !payload.hasNonNull("closed_by");
+    var cause = dormant ? "because it was not used" : "by " + payload.get("closed_by").asString();
+    var remedy =
+        payload.path("to_operator").asBoolean(false)
+            ? "run: tools/tenant.sh reopen " + slug
+            : "an admin signs in to the console and chooses \"Reopen the tenant\"."
+                + (dormant ? " A request with one of its API keys reopens it too." : "");
+    return new Mail(
+        "%s is closed, and will be deleted on %s".formatted(slug, day),
+        """
+        The tenant %s was closed %s. Its requests are refused.
+        On %s (UTC) it will be deleted with its queues, messages and API keys.
+        To keep it, %s\
+        """
+            .formatted(slug, cause, day, remedy));
+  }
+
+  private static LocalDate day(JsonNode instant) {
+    return LocalDate.ofInstant(Instant.parse(instant.asString()), ZoneOffset.UTC);
   }
 
   private static String stored(JsonNode payload) {

@@ -15,7 +15,13 @@ import java.util.regex.Pattern;
 
 /** The operator's SMTP server. Each mail has a connection of its own. Thread-safe. */
 public final class Smtp {
-  private static final String TIMEOUT_MS = "10000";
+  private static final String CONNECT_TIMEOUT_MS = "10000";
+
+  /**
+   * A server may scan a mail before it replies. Shorter than the backoff before the first retry.
+   */
+  private static final String REPLY_TIMEOUT_MS = "45000";
+
   private static final int PORT_MAX = 65_535;
 
   /** One mailbox in ASCII: no list, group, comment or source route. */
@@ -72,8 +78,8 @@ public final class Smtp {
     var properties = new Properties();
     properties.setProperty("mail.smtp.host", host);
     properties.setProperty("mail.smtp.port", Integer.toString(port));
-    properties.setProperty("mail.smtp.connectiontimeout", TIMEOUT_MS);
-    properties.setProperty("mail.smtp.timeout", TIMEOUT_MS);
+    properties.setProperty("mail.smtp.connectiontimeout", CONNECT_TIMEOUT_MS);
+    properties.setProperty("mail.smtp.timeout", REPLY_TIMEOUT_MS);
     properties.setProperty("mail.smtp.ssl.enable", Boolean.toString(tls.equals("tls")));
     properties.setProperty("mail.smtp.ssl.checkserveridentity", "true");
     properties.setProperty("mail.smtp.starttls.enable", Boolean.toString(tls.equals("starttls")));
@@ -96,9 +102,7 @@ public final class Smtp {
     var message = new MimeMessage(Session.getInstance(properties));
     message.setFrom(from);
     message.setRecipient(Message.RecipientType.TO, new InternetAddress(recipient, true));
-    // A word joiner keeps a mail reader from decoding a name that looks like an encoded word.
-    var subject = mail.subject().replaceAll("\\p{Cc}", " ").replace("=?", "=\u2060?");
-    message.setSubject(subject, "UTF-8");
+    message.setSubject(mail.subject(), "UTF-8");
     message.setHeader("Auto-Submitted", "auto-generated");
     message.setText(mail.text(), "UTF-8");
     Transport.send(message, user, password);

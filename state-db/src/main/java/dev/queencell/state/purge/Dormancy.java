@@ -3,6 +3,7 @@ package dev.queencell.state.purge;
 import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.sql.Tx;
+import dev.queencell.state.control.Closings;
 import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Mutation;
@@ -17,12 +18,13 @@ import java.util.UUID;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Warns the tenants whose clusters have all been idle for their {@code max_idle_days}, and removes
+ * Warns the tenants whose clusters have all been idle for their {@code max_idle_days}, and closes
  * those that stay idle for {@code max_dormant_days} after the warning.
  *
- * <p>A removal needs a warning that named its date, and whose date has come. In a cell with mail,
+ * <p>A closing needs a warning that named its date, and whose date has come. In a cell with mail,
  * the SMTP server must also have taken the warning; otherwise the tenant is warned anew. Activity
- * cancels a warning. Operators' tenants and suspended tenants are never dormant.
+ * cancels a warning. Operators' tenants, and tenants that are suspended or in grace, are never
+ * dormant.
  *
  * <p>Thread-safe; each step is decided under the lock of its tenant.
  *
@@ -40,7 +42,7 @@ public record Dormancy(Ledger ledger, boolean mails) {
     NONE,
     CANCEL,
     WARN,
-    REMOVE
+    CLOSE
   }
 
   /** A cluster's activity, its plan's limits (null for unlimited), and its overrides of them. */
@@ -61,10 +63,10 @@ public record Dormancy(Ledger ledger, boolean mails) {
   /**
    * A tenant's activity, terms and warning.
    *
-   * @param exempt the tenant is an operator's, suspended, or being deleted
+   * @param exempt the tenant is an operator's, or its status is not active
    * @param returned the tenant was active after the warning
    * @param warnedDays from the warning to the date that it named; null without a date
-   * @param reached the warning was mailed, or the tenant has no admin to mail it to
+   * @param reached the warning was mailed, or the tenant has no member to mail it to
    */
   private record Standing(
       UUID id,
@@ -146,7 +148,7 @@ public record Dormancy(Ledger ledger, boolean mails) {
     if (!tenant.overdue()) {
       return Step.NONE;
     }
-    return mails && !tenant.reached() ? Step.WARN : Step.REMOVE;
+    return mails && !tenant.reached() ? Step.WARN : Step.CLOSE;
   }
 
   private void advance(Mutation tx, String slug) throws SQLException {
@@ -162,11 +164,11 @@ public record Dormancy(Ledger ledger, boolean mails) {
         tx.auditSystem(locked.target(), "dormancy_ended", Json.object());
       }
       case WARN -> warn(tx, tenant);
-      case REMOVE -> {
+      case CLOSE -> {
         var meta = Json.object().put("since", tenant.since()).put("idle_days", tenant.idleDays());
-        tx.auditSystem(locked.target(), "dormant_tenant_removed", meta);
+        tx.auditSystem(locked.target(), "dormant_tenant_closed", meta);
         tx.change("dormancy/cancel", tenant.id());
-        Leaving.remove(tx, locked);
+        Closings.close(tx, locked, null);
       }
     }
   }

@@ -1,6 +1,8 @@
 package dev.queencell.state.purge;
 
+import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
+import dev.queencell.state.control.Closings;
 import dev.queencell.state.control.Members;
 import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Refusal;
@@ -12,6 +14,9 @@ import java.util.UUID;
 /** Deletes accounts, and closes tenants at the wish of their own admins. */
 public final class Leaving {
   private record Account(UUID id, UUID tenantId, boolean isOperator, boolean hasPassword) {}
+
+  /** Each closing mails all admins and operators. */
+  private static final int DAILY_CLOSINGS_MAX = 3;
 
   private Leaving() {}
 
@@ -32,20 +37,38 @@ public final class Leaving {
     return true;
   }
 
-  /** Removes a tenant at the wish of a person who is admin of all its clusters. */
-  public static void close(Mutation tx, String slug, UUID userId) throws SQLException {
+  /** Closes a tenant at the wish of a person who is admin of all its clusters. */
+  public static Closings.Closing close(Mutation tx, String slug, UUID userId, String email)
+      throws SQLException {
     var tenant =
         tx.one("tenants/lock", Tenants.Tenant.class, slug)
             .orElseThrow(() -> Refusal.tenantUnknown(slug));
-    if (tenant.status().equals("suspended")) {
-      throw Refusal.forbidden("a suspended tenant is closed by the operator");
-    }
     if (!tx.holds("leaving/may_close", tenant.tenantId(), userId)) {
       throw Refusal.forbidden(
           "this needs the role admin on every cluster, and a tenant without operators");
     }
-    remove(tx, tenant);
-    tx.auditUser(userId, tenant.target(), "tenant_closed", Json.object());
+    var begun = Closings.of(tx, tenant.tenantId());
+    if (begun.isPresent()) {
+      return begun.get();
+    }
+    requireClosable(tx, tenant);
+    tx.auditUser(userId, tenant.target(), Closings.CLOSED, Json.object().put("by", email));
+    return Closings.close(tx, tenant, email);
+  }
+
+  private static void requireClosable(Mutation tx, Tenants.Tenant tenant) throws SQLException {
+    if (tenant.status().equals("suspended")) {
+      throw Refusal.forbidden("a suspended tenant is closed by the operator");
+    }
+    if (tenant.status().equals("deleting")) {
+      throw Refusal.deleting("tenant %s is being deleted".formatted(tenant.slug()));
+    }
+    if (tx.number("closings/of_day", tenant.tenantId()) >= DAILY_CLOSINGS_MAX) {
+      throw new HttpProblem(
+          429,
+          "a tenant can be closed %d times in 24 hours".formatted(DAILY_CLOSINGS_MAX),
+          "rate_limited");
+    }
   }
 
   /** Shuts a tenant out and begins its purge, at whose end the tenant's rows are deleted. */

@@ -46,7 +46,10 @@ ORDER BY c.id;
 -- name: use_of_cluster
 -- Primary keys. The reason is that of the stricter status.
 SELECT c.tenant_id, coalesce(m.msgs, 0) AS msgs, s.retained_bytes, s.holdings, q.queues, q.partitions,
-       CASE WHEN t.status IN ('suspended', 'deleting') THEN t.status_reason
+       CASE WHEN t.status = 'suspended' AND t.deletion_at IS NOT NULL
+              THEN 'the tenant is closed; an admin can reopen it in the console until '
+                   || to_char(t.deletion_at AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI "UTC"')
+            WHEN t.status IN ('suspended', 'deleting') THEN t.status_reason
             WHEN c.status <> 'active' THEN c.status_reason
             WHEN t.status <> 'active' THEN t.status_reason END AS status_reason
 FROM queen_proxy.clusters c

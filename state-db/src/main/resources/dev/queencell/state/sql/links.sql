@@ -43,7 +43,9 @@ WHERE l.id = ? AND NOT l.ended AND l.expires_at > now()
 
 -- name: by_hash
 -- links_token_hash_key. Holds the row, so that a link works once.
-SELECT id FROM queen_proxy.links WHERE token_hash = ? FOR UPDATE;
+SELECT id FROM queen_proxy.links
+WHERE token_hash = ?1 OR id = (SELECT link_id FROM queen_proxy.link_tokens WHERE token_hash = ?1)
+FOR UPDATE;
 
 -- name: set_hash
 UPDATE queen_proxy.links SET token_hash = ? WHERE id = ?;
@@ -59,7 +61,7 @@ WHERE tenant_id = ? AND cluster_id = ? AND email = ? AND kind = 'invitation' AND
 
 -- name: invitations
 -- links_tenant
-SELECT email, role FROM queen_proxy.links
+SELECT email, role, mail_status FROM queen_proxy.links
 WHERE tenant_id = ? AND cluster_id = ? AND kind = 'invitation' AND NOT ended AND expires_at > now()
 ORDER BY email
 LIMIT ?;

@@ -8,16 +8,12 @@ WHERE id = (
 )
 RETURNING id, kind, payload, recipient, attempts;
 
--- name: address_to_admins
--- The clusters' primary key or clusters_tenant, then cluster_roles_cluster.
+-- name: copy_to
+-- Copies a notice once for each recipient. The copy's payload says whether its recipient is an operator.
 INSERT INTO queen_proxy.outbox (kind, payload, recipient)
-SELECT DISTINCT o.kind, o.payload, u.email
-FROM queen_proxy.outbox o
-JOIN queen_proxy.clusters c ON c.id = (o.payload ->> 'cluster_id')::uuid
-  OR (o.payload ->> 'cluster_id' IS NULL AND c.tenant_id = (o.payload ->> 'tenant_id')::uuid)
-JOIN queen_proxy.cluster_roles r ON r.cluster_id = c.id AND r.role = 'admin'
-JOIN queen_proxy.users u ON u.id = r.user_id
-WHERE o.id = ?;
+SELECT kind, payload || jsonb_build_object('to_operator', ?::boolean), unnest(?::text[])
+FROM queen_proxy.outbox
+WHERE id = ?;
 
 -- name: addressed
 UPDATE queen_proxy.outbox SET mail_at = NULL WHERE id = ?;
@@ -30,9 +26,38 @@ DELETE FROM queen_proxy.outbox WHERE id = ?;
 WITH dropped AS (
   DELETE FROM queen_proxy.outbox
   WHERE mail_at IS NOT NULL AND recipient IS NOT NULL AND created_at < now() - interval '1 day'
-  RETURNING id
+  RETURNING kind, payload
+), of_links AS (
+  UPDATE queen_proxy.links SET mail_status = 'dropped'
+  WHERE id = ANY (ARRAY(SELECT (payload ->> 'id')::uuid FROM dropped WHERE kind = 'link'))
+), counted AS (
+  UPDATE queen_proxy.mail_health SET dropped = dropped + (SELECT count(*) FROM dropped) WHERE EXISTS (SELECT FROM dropped)
 ), stale AS (
   UPDATE queen_proxy.outbox SET mail_at = NULL
   WHERE mail_at IS NOT NULL AND recipient IS NULL AND created_at < now() - interval '1 day'
 )
 SELECT count(*) FROM dropped;
+
+-- name: keep_token
+-- Keeps a link's token valid before a retry makes a new token.
+INSERT INTO queen_proxy.link_tokens (token_hash, link_id)
+SELECT token_hash, id FROM queen_proxy.links WHERE id = ? AND token_hash IS NOT NULL
+ON CONFLICT DO NOTHING;
+
+-- name: set_link_status
+UPDATE queen_proxy.links SET mail_status = ? WHERE id = ?;
+
+-- name: count_sent
+UPDATE queen_proxy.mail_health SET sent = sent + 1, consecutive_failures = 0;
+
+-- name: count_failure
+UPDATE queen_proxy.mail_health
+SET failed_attempts = failed_attempts + 1, consecutive_failures = consecutive_failures + 1,
+    dropped = dropped + (?::boolean)::int, last_error = ?, last_failed_at = now();
+
+-- name: health
+-- A series of failures ends with the next sent mail, or after a day without an attempt.
+SELECT sent, failed_attempts, dropped,
+       CASE WHEN last_failed_at > now() - interval '1 day' THEN consecutive_failures ELSE 0 END AS consecutive_failures,
+       last_error, to_char(last_failed_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS last_failed_at
+FROM queen_proxy.mail_health;

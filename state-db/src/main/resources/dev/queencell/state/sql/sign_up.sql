@@ -22,8 +22,9 @@ WHERE client IS NOT NULL AND kind = 'sign_up' AND cluster_id IS NOT NULL AND exp
 UPDATE queen_proxy.links SET ended = true, cluster_id = ?, expires_at = now() + interval '1 day' WHERE id = ?;
 
 -- name: waiting
--- links_client. Requests whose link nobody has yet.
+-- links_client. Requests whose link nobody has yet, or whose mail has failed.
 SELECT id, email FROM queen_proxy.links
-WHERE client IS NOT NULL AND kind = 'sign_up' AND token_hash IS NULL AND expires_at > now()
+WHERE client IS NOT NULL AND kind = 'sign_up' AND NOT ended AND expires_at > now()
+  AND (token_hash IS NULL OR mail_status <> 'sent')
 ORDER BY created_at
 LIMIT ?;

@@ -26,6 +26,7 @@ WITH recent AS (
          to_char(a.at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS last_activity_at,
          to_char(t.dormant_since AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS dormant_since,
          to_char(t.removal_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS removal_at,
+         to_char(t.deletion_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS deletion_at,
          extract(day FROM now() - coalesce(a.at, c.created_at, t.created_at))::int AS idle_days
   FROM queen_proxy.tenants t
   LEFT JOIN queen_proxy.clusters c ON c.tenant_id = t.id

@@ -32,7 +32,8 @@ SELECT id AS tenant_id, slug, name, status FROM queen_proxy.tenants WHERE slug =
 -- name: page
 -- Walks tenants_slug_key upwards from a slug.
 SELECT id AS tenant_id, slug, name, status,
-       to_char(active.at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS last_activity_at
+       to_char(active.at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS last_activity_at,
+       to_char(deletion_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS deletion_at
 FROM queen_proxy.tenants t
 CROSS JOIN LATERAL (
   SELECT max((SELECT last_active_at FROM queen_proxy.usage_months

@@ -227,7 +227,8 @@ class ConsoleAccountIT extends ConsoleFixture {
     try (var session = cell.processes.tenants.dataSource("postgres").getConnection();
         var sql = session.createStatement()) {
       sql.execute(
-          "UPDATE queen_proxy.clusters SET created_at = now() - interval '40 days' WHERE slug = 'idle'");
+          "UPDATE queen_proxy.clusters SET created_at = now() - interval '40 days' WHERE slug ="
+              + " 'idle'");
     }
     Await.until(
         "the tenant is warned",
@@ -241,7 +242,7 @@ class ConsoleAccountIT extends ConsoleFixture {
     look("tenants-idle");
     follow("idle");
     follow("Accounts");
-    sees("removed with all its data on");
+    sees("and deleted seven days later");
     assertThat(row(admin)).containsText("admin on idle");
     look("tenant-accounts");
     pressIn("gone@idle.example", "Delete account");
@@ -260,7 +261,8 @@ class ConsoleAccountIT extends ConsoleFixture {
     assertThat(front().locator("pre").last())
         .containsText(
             Pattern.compile(
-                "AWS_ACCESS_KEY_ID=QK[0-9A-F]{32}\\s+export AWS_SECRET_ACCESS_KEY=[0-9a-f]{64}\\s+aws sqs .* 'http://"));
+                "AWS_ACCESS_KEY_ID=QK[0-9A-F]{32}\\s+export"
+                    + " AWS_SECRET_ACCESS_KEY=[0-9a-f]{64}\\s+aws sqs .* 'http://"));
     press("Close");
     return key;
   }

@@ -12,7 +12,6 @@ import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Ports;
 import jakarta.mail.MessagingException;
 import jakarta.mail.internet.MimeMessage;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -58,7 +57,7 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
 
       invite();
       sees("A link is on its way to " + colleague);
-      var former = join(linkIn(mail(smtp, colleague, "You are invited to " + TEAM)));
+      var former = join(linkIn(mail(smtp, colleague, "You are invited to join a team")));
       follow("Forgot your password?");
       field("Email").fill(colleague);
       look("forgot");
@@ -238,15 +237,21 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
     look("quota");
   }
 
-  private void closeAndExport() throws IOException {
+  private void closeAndExport() throws Exception {
     showMembersToTheStranger();
     press("Close the tenant");
     field("Type %s to confirm".formatted(slug)).fill(slug);
     field("Your password").fill(FIRST_PASSWORD);
     look("close-tenant");
-    press("Close for good");
-    sees("The tenant is closed");
+    press("Close tenant");
+    sees("This tenant is closed");
     look("closed");
+    try (var session = cell.processes.tenants.dataSource("postgres").getConnection();
+        var sql = session.createStatement()) {
+      sql.execute(
+          "UPDATE queen_proxy.tenants SET deletion_at = now(), closing_mailed = true WHERE slug = '%s'"
+              .formatted(slug));
+    }
     Await.until(
         "the tenant is gone",
         () -> cell.control("GET", "/tenants?search=" + slug, Map.of()).get("tenants").isEmpty());

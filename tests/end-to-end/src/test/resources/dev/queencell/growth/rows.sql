@@ -90,6 +90,7 @@ BEGIN
   SELECT id, name, name, CASE n WHEN 7 THEN 'deleting' ELSE 'active' END FROM t
   UNION ALL
   SELECT id(30001), '30001', 'without clusters', 'deleting' WHERE first = 1;
+  UPDATE queen_proxy.tenants SET deletion_at = now() WHERE id = id(7) AND first = 1;
   INSERT INTO queen_proxy.users (id, tenant_id, email, password_hash, role_lost_at)
   SELECT id, id, name, name, CASE n WHEN 7 THEN now() END FROM t;
   INSERT INTO queen_proxy.identities SELECT id, 'local', name, true FROM t;
@@ -110,6 +111,7 @@ BEGIN
   SELECT now() - n * interval '1 minute', id(n, 8), 'system', 'tenant_deleted', 'gone' || n FROM t;
   INSERT INTO queen_proxy.links (id, kind, email, mailbox, tenant_id, cluster_id, issued_by, token_hash, expires_at)
   SELECT id, 'invitation', name, name, id, id, id, name, now() + interval '1 day' FROM t;
+  INSERT INTO queen_proxy.link_tokens SELECT 'earlier' || n, id FROM t;
   INSERT INTO queen_proxy.links (kind, email, mailbox, client, expires_at)
   SELECT 'sign_up', 'new' || n, 'new' || n, name, now() + CASE n WHEN 7 THEN interval '0' ELSE '1 day' END FROM t;
 

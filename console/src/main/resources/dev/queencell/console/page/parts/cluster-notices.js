@@ -1,6 +1,8 @@
 // What every screen says above itself: a suspension, a block of pushes, quotas that run out, dormancy.
-import { Strip, bytes, dateTime, html, link } from "../kit.js";
+import { Strip, bytes, dateTime, get, html, link, session, useLoad } from "../kit.js";
+import { Closed } from "./closing.js";
 import { termText, termTitle } from "./plan.js";
+import { Contact } from "./service.js";
 
 /** @typedef {{ completed_bytes: number, backlog_bytes: number, dead_letter_bytes: number }} Held */
 /** @typedef {Held & { state_bytes: number, timer_bytes: number, trace_bytes: number, queues: (Held & { name: string })[] }} Holdings */
@@ -54,21 +56,31 @@ function blockOf({ push_block, status, status_reason }) {
 
 /** @param {string | null} removalAt */
 export const removalText = (removalAt) =>
-  removalAt ? `Without activity it is removed with all its data on ${dateTime(removalAt)}.` : "";
+  removalAt
+    ? `Without activity it is closed on ${dateTime(removalAt)}, and deleted seven days later.`
+    : "";
 
 /** @param {{ of: Overview["dormant"] }} warning */
 export const Dormant = ({ of }) =>
   of &&
   html`
     <${Strip} tone="warn" title="This tenant is dormant">
-      ${removalText(of.removal_at)} Any request to its queues counts as activity, also from the console.
+      ${removalText(of.removal_at)} Any use of an API key counts as activity, and so does a look at its queues in the console.
     <//>`;
+
+/** @param {{ message: string }} refusal */
+function Suspended({ message }) {
+  /** @type {{ data?: { closing: import("./closing.js").Closing | null } }} */
+  const { data } = useLoad(() => get("/api/console/closing"), [message]);
+  const strip = data?.closing
+    ? html`<${Closed} of=${data.closing} reopenPath=${session.may("admin") ? "/api/console/reopen" : null} />`
+    : html`<${Strip} tone="bad" title="Every call is refused">${message.replace(/^the/, "The")}<//>`;
+  return html`${strip}<${Contact} />`;
+}
 
 /** @param {{ from: { data?: Overview, error?: Error & { code?: string } } }} load */
 export function ClusterNotices({ from: { data = {}, error } }) {
-  if (error?.code === "cluster_suspended") {
-    return html`<${Strip} tone="bad" title="Every call is refused">${error.message.replace(/^the/, "The")}<//>`;
-  }
+  if (error?.code === "cluster_suspended") return html`<${Suspended} message=${error.message} />`;
   const block = blockOf(data);
   const near = (data.warnings ?? []).map(
     ({ limit, used, max }) =>
@@ -79,6 +91,6 @@ export function ClusterNotices({ from: { data = {}, error } }) {
   const usage = html`<a class="button" href=${link("usage")}>See the usage</a>`;
   return html`
     <${Dormant} of=${data.dormant} />
-    ${block && html`<${Strip} tone="bad" title="Pushes are blocked">${block}${held}<//>`}
+    ${block && html`<${Strip} tone="bad" title="Pushes are blocked">${block}${held}<${Contact} /><//>`}
     ${near.length > 0 && html`<${Strip} tone="warn" title="A quota is running out" actions=${usage}>${near.join(" · ")}<//>`}`;
 }

@@ -4,7 +4,8 @@ import { Dialog, Field, Opens, askWhoIAm, html, post, session, useLoad } from ".
 /** @param {{ password: string, close_tenant?: string }} body */
 async function leave(body) {
   await post("/auth/leave", body);
-  location.assign(`/console/?left=${body.close_tenant ? "tenant" : "account"}`);
+  if (body.close_tenant) location.reload();
+  else location.assign("/console/?left=account");
 }
 
 const Password = () => html`
@@ -15,8 +16,9 @@ export function CloseTenant() {
   const { data } = useLoad(askWhoIAm);
   const slug = data?.tenant.slug;
   return html`
-    <${Dialog} title="Close the tenant" action="Close for good" danger onSubmit=${leave}>
-      <p>All its clusters, queues, messages, keys and accounts are deleted, yours too. There is no way back.</p>
+    <${Dialog} title="Close the tenant" action="Close tenant" danger onSubmit=${leave}>
+      <p>From now on all its requests are refused. Its admins and the operator are notified, and can reopen it for seven days.</p>
+      <p>After that, its clusters, queues, messages and API keys are deleted for good.</p>
       <${Field} label="Type ${slug ?? "its slug"} to confirm" name="close_tenant" required pattern=${slug} />
       <${Password} />
     <//>`;

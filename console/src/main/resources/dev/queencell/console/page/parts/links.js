@@ -1,5 +1,6 @@
 // Invitations and reset links, for those who manage a cluster's members at `path`.
 import {
+  Badge,
   Code,
   Dialog,
   Loaded,
@@ -11,7 +12,7 @@ import {
   html,
   openDialog,
   post,
-  useLoad,
+  usePoll,
 } from "../kit.js";
 
 /** @param {{ link: string }} issued */
@@ -44,14 +45,30 @@ const Withdraw = ({ path, email }) => html`
     <p>The link of ${email} stops working.</p>
   <//>`;
 
+/** @type {Record<string, [tone: string, title: string, advice: string]>} */
+const MAIL_STATUSES = {
+  sent: ["good", "sent", ""],
+  retrying: ["warn", "not sent yet", "Sending failed, and is retried for a day."],
+  rejected: ["bad", "rejected", "The mail server rejected it. Check the address."],
+  dropped: ["bad", "not sent", "Sending failed for a day. Invite the person again."],
+};
+
+/** @param {string | null} status */
+function mailStatus(status) {
+  if (!status) return html`<span class="quiet">none sent</span>`;
+  const [tone, title, advice] = MAIL_STATUSES[status];
+  return html`<${Badge} tone=${tone}>${title}<//> <span class="quiet">${advice}</span>`;
+}
+
 /** @param {{ path: string }} properties */
 export function Invitations({ path }) {
-  /** @typedef {{ email: string, role: string }} Row */
-  const load = useLoad(() => get(`${path}/invitations`), [path]);
+  /** @typedef {{ email: string, role: string, mail_status: string | null }} Row */
+  const load = usePoll(() => get(`${path}/invitations`), [path]);
   /** @type {{ title: string, kind?: string, cell: (row: Row) => unknown }[]} */
   const columns = [
     { title: "Email", cell: (row) => row.email },
     { title: "Invited as", cell: (row) => row.role },
+    { title: "Mail", cell: (row) => mailStatus(row.mail_status) },
     {
       title: "Actions",
       kind: "buttons",

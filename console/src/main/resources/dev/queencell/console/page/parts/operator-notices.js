@@ -1,5 +1,6 @@
-// The notices of the outbox that concern the operator: quotas and dormant tenants.
+// The notices of the outbox that concern the operator: quotas, and dormant and closed tenants.
 import { Strip, bytes, count, dateTime, del, html, notify, refresh, some } from "../kit.js";
+import { closingText } from "./closing.js";
 import { removalText } from "./cluster-notices.js";
 
 /** @typedef {{ id: string, kind: string, created_at: string, payload: Record<string, any> }} Notice */
@@ -14,11 +15,16 @@ const TITLES = {
   cluster_storage_quota_warning: "is near its storage quota",
   cluster_storage_quota_blocked: "has used up its storage quota",
   tenant_dormant: "is dormant",
+  tenant_closed: "was closed",
+  tenant_reopened: "was reopened",
 };
 
 /** @param {Notice} notice */
 function textOf({ kind, payload, created_at }) {
   const when = dateTime(created_at);
+  if (kind === "tenant_closed")
+    return closingText(/** @type {import("./closing.js").Closing} */ (payload));
+  if (kind === "tenant_reopened") return `By ${payload.by} on ${when}.`;
   if (kind === "tenant_dormant") {
     return `Idle for ${some(payload.idle_days, "day")} on ${when}. ${removalText(payload.removal_at)}`;
   }

@@ -21,6 +21,7 @@ import { Status } from "./tenant-dialogs.js";
  * @property {string | null} last_activity_at
  * @property {number} idle_days
  * @property {string | null} dormant_since
+ * @property {string | null} deletion_at
  */
 
 /** @typedef {{ standings: Standing[], total: number, next_offset: number | null, silent_cells: string[] }} Page */
@@ -37,6 +38,7 @@ function state({
   refusals,
   dead_letters,
   dormant_since,
+  deletion_at,
 }) {
   const statuses = [...new Set([tenant_status, status ?? "active"])];
   const badges = [
@@ -47,6 +49,7 @@ function state({
     refusals && html`<${Badge} tone="warn">refused<//> `,
     dead_letters && html`<${Badge} tone="warn">dead letters<//> `,
     dormant_since && html`<${Badge} tone="warn">dormant<//> `,
+    deletion_at && html`<${Badge} tone="bad">closed<//> `,
   ].filter(Boolean);
   return badges.length > 0 ? badges : html`<${Status} of="active" />`;
 }

@@ -1,11 +1,9 @@
 // The page of a one-time link, and the requests for such a link. None needs a session.
-import { Code, Field, Form, Loaded, Strip, get, html, post, useLoad, useState } from "../kit.js";
+import { Code, Field, Form, Loaded, Strip, html, post, useLoad, useState } from "../kit.js";
+import { Contact, useOffer } from "../parts/service.js";
 
 /** @typedef {{ kind: string, email: string, tenant_name: string }} Link */
-/** @typedef {{ mode: string, contact: string | null, terms: string | null, mail: boolean }} Offer */
-
-/** @returns {{ data?: Offer }} */
-const useOffer = () => useLoad(() => get("/auth/sign-up"));
+/** @typedef {import("../parts/service.js").Offer} Offer */
 
 /** @param {{ title: string, wide?: boolean, children: unknown }} properties */
 const Page = ({ title, wide, children }) => html`
@@ -14,9 +12,6 @@ const Page = ({ title, wide, children }) => html`
     <div class="card stack">${children}</div>
     <p><a href="/console/">Go to the console</a></p>
   </main>`;
-
-/** @param {{ of: Offer }} properties */
-const Contact = ({ of }) => of.contact && html`<p class="quiet">Contact: ${of.contact}</p>`;
 
 /** What the sign-in page offers to a person without a password. */
 export function WaysIn() {
@@ -29,6 +24,7 @@ export function WaysIn() {
     <div>
       <p><a href="/console/forgot">Forgot your password?</a></p>
       ${data && html`<p class="quiet">No account? ${join}</p>`}
+      <${Contact} />
     </div>`;
 }
 
@@ -41,7 +37,7 @@ export function Forgot() {
     if (!offer.mail) {
       return html`
         <p>This service sends no mail. Ask an admin of your team, or the operator, for a reset link.</p>
-        <${Contact} of=${offer} />`;
+        <${Contact} />`;
     }
     if (asked) {
       return html`
@@ -106,7 +102,7 @@ export function SignUp() {
       <//>`;
   }
   /** @param {Offer} offer */
-  const show = (offer) => html`${step(offer)}<${Contact} of=${offer} />`;
+  const show = (offer) => html`${step(offer)}<${Contact} />`;
   return html`<${Page} title="Sign up"><${Loaded} from=${useOffer()}>${show}<//><//>`;
 }
 

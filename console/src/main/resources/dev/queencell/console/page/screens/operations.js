@@ -13,6 +13,7 @@ import {
   some,
   useLoad,
 } from "../kit.js";
+import { FailingMail } from "../parts/failing-mail.js";
 import { diskText, isDiskLow, useMachine } from "../parts/processes.js";
 import { SilentCells, TenantTable } from "../parts/tenant-table.js";
 
@@ -77,6 +78,7 @@ export default function Operations() {
   return html`
     <${Screen} title="Operations" about="Whole cell, all tenants.">
       <${CellLine} />
+      <${FailingMail} />
       <${Loaded} from=${useStandings({ troubled: true, rows: TROUBLED_ROWS })}>${troubled}<//>
       <${Loaded} from=${useStandings({ sort: "load", rows: HEAVIEST_ROWS })}>${heaviest}<//>
     <//>`;

@@ -10,13 +10,8 @@ const Token = () => html`
   <${Field} label="Token" name="token" type="password" required pattern=" *[!-~]+ *"
     hint="This broker asks for a JSON Web Token. The browser keeps it until you close the tab." />`;
 
-const FAREWELLS = new Map([
-  ["account", "Your account is deleted."],
-  ["tenant", "The tenant is closed. Its messages, keys and accounts are being deleted."],
-]);
-
 export default function SignIn({ onDone }) {
-  const farewell = FAREWELLS.get(address().query.left);
+  const farewell = address().query.left === "account" && "Your account is deleted.";
   return html`
     <main class="sign-in">
       <div class="brand"><img src="/console/icon.svg" alt="" /><h1>Queen Cell</h1></div>

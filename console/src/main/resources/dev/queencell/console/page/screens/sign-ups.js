@@ -19,6 +19,7 @@ import {
   refresh,
   useLoad,
 } from "../kit.js";
+import { FailingMail } from "../parts/failing-mail.js";
 import { showLink } from "../parts/links.js";
 
 /** @typedef {{ id: string, email: string }} Waiting */
@@ -69,7 +70,7 @@ const COLUMNS = [
 
 /** @param {{ waiting: Waiting[] }} rules */
 const Requests = ({ waiting }) => html`
-  <${Section} title="Waiting for a link" about="The cell sends no mail. Send each link to its address, which confirms the address.">
+  <${Section} title="Waiting for a link" about="No mail has reached these addresses. Send each link to its address, which confirms the address.">
     <${Table} label="Requests" columns=${COLUMNS} rows=${waiting} />
   <//>`;
 
@@ -78,15 +79,11 @@ const Unbounded = () => html`
     Only the number of tenants in 24 hours bounds the sign-up.
   <//>`;
 
-/** @param {[Rules, { mail: boolean }, { plans: { code: string }[] }, { cells: { capacity: number | null }[] }]} answers */
-const show = ([
-  { mode, plan, per_day, contact, terms, waiting },
-  { mail },
-  { plans },
-  { cells },
-]) => html`
+/** @param {[Rules, { plans: { code: string }[] }, { cells: { capacity: number | null }[] }]} answers */
+const show = ([{ mode, plan, per_day, contact, terms, waiting }, { plans }, { cells }]) => html`
   ${mode !== "off" && cells.some(({ capacity }) => capacity === null) && html`<${Unbounded} />`}
-  ${!mail && waiting.length > 0 && html`<${Requests} waiting=${waiting} />`}
+  <${FailingMail} />
+  ${waiting.length > 0 && html`<${Requests} waiting=${waiting} />`}
   <div key="rules" class="card">
     <${Form} action="Save" onSubmit=${saveForm}
       buttons=${mode === "code" && html`<${Opens} dialog=${NewCode}>Replace the code<//>`}>
@@ -100,7 +97,7 @@ const show = ([
     <//>
   </div>`;
 
-const PATHS = ["/api/cp/sign-up", "/auth/sign-up", "/api/cp/plans", "/api/cp/cells"];
+const PATHS = ["/api/cp/sign-up", "/api/cp/plans", "/api/cp/cells"];
 
 export default function SignUps() {
   const load = useLoad(() => Promise.all(PATHS.map((path) => get(path))));

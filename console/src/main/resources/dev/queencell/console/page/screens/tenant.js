@@ -25,6 +25,7 @@ import {
 } from "../kit.js";
 import { Accounts } from "../parts/accounts.js";
 import { AuditLog } from "../parts/audit.js";
+import { Closed } from "../parts/closing.js";
 import { Dormant } from "../parts/cluster-notices.js";
 import { KeyList, MakeKey } from "../parts/keys.js";
 import { Grant, MemberList } from "../parts/members.js";
@@ -194,6 +195,7 @@ export default function Tenant({ query }) {
     return html`
       <${Screen} title=${name} about=${html`Tenant ${slug} <${Status} of=${status} />`} actions=${actions}>
         <${Dormant} of=${tenant.dormant} />
+        <${Closed} of=${tenant.closing} reopenPath="${path}/reopen" />
         ${status === "deleting" && html`<${Deletion} path=${path} slug=${slug} />`}
         ${cells.length > 1 && cluster && status !== "deleting" && html`<${MoveState} cluster=${cluster} />`}
         <${Clusters} clusters=${clusters} plans=${plans} cells=${cells} chosen=${cluster} />

@@ -1,0 +1,53 @@
+package dev.queencell.state.http;
+
+import static dev.queencell.state.http.Answers.json;
+
+import dev.queencell.state.control.Closings;
+import dev.queencell.state.control.Clusters;
+import dev.queencell.state.control.Ledger;
+import dev.queencell.state.control.Tenants;
+import dev.queencell.state.session.Sessions;
+import io.javalin.config.RoutesConfig;
+import io.javalin.http.Context;
+
+/**
+ * Shows a tenant's closing to its members, and lets an admin of any of its clusters, or an
+ * operator, undo it.
+ */
+record ClosingRoutes(Ledger ledger, Sessions sessions, ConsoleRoutes console) {
+  void addTo(RoutesConfig routes) {
+    routes.get(Caller.FRONT + "/api/console/closing", json(this::show));
+    routes.post(Caller.FRONT + "/api/console/reopen", json(this::reopenAsAdmin));
+    routes.post("/api/cp/tenants/{slug}/reopen", json(this::reopenAsOperator));
+  }
+
+  private Object show(Context ctx) {
+    var clusterId = console.enterEvenIfSuspended(ctx).clusterId();
+    var closing = ledger.read(tx -> Closings.of(tx, Clusters.get(tx, clusterId).tenantId()));
+    return Answers.of("closing", closing.orElse(null));
+  }
+
+  /**
+   * Does not count among the tenant's daily changes, which whoever closed the tenant could have
+   * used up.
+   */
+  private Object reopenAsAdmin(Context ctx) {
+    var visit = console.enterEvenIfSuspended(ctx);
+    visit.requireAdmin();
+    var person = sessions.person(Caller.of(ctx).token(), "a session is needed here");
+    var slug = ledger.read(tx -> Clusters.get(tx, visit.clusterId())).tenantSlug();
+    return Ledger.asOperator(person.id(), () -> reopen(slug, person.account().email()));
+  }
+
+  private Object reopenAsOperator(Context ctx) {
+    return reopen(Field.path(ctx, "slug", "tenant slug").slug(), "the operator");
+  }
+
+  private Object reopen(String slug, String by) {
+    return ledger.write(
+        tx ->
+            Answers.ok()
+                .put("reopened", Closings.reopen(tx, slug, by))
+                .put("status", Tenants.bySlug(tx, slug).status()));
+  }
+}

@@ -1,0 +1,19 @@
+-- name: of_tenant
+-- The clusters' primary key or clusters_tenant, then cluster_roles_cluster. Takes a tenant, and a cluster or NULL for all
+-- clusters of the tenant. Yields the admins, or all members where there is no admin.
+SELECT DISTINCT (SELECT email FROM queen_proxy.users WHERE id = user_id) AS email
+FROM (
+  SELECT r.user_id, r.role, bool_or(r.role = 'admin') OVER () AS has_admin
+  FROM queen_proxy.cluster_roles r
+  WHERE r.cluster_id = ANY (
+    CASE WHEN ?2::uuid IS NULL THEN ARRAY(SELECT id FROM queen_proxy.clusters WHERE tenant_id = ?1::uuid) ELSE ARRAY[?2::uuid] END)
+) AS members
+WHERE role = 'admin' OR NOT has_admin
+ORDER BY email;
+
+-- name: operators
+-- users_operator. The operators' accounts, and the service's contact if it is an address. The first operator's address
+-- has no mailbox.
+SELECT email FROM queen_proxy.users WHERE is_operator AND email NOT LIKE '%@localhost'
+UNION
+SELECT lower(contact) FROM queen_proxy.sign_up WHERE contact ~ '^[^@:/[:space:]]+@[^@/[:space:]]+$';

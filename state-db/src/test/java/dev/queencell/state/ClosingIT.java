@@ -1,0 +1,102 @@
+package dev.queencell.state;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.platform.Json;
+import dev.queencell.state.purge.ClosedTenants;
+import dev.queencell.state.purge.Dormancy;
+import java.net.http.HttpResponse;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * The seven days between a tenant's closing and its deletion. Days pass by moving the stored times
+ * back.
+ */
+class ClosingIT extends FrontFixture {
+  private String ann;
+
+  @BeforeEach
+  void signIn() {
+    state.takeBrokerAway();
+    ann = session("ann@acme.test");
+  }
+
+  @Test
+  void onlyAnAdminReopensAndTheTenantGetsItsFormerStatus() throws Exception {
+    setStatus("grace");
+    assertEquals(close().body(), close().body(), "a repeated closing changes nothing");
+    assertEquals("suspended", state.view(acme).get("status").stringValue());
+    var viewer = session("vic@acme.test");
+    assertEquals(
+        "ann@acme.test",
+        json(console("GET", "/closing", null, viewer)).at("/closing/closed_by").stringValue());
+    assertEquals(403, reopen(viewer).statusCode());
+    assertEquals(403, reopen(session("eve@other.test")).statusCode());
+    assertEquals("suspended", statusAfter(6, false));
+
+    assertTrue(json(reopen(ann)).get("reopened").booleanValue());
+    assertFalse(json(reopen(ann)).get("reopened").booleanValue());
+    assertEquals("grace", statusAfter(30, false));
+    assertEquals(
+        List.of("tenant_closed", "tenant_reopened"),
+        state.client().get("/api/cp/outbox").body().findValuesAsString("kind"));
+
+    close();
+    setStatus("suspended");
+    reopen(ann);
+    assertEquals(
+        "suspended", statusAfter(30, false), "the operator's suspension replaces the closing");
+    setStatus("active");
+    close();
+    reopen(ann);
+    assertEquals(429, close().statusCode());
+  }
+
+  @Test
+  void aTenantIsDeletedAfterSevenDaysUnlessItsNoticeWasNeverSent() throws Exception {
+    close();
+    state.execute("UPDATE queen_proxy.api_keys SET last_used_at = now()");
+    assertEquals("suspended", statusAfter(7, true));
+    assertEquals("suspended", statusAfter(6, false));
+    assertEquals("deleting", statusAfter(1, false));
+    assertEquals(409, reopen(ann).statusCode());
+  }
+
+  @Test
+  void aDormantTenantIsReopenedByTheUseOfAKey() throws Exception {
+    state.client().put("/api/cp/plans/free", "{\"max_idle_days\": 30, \"max_dormant_days\": 7}");
+    assertEquals("active", statusAfter(30, false));
+    assertEquals("suspended", statusAfter(7, false));
+    state.execute(
+        "UPDATE queen_proxy.api_keys SET last_used_at = now() WHERE cluster_id = '%s'"
+            .formatted(acme));
+    assertEquals("active", statusAfter(7, false));
+    assertEquals("deleting", state.client().get("/api/cp/tenants/other").text("status"));
+  }
+
+  private HttpResponse<String> close() throws Exception {
+    var body = Json.object().put("close_tenant", "acme").put("password", "password of ann");
+    return front("POST", "/auth/leave", body.toString(), "Authorization", "Bearer " + ann);
+  }
+
+  private HttpResponse<String> reopen(String session) throws Exception {
+    return console("POST", "/reopen", "{}", session);
+  }
+
+  private void setStatus(String status) {
+    state
+        .client()
+        .put("/api/cp/tenants/acme/status", Json.object().put("status", status).toString());
+  }
+
+  private String statusAfter(int days, boolean mails) throws Exception {
+    state.age(days);
+    state.withLedger(ledger -> new Dormancy(ledger, mails).run());
+    state.withLedger(ledger -> new ClosedTenants(ledger, mails).deleteDue());
+    return state.client().get("/api/cp/tenants/acme").text("status");
+  }
+}

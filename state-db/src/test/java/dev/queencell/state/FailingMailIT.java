@@ -1,0 +1,117 @@
+package dev.queencell.state;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.queencell.platform.Json;
+import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.TestDatabase;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** What the operator and an inviting admin see of mail that fails. */
+class FailingMailIT {
+  @RegisterExtension static final TestDatabase DATABASE = StateSchema.migrated();
+
+  private static final String INVITATIONS = "/api/cp/clusters/acme/members/invitations";
+  private static final String QUEUED =
+      "SELECT count(*) FROM queen_proxy.outbox WHERE kind = 'link'";
+
+  private FaultySmtp server;
+  private RunningState state;
+
+  @BeforeEach
+  void start() throws Exception {
+    server = new FaultySmtp();
+    state =
+        RunningState.start(
+            DATABASE,
+            Map.of(
+                "QUEENCELL_SMTP_HOST", "127.0.0.1",
+                "QUEENCELL_SMTP_PORT", Integer.toString(server.port()),
+                "QUEENCELL_SMTP_TLS", "none",
+                "QUEENCELL_SMTP_USER", "cell",
+                "QUEENCELL_SMTP_PASSWORD", "the password",
+                "QUEENCELL_MAIL_FROM", "cell@example.test",
+                "QUEEN_PROXY_JWT_SECRET", FrontFixture.SECRET,
+                "QUEEN_PROXY_PUBLIC_URL", "https://queues.example.test"));
+    state.tenant("acme");
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    state.close();
+    server.close();
+  }
+
+  @Test
+  void aTemporaryFailureIsShownAndRetriedAndALinkThatArrivedStillWorksOnce() throws Exception {
+    invite("AUTH", "535 wrong password");
+    assertEquals(
+        "the SMTP server rejects the login: 535 wrong password",
+        afterAttempts(1).text("last_error"));
+    assertEquals("retrying", mailStatus());
+    assertEquals(
+        1, state.client().get("/healthz").body().at("/mail/consecutive_failures").intValue());
+
+    retry(Map.of(".", "451 still scanning"));
+    afterAttempts(2);
+    assertEquals(2, state.feedStart().at("/mail/consecutive_failures").intValue());
+    retry(Map.of());
+    assertEquals(0, afterAttempts(3).body().get("consecutive_failures").intValue());
+    assertEquals("sent", mailStatus());
+    assertEquals(List.of(200, 404), server.mails.stream().map(this::useLink).toList());
+  }
+
+  @Test
+  void aPermanentRejectionIsNotRetriedAndOtherMailIsDroppedAfterADay() throws Exception {
+    int attempts = 0;
+    for (var command : List.of("MAIL", "RCPT", ".")) {
+      invite(command, "550 no link#0123456789abcdef0123");
+      assertEquals(
+          "the mail is rejected permanently: 550 no link#…",
+          afterAttempts(++attempts).text("last_error"));
+      assertEquals("rejected", mailStatus());
+      assertEquals(0, state.count(QUEUED));
+    }
+    invite("RCPT", "450 mailbox busy");
+    afterAttempts(4);
+    state.age(2);
+    state.restart();
+    Await.until("the mail is dropped", () -> state.count(QUEUED) == 0);
+    assertEquals("dropped", mailStatus());
+    assertEquals(4, afterAttempts(4).body().get("dropped").intValue());
+  }
+
+  private void invite(String command, String reply) {
+    server.replies = Map.of(command, reply);
+    state.client().post(INVITATIONS, "{\"email\": \"new@acme.test\", \"role\": \"viewer\"}");
+  }
+
+  private void retry(Map<String, String> replies) throws Exception {
+    server.replies = replies;
+    state.execute("UPDATE queen_proxy.outbox SET mail_at = now()");
+  }
+
+  private StateClient.Answer afterAttempts(int count) {
+    Await.until(
+        "the attempt is counted",
+        () -> state.count("SELECT sent + failed_attempts FROM queen_proxy.mail_health") == count);
+    return state.client().get("/api/cp/mail");
+  }
+
+  private String mailStatus() {
+    return state.client().get(INVITATIONS).body().at("/invitations/0/mail_status").stringValue();
+  }
+
+  private int useLink(String mail) {
+    var body =
+        Json.object()
+            .put("token", mail.replaceFirst("(?s).*link#(\\w+).*", "$1"))
+            .put("password", "tulip harbour ladder");
+    return state.edge("POST", "/api/edge/front/auth/link", body).status();
+  }
+}
