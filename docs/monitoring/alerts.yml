@@ -71,6 +71,12 @@ groups:
         annotations:
           summary: "{{ $value }} pushed messages wait in the spool of {{ $labels.instance }}"
 
+      - alert: QueenCellSpoolFailed
+        expr: queen_file_buffer_failed > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Accepted messages were not stored: {{ $value }} files in failed/ of the spool of {{ $labels.instance }}"
+
       - alert: QueenCellTenantUnloadable
         expr: queencell_unloadable_tenants > 0
         for: 1m

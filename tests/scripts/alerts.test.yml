@@ -116,6 +116,17 @@ tests:
           - exp_labels: {severity: critical, cell: c, database: state}
             exp_annotations: {summary: "The server of the state database has transaction ids of age 600M, and stops writing at 2.1G"}
 
+  - interval: 1m
+    input_series:
+      - {series: 'queen_file_buffer_failed{instance="a"}', values: "0 3 3 0 0"}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: QueenCellSpoolFailed
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations: {summary: "Accepted messages were not stored: 3 files in failed/ of the spool of a"}
+      - {eval_time: 4m, alertname: QueenCellSpoolFailed, exp_alerts: []}
+
   # The database of a fills its stated size beside an empty spool. The size of the database of b is unknown.
   - interval: 1m
     input_series:

@@ -49,6 +49,7 @@ final class IsolationCases {
       POST   /api/v1/system/maintenance                  |  | {"enabled":true}
       GET    /api/v1/system/maintenance/pop              |  |
       POST   /api/v1/system/maintenance/pop              |  | {"enabled":true}
+      POST   /api/v1/system/spool/requeue                |  |
       GET    /api/v1/system/shared-state                 |  |
       POST   /internal/api/notify                        |  | {"queue":"{queue}","partition":"{partition}"}
       GET    /internal/api/shared-state/stats            |  |

@@ -12,102 +12,108 @@ import org.slf4j.LoggerFactory;
 
 /** Consecutive records of one file that are replayed together. Used by one thread. */
 final class Batch {
+  static final int BYTES_MAX = 8 * 1024 * 1024;
+
   private static final Logger LOG = LoggerFactory.getLogger(Batch.class);
-  private static final int BYTES_MAX = 8 * 1024 * 1024;
 
-  /** One record of the batch. */
-  static final class Entry {
-    final byte[] body;
-    final SpoolRecord record;
-    final String name;
-    boolean settled;
-    int attempts;
-
-    /**
-     * Makes an entry that is not settled yet.
-     *
-     * @param record null when its body can't be read
-     * @param name of its file under {@code failed/}: the spool file and the position
-     */
-    Entry(byte[] body, SpoolRecord record, String name) {
-      this.body = body;
-      this.record = record;
-      this.name = name;
-    }
-
+  /**
+   * One record of a batch.
+   *
+   * @param record null when the body can't be decoded
+   */
+  record Entry(byte[] body, SpoolRecord record) {
     PushItem item() {
       return record.item();
     }
   }
 
   final List<Entry> entries = new ArrayList<>();
+
   private final Spool spool;
+  private final SpoolDirectory directory;
   private final SpoolFile file;
   private long endBytes;
 
-  private Batch(Spool spool, SpoolFile file) {
+  private Batch(Spool spool, SpoolDirectory directory, SpoolFile file) {
     this.spool = spool;
+    this.directory = directory;
     this.file = file;
     this.endBytes = file.replayedBytes();
   }
 
-  /**
-   * Reads the oldest records; null when none is durable, or their file is corrupt and was set
-   * aside.
-   */
+  /** Reads the oldest records of the files that all tenants share. */
   static Batch oldest(Spool spool) throws IOException {
-    var file = spool.oldest();
+    return oldest(spool, spool.shared, BYTES_MAX);
+  }
+
+  /**
+   * Reads a directory's oldest records; null when none is durable, or their file is corrupt and was
+   * set aside. The last record may end beyond {@code bytesMax}.
+   */
+  static Batch oldest(Spool spool, SpoolDirectory directory, int bytesMax) throws IOException {
+    var file = spool.oldest(directory);
     if (file == null) {
       return null;
     }
-    var batch = new Batch(spool, file);
-    try {
-      batch.read();
-    } catch (IOException e) {
-      if (batch.entries.isEmpty()) {
-        LOG.error("a spool file can't be read on: {}", e.getMessage());
-        spool.setAside(file);
-        return null;
-      }
+    var batch = new Batch(spool, directory, file);
+    batch.read(bytesMax);
+    if (batch.entries.isEmpty()) {
+      LOG.error("{} is corrupt at byte {}; the rest goes to failed/", file.path, batch.endBytes);
+      spool.setAside(directory, file);
+      return null;
     }
     return batch;
   }
 
-  private void read() throws IOException {
-    long limit = Math.min(file.durableBytes(), endBytes + BYTES_MAX);
+  /** The batch of entries that have just been appended to an empty directory. */
+  static Batch ofAppended(Spool spool, SpoolDirectory directory, List<Entry> entries)
+      throws IOException {
+    var batch = new Batch(spool, directory, spool.oldest(directory));
+    entries.forEach(batch::add);
+    return batch;
+  }
+
+  private void read(int bytesMax) throws IOException {
+    long limit = Math.min(file.durableBytes(), endBytes + bytesMax);
     while (entries.size() < spool.config.batchMax() && endBytes < limit) {
       var body = file.body(endBytes);
       if (body == null) {
-        throw new IOException("%s is spoiled at byte %d".formatted(file.path, endBytes));
+        return;
       }
-      var name = "%s-%d.record".formatted(file.path.getFileName(), endBytes);
-      entries.add(new Entry(body, SpoolRecord.decode(body, spool.cipher), name));
-      endBytes += SpoolRecord.HEADER_BYTES + body.length;
+      add(new Entry(body, SpoolRecord.decode(body, spool.cipher)));
     }
   }
 
-  /** Takes the records out of the spool, once all of them are stored or set aside. */
+  private void add(Entry entry) {
+    entries.add(entry);
+    endBytes += SpoolRecord.HEADER_BYTES + entry.body.length;
+  }
+
+  long bytes() {
+    return endBytes - file.replayedBytes();
+  }
+
+  /** Takes the records out of their file, once each is durable elsewhere. Idempotent. */
   void finish() throws IOException {
-    file.mark(endBytes);
-    spool.pending.remove(
-        entries.stream().mapToInt(one -> SpoolRecord.bucketOf(one.body)).toArray());
+    if (bytes() > 0) {
+      file.mark(endBytes);
+      directory.pending.remove(SpoolRecord.bucketsOf(bodies(entries)));
+    }
     if (file.isReplayed()) {
       // Removes the file.
-      spool.oldest();
+      spool.oldest(directory);
     }
   }
 
-  boolean settled() {
-    return entries.stream().allMatch(entry -> entry.settled);
+  static List<byte[]> bodies(List<Entry> entries) {
+    return entries.stream().map(Entry::body).toList();
   }
 
-  /** The unsettled records by tenant, each in the order of the file. */
-  Map<UUID, List<Entry>> unsettled() {
+  /** Each tenant's records, in the order of the file. */
+  Map<UUID, List<Entry>> byTenant() {
     Map<UUID, List<Entry>> byTenant = new LinkedHashMap<>();
     for (var entry : entries) {
-      if (!entry.settled && entry.record != null) {
-        byTenant.computeIfAbsent(entry.record.tenant(), key -> new ArrayList<>()).add(entry);
-      }
+      byTenant.computeIfAbsent(SpoolRecord.tenantOf(entry.body), _ -> new ArrayList<>()).add(entry);
     }
     return byTenant;
   }

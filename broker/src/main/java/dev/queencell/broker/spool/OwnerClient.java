@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,6 +42,10 @@ public final class OwnerClient implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(OwnerClient.class);
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
+  /** Each push takes a connection; the owner stores concurrent ones in one commit. */
+  private static final int PUSHES_MAX = 128;
+
+  private final Semaphore pushes = new Semaphore(PUSHES_MAX, true);
   private final String token;
   private final BlockingClient client = new BlockingClient(Duration.ofSeconds(5));
 
@@ -89,6 +94,7 @@ public final class OwnerClient implements AutoCloseable {
         BlockingClient.request(ownerUrl + PATH, TIMEOUT, token)
             .header("x-queen-tenant", tenant.toString())
             .POST(BodyPublishers.ofByteArrays(records));
+    pushes.acquireUninterruptibly();
     try {
       var response = client.fetch(request, Integer.MAX_VALUE);
       if (response.statusCode() == 401 || response.statusCode() == 403) {
@@ -103,6 +109,8 @@ public final class OwnerClient implements AutoCloseable {
       return outcomes(items, Json.mapper().readTree(response.body()));
     } catch (IOException | JacksonException e) {
       throw new EngineUnavailableException("the owner can't be reached: " + e, null);
+    } finally {
+      pushes.release();
     }
   }
 

@@ -13,11 +13,16 @@ import java.util.concurrent.atomic.AtomicLong;
  * overtake a spooled one. Thread-safe.
  */
 final class PendingPartitions {
-  private static final int BUCKETS = 1 << 16;
+  static final int BUCKETS = 1 << 16;
 
   private final AtomicLong records = new AtomicLong();
-  private int[] counts = new int[BUCKETS];
+  private int[] counts;
   private boolean waitsEnded;
+
+  /** A table of fewer than {@link #BUCKETS} slots counts several buckets in each. */
+  PendingPartitions(int slots) {
+    counts = new int[slots];
+  }
 
   /** The bucket of a partition. */
   static int of(UUID tenant, String queue, String partition) {
@@ -37,14 +42,14 @@ final class PendingPartitions {
   synchronized void add(int... buckets) {
     records.addAndGet(buckets.length);
     for (int bucket : buckets) {
-      counts[bucket]++;
+      counts[bucket % counts.length]++;
     }
   }
 
   synchronized void remove(int[] buckets) {
     records.addAndGet(-buckets.length);
     for (int bucket : buckets) {
-      counts[bucket]--;
+      counts[bucket % counts.length]--;
     }
     notifyAll();
   }
@@ -55,20 +60,9 @@ final class PendingPartitions {
     notifyAll();
   }
 
-  /** Tells the replay that added records are durable. */
-  synchronized void wake() {
-    notifyAll();
-  }
-
   synchronized void endWaits() {
     waitsEnded = true;
     notifyAll();
-  }
-
-  synchronized void awaitRecords() throws InterruptedException {
-    while (!waitsEnded && records() == 0) {
-      wait();
-    }
   }
 
   /**
@@ -80,7 +74,7 @@ final class PendingPartitions {
     var still = new BitSet();
     while (true) {
       for (int i = 0; i < buckets.length; i++) {
-        still.set(i, counts[buckets[i]] > 0);
+        still.set(i, counts[buckets[i] % counts.length] > 0);
       }
       long leftNanos = deadline - System.nanoTime();
       if (still.isEmpty() || waitsEnded || leftNanos <= 0) {

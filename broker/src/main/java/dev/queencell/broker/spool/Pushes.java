@@ -9,6 +9,7 @@ import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.engine.PushTag;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.process.BudgetUse;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -17,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -95,7 +97,7 @@ public final class Pushes implements AutoCloseable {
     var result = new CompletableFuture<Result>();
     if (spool != null
         && !stopping
-        && (paused.getAsBoolean() || !spool.isEmpty() || engine.role() != Engine.Role.OWNER)) {
+        && (paused.getAsBoolean() || spool.mayHold(tenant) || engine.role() != Engine.Role.OWNER)) {
       return result.completeAsync(() -> push(tenant, items), OWN_THREAD);
     }
     try {
@@ -179,7 +181,7 @@ public final class Pushes implements AutoCloseable {
    */
   private BitSet awaitSpooledPredecessors(UUID tenant, List<PushItem> items) {
     long waitMs = engine.role() == Engine.Role.LOADING ? 0 : REPLAY_WAIT_MS;
-    return spool.pending.awaitReplayed(PendingPartitions.of(tenant, items), waitMs);
+    return spool.awaitReplayed(tenant, items, waitMs);
   }
 
   private List<PushOutcome> pushSome(UUID tenant, List<PushItem> items, BitSet behind) {
@@ -290,7 +292,12 @@ public final class Pushes implements AutoCloseable {
 
   /** The contents of the spool; empty without a spool. */
   public Spool.Status status() {
-    return spool == null ? new Spool.Status(0, 0, 0, 0, false) : spool.status();
+    return spool == null ? new Spool.Status(0, Map.of(), 0, 0, 0, false) : spool.status();
+  }
+
+  /** Moves the records under {@code failed/} back into the spool; returns their number. */
+  public long requeueFailed() throws IOException {
+    return spool == null ? 0 : spool.requeueFailed();
   }
 
   /** The bytes of the spool's files; no capacity without a spool. */

@@ -4,35 +4,55 @@ import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores spooled records, oldest first, a batch at a time: the next batch begins when every record
- * of the one before is stored, known to be stored already, or set aside. One thread.
+ * Stores spooled records, oldest first, a batch at a time. The tenants of a batch are replayed
+ * concurrently, so that they share commits.
  *
- * <p>A temporary failure (no owner, no database, a commit in doubt) is retried without end. A
- * record that fails for a reason of its own is tried a few times and then kept under {@code
- * failed/}, so that one bad record never holds up the others.
+ * <p>A tenant that fails or stalls is <em>deferred</em>: its records move to a directory of its
+ * own, and so do its records of later batches until it has caught up. Each tenant thus keeps its
+ * order, and no tenant waits for another one.
+ *
+ * <p>One thread, which never waits for the destination.
  */
 final class Replay implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(Replay.class);
+  private static final long DISK_BACKOFF_MS = 5_000;
 
-  private static final int ATTEMPTS_MAX = 5;
-  private static final int FAILURES_BEFORE_REST = 10;
-  private static final long REST_MS = 5_000;
+  /** A batch in which no tenant has finished for this long is stalled. */
+  private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** Each has open files. When more tenants are stuck, the whole cell is, and the replay waits. */
+  private static final int DEFERRED_TENANTS_MAX = 256;
+
+  /** Bounds the records of deferred tenants in memory. */
+  private static final long DEFERRED_BYTES_MAX = 2L * Batch.BYTES_MAX;
 
   private final Spool spool;
   private final Destination destination;
   private final long retryMs;
   private final CountDownLatch running = new CountDownLatch(1);
-  private int failuresInRow;
+  private final Map<UUID, DeferredReplay> deferred = new LinkedHashMap<>();
 
-  /** Where spooled messages go. */
+  /** The tenants for which {@link #batch} waits. */
+  private final List<TenantReplay> unfinished = new ArrayList<>();
+
+  /** The current batch of the shared files; null between batches. */
+  private Batch batch;
+
+  private long progressNanos;
+
+  /** Where spooled messages go. Thread-safe. */
   interface Destination {
     /** Whether the destination can take messages now; costs nothing to ask. */
     boolean open();
@@ -54,110 +74,125 @@ final class Replay implements Runnable {
   @Override
   public void run() {
     try {
-      while (running.getCount() > 0) {
+      while (true) {
         try {
           step();
         } catch (IOException | RuntimeException e) {
           LOG.error("the spool can't be replayed now: {}", e.toString());
-          rest(REST_MS);
+          if (running.await(DISK_BACKOFF_MS, TimeUnit.MILLISECONDS)) {
+            return;
+          }
         }
+        if (running.getCount() == 0 && !hasRunningAttempts()) {
+          return;
+        }
+        spool.awaitReplayEvent(spool.isEmpty() ? Long.MAX_VALUE : retryMs);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  /** Ends the thread after the current push. */
+  /** Ends the thread after the running attempts. */
   void close() {
     running.countDown();
+    spool.wakeReplay();
   }
 
-  /** Sleeps, but wakes when the replay is closed. */
-  private void rest(long restMs) throws InterruptedException {
-    var _ = running.await(restMs, TimeUnit.MILLISECONDS);
+  private boolean hasRunningAttempts() {
+    return unfinished.stream().anyMatch(TenantReplay::isRunning)
+        || deferred.values().stream().anyMatch(tenant -> tenant.replay.isRunning());
   }
 
-  private void step() throws IOException, InterruptedException {
-    if (spool.isEmpty()) {
-      spool.pending.awaitRecords();
-      return;
+  private void step() throws IOException {
+    boolean isOpen = running.getCount() > 0 && destination.open();
+    collectDeferred();
+    if (unfinished.removeIf(TenantReplay::collect) || !isOpen) {
+      progressNanos = System.nanoTime();
     }
-    var batch = destination.open() ? Batch.oldest(spool) : null;
-    if (batch == null) {
-      rest(retryMs);
-      return;
-    }
-    while (running.getCount() > 0 && !batch.settled()) {
-      if (!destination.open() || !round(batch)) {
-        rest(failuresInRow >= FAILURES_BEFORE_REST ? REST_MS : retryMs);
+    if (isOpen) {
+      startDeferred();
+      if (batch == null) {
+        readBatch();
+      }
+      defer(tenant -> deferred.containsKey(tenant.tenant));
+      unfinished.forEach(TenantReplay::startIfDue);
+      if (isStuck() && canDeferUnfinished()) {
+        defer(_ -> true);
       }
     }
-    if (batch.settled()) {
+    if (batch != null && unfinished.isEmpty()) {
       batch.finish();
+      batch = null;
+      spool.wakeReplay();
     }
   }
 
-  /** Tries a batch's unsettled records once; true when all are settled. */
-  private boolean round(Batch batch) throws IOException {
-    for (var group : batch.unsettled().entrySet()) {
-      push(group.getKey(), group.getValue());
-    }
-    for (var entry : batch.entries) {
-      if (!entry.settled && (entry.record == null || entry.attempts >= ATTEMPTS_MAX)) {
-        LOG.error("a spooled message can't be stored and is kept as failed/{}", entry.name);
-        spool.directory.failed.keep(entry.name, entry.body);
-        entry.settled = true;
+  private void readBatch() throws IOException {
+    batch = Batch.oldest(spool);
+    progressNanos = System.nanoTime();
+    if (batch != null) {
+      for (var records : batch.byTenant().entrySet()) {
+        var tenant = replayOf(records.getKey());
+        tenant.entries = records.getValue();
+        unfinished.add(tenant);
       }
     }
-    boolean settled = batch.settled();
-    failuresInRow = settled ? 0 : failuresInRow + 1;
-    return settled;
   }
 
-  private void push(UUID tenant, List<Batch.Entry> entries) {
-    try {
-      var outcomes = destination.push(tenant, entries.stream().map(Batch.Entry::item).toList());
-      for (int i = 0; i < entries.size(); i++) {
-        settle(entries.get(i), outcomes.get(i));
-      }
-    } catch (EngineUnavailableException e) {
-      LOG.debug("not stored now: {}", e.getMessage());
-      if (e.hasMoved()) {
-        LOG.warn("spooled messages belong to tenant {}, which has left this cell", tenant);
-        entries.forEach(entry -> entry.attempts = ATTEMPTS_MAX);
-      } else if (e.isForFailedLoad()) {
-        entries.forEach(entry -> entry.attempts++);
-      }
-    } catch (RuntimeException e) {
-      if (entries.size() == 1) {
-        LOG.warn("a spooled message is refused: {}", e.toString());
-        entries.getFirst().attempts++;
-        return;
-      }
-      // One record caused the failure: each is retried alone, so that the others are stored.
-      for (var entry : entries) {
-        int attempts = entry.attempts;
-        push(tenant, List.of(entry));
-        if (!entry.settled && entry.attempts == attempts) {
-          // The database is away for a moment: later records must not overtake this one.
-          return;
+  private TenantReplay replayOf(UUID tenant) {
+    return new TenantReplay(spool, destination, retryMs, tenant);
+  }
+
+  private boolean isStuck() {
+    return System.nanoTime() - progressNanos >= STALL_NANOS
+        || unfinished.stream().allMatch(TenantReplay::isFailing);
+  }
+
+  /** A full disk stops all tenants, and copies of their records would only fill it further. */
+  private boolean canDeferUnfinished() {
+    return deferred.size() + unfinished.size() <= DEFERRED_TENANTS_MAX
+        && deferredBytes() < DEFERRED_BYTES_MAX
+        && unfinished.stream().noneMatch(TenantReplay::isDiskFull);
+  }
+
+  /** Moves tenants from the batch to their own directories. A running attempt goes on. */
+  private void defer(Predicate<TenantReplay> filter) throws IOException {
+    for (var replay : unfinished.stream().filter(filter).toList()) {
+      // Each tenant takes several flushes, during which later ones may have finished.
+      if (!replay.collect()) {
+        spool.deferred.append(replay.tenant, Batch.bodies(replay.entries));
+        if (!deferred.containsKey(replay.tenant)) {
+          deferred.put(replay.tenant, new DeferredReplay(spool, replay));
         }
       }
+      unfinished.remove(replay);
     }
   }
 
-  private static void settle(Batch.Entry entry, PushOutcome outcome) {
-    switch (outcome.status()) {
-      case QUEUED, DUPLICATE, BUFFERED -> entry.settled = true;
-      case FAILED -> {
-        boolean passes =
-            outcome.failedFor(PushOutcome.Cause.NOT_COMMITTED)
-                || outcome.failedFor(PushOutcome.Cause.IN_DOUBT);
-        if (!passes) {
-          entry.attempts++;
-          LOG.warn("a spooled message is refused: {}", outcome.failure().text());
-        }
+  private void collectDeferred() throws IOException {
+    for (var tenant : spool.deferred.tenants()) {
+      if (!deferred.containsKey(tenant)) {
+        // An earlier process has left this directory.
+        deferred.put(tenant, new DeferredReplay(spool, replayOf(tenant)));
+      }
+      if (deferred.get(tenant).collect()) {
+        deferred.remove(tenant);
+        spool.deferred.remove(tenant);
       }
     }
+  }
+
+  private void startDeferred() throws IOException {
+    long bytes = deferredBytes();
+    for (var tenant : deferred.values()) {
+      bytes -= tenant.bytesInMemory();
+      tenant.startIfDue(bytes < DEFERRED_BYTES_MAX);
+      bytes += tenant.bytesInMemory();
+    }
+  }
+
+  private long deferredBytes() {
+    return deferred.values().stream().mapToLong(DeferredReplay::bytesInMemory).sum();
   }
 }

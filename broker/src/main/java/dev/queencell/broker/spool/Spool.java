@@ -4,13 +4,19 @@ import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.platform.Interrupts;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import org.slf4j.Logger;
@@ -22,17 +28,29 @@ import org.slf4j.LoggerFactory;
  *
  * <p>One thread writes. Appends queue up while it waits for the disk, and one flush makes them all
  * durable: an append returns after that flush, never before. The replay takes files away only
- * between two flushes. Thread-safe.
+ * between two flushes. A file lock keeps other brokers out of the directory. Thread-safe.
  */
 public final class Spool implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Spool.class);
   private static final int FLUSH_BYTES_MAX = 64 * 1024 * 1024;
   private static final long CLOSE_MS = 3_000;
 
+  /**
+   * Tenants whose replay is failing add no records once deferred ones fill this part of the spool.
+   */
+  private static final int DEFERRED_PARTS = 4;
+
   final SpoolConfig config;
   final PayloadCipher cipher;
-  final SpoolDirectory directory;
-  final PendingPartitions pending = new PendingPartitions();
+  final FailedRecords failed;
+  final DeferredRecords deferred;
+
+  /** The files to which all tenants' pushes are appended. */
+  final SpoolDirectory shared;
+
+  private final FileChannel lock;
+  private final Semaphore replayEvents = new Semaphore(0);
+  private final Object requeuing = new Object();
   private final ExecutorService writer =
       Executors.newSingleThreadExecutor(Thread.ofPlatform().name("spool-writer").factory());
 
@@ -48,16 +66,49 @@ public final class Spool implements AutoCloseable {
   private record Append(
       List<byte[]> records, int[] buckets, long bytes, CompletableFuture<Boolean> durable) {}
 
-  /** The contents and the health of the spool. */
+  /**
+   * The contents and the health of the spool.
+   *
+   * @param deferredRecords how many of the pending records each deferred tenant has
+   */
   public record Status(
-      long pendingRecords, long bytes, int failedFiles, long failedBytes, boolean healthy) {}
+      long pendingRecords,
+      Map<UUID, Long> deferredRecords,
+      long bytes,
+      int failedFiles,
+      long failedBytes,
+      boolean healthy) {}
 
   private Spool(SpoolConfig config, PayloadCipher cipher) throws IOException {
     this.config = config;
     this.cipher = cipher;
-    this.directory = new SpoolDirectory(config, pending);
+    var path = config.directory();
+    Permissions.makeDirectories(path);
+    lock = Permissions.open(path.resolve("lock"), StandardOpenOption.CREATE);
+    try {
+      if (!claim()) {
+        throw new IllegalStateException(
+            "FILE_BUFFER_DIR %s is in use by another broker".formatted(path));
+      }
+      failed = new FailedRecords(path);
+      deferred = new DeferredRecords(config, failed);
+      shared = new SpoolDirectory(path, config.recordsPerFile(), PendingPartitions.BUCKETS, failed);
+      Permissions.force(path);
+    } catch (IOException | RuntimeException e) {
+      lock.close();
+      throw e;
+    }
     if (!isEmpty()) {
-      LOG.info("{} spooled messages wait to be stored", pending.records());
+      LOG.info("{} spooled messages wait to be stored", status().pendingRecords());
+    }
+  }
+
+  private boolean claim() throws IOException {
+    try {
+      return lock.tryLock() != null;
+    } catch (OverlappingFileLockException e) {
+      // Another broker of this process holds the lock.
+      return false;
     }
   }
 
@@ -81,17 +132,37 @@ public final class Spool implements AutoCloseable {
    */
   boolean append(UUID tenant, List<PushItem> items) {
     var records = items.stream().map(item -> new SpoolRecord(tenant, item).encode(cipher)).toList();
-    long size = records.stream().mapToLong(record -> record.length).sum();
-    var buckets = PendingPartitions.of(tenant, items);
+    long deferredBytes = deferred.bytes();
+    if (deferred.isFailing(tenant) && deferredBytes > config.bytesMax() / DEFERRED_PARTS) {
+      return false;
+    }
+    long sharedBytesMax = config.bytesMax() - deferredBytes - failed.bytes();
+    return write(records, PendingPartitions.of(tenant, items), sharedBytesMax);
+  }
+
+  /** Appends records from {@code failed/}, which count towards the spool's size already. */
+  boolean appendAgain(List<byte[]> bodies) {
+    var records = bodies.stream().map(SpoolRecord::withHeader).toList();
+    return write(records, SpoolRecord.bucketsOf(bodies), Long.MAX_VALUE);
+  }
+
+  /** See {@link Requeue}; returns the number of records. */
+  long requeueFailed() throws IOException {
+    synchronized (requeuing) {
+      return new Requeue(this).run();
+    }
+  }
+
+  private boolean write(List<byte[]> records, int[] buckets, long sharedBytesMax) {
+    long size = SpoolRecord.bytesOf(records);
     var durable = new CompletableFuture<Boolean>();
     synchronized (this) {
-      if (writer.isShutdown()
-          || directory.bytes.get() + directory.failed.bytes() + size > config.bytesMax()) {
+      if (writer.isShutdown() || shared.bytes.get() + size > sharedBytesMax) {
         return false;
       }
-      directory.bytes.addAndGet(size);
+      shared.bytes.addAndGet(size);
       // Counted before it is durable, so that a later push to the partition can't overtake it.
-      pending.add(buckets);
+      shared.pending.add(buckets);
       queue.add(new Append(records, buckets, size, durable));
       writer.execute(this::flush);
     }
@@ -105,15 +176,15 @@ public final class Spool implements AutoCloseable {
       if (appends.isEmpty()) {
         return;
       }
-      healthy = directory.append(appends.stream().flatMap(one -> one.records.stream()).toList());
+      healthy = shared.append(appends.stream().flatMap(one -> one.records.stream()).toList());
       for (var append : appends) {
         if (!healthy) {
-          directory.bytes.addAndGet(-append.bytes);
-          pending.remove(append.buckets);
+          shared.bytes.addAndGet(-append.bytes);
+          shared.pending.remove(append.buckets);
         }
         append.durable.complete(healthy);
       }
-      pending.wake();
+      wakeReplay();
     } finally {
       flushing.unlock();
     }
@@ -130,7 +201,10 @@ public final class Spool implements AutoCloseable {
   }
 
   /** The oldest file with something to replay, or null; replayed files are removed on the way. */
-  SpoolFile oldest() throws IOException {
+  SpoolFile oldest(SpoolDirectory directory) throws IOException {
+    if (!directory.equals(shared)) {
+      return directory.oldest();
+    }
     flushing.lock();
     try {
       return directory.oldest();
@@ -143,14 +217,16 @@ public final class Spool implements AutoCloseable {
    * Moves a corrupt file to {@code failed/}. Its partitions can't be read any more, so all are
    * counted anew.
    */
-  void setAside(SpoolFile file) throws IOException {
+  void setAside(SpoolDirectory directory, SpoolFile file) throws IOException {
     flushing.lock();
     try {
       directory.setAside(file);
       var counted = directory.count();
       synchronized (this) {
-        queue.forEach(append -> counted.add(append.buckets));
-        pending.replaceBy(counted);
+        if (directory.equals(shared)) {
+          queue.forEach(append -> counted.add(append.buckets));
+        }
+        directory.pending.replaceBy(counted);
       }
     } finally {
       flushing.unlock();
@@ -159,19 +235,51 @@ public final class Spool implements AutoCloseable {
 
   /** Whether no record waits for its flush or its replay. */
   boolean isEmpty() {
-    return pending.records() == 0;
+    return shared.pending.records() == 0 && deferred.tenants().isEmpty();
+  }
+
+  /** False when a tenant certainly has no record here; takes no lock. */
+  boolean mayHold(UUID tenant) {
+    return shared.pending.records() > 0 || deferred.of(tenant) != null;
+  }
+
+  /** Waits for the replay; returns the indexes of the items whose partitions still have records. */
+  BitSet awaitReplayed(UUID tenant, List<PushItem> items, long waitMs) {
+    long beganNanos = System.nanoTime();
+    var buckets = PendingPartitions.of(tenant, items);
+    // In this order, because a record is counted as deferred before it leaves the shared files.
+    var behind = shared.pending.awaitReplayed(buckets, waitMs);
+    var own = deferred.of(tenant);
+    if (own != null) {
+      long waitedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNanos);
+      behind.or(own.pending.awaitReplayed(buckets, waitMs - waitedMs));
+    }
+    return behind;
+  }
+
+  void wakeReplay() {
+    replayEvents.release();
+  }
+
+  /** Waits for {@link #wakeReplay}, unless it was called since the last wait. */
+  void awaitReplayEvent(long waitMs) throws InterruptedException {
+    if (replayEvents.tryAcquire(waitMs, TimeUnit.MILLISECONDS)) {
+      replayEvents.drainPermits();
+    }
   }
 
   public Status status() {
-    var failed = directory.failed;
-    return new Status(
-        pending.records(), directory.bytes.get(), failed.files(), failed.bytes(), healthy);
+    long records = shared.pending.records();
+    var byTenant = deferred.recordsByTenant();
+    records += byTenant.values().stream().mapToLong(Long::longValue).sum();
+    long bytes = shared.bytes.get() + deferred.bytes();
+    return new Status(records, byTenant, bytes, failed.count(), failed.bytes(), healthy);
   }
 
   /** Refuses new appends; the queued ones are still flushed. */
   synchronized void stop() {
     writer.shutdown();
-    pending.endWaits();
+    shared.pending.endWaits();
   }
 
   /** Flushes the queued appends. Records that are not replayed wait for the next start. */
@@ -179,8 +287,9 @@ public final class Spool implements AutoCloseable {
   public void close() {
     stop();
     Interrupts.await(() -> writer.awaitTermination(CLOSE_MS, TimeUnit.MILLISECONDS));
-    try {
-      directory.close();
+    try (lock;
+        deferred) {
+      shared.close();
     } catch (IOException e) {
       LOG.warn("the spool closes badly: {}", e.toString());
     }

@@ -1,10 +1,8 @@
 package dev.queencell.broker.spool;
 
 import java.io.IOException;
-import java.nio.channels.FileChannel;
-import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
-import java.nio.file.StandardOpenOption;
+import java.nio.file.Path;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedDeque;
@@ -17,38 +15,35 @@ import org.slf4j.LoggerFactory;
  * failed is cut back and left; the next append begins another. At the start a torn write at the end
  * of the last file is truncated, since no push was answered for it.
  *
- * <p>The directory belongs to one broker at a time, by a lock on a file in it. One thread at a time
- * changes the files.
+ * <p>One thread at a time changes the files.
  */
 final class SpoolDirectory implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SpoolDirectory.class);
   private static final String SUFFIX = ".spool";
 
-  final FailedRecords failed;
+  final PendingPartitions pending;
 
   /** The size of all files. {@link Spool} adds records when it admits them, before their append. */
   final AtomicLong bytes = new AtomicLong();
 
-  private final SpoolConfig config;
-  private final FileChannel lock;
+  private final Path path;
+  private final int recordsPerFile;
+  private final int partitionSlots;
+  private final FailedRecords failed;
   private final Deque<SpoolFile> files = new ConcurrentLinkedDeque<>();
   private SpoolFile active;
   private int activeRecords;
   private long nextNumber;
 
-  /** Makes the directory where it is missing, claims it, and counts what is left in it. */
-  SpoolDirectory(SpoolConfig config, PendingPartitions pending) throws IOException {
-    this.config = config;
-    var path = config.directory();
-    Permissions.makeDirectories(path);
-    lock =
-        FileChannel.open(path.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+  /** Opens the files of a directory, and counts the records that are left in them. */
+  SpoolDirectory(Path path, int recordsPerFile, int partitionSlots, FailedRecords failed)
+      throws IOException {
+    this.path = path;
+    this.recordsPerFile = recordsPerFile;
+    this.partitionSlots = partitionSlots;
+    this.failed = failed;
+    this.pending = new PendingPartitions(partitionSlots);
     try (var all = Files.list(path)) {
-      if (!claim()) {
-        throw new IllegalStateException(
-            "FILE_BUFFER_DIR %s is in use by another broker".formatted(path));
-      }
-      failed = new FailedRecords(path);
       var left = all.filter(file -> file.toString().endsWith(SUFFIX)).sorted().toList();
       for (var file : left) {
         recover(SpoolFile.open(file, pending), file.equals(left.getLast()));
@@ -59,25 +54,17 @@ final class SpoolDirectory implements AutoCloseable {
     }
   }
 
-  private boolean claim() throws IOException {
-    try {
-      return lock.tryLock() != null;
-    } catch (OverlappingFileLockException e) {
-      // Another broker of this very process; refused as any other.
-      return false;
-    }
-  }
-
   private void recover(SpoolFile file, boolean last) throws IOException {
     var name = file.path.getFileName().toString();
     nextNumber = Long.parseLong(name.replace(SUFFIX, "")) + 1;
     add(file);
     if (file.tornBytes() > 0) {
-      if (last) {
+      // Intact records after a damaged one may have been acknowledged.
+      if (last && SpoolFile.salvage(file.path, file.durableBytes(), _ -> {}) == 0) {
         LOG.warn("cuts {} torn bytes off {}", file.tornBytes(), file.path);
       } else {
         LOG.error("{} is spoiled in its last {} bytes: kept aside", file.path, file.tornBytes());
-        failed.keep(name + ".torn", file.torn());
+        failed.keepEnd(file.path, file.durableBytes());
       }
       file.cutTorn();
     }
@@ -89,9 +76,9 @@ final class SpoolDirectory implements AutoCloseable {
   /** Appends records durably; false when the disk refuses. */
   boolean append(List<byte[]> records) {
     try {
-      if (active == null || activeRecords >= config.recordsPerFile()) {
+      if (active == null || activeRecords >= recordsPerFile) {
         var name = "%016d%s".formatted(nextNumber++, SUFFIX);
-        active = SpoolFile.create(config.directory().resolve(name));
+        active = SpoolFile.create(path.resolve(name));
         activeRecords = 0;
         add(active);
       }
@@ -114,12 +101,12 @@ final class SpoolDirectory implements AutoCloseable {
   }
 
   void setAside(SpoolFile file) throws IOException {
-    failed.keep(file.path.getFileName() + ".spoiled", Files.readAllBytes(file.path));
+    failed.keepEnd(file.path, file.replayedBytes());
     remove(file);
   }
 
   PendingPartitions count() throws IOException {
-    var counted = new PendingPartitions();
+    var counted = new PendingPartitions(partitionSlots);
     for (var file : files) {
       file.count(counted);
     }
@@ -138,12 +125,21 @@ final class SpoolDirectory implements AutoCloseable {
     file.delete();
   }
 
+  /** Deletes a directory whose records are all replayed. */
+  void delete() throws IOException {
+    close();
+    try (var leftovers = Files.newDirectoryStream(path)) {
+      for (var file : leftovers) {
+        Files.delete(file);
+      }
+    }
+    Files.delete(path);
+  }
+
   @Override
   public void close() throws IOException {
-    try (lock) {
-      for (var file : files) {
-        file.close();
-      }
+    for (var file : files) {
+      file.close();
     }
   }
 }

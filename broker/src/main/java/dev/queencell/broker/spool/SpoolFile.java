@@ -91,10 +91,31 @@ final class SpoolFile {
     channel.force(true);
   }
 
-  byte[] torn() throws IOException {
-    var bytes = ByteBuffer.allocate((int) Math.min(tornBytes(), SpoolRecord.BODY_BYTES_MAX));
-    readFully(bytes, durableBytes);
-    return bytes.array();
+  /** Takes the body of a record. */
+  interface BodyConsumer {
+    void accept(byte[] body) throws IOException;
+  }
+
+  /**
+   * Reads the intact records of a corrupt file, and returns their number. A damaged record is
+   * skipped by its length. A search for the next header might take a tenant's bytes for a record.
+   */
+  static int salvage(Path path, long fromBytes, BodyConsumer each) throws IOException {
+    try (var channel = FileChannel.open(path, StandardOpenOption.READ)) {
+      var file = new SpoolFile(path, channel, channel.size());
+      var header = ByteBuffer.allocate(SpoolRecord.HEADER_BYTES);
+      int records = 0;
+      for (long at = fromBytes; file.readFully(header.clear(), at) && header.getInt(0) > 0; ) {
+        var body = file.body(at);
+        if (body != null) {
+          each.accept(body);
+          records++;
+        }
+        long bodyBytes = Arrays.equals(header.array(), MAGIC) ? 0 : header.getInt(0);
+        at += SpoolRecord.HEADER_BYTES + bodyBytes;
+      }
+      return records;
+    }
   }
 
   /**

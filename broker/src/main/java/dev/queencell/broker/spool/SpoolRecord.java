@@ -6,6 +6,7 @@ import dev.queencell.broker.store.Slice;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.UUID;
 import java.util.zip.CRC32C;
 
@@ -130,6 +131,28 @@ record SpoolRecord(UUID tenant, PushItem item) {
     var tenant = uuid(bytes);
     bytes.position(bytes.position() + 16);
     return PendingPartitions.of(tenant, slice(bytes).text(), slice(bytes).text());
+  }
+
+  static int[] bucketsOf(List<byte[]> bodies) {
+    return bodies.stream().mapToInt(SpoolRecord::bucketOf).toArray();
+  }
+
+  /** The tenant of a record, also of one whose payload can't be decrypted. */
+  static UUID tenantOf(byte[] body) {
+    return uuid(ByteBuffer.wrap(body).position(1));
+  }
+
+  /** The whole record for a body. */
+  static byte[] withHeader(byte[] body) {
+    return ByteBuffer.allocate(HEADER_BYTES + body.length)
+        .putInt(body.length)
+        .putInt(checksum(body, 0, body.length))
+        .put(body)
+        .array();
+  }
+
+  static long bytesOf(List<byte[]> records) {
+    return records.stream().mapToLong(record -> record.length).sum();
   }
 
   static int checksum(byte[] bytes, int offset, int length) {

@@ -9,6 +9,7 @@ import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.spool.Pushes;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
+import java.io.IOException;
 import java.util.Locale;
 import java.util.function.Supplier;
 import tools.jackson.databind.node.ObjectNode;
@@ -40,6 +41,7 @@ public record SystemRoutes(
     routes.post(SYSTEM + "maintenance/pop", request -> switchPop(enabled(request)));
     routes.get(SYSTEM + "shared-state", _ -> sharedState());
     routes.get("/api/v1/status/buffers", _ -> buffers());
+    routes.post(SYSTEM + "spool/requeue", _ -> requeueFailed());
     routes.post("/internal/api/notify", SystemRoutes::notifyPops);
     var noPeers = Document.of("enabled", false).put("reason", "no_peers");
     routes.get("/internal/api/shared-state/stats", _ -> noPeers);
@@ -120,9 +122,21 @@ public record SystemRoutes(
         .put("pop_maintenance_mode", maintenance.popPaused());
   }
 
+  private Document requeueFailed() {
+    try {
+      return Document.of("requeued", pushes.requeueFailed())
+          .put("failed", pushes.status().failedFiles());
+    } catch (IOException e) {
+      throw new HttpProblem(500, "can't requeue the spool's failed records: " + e, "internal");
+    }
+  }
+
   private Document buffers() {
     var spool = pushes.status();
+    var deferred = Json.object();
+    spool.deferredRecords().forEach((tenant, records) -> deferred.put(tenant.toString(), records));
     return Document.of("pending", spool.pendingRecords())
+        .put("deferred", deferred)
         .put("failed", spool.failedFiles())
         .put("dbHealthy", engine.databaseAnswers())
         .put("worker", 0)

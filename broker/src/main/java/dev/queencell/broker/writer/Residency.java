@@ -538,7 +538,9 @@ final class Residency {
           "tenant {} can't be loaded, and its requests are refused: {}", tenant, cause.toString());
       LOG.debug("cause", cause);
       long now = clock.now();
-      long restMicros = FAILURE_REST_FACTOR * (now - lane.beginMicros);
+      // A first failed statement has most likely waited for a lock, which took no CPU.
+      boolean mayBeTemporary = cause instanceof SQLException && !hasFailed(tenant);
+      long restMicros = mayBeTemporary ? 0 : FAILURE_REST_FACTOR * (now - lane.beginMicros);
       long until = now + Math.max(FAILURE_REST_MICROS_MIN, restMicros);
       suspects.add(tenant);
       refuse(tenant, EngineUnavailableException.notLoaded(), until);

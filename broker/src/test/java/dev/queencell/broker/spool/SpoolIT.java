@@ -11,6 +11,7 @@ import dev.queencell.broker.FixtureEngine;
 import dev.queencell.broker.GatesFixture;
 import dev.queencell.broker.WireClient;
 import dev.queencell.broker.WireNeighbour;
+import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.SkippingHost;
@@ -20,10 +21,13 @@ import dev.queencell.platform.Json;
 import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.PostgresServer;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -175,6 +179,22 @@ class SpoolIT {
     var message = ann.pop("q", "batch=10").getFirst();
     assertEquals(row.get("message_id"), message.json().get("id"));
     assertEquals(row.get("transaction_id"), message.json().get("transactionId"));
+  }
+
+  @Test
+  void anOperatorRequeuesTheFailedRecordsOfAnEarlierRelease() throws IOException {
+    for (var position : List.of("100", "8")) {
+      var record = new SpoolRecord(ANN, SpoolTest.item(position)).encode(PayloadCipher.NONE);
+      Files.write(
+          directory.resolve("failed/0000000000000000.spool-" + position + ".record"),
+          Arrays.copyOfRange(record, SpoolRecord.HEADER_BYTES, record.length));
+    }
+    assertEquals(2, buffers(api).get("failed").intValue());
+    var response = api.postAs(BOB, "/api/v1/system/spool/requeue", "").json();
+    assertEquals("{\"requeued\":2,\"failed\":0}", response.toString());
+    Await.until("all is replayed", () -> pending() == 0);
+    assertEquals(List.of("8", "100"), WireClient.texts(ann.pop("q", "batch=10")));
+    assertEquals(List.of(), bob.pop("q", "batch=10"));
   }
 
   @Test

@@ -68,7 +68,7 @@ class SpoolTest {
     for (var batch = Batch.oldest(spool); batch != null; batch = Batch.oldest(spool)) {
       assertTrue(batch.entries.size() <= 3);
       for (var entry : batch.entries) {
-        assertEquals(TENANT, entry.record.tenant());
+        assertEquals(TENANT, entry.record().tenant());
         texts.add(checked(entry.item()));
       }
       batch.finish();
@@ -279,7 +279,7 @@ class SpoolTest {
     assertFalse(disk.contains("\"legible-payload\""));
     try (var spool = open()) {
       var entry = Batch.oldest(spool).entries.getFirst();
-      assertEquals(null, entry.record, "no key, no record");
+      assertEquals(null, entry.record(), "no key, no record");
     }
     try (var spool = open(CIPHER, 1000)) {
       assertEquals(List.of("legible-payload"), drain(spool));

@@ -93,17 +93,25 @@ final class MoveCalls implements AutoCloseable {
     }
   }
 
-  /** Waits until no broker of the cell has a push that was answered and is not stored. */
+  /** Waits until no broker of the cell can have a push of the cluster in its spool. */
   void awaitEmptySpools() throws IOException {
     long deadlineNanos = System.nanoTime() + SPOOL_WAIT.toNanos();
     for (var url :
         Stream.concat(cell.brokerUrls().stream(), Stream.of(owner())).distinct().toList()) {
-      while (json(send(request(url + "/api/v1/status/buffers"))).path("pending").asLong(1) > 0) {
+      while (mayHoldPushes(json(send(request(url + "/api/v1/status/buffers"))))) {
         if (System.nanoTime() - deadlineNanos >= 0 || !Interrupts.sleep(SPOOL_POLL_MS)) {
           throw failure("the broker at %s has pushes in its spool".formatted(url));
         }
       }
     }
+  }
+
+  /** Only the deferred records of a spool are counted by tenant. */
+  private boolean mayHoldPushes(JsonNode spool) {
+    var deferred = spool.path("deferred");
+    return deferred.has(move.brokerTenantUuid().toString())
+        || spool.path("pending").asLong(1)
+            > deferred.valueStream().mapToLong(JsonNode::asLong).sum();
   }
 
   boolean hasEphemeralQueues() throws IOException {
