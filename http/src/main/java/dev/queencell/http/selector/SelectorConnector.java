@@ -378,11 +378,11 @@ public final class SelectorConnector extends ServerConnector {
     }
 
     @Override
-    protected void onAcceptFailed(SelectableChannel channel, Throwable cause) {
+    protected void onAcceptFailed(SelectableChannel channel, Throwable cause, Object attachment) {
       var outbound = registering.remove(channel);
       if (outbound == null) {
         opening.decrementAndGet();
-        super.onAcceptFailed(channel, cause);
+        super.onAcceptFailed(channel, cause, attachment);
       } else {
         outbound.failed();
       }
