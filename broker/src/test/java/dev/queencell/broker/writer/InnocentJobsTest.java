@@ -90,8 +90,27 @@ class InnocentJobsTest {
   @ParameterizedTest
   @CsvSource({"shared,1", "shared,4", "ordered,1", "ordered,4"})
   void aBatchThatFailsAsAWholeBuriesOnlyItsBadJob(String delivery, int partitions) {
-    queue.configure("'delivery':'%s',%s".formatted(delivery, ONE_TRY));
+    queue.configure("'delivery':'%s','retryLimit':1".formatted(delivery));
     workOff(partitions, batch -> queue.ack(batch, FAILED));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "shared,1,failures",
+    "shared,3,deliveries",
+    "ordered,1,deliveries",
+    "ordered,3,failures"
+  })
+  void withoutRetriesNoJobOfAFailedBatchRunsAgain(String delivery, int partitions, String counts) {
+    queue.configure(
+        "'delivery':'%s','retryLimit':0,'retryLimitCounts':'%s'".formatted(delivery, counts));
+    for (int i = 0; i < 3; i++) {
+      queue.pushTo("p" + i % partitions, 0, "job");
+    }
+    queue.ack(queue.pop(10), FAILED);
+
+    assertEquals(List.of(), texts(queue.pop(10)));
+    assertEquals(3, deadLetters().size());
   }
 
   @ParameterizedTest
