@@ -8,6 +8,7 @@ import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.FencedSession;
 import dev.queencell.broker.store.KeyReader;
 import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader;
 import dev.queencell.broker.store.StoredKeys;
 import dev.queencell.broker.store.StoredSegments;
@@ -109,6 +110,16 @@ public record PostgresStorage(Database database, CommitWatch watch) implements S
     @Override
     public List<OpenRow> byOffsets(List<Long> offsets) throws SQLException {
       return tx.list("deferred/by_offsets", ROW, partitionId, groupId, offsets);
+    }
+
+    @Override
+    public List<Segment> copies(List<Long> offsets) throws SQLException {
+      return tx.list(
+          "deferred/copies",
+          row -> new Segment(row.getLong(1), 1, row.getLong(2), row.getBytes(3)),
+          partitionId,
+          groupId,
+          offsets);
     }
 
     @Override

@@ -4,7 +4,10 @@ import dev.queencell.broker.store.Rows.OpenRow;
 import java.sql.SQLException;
 import java.util.List;
 
-/** The durable rows of one cursor's deferred and shelved messages, without their copies. */
+/**
+ * The durable rows of one cursor's deferred and shelved messages. Only {@link #copies} reads
+ * frames.
+ */
 public interface DeferredRows {
   /** The order in which deferred messages fall due. */
   record DueKey(long dueMicros, long offset) implements Comparable<DueKey> {
@@ -36,4 +39,7 @@ public interface DeferredRows {
   /** The same among all rows in some ranges of offsets, each given by its first and last offset. */
   List<OpenRow> byKeysIn(List<Long> highs, List<Long> lows, List<Long> firsts, List<Long> lasts)
       throws SQLException;
+
+  /** The copies in the rows at some offsets, by offset, each as a segment of its own. */
+  List<Segment> copies(List<Long> offsets) throws SQLException;
 }

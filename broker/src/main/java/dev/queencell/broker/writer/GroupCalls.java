@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.GroupCommands;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.GroupCommands.ListedBacklogs;
@@ -183,6 +184,11 @@ public record GroupCalls(WriterCalls calls) {
     if (seek.isByTime()) {
       // Messages that were shelved since the first sweep have escaped both it and the move.
       var _ = sweepDeferred(tenant, key.queue(), key.group(), committed, seek, 0);
+      var _ =
+          calls.<Boolean>inSteps(
+              tenant,
+              (writer, work) ->
+                  writer.groupAdmin.backfill(key, seek.sinceMicros(), () -> work.finish(true)));
     }
     return moved;
   }
@@ -242,19 +248,35 @@ public record GroupCalls(WriterCalls calls) {
 
   /**
    * Removes a group's cursors, and so ends its leases and waiting pops. Its next pop is a first
-   * one.
+   * one. Messages that only this group holds are requeued first.
    *
    * @param queue null: on all queues
    * @param deleteMetadata removes its subscriptions too; else they decide where it starts anew
    * @return the number of cursors
    */
   public int delete(UUID tenant, String name, String queue, boolean deleteMetadata) {
-    return calls.onWriter(
-        tenant,
-        writer -> {
-          // What was decided before is committed first: a group's row must be there to go.
-          writer.flush();
-          return writer.groupAdmin.delete(tenant, name, queue, deleteMetadata);
-        });
+    while (true) {
+      var deleted =
+          calls.onWriter(
+              tenant,
+              writer -> {
+                // What was decided before is committed first: a group's row must be there to go.
+                writer.flush();
+                return writer.groupAdmin.delete(tenant, name, queue, deleteMetadata);
+              });
+      if (deleted.isPresent()) {
+        return deleted.getAsInt();
+      }
+      boolean requeued =
+          calls.<Boolean>inSteps(
+              tenant,
+              (writer, work) ->
+                  writer
+                      .newRequeue(work::finish)
+                      .start(writer.groupAdmin.named(tenant, name, queue)));
+      if (!requeued) {
+        throw EngineUnavailableException.diskFull();
+      }
+    }
   }
 }

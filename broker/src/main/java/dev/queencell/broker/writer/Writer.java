@@ -37,6 +37,7 @@ import dev.queencell.broker.writer.delivery.EndedLeases;
 import dev.queencell.broker.writer.delivery.Leases;
 import dev.queencell.broker.writer.delivery.MessageTimeouts;
 import dev.queencell.broker.writer.delivery.OpenBudget;
+import dev.queencell.broker.writer.delivery.Requeue;
 import dev.queencell.broker.writer.entries.Entries;
 import dev.queencell.broker.writer.entries.EntryCache;
 import dev.queencell.broker.writer.inbox.CommitPace;
@@ -265,6 +266,10 @@ final class Writer implements WriterWork.Processor {
     unloader = newUnloader();
     residency = newResidency(() -> newReader(term, storage, config, new EngineCounters()));
     eviction = new Eviction(clock, commit, queues.presence, ledger, unloader, residency);
+  }
+
+  Requeue newRequeue(Consumer<Boolean> then) {
+    return new Requeue(commit, reader, appends, groupAdmin.deadLetters(), then);
   }
 
   private Acknowledgements newAcknowledgements(RecentErrors errors, DeadLetterFiling deadLetters) {
@@ -772,6 +777,9 @@ final class Writer implements WriterWork.Processor {
 
   @Override
   public void finished(WriterWork<?> work) {
+    if (!held.isEmpty()) {
+      held.remove(work);
+    }
     dedup.release(work);
     commit.answer(work);
   }

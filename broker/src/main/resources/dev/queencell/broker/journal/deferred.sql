@@ -29,6 +29,17 @@ LATERAL (
   ORDER BY generation DESC LIMIT 1) found
 ORDER BY found.message_offset
 
+-- name: copies
+-- One step of the primary key for each offset.
+SELECT found.* FROM unnest(?3::bigint[]) AS asked (id),
+LATERAL (
+  SELECT message_offset, created_at_micros, frame
+  FROM queen.open_messages
+  WHERE partition_id = ?1 AND group_id = ?2 AND message_offset = asked.id
+  ORDER BY generation DESC LIMIT 1) found
+WHERE found.frame IS NOT NULL
+ORDER BY found.message_offset
+
 -- name: by_keys
 -- A range of open_messages_deferred_key for each key.
 SELECT found.* FROM unnest(?3::bigint[], ?4::bigint[]) AS asked (high, low),

@@ -3,6 +3,7 @@ package dev.queencell.broker.journal;
 import dev.queencell.broker.store.DeferredRows;
 import dev.queencell.broker.store.Rows.OpenKey;
 import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.store.Segment;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -74,6 +75,20 @@ record MemoryDeferredRows(MemoryTables tables, long partitionId, long groupId)
                     .stream())
         .sorted(BY_OFFSET)
         .map(tables::withCopyBytes)
+        .toList();
+  }
+
+  @Override
+  public List<Segment> copies(List<Long> offsets) {
+    return byOffsets(offsets).stream()
+        .filter(row -> row.copyBytes() > 0)
+        .map(
+            row ->
+                new Segment(
+                    row.offset(),
+                    1,
+                    row.createdAtMicros(),
+                    tables.copies.get(new OpenKey(partitionId, groupId, row.offset()))))
         .toList();
   }
 }

@@ -303,6 +303,14 @@ abstract class StorageContract extends StorageFixture {
         commit -> commit.open.changed.addAll(List.of(open(4, 1, 0), deferred(5, 1, 950))));
     var later = stored.byTime(new DeferredRows.DueKey(300, 1), 999, 5);
     assertEquals(List.of(5L), later.stream().map(OpenRow::offset).toList());
+
+    write(
+        commit -> commit.cursor(cursor(3, -1, 0)),
+        commit -> commit.open.copies.add(new CopyRow(id, id, 3, new byte[] {7})));
+    var copies = stored.copies(List.of(2L, 3L, 6L));
+    assertEquals(List.of(3L), copies.stream().map(Segment::base).toList());
+    assertEquals(rows.get(2).createdAtMicros(), copies.getFirst().createdAtMicros());
+    assertEquals(7, copies.getFirst().frames()[0]);
   }
 
   @Test

@@ -292,9 +292,13 @@ final class MessageAcks implements Acks {
         : status;
   }
 
-  /** Whether a message's failure counts against no message, since the whole batch has failed. A queue without retries never runs a message again that was reported as failed. */
+  /**
+   * Whether a message's failure counts against no message, since the whole batch has failed. A
+   * queue without retries never runs a message again that was reported as failed.
+   */
   private boolean failsWithItsBatch(OpenMessage message) {
-    return hasUnblamed && (cursor.options().retryLimit() > 0 || fate(message) != AckStatus.FAILED)
+    return hasUnblamed
+        && (cursor.options().retryLimit() > 0 || fate(message) != AckStatus.FAILED)
         && countsAsFailure(message)
         && cursor.singlesOut()
         && batch.failedBatches.contains(items.get(deciding.get(message)), message);

@@ -8,6 +8,7 @@ import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.DeadLetterFiling;
 import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.MessageTimeouts;
+import dev.queencell.broker.writer.delivery.Requeue;
 import dev.queencell.broker.writer.inbox.WriterWork;
 import dev.queencell.broker.writer.pop.ParkedPops;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
@@ -18,6 +19,8 @@ import dev.queencell.broker.writer.state.Seek;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.UUID;
 
 /**
@@ -89,15 +92,40 @@ public record GroupAdmin(
     return subscribed.size();
   }
 
-  /** Deletes a group on a queue, or for null on all; returns how many partitions it read. */
-  public int delete(UUID tenant, String name, String queue, boolean deleteMetadata) {
-    int deleted = 0;
-    for (var group : directory.groupsOf(tenant, name).toList()) {
-      if (queue == null || group.queue.key.name().equals(queue)) {
-        deleted += delete(group, deleteMetadata);
-      }
-    }
-    return deleted;
+  /** A tenant's groups of a name: on one queue, or for null on all. */
+  public List<Group> named(UUID tenant, String name, String queue) {
+    return directory
+        .groupsOf(tenant, name)
+        .filter(group -> queue == null || group.queue.key.name().equals(queue))
+        .toList();
+  }
+
+  /**
+   * Deletes a group on a queue, or for null on all.
+   *
+   * @return how many partitions it read; empty when a {@link Requeue} has to come first
+   */
+  public OptionalInt delete(UUID tenant, String name, String queue, boolean deleteMetadata) {
+    var groups = named(tenant, name, queue);
+    return groups.stream().anyMatch(Requeue::isNeeded)
+        ? OptionalInt.empty()
+        : OptionalInt.of(groups.stream().mapToInt(group -> delete(group, deleteMetadata)).sum());
+  }
+
+  /** After a seek by time: gives a group the messages since then that only other groups hold. */
+  public void backfill(CursorKey key, long sinceMicros, Runnable then) {
+    var moved =
+        named(key.tenant(), key.group(), key.queue()).stream()
+            .flatMap(
+                group ->
+                    group.queue.partitions.values().stream()
+                        .filter(
+                            partition ->
+                                key.partition() == null || key.partition().equals(partition.name))
+                        .filter(partition -> Cursors.needsBackfill(group, partition)))
+            .map(partition -> cursors.need(partition, key.group()))
+            .filter(Objects::nonNull);
+    cursors.backfill(moved.toList(), sinceMicros, then);
   }
 
   /** How many partitions a step of a seek has taken, and how many of them were there. */

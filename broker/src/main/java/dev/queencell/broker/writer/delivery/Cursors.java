@@ -15,6 +15,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -162,16 +163,24 @@ public record Cursors(
     if (fresh) {
       subscribe(group, request);
     }
+    // A cursor of a seek or of a pop on one partition has had its own backfill.
+    var own =
+        fresh && group.queue.copyBytes > 0 ? Set.copyOf(group.cursors()) : Set.<GroupCursor>of();
     group.seeded = true;
     group.queue.filled.subscribe(group);
     if (group.mode.equals(ALL)) {
       group.queue.partitions.values().forEach(partition -> addIfNeeded(group, partition));
-      place(group, List.of());
+      var targets = backfillTargets(group, own);
+      if (targets.isEmpty()) {
+        place(group, List.of());
+      } else {
+        backfillAndWrite(group, begin(group), targets, List.of());
+      }
       group.consumers.touch(null);
     } else if (fresh && group.mode.equals(NEW)) {
       place(group, addCursorsAtEnds(group));
     } else {
-      placeSince(group);
+      placeSince(group, own);
     }
   }
 
@@ -211,6 +220,43 @@ public record Cursors(
     } else {
       writeSome(group, begin(group), placed.iterator());
     }
+  }
+
+  /** The cursors of a subscribing group that need a {@link Backfill}, except for some. */
+  private List<MessageCursor> backfillTargets(Group group, Set<GroupCursor> except) {
+    return group.queue.partitions.values().stream()
+        .filter(partition -> needsBackfill(group, partition))
+        .map(partition -> (MessageCursor) need(partition, group.name))
+        .filter(cursor -> !except.contains(cursor))
+        .toList();
+  }
+
+  /** Whether other groups hold messages of a partition whose segments are gone. */
+  public static boolean needsBackfill(Group group, Partition partition) {
+    return group.queue.copyBytes > 0 && Backfill.sources(group, partition).findAny().isPresent();
+  }
+
+  /**
+   * Ends a seeding. After a crash the group is not seeded, so its next pop resumes the backfill.
+   */
+  private void backfillAndWrite(
+      Group group, int seeding, List<MessageCursor> targets, List<GroupCursor> placed) {
+    if (!targets.isEmpty()) {
+      commit.rows().groups.add(group.toRow(false));
+    }
+    long sinceMicros = group.mode.equals(ALL) ? 0 : group.subscribedFromMicros;
+    Runnable write = () -> writeSome(group, seeding, placed.iterator());
+    new Backfill(commit, reader, budget, timeouts, targets, sinceMicros, write).step();
+  }
+
+  /** Gives some cursors of a group the messages since a time that only other groups hold. */
+  public void backfill(List<GroupCursor> moved, long sinceMicros, Runnable then) {
+    var targets =
+        moved.stream()
+            .filter(cursor -> needsBackfill(cursor.group, cursor.partition))
+            .map(MessageCursor.class::cast)
+            .toList();
+    new Backfill(commit, reader, budget, timeouts, targets, sinceMicros, then).step();
   }
 
   /** Blocks delivery to a group until its cursors are placed; returns the seeding's number. */
@@ -255,7 +301,7 @@ public record Cursors(
   }
 
   /** Places the cursors by the subscription's instant, once that has been read. */
-  private void placeSince(Group group) {
+  private void placeSince(Group group, Set<GroupCursor> own) {
     int seeding = begin(group);
     var _ = addCursorsAtEnds(group);
     long sinceMicros = group.subscribedFromMicros;
@@ -280,7 +326,8 @@ public record Cursors(
           if (group.seeding) {
             group.queue.filled.recount(group);
           }
-          writeSome(group, seeding, placed.iterator());
+          backfillAndWrite(
+              group, seeding, group.seeding ? backfillTargets(group, own) : List.of(), placed);
         });
   }
 
@@ -309,7 +356,11 @@ public record Cursors(
       write(add(group, partition, partition.nextOffset - 1));
       return;
     }
-    if (sinceMicros <= 0) {
+    placePinned(group, partition, sinceMicros);
+  }
+
+  private void placePinned(Group group, Partition partition, long sinceMicros) {
+    if (sinceMicros <= 0 && !needsBackfill(group, partition)) {
       write(add(group, partition, partition.firstOffset - 1));
       return;
     }
@@ -324,7 +375,7 @@ public record Cursors(
             cursor.committed = start - 1;
             cursor.markDirty();
           }
-          cursor.endFetch();
+          backfill(List.of(cursor), sinceMicros, cursor::endFetch);
         });
   }
 

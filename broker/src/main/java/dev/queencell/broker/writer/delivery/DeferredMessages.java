@@ -26,7 +26,8 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  *
  * <p>Rows are read beside the writer, in the order in which they fall due, behind two places: up to
  * {@link #counted} the due rows are counted, and up to {@link #loaded} none is deferred any more. A
- * message is deferred only until a later time, so none appears in front of these places.
+ * message is deferred only until a later time, so none appears in front of these places; a {@link
+ * Backfill} may have to rewind them.
  */
 public final class DeferredMessages {
 
@@ -249,13 +250,25 @@ public final class DeferredMessages {
     if (count == 0) {
       clear();
     } else if (!closed.isEmpty()) {
-      // Some of them may have been counted as due, so the count begins anew.
-      counted = loaded;
-      upcoming = first();
-      dueCount = 0;
-      outdated = true;
-      reads.forEach(read -> read.isVoid = true);
+      // Some of them may have been counted as due.
+      recount();
     }
+  }
+
+  /** Keeps a message that was added as due at once from standing in front of the two places. */
+  void rewindTo(long dueMicros) {
+    if (dueMicros <= commit.nowMicros() && (dueMicros <= counted.dueMicros() || !reads.isEmpty())) {
+      loaded = DueKey.START;
+      recount();
+    }
+  }
+
+  private void recount() {
+    counted = loaded;
+    upcoming = first();
+    dueCount = 0;
+    outdated = true;
+    reads.forEach(read -> read.isVoid = true);
   }
 
   /** Loads the first due messages into the cursor's memory. */

@@ -291,7 +291,23 @@ public final class MessageCursor extends GroupCursor {
     return super.isPending(offset) || isOpen(offset);
   }
 
-  private boolean isOpen(long offset) {
+  /** Whether some open message is stored only as a copy. */
+  boolean outlivesSegments() {
+    var first = open.after(-1);
+    return (first != null && first.offset < partition.firstOffset)
+        || shelvedFrom(0) < partition.firstOffset
+        || (deferred != null && deferred.countBelow(partition.firstOffset) > 0);
+  }
+
+  /**
+   * Whether messages that stay open for long get copies. In order, nothing behind an open message
+   * is completed, so a copy would free no segment but the message's own.
+   */
+  boolean copiesStragglers() {
+    return !ordered && partition.queue.retention.completedSeconds() > 0;
+  }
+
+  boolean isOpen(long offset) {
     return open.at(offset) != null || isInRowAlone(offset);
   }
 
@@ -377,6 +393,13 @@ public final class MessageCursor extends GroupCursor {
     message.openedAtMicros = nowMicros();
     writeCopy(message, alone);
     storeDeferred(message);
+  }
+
+  /** Defers a message of a {@link Backfill}, which lies below the partition's first offset. */
+  void addBackfilled(OpenMessage message, Segment alone) {
+    handedOut = Math.max(passed(), partition.firstOffset - 1);
+    addDeferred(message, alone);
+    deferred.rewindTo(message.dueMicros);
   }
 
   /** Defers the first new message without a pop, and moves the cursor behind it. */

@@ -24,7 +24,7 @@ import java.util.function.BiConsumer;
  * <p>Retention frees only the head of a partition, so one open message would keep all segments
  * behind it. A message that has been open for five minutes is a <em>straggler</em>: its row takes a
  * copy of its frame, and the committed offset passes it. A queue that deletes no completed messages
- * needs no copies.
+ * needs no copies, nor does an {@code ordered} one.
  */
 public final class MessageTimeouts {
   static final long STRAGGLER_MICROS = 300 * MessageCursor.MICROS;
@@ -81,7 +81,7 @@ public final class MessageTimeouts {
   }
 
   private static long copyDue(MessageCursor cursor, OpenMessage message) {
-    return message == null || cursor.partition.queue.retention.completedSeconds() == 0
+    return message == null || !cursor.copiesStragglers()
         ? Long.MAX_VALUE
         : message.openedAtMicros + STRAGGLER_MICROS;
   }

@@ -147,22 +147,36 @@ public final class OpenBudget {
 
   /** Whether a group may defer a message of some bytes; {@code NOW} charges the pace. */
   public Deferral defers(Group group, int bytes) {
+    var deferral = mayDefer(group);
+    if (deferral == Deferral.NOW) {
+      chargeDeferral(group, bytes);
+    }
+    return deferral;
+  }
+
+  /** The same without a charge. */
+  Deferral mayDefer(Group group) {
     if (isFull(group)) {
       return Deferral.NO;
     }
-    if (commit.nowMicros() < group.defersFromMicros) {
-      return Deferral.LATER;
-    }
+    var account = accounts.get(group.queue.key.tenant());
+    boolean isThrottled =
+        account != null
+            && account.deferrals != null
+            && account.deferrals.waitNanos(clock.nanoTime()) > 0;
+    return isThrottled || commit.nowMicros() < group.defersFromMicros || group.isBeingDeleted()
+        ? Deferral.LATER
+        : Deferral.NOW;
+  }
+
+  void chargeDeferral(Group group, int bytes) {
     var account = accounts.computeIfAbsent(group.queue.key.tenant(), _ -> new Account());
     long now = clock.nanoTime();
     if (account.deferrals == null) {
       account.deferrals = new Pace(DEFERRAL_BYTES_PER_SECOND, DEFERRAL_BURST_BYTES, now);
     }
-    if (account.deferrals.waitNanos(now) > 0) {
-      return Deferral.LATER;
-    }
+
     account.deferrals.take((long) bytes + DeferredMessages.ROW_OVERHEAD_BYTES, now);
-    return Deferral.NOW;
   }
 
   /** Whether the quota of a group's tenant, or the disk, takes no more deferred messages. */

@@ -316,7 +316,7 @@ public final class ShelvedMessages {
 
   /** When the message that holds the committed offset back becomes a straggler. */
   private long copyMicros() {
-    return cursor.partition.queue.retention.completedSeconds() > 0 && contains(cursor.committed + 1)
+    return cursor.copiesStragglers() && contains(cursor.committed + 1)
         ? openedMicros + MessageTimeouts.STRAGGLER_MICROS
         : Long.MAX_VALUE;
   }

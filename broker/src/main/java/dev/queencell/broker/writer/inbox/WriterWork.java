@@ -8,7 +8,7 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Work that is decided on the writer's thread, and answered with a value. The writer calls the
  * subclass's {@code process} method with the parts that it uses. That method either {@link
- * #finish}es the work, or starts a read whose end {@link #resume}s it.
+ * #finish}es the work, or starts a read whose end {@link #resume}s or finishes it.
  */
 public abstract class WriterWork<T> extends Work {
   public final CompletableFuture<T> future = new CompletableFuture<>();

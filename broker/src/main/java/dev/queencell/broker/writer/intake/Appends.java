@@ -4,6 +4,7 @@ import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.rule.DedupWindow;
 import dev.queencell.broker.store.Disk;
+import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.writer.dedup.DedupWindows;
 import dev.queencell.broker.writer.inbox.WriterWork;
 import dev.queencell.broker.writer.state.Encryption;
@@ -58,8 +59,32 @@ public record Appends(
    */
   public UUID append(
       Partition partition, UUID id, PushItem item, UUID traceId, TransactionKey key) {
-    var queue = partition.queue;
     var messageId = id == null ? commit.mint(item.tag()) : id;
+    appendStored(
+        partition, messageId, encryption.stored(item, partition.queue.options), traceId, key);
+    return messageId;
+  }
+
+  /** Appends a stored message to its own partition again, unchanged except for its delay. */
+  public void requeue(Partition partition, Frames.Reader frame, int delaySeconds) {
+    var item =
+        new PushItem(
+            partition.queue.key.name(),
+            partition.name,
+            frame.transactionId(),
+            frame.producer(),
+            frame.payload(),
+            frame.id(),
+            delaySeconds,
+            frame.headers(),
+            frame.isSqs(),
+            null);
+    appendStored(partition, frame.id(), item, frame.traceId(), null);
+  }
+
+  private void appendStored(
+      Partition partition, UUID messageId, PushItem item, UUID traceId, TransactionKey key) {
+    var queue = partition.queue;
     if (item.delaySeconds() > 0) {
       directory.delaysMessages(queue);
     }
@@ -71,12 +96,10 @@ public record Appends(
     if (deduplicates) {
       dedup.add(partition, key, partition.nextOffset, commit.nowMicros());
     }
-    var stored = encryption.stored(item, queue.options);
-    partition.open.add(messageId, stored, traceId, deduplicates ? key : null);
+    partition.open.add(messageId, item, traceId, deduplicates ? key : null);
     partition.nextOffset++;
     queue.size.grew();
     commit.messagesAppended++;
-    return messageId;
   }
 
   /** Counts one request's messages in a queue's history. */

@@ -234,7 +234,8 @@ public final class RetentionSchedule {
     }
     long below = partition.cursors().length == 0 || partition.isUnread() ? 0 : Long.MAX_VALUE;
     for (var cursor : partition.cursors()) {
-      below = Math.min(below, cursor.committed + 1);
+      // A deletion relies on the segments that it has found, and requeues only other messages.
+      below = Math.min(below, cursor.group.isBeingDeleted() ? 0 : cursor.committed + 1);
     }
     return below;
   }

@@ -73,6 +73,15 @@ public final class Group {
   /** The group defers no message before this time, since a seek is under way. */
   public long defersFromMicros;
 
+  /** Null unless a deletion has had to requeue messages first. */
+  public Deletion deletion;
+
+  /** The progress of a {@code Requeue}. It expires, in case no deletion follows. */
+  public static final class Deletion {
+    public long expiresAtMicros;
+    public boolean requeued;
+  }
+
   /** The pops that are parked in a group. */
   public interface Consumers {
     int count();
@@ -102,6 +111,10 @@ public final class Group {
   }
 
   public GroupRow toRow() {
+    return toRow(seeded);
+  }
+
+  public GroupRow toRow(boolean isSeeded) {
     return new GroupRow(
         id,
         queue.id,
@@ -110,8 +123,13 @@ public final class Group {
         mode,
         subscribedFromMicros,
         conflation,
-        seeded,
+        isSeeded,
         createdAtMicros);
+  }
+
+  /** Whether the group's messages are being requeued for its deletion, or just have been. */
+  public boolean isBeingDeleted() {
+    return deletion != null && commit.nowMicros() < deletion.expiresAtMicros;
   }
 
   /** Whether the group reads every partition, also those on which it has no cursor yet. */

@@ -1,0 +1,191 @@
+package dev.queencell.broker.writer.delivery;
+
+import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.writer.delivery.CopyWalk.Copy;
+import dev.queencell.broker.writer.intake.Appends;
+import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.OpenCommit;
+import java.util.ArrayDeque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * Saves the messages that would be lost with a group's rows, before the group is deleted. A message
+ * that no other group holds or has completed is appended to its partition again, with its ids and
+ * the rest of its delay. The same commit deletes the message's row, so a crash neither loses nor
+ * doubles it.
+ *
+ * <p>An idle group also collects messages that long-deleted groups have completed. So where other
+ * groups remain, a due message that the deleted group never ran becomes a dead letter instead.
+ *
+ * <p>Of two concurrent deletions, the earlier one leaves a message that both groups hold to the
+ * later one.
+ */
+public final class Requeue {
+  private static final String CAUSE = "its consumer group was deleted before the message was run";
+
+  /** How long after a step the groups still count as being deleted. */
+  private static final long DELETION_MICROS = 60 * MessageCursor.MICROS;
+
+  private final OpenCommit commit;
+  private final ColdReader reader;
+  private final Appends appends;
+  private final DeadLetterFiling deadLetters;
+  private final Group.Deletion deletion = new Group.Deletion();
+  private final ArrayDeque<MessageCursor> cursors = new ArrayDeque<>();
+
+  /** The groups whose deletion began before this one, and which so keep no message. */
+  private final Set<Group> earlier = new HashSet<>();
+
+  private final Consumer<Boolean> then;
+  private CopyWalk walk;
+
+  /**
+   * @param then gets false when a full disk has stopped the work
+   */
+  public Requeue(
+      OpenCommit commit,
+      ColdReader reader,
+      Appends appends,
+      DeadLetterFiling deadLetters,
+      Consumer<Boolean> then) {
+    this.commit = commit;
+    this.reader = reader;
+    this.appends = appends;
+    this.deadLetters = deadLetters;
+    this.then = then;
+  }
+
+  /** Whether a group's deletion has to wait for a requeue. */
+  public static boolean isNeeded(Group group) {
+    return !(group.isBeingDeleted() && group.deletion.requeued)
+        && withCopies(group).findAny().isPresent();
+  }
+
+  private static Stream<MessageCursor> withCopies(Group group) {
+    return group.queue.copyBytes == 0
+        ? Stream.empty()
+        : group.cursors().stream()
+            .filter(MessageCursor.class::isInstance)
+            .map(MessageCursor.class::cast)
+            .filter(
+                cursor ->
+                    cursor.outlivesSegments()
+                        || (cursor.deferredCount() > 0 && group.queue.groups.size() > 1));
+  }
+
+  public void start(List<Group> groups) {
+    for (var group : groups) {
+      group.deletion = deletion;
+      group.queue.groups.values().stream()
+          .filter(other -> other != group && other.isBeingDeleted())
+          .forEach(earlier::add);
+      withCopies(group).forEach(cursors::add);
+    }
+    step();
+  }
+
+  private void step() {
+    deletion.expiresAtMicros = commit.nowMicros() + DELETION_MICROS;
+    while (walk == null || !walk.hasNext()) {
+      if (cursors.isEmpty()) {
+        deletion.requeued = true;
+        then.accept(true);
+        return;
+      }
+      walk = new CopyWalk(cursors.remove());
+    }
+    var others = otherReaders();
+    walk.next(reader, offset -> mayBeLost(offset, others), this::save);
+  }
+
+  /** The other groups that read the current partition. */
+  private List<Group> otherReaders() {
+    var partition = walk.cursor.partition;
+    return partition.queue.groups.values().stream()
+        .filter(group -> group != walk.cursor.group)
+        .filter(group -> group.subscribes() || partition.cursor(group) != null)
+        .toList();
+  }
+
+  /** Retention keeps a segment that no group reads, but not one that all groups have skipped. */
+  private boolean mayBeLost(long offset, List<Group> others) {
+    if (offset >= walk.cursor.partition.firstOffset
+        && others.stream().allMatch(Group::isBeingDeleted)) {
+      return false;
+    }
+    return others.stream().noneMatch(group -> holds(group, offset) && !earlier.contains(group));
+  }
+
+  private boolean holds(Group group, long offset) {
+    var partition = walk.cursor.partition;
+    var cursor = partition.cursor(group);
+    return cursor == null ? offset >= partition.firstOffset : cursor.isPending(offset);
+  }
+
+  /** Whether a group has got a message, and holds it no longer. */
+  private boolean hasCompleted(Group group, Copy copy) {
+    long createdAt = copy.row().createdAtMicros();
+    if (group.seeding || holds(group, copy.offset())) {
+      return false;
+    }
+    boolean wasBackfilled =
+        group.subscribes() && group.subscribedFromMicros <= createdAt && walk.cursor.defers();
+    // Nobody completes a message before it is due.
+    return group.createdAtMicros <= createdAt
+        || (wasBackfilled && walk.dueMicros(copy) <= commit.nowMicros());
+  }
+
+  /** Saves the messages that are in memory, and loads the others for the next round. */
+  private void save(List<Copy> copies) {
+    var cursor = walk.cursor;
+    var others = otherReaders();
+    var visibility = Visibility.of(cursor.options(), commit.nowMicros());
+    var lost =
+        copies.stream()
+            .filter(copy -> cursor.isOpen(copy.offset()) && !visibility.isExpired(copy.alone(), 0))
+            .filter(copy -> mayBeLost(copy.offset(), others))
+            .filter(copy -> others.stream().noneMatch(group -> hasCompleted(group, copy)))
+            .toList();
+    if (!lost.isEmpty() && appends.isDiskFull(cursor.tenant())) {
+      deletion.expiresAtMicros = 0;
+      then.accept(false);
+      return;
+    }
+    boolean isLastGroup =
+        others.stream().allMatch(group -> group.seeding || group.isBeingDeleted());
+    int saved = 0;
+    for (; saved < lost.size() && !cursor.isInRowAlone(lost.get(saved).offset()); saved++) {
+      save(lost.get(saved), isLastGroup);
+    }
+    cursor.settle();
+    var rest = lost.subList(saved, lost.size());
+    if (rest.isEmpty()) {
+      step();
+    } else {
+      var first = rest.getFirst().offset();
+      var alike =
+          rest.stream()
+              .map(Copy::offset)
+              .filter(offset -> cursor.isShelved(offset) == cursor.isShelved(first));
+      cursor.loadAt(alike.toList(), () -> save(rest));
+    }
+  }
+
+  private void save(Copy copy, boolean isLastGroup) {
+    var cursor = walk.cursor;
+    var message = cursor.open.at(copy.offset());
+    long leftMicros = Math.max(0, walk.dueMicros(copy) - commit.nowMicros());
+    if (isLastGroup || leftMicros > 0 || message.deliveries > 0) {
+      int delaySeconds = (int) Math.ceilDiv(leftMicros, MessageCursor.MICROS);
+      appends.requeue(cursor.partition, copy.alone().frameAt(copy.offset()), delaySeconds);
+    } else {
+      deadLetters.file(cursor, copy.alone(), copy.offset(), CAUSE, 0);
+    }
+    cursor.close(message);
+  }
+}
