@@ -5,6 +5,7 @@ import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineStats;
 import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.engine.ExpiringMessages;
 import dev.queencell.broker.engine.ExtendOutcome;
 import dev.queencell.broker.engine.Metering;
 import dev.queencell.broker.engine.PopRequest;
@@ -265,5 +266,11 @@ public final class FixtureEngine implements Engine {
   @Override
   public Shares shares() {
     return shares;
+  }
+
+  @Override
+  public ExpiringMessages expiringUnder(
+      UUID tenant, String queue, ObjectNode options, boolean replace) {
+    return ExpiringMessages.NONE;
   }
 }

@@ -259,7 +259,11 @@ public final class QueenClient {
   /** Creates a queue or changes the options that are set; logs those that the server ignores. */
   public void configure(String queue, QueueOptions options) {
     var request = Map.of("queue", queue, "options", options.values());
-    var ignored = document("POST", "/api/v1/configure", request).path("ignoredOptions");
+    var response = document("POST", "/api/v1/configure", request);
+    if (response.has("warning")) {
+      LOG.warn("queue {}: {}", queue, response.path("warning").asText());
+    }
+    var ignored = response.path("ignoredOptions");
     if (!ignored.isEmpty()) {
       LOG.warn("the server ignored these options of queue {}: {}", queue, ignored);
     }

@@ -98,6 +98,9 @@ public interface Engine extends AutoCloseable {
       ObjectNode options,
       boolean replace);
 
+  /** Counts what {@link #configure} with these options would discard. Changes nothing. */
+  ExpiringMessages expiringUnder(UUID tenant, String queue, ObjectNode options, boolean replace);
+
   /** A tenant's queues by name, without their partitions. */
   List<QueueView> queues(UUID tenant);
 

@@ -1,6 +1,7 @@
 package dev.queencell.broker.queues;
 
 import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.engine.ExpiringMessages;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
@@ -54,11 +55,28 @@ public record ConfigureRoute(Engine engine) {
       options.set("pauser", pauser.put("at", Times.text(Times.micros(Instant.now()))));
     }
     try {
+      var expiring = engine.expiringUnder(tenant, queue, options, replace);
       var view = engine.configure(tenant, queue, namespace, task, options, replace);
-      return IgnoredOptions.addTo(new QueueDocuments(view).configured(), ignored.stream());
+      return IgnoredOptions.addTo(
+          withWarning(new QueueDocuments(view).configured(), expiring), ignored.stream());
     } catch (IllegalArgumentException e) {
       throw HttpProblem.badRequest(e.getMessage());
     }
+  }
+
+  private static Document withWarning(Document answer, ExpiringMessages expiring) {
+    if (expiring.equals(ExpiringMessages.NONE)) {
+      return answer;
+    }
+    var messages =
+        expiring.count() + (expiring.count() == 1 ? " waiting message" : " waiting messages");
+    return answer
+        .put("expiringMessages", expiring.count())
+        .put(
+            "warning",
+            "the new options will discard "
+                + messages
+                + (expiring.exact() ? "" : " or more; the queue is too large to count them all"));
   }
 
   /** The names that have no effect: unknown options, and options beside the object of options. */

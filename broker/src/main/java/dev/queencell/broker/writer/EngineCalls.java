@@ -6,6 +6,7 @@ import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.Engine.Role;
 import dev.queencell.broker.engine.EngineStats;
 import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.engine.ExpiringMessages;
 import dev.queencell.broker.engine.ExtendOutcome;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.Metering;
@@ -15,9 +16,11 @@ import dev.queencell.broker.engine.PopTicket;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.QueueView;
+import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.writer.ack.AckWork;
 import dev.queencell.broker.writer.ack.FailedBatches;
+import dev.queencell.broker.writer.admin.ExpiryForecast;
 import dev.queencell.broker.writer.admin.QueueViews;
 import dev.queencell.broker.writer.intake.PushWork;
 import dev.queencell.broker.writer.pop.PopWork;
@@ -253,6 +256,22 @@ public abstract class EngineCalls implements Engine {
     return calls.onWriter(
         tenant,
         writer -> writer.queueAdmin.configure(tenant, queue, namespace, task, options, replace));
+  }
+
+  @Override
+  public ExpiringMessages expiringUnder(
+      UUID tenant, String queue, ObjectNode options, boolean replace) {
+    return calls.inSteps(
+        tenant,
+        (writer, work) -> {
+          var found = writer.directory.find(tenant, queue);
+          if (found == null) {
+            work.finish(ExpiringMessages.NONE);
+          } else {
+            var changed = OptionsJson.apply(found.options, options, replace);
+            new ExpiryForecast(writer.commit, writer.reader, found, changed).start(work::finish);
+          }
+        });
   }
 
   @Override

@@ -14,6 +14,7 @@ import dev.queencell.broker.engine.PopRequests;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.state.Seek;
+import dev.queencell.platform.Json;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -223,5 +224,41 @@ class UncompletedJobsTest {
     delete("v1");
     pass(100);
     assertEquals(List.of("scheduled"), take(OLD));
+  }
+
+  private long expiringUnder(String option, int seconds) {
+    return simulation
+        .engine()
+        .expiringUnder(queue.tenant(), "q", Json.object().put(option, seconds), false)
+        .count();
+  }
+
+  @Test
+  void aShorterRetentionCountsEachJobThatItDiscardsOnce() {
+    outliveSegments();
+    take("v2");
+    assertEquals(0, expiringUnder("retentionSeconds", 2 * DAY));
+    assertEquals(1, expiringUnder("retentionSeconds", 7_200));
+    assertEquals(2, expiringUnder("maxWaitTimeSeconds", 1_000));
+    assertEquals(2, expiringUnder("ttl", 60));
+    assertEquals(4, expiringUnder("retentionSeconds", 60));
+
+    queue.configure("'retentionSeconds':7200");
+    assertEquals(0, expiringUnder("retentionSeconds", 7_200));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"shared", "ordered", "span"})
+  void aShorterRetentionCountsTheJobsThatNoPopHasReached(String delivery) {
+    queue.configure("'delivery':'%s'".formatted(delivery)).push("done");
+    take("v1");
+    queue.push("old", "old");
+    pass(100);
+    assertEquals(2, expiringUnder("retentionSeconds", 60));
+    queue.push("new");
+    assertEquals(2, expiringUnder("ttl", 60));
+    queue.pushTo("p", 30, "soon");
+    queue.pushTo("p", DAY, "late");
+    assertEquals(3, expiringUnder("retentionSeconds", 60));
   }
 }

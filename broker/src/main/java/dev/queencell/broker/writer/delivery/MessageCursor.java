@@ -267,6 +267,11 @@ public final class MessageCursor extends GroupCursor {
     addOffsetsInRowsAlone(offsets);
   }
 
+  public void addOpenOffsets(Roaring64NavigableMap offsets) {
+    open.below(Long.MAX_VALUE).forEach(offsets::addLong);
+    addOffsetsInRowsAlone(offsets);
+  }
+
   private void addOffsetsInRowsAlone(Roaring64NavigableMap offsets) {
     if (deferred != null) {
       deferred.addOffsetsTo(offsets);

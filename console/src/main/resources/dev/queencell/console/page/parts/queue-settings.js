@@ -94,8 +94,8 @@ function Options({ name: queue, options, enforced, hasGroups }) {
       .filter(([name, , fallback]) => name in texts && texts[name] !== textOf(name, fallback))
       .map(([name, , fallback]) => [name, valueOf(texts[name], fallback)]);
     if (changes.length === 0) return notify("Nothing was changed.");
-    await configure(queue, Object.fromEntries(changes));
-    notify(`Saved ${changes.map(([name]) => name).join(", ")}.`);
+    const { warning } = await configure(queue, Object.fromEntries(changes));
+    notify(`Saved ${changes.map(([name]) => name).join(", ")}${warning ? `: ${warning}` : ""}.`);
     refresh();
   }
   // A value that the chosen mode refuses stays open, so that it can be reset in the same call.

@@ -1,0 +1,175 @@
+package dev.queencell.broker.writer.admin;
+
+import static dev.queencell.broker.writer.delivery.MessageCursor.MICROS;
+
+import dev.queencell.broker.engine.ExpiringMessages;
+import dev.queencell.broker.journal.Storage;
+import dev.queencell.broker.rule.RetentionPolicy;
+import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.store.Frames;
+import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.store.SegmentReader.Source;
+import dev.queencell.broker.writer.delivery.MessageCursor;
+import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.state.Queue;
+import java.sql.SQLException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.function.Consumer;
+import org.roaringbitmap.longlong.LongIterator;
+import org.roaringbitmap.longlong.Roaring64NavigableMap;
+
+/**
+ * Counts the uncompleted messages that a shorter retention or {@code ttl} discards: those that are
+ * too old already, and those that will be before they are due. The writer notes which messages
+ * wait, and the cold reader reads their times in short turns.
+ */
+public final class ExpiryForecast {
+  private static final long COUNT_MICROS_MAX = 3 * MICROS;
+  private static final int READ_ROWS_MAX = 1_000;
+  private static final long READ_BYTES_MAX = 1024 * 1024;
+
+  private final OpenCommit commit;
+  private final ColdReader reader;
+  private final Queue queue;
+  private final boolean mayBeDelayed;
+  private final long ageMicros;
+  private final Visibility visibility;
+
+  // The writer and the reader use these in turn.
+  private final ArrayDeque<Read> reads = new ArrayDeque<>();
+  private long count;
+
+  /** Counts some messages, and may add the read of further ones. */
+  private interface Read {
+    void run(Storage.Reader stored) throws SQLException;
+  }
+
+  public ExpiryForecast(OpenCommit commit, ColdReader reader, Queue queue, QueueOptions changed) {
+    this.commit = commit;
+    this.reader = reader;
+    this.queue = queue;
+    this.mayBeDelayed = queue.options.delaysMessages();
+    this.ageMicros =
+        ifShorter(RetentionPolicy.of(changed).allSeconds(), queue.retention.allSeconds());
+    long ttlMicros = ifShorter(changed.ttlInForceSeconds(), queue.options.ttlInForceSeconds());
+    this.visibility =
+        new Visibility(commit.nowMicros(), ttlMicros, Visibility.delayMicros(changed), 0);
+  }
+
+  /** A new limit in microseconds; 0, which is no limit, unless it is shorter than before. */
+  private static long ifShorter(long seconds, long secondsBefore) {
+    return secondsBefore == 0 || seconds < secondsBefore ? seconds * MICROS : 0;
+  }
+
+  public void start(Consumer<ExpiringMessages> then) {
+    if (ageMicros > 0 || visibility.ttlMicros() > 0) {
+      queue.partitions.values().forEach(this::plan);
+    }
+    step(then);
+  }
+
+  private void step(Consumer<ExpiringMessages> then) {
+    if (reads.isEmpty() || commit.nowMicros() > visibility.nowMicros() + COUNT_MICROS_MAX) {
+      then.accept(new ExpiringMessages(count, reads.isEmpty()));
+      return;
+    }
+    reader.ask(
+        queue.key.tenant(),
+        stored -> {
+          reads.remove().run(stored);
+          return then;
+        },
+        this::step);
+  }
+
+  private void plan(Partition partition) {
+    long end = partition.sealedEnd();
+    long undelivered =
+        partition.cursors().length == 0 || partition.isUnread() ? partition.firstOffset : end;
+    for (var cursor : partition.cursors()) {
+      undelivered = Math.min(undelivered, cursor.nextWanted());
+    }
+    long from = undelivered;
+    var source = partition.source();
+    if (from < end && partition.newestAtMicros < keptFromMicros() && !mayBeDelayed) {
+      count += end - from;
+    } else if (from < end && (mayBeDelayed || partition.oldestAtMicros < keptFromMicros())) {
+      reads.add(stored -> countSegments(stored, source, from, end));
+    }
+    var planned = new Roaring64NavigableMap(false, false);
+    for (var cursor : partition.cursors()) {
+      if (cursor instanceof MessageCursor messages && cursor.openCount() > 0) {
+        var offsets = new Roaring64NavigableMap(false, false);
+        messages.addOpenOffsets(offsets);
+        offsets.andNot(planned);
+        planned.or(offsets);
+        reads.add(stored -> countRows(stored, messages, offsets.getLongIterator(), from));
+      }
+    }
+  }
+
+  /** Of the messages without a delay of their own, those written since then stay. */
+  private long keptFromMicros() {
+    return Math.max(
+        ageMicros == 0 ? 0 : visibility.nowMicros() - ageMicros + 1,
+        visibility.ttlMicros() == 0 ? 0 : visibility.aliveFromMicros());
+  }
+
+  private boolean isTooOld(long createdAtMicros, long dueMicros) {
+    return ageMicros > 0
+        && createdAtMicros + ageMicros <= Math.max(dueMicros, visibility.nowMicros());
+  }
+
+  private void countSegments(Storage.Reader stored, Source source, long from, long end)
+      throws SQLException {
+    if (!mayBeDelayed) {
+      count +=
+          Math.max(0, stored.segments().firstSince(source, from, end, keptFromMicros()) - from);
+      return;
+    }
+    var segments = stored.segments().forward(source, from, end, READ_ROWS_MAX, READ_BYTES_MAX);
+    for (var segment : segments) {
+      long createdAt = segment.createdAtMicros();
+      var frame = new Frames.Reader(segment.frames());
+      for (long offset = segment.base(); frame.next(); offset++) {
+        boolean expires =
+            isTooOld(createdAt, createdAt + frame.delaySeconds() * MICROS)
+                || visibility.isExpired(createdAt, frame.delaySeconds());
+        count += offset >= from && expires ? 1 : 0;
+      }
+    }
+    long next = segments.isEmpty() ? end : segments.getLast().end();
+    if (next < end) {
+      reads.add(later -> countSegments(later, source, next, end));
+    }
+  }
+
+  private void countRows(
+      Storage.Reader stored, MessageCursor cursor, LongIterator offsets, long below)
+      throws SQLException {
+    var some = new ArrayList<Long>();
+    while (some.size() < READ_ROWS_MAX && offsets.hasNext()) {
+      some.add(offsets.next());
+    }
+    for (var row : stored.deferred(cursor.partition.id, cursor.group.id).byOffsets(some)) {
+      long dueMicros = Math.max(visibility.nowMicros(), row.leased() ? 0 : row.dueAtMicros());
+      long firstDueMicros =
+          row.deliveries() == 0 ? row.dueAtMicros() : mayBeDelayed ? row.firstDeliveredMicros() : 0;
+      long sinceMicros = Math.max(firstDueMicros, row.createdAtMicros() + visibility.delayMicros());
+      boolean outlivesTtl =
+          visibility.ttlMicros() > 0
+              && !row.leased()
+              && sinceMicros + visibility.ttlMicros() < dueMicros;
+      count +=
+          row.offset() < below && (outlivesTtl || isTooOld(row.createdAtMicros(), dueMicros))
+              ? 1
+              : 0;
+    }
+    if (offsets.hasNext() && some.getLast() < below) {
+      reads.add(later -> countRows(later, cursor, offsets, below));
+    }
+  }
+}
