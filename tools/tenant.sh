@@ -36,7 +36,9 @@ Usage: tools/tenant.sh [--home DIR] COMMAND … [--json]
   user SLUG EMAIL [--password-file FILE]
                                     an account in a tenant, or a new password for the account
   users SLUG                        a tenant's accounts, also those without a role
-  delete-user EMAIL                 an account, unless it is an operator or a cluster's last admin
+  delete-user EMAIL [--tenant SLUG] an account, unless it is an operator or a cluster's last admin
+  reset-second-factor EMAIL [--tenant SLUG]
+                                    for a person who has lost the device and the recovery codes
   member CLUSTER EMAIL ROLE         admin, producer, consumer, viewer, or none
   members CLUSTER
   link CLUSTER EMAIL [--invite ROLE] [--copy]

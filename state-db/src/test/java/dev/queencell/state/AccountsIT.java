@@ -55,6 +55,11 @@ class AccountsIT extends FrontFixture {
     var reset = link(ann, "reset", "vic@acme.test");
     state.client().put("/api/cp/operators", "{\"email\": \"vic@acme.test\", \"enabled\": true}");
     assertEquals(404, useLink(reset), "the account has become an operator");
+    state
+        .client()
+        .put(
+            "/api/cp/users/password",
+            "{\"email\": \"new@acme.test\", \"password\": \"verified by the operator\"}");
     reset = link(ann, "reset", "new@acme.test");
     state
         .client()

@@ -99,6 +99,7 @@ class MailIT {
       assertEquals(
           i == 0 ? 200 : 404, state.edge("POST", "/api/edge/front/auth/link", body).status());
     }
+    assertEquals("Your password was changed", allMailed(state, server)[3].getSubject());
   }
 
   private static void aTenantsNameStaysOutOfTheSubject(RunningState state, GreenMail server)

@@ -164,7 +164,10 @@ class SessionsIT extends FrontFixture {
     assertEquals(
         400, console("DELETE", "/members", "{\"email\": \"ann@acme.test\"}", token).statusCode());
     assertEquals(
-        3, state.count("SELECT count(*) FROM queen_proxy.operations WHERE actor = 'user'"));
+        3,
+        state.count(
+            "SELECT count(*) FROM queen_proxy.operations WHERE actor = 'user' AND action <>"
+                + " 'signed_in'"));
   }
 
   @Test

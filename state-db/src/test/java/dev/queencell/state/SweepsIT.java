@@ -27,7 +27,8 @@ class SweepsIT extends FrontFixture {
         INSERT INTO revoked_tokens VALUES ('ended', now() + interval '1 day');
         INSERT INTO moves (id, cluster_id, slug, tenant_id, broker_tenant_uuid, source, target,
                            max_seconds, drop_ephemeral, state)
-        SELECT 1, id, slug, tenant_id, broker_tenant_uuid, 'bench', 'bench', 1, false, 'done' FROM clusters""");
+        SELECT 1, id, slug, tenant_id, broker_tenant_uuid, 'bench', 'bench', 1, false, 'done' FROM clusters\
+        """);
 
     assertEquals("links revoked_tokens outbox moves deleted_clusters", filledAfter(0));
     assertEquals(1, state.count("SELECT count(*) FROM queen_proxy.queues"));
@@ -71,7 +72,7 @@ class SweepsIT extends FrontFixture {
         front(
             "POST",
             "/auth/link",
-            Json.object().put("token", token).put("password", "a password").toString());
+            Json.object().put("token", token).put("password", "a chosen password").toString());
       }
       client.call("DELETE", members, body.toString(), "x-queen-cp-token", StateClient.ADMIN_TOKEN);
     }
@@ -93,7 +94,8 @@ class SweepsIT extends FrontFixture {
         INSERT INTO usage_months (cluster_id, month) SELECT id, date_trunc('month', day) FROM ages;
         INSERT INTO storage_days SELECT id, day, 0, 5, 5, day FROM ages;
         INSERT INTO operations (at, actor, action) SELECT day, 'control_plane', 'plan_assigned' FROM ages;
-        INSERT INTO usage_days (cluster_id, day, op_class) SELECT id, day, 'read' FROM ages""");
+        INSERT INTO usage_days (cluster_id, day, op_class) SELECT id, day, 'read' FROM ages\
+        """);
     pass(0);
     assertEquals(3, state.count("SELECT count(*) FROM queen_proxy.usage_months"), "days need them");
     assertEquals(3, state.count("SELECT count(*) FROM queen_proxy.storage_days"));
@@ -117,7 +119,8 @@ class SweepsIT extends FrontFixture {
     state.execute(
         """
         UPDATE queen_proxy.changes SET at = now() - interval '25 hours'
-        WHERE seq IN (SELECT seq FROM queen_proxy.changes ORDER BY seq LIMIT %d)"""
+        WHERE seq IN (SELECT seq FROM queen_proxy.changes ORDER BY seq LIMIT %d)\
+        """
             .formatted(oldest));
     state.withLedger(ledger -> ledger.change(tx -> tx.change("edge/prune_changes", 86_400.0)));
     return state.count("SELECT count(*) FROM queen_proxy.changes");

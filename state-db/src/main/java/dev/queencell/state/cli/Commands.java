@@ -33,6 +33,7 @@ import tools.jackson.databind.node.ObjectNode;
       PeopleCommands.SignUpLink.class,
       PeopleCommands.Users.class,
       PeopleCommands.DeleteUser.class,
+      PeopleCommands.ResetSecondFactor.class,
       UsageExport.class,
       PlanCommands.Plans.class,
       PlanCommands.Define.class
@@ -75,6 +76,7 @@ final class Commands {
             .put("admin_email", email)
             .put("password", Secrets.readOrNull(passwordFile));
     var answer = plane.post("/bootstrap", body);
+    warn(answer);
     boolean made = answer.at("/created/cluster").asBoolean();
     print(
         answer,
@@ -266,11 +268,18 @@ final class Commands {
             .put("email", email)
             .put("password", Secrets.readOrNull(passwordFile));
     var answer = plane.post("/users", body);
+    warn(answer);
     // The call above has refused another tenant's account, and leaves a known account's password.
     boolean replaced =
         passwordFile != null && plane.put("/users/password", body).get("changed").asBoolean();
     var note = replaced ? " has a new password; its sessions have ended" : "";
     print(answer, "user " + text(answer, "user_id") + note);
+  }
+
+  private void warn(JsonNode answer) {
+    if (answer.has("warning")) {
+      progress.println("warning: " + text(answer, "warning"));
+    }
   }
 
   /** Gives a role; {@code none} takes it away. */
@@ -285,12 +294,13 @@ final class Commands {
     boolean none = role.equals("none");
     try {
       var answer = none ? plane.delete(path, body) : plane.put(path, body.put("role", role));
-      print(answer, "%s: %s".formatted(email, role));
+      print(answer, "%s: %s".formatted(email, role) + PeopleCommands.describeRemoval(answer));
     } catch (CommandException e) {
       if (e.code().equals("not_found") && !none) {
         throw new CommandException(
-            "%s is no account of tenant '%s'; make it first: tools/tenant.sh user %2$s %1$s"
-                .formatted(email, text(cluster, "tenant_slug")),
+            ("%s is no account of tenant '%s'; make it first: tools/tenant.sh user %2$s %1$s"
+                    + "%n  or invite it: tools/tenant.sh link %3$s %1$s --invite %4$s")
+                .formatted(email, text(cluster, "tenant_slug"), slug, role),
             e.code());
       }
       throw e;
@@ -300,7 +310,7 @@ final class Commands {
   @Command
   void members(@Parameters(paramLabel = "CLUSTER") String cluster) {
     var answer = plane.get(path(cluster(cluster), "/members"));
-    printTable(answer, "members", "email", "role", "user_id");
+    printTable(answer, "members", "email", "role", "user_id", "verified_by", "link_seen_by");
   }
 
   /** A month of a tenant: the numbers of its invoice. */

@@ -9,15 +9,45 @@ import java.nio.file.Path;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** The commands of {@code tools/tenant.sh} for the sign-up, and to list and delete accounts. */
+/** The commands of {@code tools/tenant.sh} for the sign-up, and for accounts. */
 final class PeopleCommands {
   private PeopleCommands() {}
+
+  /** The lines that tell what the removal of an admin has ended, and which keys still work. */
+  static String describeRemoval(JsonNode answer) {
+    var text = new StringBuilder();
+    for (var email : answer.path("revoked_passwords")) {
+      text.append(
+          "\n%s needs a reset link: the former admin may know its password"
+              .formatted(email.asString()));
+    }
+    if (!answer.path("keys").isEmpty()) {
+      text.append("\nthe former admin may have these keys; rotate or revoke them:\n")
+          .append(Table.of(answer.get("keys"), "id", "name", "scopes", "created_by"));
+    }
+    return text.toString();
+  }
+
+  /** The words that name an account. */
+  static final class AccountName {
+    @Parameters(paramLabel = "EMAIL")
+    private String email;
+
+    @Option(names = "--tenant")
+    private String tenant;
+
+    ObjectNode body() {
+      var body = Json.object().put("email", email);
+      return tenant == null ? body : body.put("tenant_slug", tenant);
+    }
+  }
 
   /** Shows the rules of the sign-up and its waiting requests, after changing the named rules. */
   @Command(name = "sign-up")
@@ -68,7 +98,8 @@ final class PeopleCommands {
               Stream.concat(
                   Stream.of(cell.get("base_url")), cell.get("standby_urls").valueStream());
           commands.progress.printf(
-              "cell %s has no capacity, so only a full disk stops sign-ups: tools/tenant.sh cell %1$s %s --capacity N%n",
+              "cell %s has no capacity, so only a full disk stops sign-ups: tools/tenant.sh cell"
+                  + " %1$s %s --capacity N%n",
               cell.get("slug").asString(),
               brokers.map(JsonNode::asString).collect(Collectors.joining(" ")));
         }
@@ -126,22 +157,45 @@ final class PeopleCommands {
     public void run() {
       var answer = commands.plane.get("/tenants/" + part(slug) + "/users");
       commands.print(
-          answer, Table.of(answer.get("users"), "email", "roles", "operator", "user_id"));
+          answer,
+          Table.of(
+              answer.get("users"),
+              "email",
+              "roles",
+              "operator",
+              "user_id",
+              "verified_by",
+              "second_factor",
+              "last_sign_in_at"));
     }
   }
 
   @Command(name = "delete-user")
   static final class DeleteUser implements Runnable {
     @ParentCommand private Commands commands;
-
-    @Parameters(paramLabel = "EMAIL")
-    private String email;
+    @Mixin private AccountName account;
 
     @Override
     public void run() {
-      var answer = commands.plane.delete("/users", Json.object().put("email", email));
+      var answer = commands.plane.delete("/users", account.body());
       var text = answer.get("existed").asBoolean() ? "%s is deleted" : "there is no account '%s'";
-      commands.print(answer, text.formatted(email));
+      commands.print(answer, text.formatted(account.email) + describeRemoval(answer));
+    }
+  }
+
+  @Command(name = "reset-second-factor")
+  static final class ResetSecondFactor implements Runnable {
+    @ParentCommand private Commands commands;
+    @Mixin private AccountName account;
+
+    @Override
+    public void run() {
+      var answer = commands.plane.delete("/users/second-factor", account.body());
+      var outcome =
+          answer.get("existed").asBoolean()
+              ? " signs in with the password alone now; its sessions have ended"
+              : " has no second factor";
+      commands.print(answer, account.email + outcome);
     }
   }
 }

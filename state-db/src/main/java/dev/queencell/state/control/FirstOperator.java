@@ -28,7 +28,7 @@ public final class FirstOperator {
    *     cluster's slug
    */
   public static Made<UUID> ensure(Ledger ledger, String email, String password, String cell) {
-    var known = ledger.read(tx -> tx.one("sessions/login", Users.Login.class, email));
+    var known = ledger.read(tx -> Accounts.verified(tx, email)).filter(Account::hasPassword);
     boolean unchanged = known.isPresent() && Users.matches(password, known.get().passwordHash());
     var hash = unchanged ? null : Users.hash(password);
     return ledger.write(tx -> store(tx, email, hash, cell));
@@ -46,7 +46,7 @@ public final class FirstOperator {
       tx.change("members/set_operator", true, user.id());
       tx.audit(user.target(), "operator_set", Json.object().put("enabled", true));
     } else if (hash != null) {
-      Passwords.store(tx, user, email, hash);
+      Passwords.reset(tx, user, hash, Passwords.Origin.OPERATOR);
       tx.audit(user.target(), "password_set", Json.object());
     }
     return new Made<>(user.id(), account.created());

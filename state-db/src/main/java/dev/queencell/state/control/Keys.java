@@ -92,6 +92,9 @@ public final class Keys {
             minted == null);
     if (id.isPresent()) {
       tx.keyCreated(cluster.id(), hash);
+      if (tx.person() != null) {
+        tx.change("keys/set_creator", tx.person(), id.get());
+      }
       return new Issued(id.get(), false, minted == null ? null : minted.text());
     }
     var known = tx.one("keys/by_hash", Known.class, hash).orElseThrow();

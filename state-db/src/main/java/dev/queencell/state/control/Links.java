@@ -19,7 +19,7 @@ import java.util.UUID;
  * @param mails whether the cell has an SMTP server
  */
 public record Links(String address, boolean mails) {
-  /** A link that works now; only an invitation has a role. */
+  /** A link that works now; only an invitation has a role, and only a reset link an account. */
   public record Link(
       UUID id,
       String kind,
@@ -27,7 +27,19 @@ public record Links(String address, boolean mails) {
       String role,
       UUID clusterId,
       UUID tenantId,
-      String tenantName) {
+      String tenantName,
+      UUID userId,
+      UUID issuedBy,
+      String shownTo) {
+    Passwords.Origin origin() {
+      if (shownTo == null) {
+        return Passwords.Origin.MAIL;
+      }
+      return shownTo.equals(OPERATOR)
+          ? Passwords.Origin.OPERATOR
+          : new Passwords.Origin(null, issuedBy);
+    }
+
     public boolean signsUp() {
       return kind.equals(SIGN_UP);
     }
@@ -43,12 +55,15 @@ public record Links(String address, boolean mails) {
    * @param userId null for the admin token
    * @param copies wants to see the link although the cell has mail
    */
-  public record Issuer(UUID userId, boolean copies) {}
+  public record Issuer(UUID userId, boolean isOperator, boolean copies) {}
 
   /** What became of a request; an account that only got a role has neither link nor mail. */
   public record Issued(String link, boolean mailed) {}
 
   private record Day(long toMailbox, long invitationsToMailbox, long ofAsker, long ofStrangers) {}
+
+  private static final String OPERATOR = "operator";
+  private static final String ADMIN = "admin";
 
   static final String SIGN_UP = "sign_up";
   private static final String INVITATION = "invitation";
@@ -63,27 +78,31 @@ public record Links(String address, boolean mails) {
   private static final int DAILY_OF_TENANT_MAX = 50;
   private static final int DAILY_OF_CLIENT_MAX = 10;
   private static final int DAILY_OF_STRANGERS_MAX = 10_000;
-  private static final int ACCOUNTS_OF_TENANT_MAX = 200;
   private static final int TOKEN_BYTES = 32;
   private static final SecureRandom RANDOM = new SecureRandom();
 
-  /** Gives an account of the cluster's tenant its role, and invites any other address alike. */
+  /**
+   * Gives an account of the cluster's tenant its role, and invites any other address alike. An
+   * unverified account is invited too, if the link can verify its address.
+   */
   public Issued invite(Mutation tx, Issuer issuer, UUID clusterId, String email, String role)
       throws SQLException {
     var cluster = Clusters.lock(tx, clusterId);
     cluster.requireStaying();
-    if (tx.one("members/user_of_tenant", UUID.class, cluster.tenantId(), email).isPresent()) {
+    var account = Accounts.inTenant(tx, cluster.tenantId(), email);
+    if (account.isPresent() && (account.get().verified() || ADMIN.equals(shownTo(issuer)))) {
       Members.setRole(tx, clusterId, email, role);
       return new Issued(null, false);
     }
-    tx.change("links/withdraw", cluster.tenantId(), clusterId, email);
-    return issue(tx, issuer, INVITATION, Target.in(cluster, email), role);
+    tx.change("links/withdraw", cluster.tenantId(), clusterId, EmailAddress.spellings(email));
+    return issue(tx, issuer, INVITATION, Target.in(cluster, email), role, null);
   }
 
   /** Ends an address's invitation to a cluster. */
   public static void withdraw(Mutation tx, UUID clusterId, String email) throws SQLException {
     var cluster = Clusters.get(tx, clusterId);
-    if (tx.change("links/withdraw", cluster.tenantId(), clusterId, email) > 0) {
+    if (tx.change("links/withdraw", cluster.tenantId(), clusterId, EmailAddress.spellings(email))
+        > 0) {
       tx.audit(Target.in(cluster, email), "invitation_withdrawn", Json.object());
     }
   }
@@ -92,15 +111,17 @@ public record Links(String address, boolean mails) {
   public Issued reset(Mutation tx, Issuer issuer, UUID clusterId, String email)
       throws SQLException {
     var cluster = Clusters.get(tx, clusterId);
-    if (tx.one("members/user_of_tenant", UUID.class, cluster.tenantId(), email).isEmpty()) {
+    var account = Accounts.inTenant(tx, cluster.tenantId(), email);
+    if (account.isEmpty()) {
       throw Refusal.notFound("email: there is no account '%s' here".formatted(email));
     }
-    return issue(tx, issuer, RESET, Target.in(cluster, email), null);
+    return issue(tx, issuer, RESET, Target.in(cluster, email), null, account.get().id());
   }
 
   /**
-   * Notes a stranger's request for a reset link. Never looks at the accounts, so that neither the
-   * answer nor its time tells of one; the mailer drops the request of an unknown address.
+   * Notes a stranger's request for a reset link. Runs the same statements for every address, so
+   * that neither the answer nor its time tells of an account; the mailer drops the request of an
+   * unknown address.
    */
   public void forgot(Mutation tx, String client, String email) throws SQLException {
     if (!mails) {
@@ -117,6 +138,7 @@ public record Links(String address, boolean mails) {
       throw tooMany("too many links were asked for in 24 hours");
     }
     if (day.toMailbox() < DAILY_TO_MAILBOX_MAX) {
+      var account = tx.one("accounts/of_address", UUID.class, EmailAddress.spellings(email), 1);
       var id =
           tx.one(
               "links/insert",
@@ -129,6 +151,7 @@ public record Links(String address, boolean mails) {
               null,
               null,
               client,
+              kind.equals(RESET) ? account.orElse(null) : null,
               RESET_DAYS);
       if (mails) {
         tx.change("links/mail", id.orElseThrow(), email);
@@ -161,46 +184,28 @@ public record Links(String address, boolean mails) {
                     "link_unknown"));
   }
 
-  /** Uses a link up; an invitation never touches an account that exists. Answers the new login. */
-  public static Users.Login use(Mutation tx, String token, String hash) throws SQLException {
-    var link = find(tx, token);
-    var email = link.email();
-    if (link.signsUp()) {
-      throw new IllegalArgumentException("SignUp uses its own links");
-    }
-    if (link.invites()) {
-      join(tx, link, hash);
-    } else {
-      var account = tx.one("tenants/user_by_email", Users.Account.class, email).orElseThrow();
-      Passwords.store(tx, account, email, hash);
-      tx.auditUser(account.id(), account.target(), "password_reset", Json.object());
-    }
-    return tx.one("sessions/login", Users.Login.class, email).orElseThrow();
+  /** Returns the link of a waiting sign-up, which the operator sends to its address. */
+  public String showToOperator(Tx tx, UUID id) throws SQLException {
+    tx.change("links/show", OPERATOR, id);
+    return mint(tx, id);
   }
 
   /** Ends the reset links of an account that has a new password. */
-  static void endResets(Tx tx, String email) throws SQLException {
-    tx.change("links/end_of_address", mailbox(email), email, RESET);
+  static void endResets(Tx tx, Account account) throws SQLException {
+    var mailboxes = EmailAddress.spellings(account.email()).stream().map(Links::withoutTagAndDots);
+    tx.change("links/end_resets", mailboxes.toList(), account.id());
   }
 
-  private static void join(Mutation tx, Link link, String hash) throws SQLException {
-    var cluster = Clusters.lock(tx, link.clusterId());
-    if (tx.number("links/accounts_of_tenant", link.tenantId()) >= ACCOUNTS_OF_TENANT_MAX) {
-      throw Refusal.conflict(
-          "invitations add no account beyond a tenant's " + ACCOUNTS_OF_TENANT_MAX);
+  /** Who is shown the issuer's link; null if the link is mailed. */
+  private String shownTo(Issuer issuer) {
+    if (mails && !issuer.copies()) {
+      return null;
     }
-    var id = UUID.randomUUID();
-    if (tx.change("tenants/insert_user", id, link.tenantId(), link.email(), hash) == 0) {
-      throw Refusal.conflict("this address has an account already, and can have only one");
-    }
-    tx.change("links/made_account", id);
-    tx.change("tenants/grant_role", id, cluster.id(), link.role());
-    tx.change("links/end_of_address", mailbox(link.email()), link.email(), INVITATION);
-    tx.auditUser(
-        id, Target.in(cluster, id), "invitation_accepted", Json.object().put("role", link.role()));
+    return issuer.isOperator() ? OPERATOR : ADMIN;
   }
 
-  private Issued issue(Mutation tx, Issuer issuer, String kind, Target target, String role)
+  private Issued issue(
+      Mutation tx, Issuer issuer, String kind, Target target, String role, UUID userId)
       throws SQLException {
     var email = target.name().toString();
     boolean invites = kind.equals(INVITATION);
@@ -227,14 +232,19 @@ public record Links(String address, boolean mails) {
                 role,
                 issuer.userId(),
                 null,
+                userId,
                 days)
             .orElseThrow();
+    var shownTo = shownTo(issuer);
+    tx.change("links/show", shownTo, id);
     if (live(tx, id).isEmpty()) {
       throw Refusal.forbidden(
-          "no link for your own account, for an operator, or for an account with rights beyond yours");
+          "no link for your own account, for an operator, or for an account with rights beyond"
+              + " yours or in another tenant");
     }
-    tx.audit(target, kind + "_link_issued", Json.object().put("role", role));
-    if (mails && !issuer.copies()) {
+    tx.audit(
+        target, kind + "_link_issued", Json.object().put("role", role).put("shown_to", shownTo));
+    if (shownTo == null) {
       tx.change("links/mail", id, email);
       return new Issued(null, true);
     }
@@ -249,6 +259,10 @@ public record Links(String address, boolean mails) {
 
   /** An address without its tag and without dots, which many servers ignore. */
   private static String mailbox(String email) {
+    return withoutTagAndDots(EmailAddress.ascii(email));
+  }
+
+  private static String withoutTagAndDots(String email) {
     return email.replaceFirst("\\+[^@]*@", "@").replace(".", "");
   }
 

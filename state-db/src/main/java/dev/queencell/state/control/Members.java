@@ -11,6 +11,9 @@ import java.util.UUID;
 /**
  * People's roles on clusters. {@link #setRole} refuses to take a cluster's last admin away; {@link
  * Provisioning} stores any role, since the calling system keeps the roles.
+ *
+ * <p>Whoever saw the link of an unverified account is an admin of every cluster on which the
+ * account has a role, and so gains nothing by holding it. {@link #store} keeps this true.
  */
 public final class Members {
 
@@ -22,34 +25,28 @@ public final class Members {
    * Gives or changes a role; null takes the role away.
    *
    * @throws HttpProblem 404 {@code not_found} for an unknown or a foreign email alike, and where no
-   *     role is there to take away; 400 when the cluster would have no admin
+   *     role is there to take away; 400 when the cluster would have no admin; 409 when an
+   *     unverified account may not join the cluster
    */
-  public static void setRole(Mutation tx, UUID clusterId, String email, String role)
+  public static AdminRemoval setRole(Mutation tx, UUID clusterId, String email, String role)
       throws SQLException {
     var cluster = Clusters.lock(tx, clusterId);
-    var user =
-        tx.one("members/user_of_tenant", UUID.class, cluster.tenantId(), email)
-            .orElseThrow(() -> nobody(email));
+    tx.change("links/lock");
+    var account = Accounts.inTenant(tx, cluster.tenantId(), email).orElseThrow(() -> nobody(email));
+    var user = account.id();
     var was = lockRole(tx, cluster, user);
     if (was == null && role == null) {
       throw Refusal.notFound("email: '%s' has no role on this cluster".formatted(email));
     }
     if (Objects.equals(was, role)) {
-      return;
+      return AdminRemoval.NONE;
     }
     if ("admin".equals(was) && !tx.holds("members/has_other_admin", clusterId, user)) {
       var verb = role == null ? "remove" : "demote";
       throw new HttpProblem(
           400, "cannot %s the last admin of this cluster".formatted(verb), "invalid_request");
     }
-    if (role == null) {
-      tx.change("members/remove", user, clusterId);
-      tx.change("members/note_lost_role", user);
-      tx.audit(Target.in(cluster, user), "member_revoked", Json.object().put("role", was));
-      tx.clusterChanged(cluster);
-    } else {
-      store(tx, cluster, user, role);
-    }
+    return store(tx, cluster, account, was, role);
   }
 
   /** Holds a user's role and reads it; null for none. */
@@ -57,18 +54,56 @@ public final class Members {
     return tx.one("members/role_for_update", String.class, user, cluster.id()).orElse(null);
   }
 
-  /** Stores a changed role with its audit row, and tells the edge. */
-  static void store(Mutation tx, ClusterRow cluster, UUID user, String role) throws SQLException {
-    tx.change("tenants/grant_role", user, cluster.id(), role);
-    tx.audit(Target.in(cluster, user), "member_granted", Json.object().put("role", role));
+  /** Stores a changed role with its audit row, and tells the edge; null stands for no role. */
+  static AdminRemoval store(
+      Mutation tx, ClusterRow cluster, Account account, String was, String role)
+      throws SQLException {
+    var target = Target.in(cluster, account.id());
+    if (role == null) {
+      tx.change("members/remove", account.id(), cluster.id());
+      tx.change("members/note_lost_role", account.id());
+      tx.audit(target, "member_revoked", Json.object().put("role", was));
+    } else {
+      if (was == null) {
+        requireMayJoin(tx, cluster, account);
+      }
+      tx.change("tenants/grant_role", account.id(), cluster.id(), role);
+      tx.audit(target, "member_granted", Json.object().put("role", role));
+    }
+    // A pending invitation would undo this decision.
+    tx.change(
+        "links/withdraw",
+        cluster.tenantId(),
+        cluster.id(),
+        EmailAddress.spellings(account.email()));
     tx.clusterChanged(cluster);
+    return "admin".equals(was) ? AdminRemoval.run(tx, cluster, account) : AdminRemoval.NONE;
+  }
+
+  static boolean mayJoin(Tx tx, ClusterRow cluster, Account account) throws SQLException {
+    return account.verified() || tx.holds("accounts/may_gain_role", account.id(), cluster.id());
+  }
+
+  static void requireMayJoin(Tx tx, ClusterRow cluster, Account account) throws SQLException {
+    if (!mayJoin(tx, cluster, account)) {
+      throw unverified(account, "somebody who is no admin of this cluster");
+    }
+  }
+
+  private static HttpProblem unverified(Account account, String holder) {
+    return Refusal.conflict(
+        ("email: '%s' is not verified, and %s may hold its account; a reset link that is mailed, or"
+             + " that the operator hands over, verifies the address")
+            .formatted(account.email(), holder));
   }
 
   /** Makes somebody an operator of the whole cell, or an ordinary user again. */
   public static void setOperator(Mutation tx, String email, boolean enabled) throws SQLException {
-    var user =
-        tx.one("tenants/user_by_email", Users.Account.class, email)
-            .orElseThrow(() -> nobody(email));
+    var first = Accounts.ofAddress(tx, email).stream().findFirst().orElseThrow(() -> nobody(email));
+    var user = Accounts.lock(tx, first.id());
+    if (enabled && !user.verified()) {
+      throw unverified(user, "a tenant's admin");
+    }
     if (user.isOperator() != enabled) {
       tx.change("members/set_operator", enabled, user.id());
       var meta = Json.object().put("enabled", enabled);
@@ -80,6 +115,7 @@ public final class Members {
   /** An account of another tenant gets the refusal of an unknown one, and so stays hidden. */
   private static HttpProblem nobody(String email) {
     return Refusal.notFound(
-        "email: there is no account '%s' here; it has to be made first".formatted(email));
+        "email: there is no account '%s' here; it has to be made first, or invited"
+            .formatted(email));
   }
 }

@@ -55,6 +55,11 @@ public final class Mutation extends Tx {
     }
   }
 
+  /** The account whose session makes this change; null for the admin token and the cell. */
+  UUID person() {
+    return consoleUser == null ? operator : consoleUser;
+  }
+
   /** Has the further audit rows name the cell, where no holder of the admin token has asked. */
   public void actAsCell() {
     actorWithoutSession = "system";

@@ -3,71 +3,122 @@ package dev.queencell.state.control;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.sql.Tx;
 import java.sql.SQLException;
+import java.util.UUID;
 
 /** Replaces passwords. A new password ends every session that an earlier password opened. */
 public final class Passwords {
+  /**
+   * How a password reached a person who did not need to know the former password.
+   *
+   * @param verifiedBy null if this way does not verify the address
+   * @param seenBy the tenant's admin who was shown the link, or null
+   */
+  record Origin(String verifiedBy, UUID seenBy) {
+    static final Origin MAIL = new Origin("mail", null);
+    static final Origin OPERATOR = new Origin("operator", null);
+
+    boolean verifies() {
+      return verifiedBy != null;
+    }
+
+    /** An impostor's second factor must not keep out the person whom the operator vouches for. */
+    boolean dropsSecondFactorOf(Account account) {
+      return equals(OPERATOR) && !account.verified();
+    }
+  }
+
   private Passwords() {}
 
   /**
-   * Gives an account a password, unless the account has that password already.
+   * Gives an account the operator's choice of password, unless it has that password already.
    *
+   * @param tenantSlug see {@link Accounts#named}
    * @param bySession whether an operator's session asks, which may not set an operator's password
    * @return whether the password was another before
    * @throws dev.queencell.platform.HttpProblem 404 without such an account, 403
    */
-  public static boolean set(Ledger ledger, String email, String password, boolean bySession) {
+  public static boolean set(
+      Ledger ledger, String email, String tenantSlug, String password, boolean bySession) {
     // Refuses before the comparison, which would let a session test guesses.
-    ledger.change(tx -> account(tx, email, bySession));
-    var known = ledger.read(tx -> tx.one("sessions/login", Users.Login.class, email));
-    if (known.isPresent() && Users.matches(password, known.get().passwordHash())) {
+    var known = ledger.write(tx -> account(tx, email, tenantSlug, bySession));
+    if (known.hasPassword() && Users.matches(password, known.passwordHash())) {
       return false;
     }
     var hash = Users.hash(password);
     ledger.change(
         tx -> {
-          var account = account(tx, email, bySession);
-          store(tx, account, email, hash);
+          var account = account(tx, email, tenantSlug, bySession);
+          reset(tx, account, hash, Origin.OPERATOR);
           tx.audit(account.target(), "password_set", Json.object());
         });
     return true;
   }
 
   /**
-   * Stores the password that a person chose.
+   * Stores the password that a person chose, and returns the changed account.
    *
-   * @param checked the password that the person has proved to know
-   * @return the new password's {@code password_at_ms}
+   * @param checked the account as it was when the person proved to know its password
    * @throws dev.queencell.platform.HttpProblem 409 when the password was replaced since the check
    */
-  public static long change(Mutation tx, String email, Users.Login checked, String hash)
+  public static Account change(Mutation tx, Account checked, String hash) throws SQLException {
+    Accounts.lockUnchanged(tx, checked);
+    tx.auditUserIfRoom(checked.id(), checked.target(), "password_changed");
+    return replace(tx, checked, hash);
+  }
+
+  /** Stores a password with which the account may change hands, and returns the changed account. */
+  static Account reset(Mutation tx, Account account, String hash, Origin origin)
       throws SQLException {
-    var account = account(tx, email, false);
-    if (!tx.one("sessions/login", Users.Login.class, email).orElseThrow().equals(checked)) {
-      throw Refusal.conflict("the password was replaced meanwhile; sign in again");
+    if (origin.dropsSecondFactorOf(account)) {
+      tx.change("second_factors/delete", account.id());
     }
-    tx.auditUserIfRoom(account.id(), account.target(), "password_changed");
-    return store(tx, account, email, hash);
+    if (!account.verified()) {
+      tx.change("links/end_of_issuer", account.tenantId(), account.id(), null);
+    }
+    boolean ownedElsewhere =
+        !account.verified() && Accounts.verified(tx, account.email()).isPresent();
+    tx.change(
+        "accounts/set_origin",
+        account.id(),
+        ownedElsewhere ? null : origin.verifiedBy(),
+        origin.seenBy());
+    return replace(tx, account, hash);
+  }
+
+  /** Ends the password, second factor, sessions and issued links of an unverified account. */
+  static void revoke(Mutation tx, Account account) throws SQLException {
+    tx.change("second_factors/delete", account.id());
+    tx.change("links/end_of_issuer", account.tenantId(), account.id(), null);
+    tx.change("accounts/set_origin", account.id(), null, null);
+    Accounts.notifyOwner(tx, account, "password_revoked");
+    store(tx, account, null);
+  }
+
+  /** Ends the sessions of a locked account, and returns the changed account. */
+  public static Account endSessions(Mutation tx, Account account) throws SQLException {
+    return store(tx, account, account.passwordHash());
+  }
+
+  private static Account replace(Mutation tx, Account account, String hash) throws SQLException {
+    Links.endResets(tx, account);
+    Accounts.notifyOwner(tx, account, "password_changed");
+    return store(tx, account, hash);
   }
 
   /** Stores a hash, and has the proxies look the sessions on the account's clusters up again. */
-  static long store(Mutation tx, Users.Account account, String email, String hash)
-      throws SQLException {
-    Links.endResets(tx, email);
+  private static Account store(Mutation tx, Account account, String hash) throws SQLException {
     if (account.isOperator()) {
       tx.everythingChanged();
     } else {
-      for (var cluster :
-          tx.list("clusters/of_tenant", Tenants.ClusterRef.class, account.tenantId())) {
-        tx.clusterChanged(cluster.id(), cluster.slug());
-      }
+      Accounts.roles(tx, account).forEach(tx::clusterChanged);
     }
-    return tx.number("passwords/replace", hash, account.id());
+    tx.change("passwords/replace", hash, account.id());
+    return Accounts.byId(tx, account.id()).orElseThrow();
   }
 
-  private static Users.Account account(Tx tx, String email, boolean bySession) throws SQLException {
-    var account =
-        tx.one("tenants/user_by_email", Users.Account.class, email)
-            .orElseThrow(() -> Refusal.notFound("email: there is no account '" + email + "'"));
+  private static Account account(Tx tx, String email, String tenantSlug, boolean bySession)
+      throws SQLException {
+    var account = Accounts.named(tx, email, tenantSlug).orElseThrow(() -> Accounts.unknown(email));
     if (bySession && account.isOperator()) {
       throw Refusal.forbidden("an operator's password needs the admin token, not a session");
     }

@@ -18,6 +18,9 @@ public final class SignUp {
   /** The operator's choices; in a change, null keeps a value. */
   public record Rules(String mode, String plan, Long perDay, String contact, String terms) {}
 
+  /** A new tenant, and the account of its admin. */
+  public record Confirmed(Provisioning.Provisioned tenant, Account admin) {}
+
   public static final List<String> MODES = List.of("off", "code", "open");
 
   private static final int SLUG_NAME_CHARS_MAX = 20;
@@ -62,26 +65,25 @@ public final class SignUp {
   }
 
   /** Uses a link up, and makes the tenant with its cluster, admin and key. */
-  public static Provisioning.Provisioned confirm(
-      Mutation tx, String token, String name, String hash) throws SQLException {
-    var link = Links.find(tx, token);
-    // Sign-ups take turns, so that two never count the same room.
-    tx.change("links/lock");
+  public static Confirmed confirm(Mutation tx, LinkUse use, String token, String name, String hash)
+      throws SQLException {
+    var link = use.link();
+    // Claims take turns, so that two sign-ups never count the same room.
+    use.claim(tx, token);
     var plan = requireRoom(tx).plan();
-    if (tx.one("tenants/user_by_email", Users.Account.class, link.email()).isPresent()) {
-      throw Refusal.conflict("this address has an account already; sign in, or reset its password");
-    }
     var slug = slug(name);
     var wanted = new Clusters.Creation(slug, name, slug, plan, null);
     tx.actAsCell();
-    var made = Provisioning.bootstrap(tx, wanted, link.email(), hash, "default");
+    var made = Provisioning.bootstrap(tx, wanted, null, null, "default");
     if (!made.created().tenant()) {
       throw Refusal.conflict("the chosen slug is taken; try again");
     }
-    tx.change("links/made_account", made.user().id());
+    var admin = use.open(tx, made.cluster().tenantId(), hash);
+    tx.change("tenants/grant_role", admin.id(), made.cluster().id(), "admin");
+    tx.change("keys/set_creator", admin.id(), made.key().id());
     tx.change("sign_up/made", made.cluster().id(), link.id());
-    tx.auditUser(made.user().id(), Target.of(made.cluster()), "signed_up", Json.object());
-    return made;
+    tx.auditUser(admin.id(), Target.of(made.cluster()), "signed_up", Json.object());
+    return new Confirmed(made, admin);
   }
 
   private static Rules requireRoom(Tx tx) throws SQLException {

@@ -30,16 +30,7 @@ public final class Users {
   public record Ensured(
       UUID id, boolean created, boolean passwordSet, boolean canLogin, boolean isOperator) {}
 
-  record Account(UUID id, UUID tenantId, boolean isOperator, boolean hasPassword) {
-    Target target() {
-      return Target.inTenant(tenantId, id);
-    }
-  }
-
-  /** An account that has a password. */
-  public record Login(UUID id, String passwordHash, long passwordAtMs) {}
-
-  private static final int PASSWORD_BYTES_MIN = 8;
+  public static final int PASSWORD_BYTES_MIN = 8;
 
   /** The bytes that bcrypt reads; the rest of a longer password would count for nothing. */
   private static final int PASSWORD_BYTES_MAX = 72;
@@ -54,7 +45,8 @@ public final class Users {
 
   /**
    * Makes or finds the user and gives it the role on the cluster. A password of a known user is
-   * only set where there was none: a repeated call must not undo a change made since.
+   * only set where there was none: a repeated call must not undo a change made since. The exception
+   * is an unverified account that could not join the cluster with its present password.
    *
    * @param hash of the wanted password, or null; made outside the transaction
    */
@@ -66,15 +58,20 @@ public final class Users {
     var cluster = place.cluster();
     var made = insert(tx, cluster.tenantId(), wanted.id(), wanted.email(), hash);
     var user = made.value();
-    boolean sets = hash != null && (made.created() || !user.hasPassword());
-    if (sets && !made.created()) {
+    var was = Members.lockRole(tx, cluster, user.id());
+    boolean reclaims = was == null && !Members.mayJoin(tx, cluster, user);
+    boolean sets = hash != null && (made.created() || !user.hasPassword() || reclaims);
+    if (sets && !user.verified()) {
+      user = Passwords.reset(tx, user, hash, Passwords.Origin.OPERATOR);
+    } else if (sets && !made.created()) {
       tx.change("tenants/set_password", hash, user.id());
     }
     if (place.created() || made.created()) {
+      Members.requireMayJoin(tx, cluster, user);
       // The audit row of the creation covers the role.
       tx.change("tenants/grant_role", user.id(), cluster.id(), wanted.role());
-    } else if (!wanted.role().equals(Members.lockRole(tx, cluster, user.id()))) {
-      Members.store(tx, cluster, user.id(), wanted.role());
+    } else if (!wanted.role().equals(was)) {
+      Members.store(tx, cluster, user, was, wanted.role());
     }
     boolean canLogin = sets || user.hasPassword() || tx.holds("tenants/has_identity", user.id());
     return new Ensured(user.id(), made.created(), sets, canLogin, user.isOperator());
@@ -94,13 +91,16 @@ public final class Users {
   /** Makes or finds an account, and holds its row; the id and the hash may be null. */
   static Made<Account> insert(Tx tx, UUID tenantId, UUID id, String email, String hash)
       throws SQLException {
-    boolean created = tx.change("tenants/insert_user", id, tenantId, email, hash) > 0;
-    var user =
-        tx.one("tenants/user_by_email", Account.class, email)
-            .orElseThrow(() -> Refusal.conflict("user_id: that id belongs to another email"));
-    if (!user.tenantId().equals(tenantId)) {
-      throw Refusal.conflict("email: that address belongs to another tenant");
+    var known = Accounts.inTenant(tx, tenantId, email);
+    if (known.isEmpty() && Accounts.verified(tx, email).isPresent()) {
+      throw Refusal.conflict("email: that address belongs to another tenant; invite it instead");
     }
+    var newId = id == null ? UUID.randomUUID() : id;
+    boolean created = known.isEmpty();
+    if (created && tx.change("accounts/insert", newId, tenantId, email, hash, "operator") == 0) {
+      throw Refusal.conflict("user_id: that id belongs to another email");
+    }
+    var user = Accounts.lock(tx, known.map(Account::id).orElse(newId));
     if (id != null && !id.equals(user.id())) {
       throw Refusal.conflict("user_id: that email has another id");
     }

@@ -6,6 +6,7 @@ import dev.queencell.platform.Json;
 import dev.queencell.state.broker.BrokerNamespace;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Made;
+import dev.queencell.state.session.CommonPasswords;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
 import java.util.List;
@@ -65,6 +66,13 @@ final class Answers {
   /** The answer of most changes. */
   static ObjectNode ok() {
     return Json.object().put("ok", true);
+  }
+
+  /** Adds a warning to the response of an operator's call that has brought a common password. */
+  static ObjectNode warnIfCommon(ObjectNode answer, String password) {
+    return password != null && CommonPasswords.contains(password)
+        ? answer.put("warning", "this password is common and easy to guess; replace it")
+        : answer;
   }
 
   /** A record as an object that takes more fields. */

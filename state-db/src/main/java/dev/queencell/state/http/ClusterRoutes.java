@@ -173,14 +173,12 @@ record ClusterRoutes(Ledger ledger, MonthlyQuotas quotas, CellBroker broker, Sqs
     var body = Field.body(ctx);
     var email = body.required("email").email();
     var role = body.required("role").choice(Members.ROLES);
-    ledger.change(tx -> Members.setRole(tx, clusterId, email, role));
-    return ok();
+    return tree(ledger.write(tx -> Members.setRole(tx, clusterId, email, role))).put("ok", true);
   }
 
   static Object removeMember(Ledger ledger, Context ctx, UUID clusterId) {
     var email = Field.body(ctx).required("email").email();
-    ledger.change(tx -> Members.setRole(tx, clusterId, email, null));
-    return ok();
+    return tree(ledger.write(tx -> Members.setRole(tx, clusterId, email, null))).put("ok", true);
   }
 
   /** The keys that a cluster has or had, oldest first, without their hashes. */

@@ -190,7 +190,7 @@ record ConsoleRoutes(Ledger ledger, Sessions sessions, SqsPairs sqsPairs, int wa
                 .or(() -> anyCluster(body, person)),
             body.optional("shared").or(false).flag());
     return Json.object()
-        .put("jti", person.claims().jti())
+        .put("jti", person.claims().sessionId())
         .put("user_id", person.id().toString())
         .put("email", person.account().email())
         .put("role", acting.role())

@@ -29,7 +29,8 @@ final class DestructiveCalls implements Handler {
           new Call("POST .*/api/console/keys/[^/]+/rotate", "overlap_seconds"),
           new Call("DELETE /api/cp/tenants/[^/]+", "?force"),
           new Call("DELETE .*/members(/invitations)?", "email"),
-          new Call("DELETE /api/cp/users", "email"),
+          new Call("DELETE /api/cp/users(/second-factor)?", "email", "tenant_slug"),
+          new Call("DELETE .*/auth/second-factor", "password", "code"),
           new Call("POST .*/auth/leave", "password", "close_tenant"),
           new Call("DELETE .*"));
 

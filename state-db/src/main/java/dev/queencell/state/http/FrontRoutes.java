@@ -30,7 +30,8 @@ record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
   private static final long BODY_BYTES_MAX = 64 * 1024;
   private static final String AFTER_LOGIN = "/console";
   private static final Pattern CONTROL = Pattern.compile("\\p{Cntrl}");
-  private static final Pattern FORM_FIELD = Pattern.compile("(?:^|&)(email|password|next)=([^&]*)");
+  private static final Pattern FORM_FIELD =
+      Pattern.compile("(?:^|&)(email|password|code|next)=([^&]*)");
   private static final String PAGE = Resources.text("/dev/queencell/state/login.html");
   private static final String STYLE = Resources.text("/dev/queencell/state/login.css");
 
@@ -84,7 +85,10 @@ record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
       throw Refusal.invalid("email and password are needed to log in");
     }
     var next = isOwnPath(wanted) ? wanted : AFTER_LOGIN;
-    var token = sessions.login(caller.client(), Field.lowerCase(email), password);
+    var code = body.optional("code").anyText();
+    var cluster =
+        caller.hostCluster().map(UUID::toString).orElse(body.optional("cluster").anyText());
+    var token = sessions.login(caller.client(), Field.lowerCase(email), password, code, cluster);
     setCookie(ctx, caller, token, sessions.life().toSeconds());
     if (isForm) {
       ctx.res().setStatus(303);
@@ -141,7 +145,7 @@ record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
     ctx.header("Cache-Control", "no-store");
     return Json.object()
         .put("token", sessions.bearer(person, cluster))
-        .put("expires_in", Sessions.BEARER_LIFE.toSeconds());
+        .put("expires_in", sessions.bearerLife(person).toSeconds());
   }
 
   /** The fields of the login form; of a repeated field the first one counts. */
@@ -181,7 +185,7 @@ record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
     ctx.res().setHeader("Cache-Control", "no-store");
   }
 
-  private Sessions.Person person(Optional<String> token) {
+  Sessions.Person person(Optional<String> token) {
     return sessions.person(token, "there is no live session");
   }
 }

@@ -4,13 +4,15 @@ import static dev.queencell.state.http.Answers.json;
 
 import dev.queencell.platform.Json;
 import dev.queencell.state.broker.CellBroker;
+import dev.queencell.state.control.Account;
 import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.Ledger;
+import dev.queencell.state.control.LinkUse;
 import dev.queencell.state.control.Links;
 import dev.queencell.state.control.Members;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.control.SignUp;
-import dev.queencell.state.control.Users;
+import dev.queencell.state.session.CommonPasswords;
 import dev.queencell.state.session.Sessions;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
@@ -22,9 +24,11 @@ import java.util.function.Function;
  */
 record LinkRoutes(
     Ledger ledger, Sessions sessions, Links links, FrontRoutes front, ConsoleRoutes console) {
-  private record Asker(Ledger ledger, UUID clusterId, UUID userId, boolean mayCopy) {
+  private record Asker(
+      Ledger ledger, UUID clusterId, UUID userId, boolean isOperator, boolean mayCopy) {
     Links.Issuer issuer(Field body) {
-      return new Links.Issuer(userId, mayCopy && body.optional("copy").or(false).flag());
+      return new Links.Issuer(
+          userId, isOperator, mayCopy && body.optional("copy").or(false).flag());
     }
   }
 
@@ -46,13 +50,13 @@ record LinkRoutes(
   private Asker operator(Context ctx) {
     var reference = Field.path(ctx, "cluster", "cluster").reference();
     var cluster = ledger.read(tx -> Clusters.find(tx, reference));
-    return new Asker(ledger, cluster.id(), ctx.attribute(Answers.OPERATOR), true);
+    return new Asker(ledger, cluster.id(), ctx.attribute(Answers.OPERATOR), true, true);
   }
 
   private Asker admin(Context ctx) {
     var visit = console.enter(ctx, true);
     var person = sessions.person(Caller.of(ctx).token(), "a session is needed here");
-    return new Asker(visit.ledger(), visit.clusterId(), person.id(), false);
+    return new Asker(visit.ledger(), visit.clusterId(), person.id(), person.operator(), false);
   }
 
   private Object invitations(Asker asker) {
@@ -103,37 +107,62 @@ record LinkRoutes(
   }
 
   private Object look(Context ctx) {
-    var link = find(Field.body(ctx).required("token").anyText());
+    var use = find(Field.body(ctx).required("token").anyText());
+    var link = use.link();
     return Json.object()
         .put("kind", link.kind())
         .put("email", link.email())
+        .put("needs_sign_in", use.needsSignIn())
+        .put("needs_code", use.needsCode())
         .put("tenant_name", link.tenantName());
   }
 
-  private Object use(Context ctx) {
+  private Object use(Context ctx) throws InterruptedException {
     admit(ctx);
     var body = Field.body(ctx);
     var token = body.required("token").anyText();
     // A token that is none costs no hash.
-    var link = find(token);
-    var hash = Users.hash(body.required("password").anyText());
+    var found = find(token);
+    var caller = Caller.of(ctx);
+    var password = body.required("password").anyText();
+    var name = found.link().signsUp() ? body.required("name").label() : null;
+    var hash = authenticate(caller.client(), found, password, body.optional("code").anyText());
+    var use = found.withAccountsOf(ledger, password);
     var answer = Answers.ok();
-    Users.Login login;
-    if (link.signsUp()) {
-      var name = body.required("name").label();
+    Account account;
+    if (use.link().signsUp()) {
       requireDiskSpace();
-      var made = ledger.write(tx -> SignUp.confirm(tx, token, name, hash));
-      answer.put("cluster", made.cluster().slug()).put("key", made.key().text());
-      login = new Users.Login(made.user().id(), hash, 0);
+      var made = ledger.write(tx -> SignUp.confirm(tx, use, token, name, hash));
+      answer.put("cluster", made.tenant().cluster().slug()).put("key", made.tenant().key().text());
+      account = made.admin();
     } else {
-      login = ledger.write(tx -> Links.use(tx, token, hash));
+      account = ledger.write(tx -> use.apply(tx, token, hash));
+      if (use.link().invites()) {
+        answer.put("cluster", ledger.read(tx -> Clusters.get(tx, use.link().clusterId())).slug());
+      }
     }
-    front.setCookie(ctx, Caller.of(ctx), sessions.open(login), sessions.life().toSeconds());
+    front.setCookie(
+        ctx, caller, sessions.open(caller.client(), account), sessions.life().toSeconds());
     return answer;
   }
 
-  private Links.Link find(String token) {
-    return ledger.write(tx -> Links.find(tx, token));
+  /** Checks what the link asks for; returns the hash of a new password, or null after a sign-in. */
+  private String authenticate(String client, LinkUse use, String password, String code)
+      throws InterruptedException {
+    var credentials = sessions.credentials();
+    if (use.needsSignIn() && !credentials.isPassword(client, use.account(), password)) {
+      throw Refusal.conflict(
+          "this address has an account already; enter the password of that account");
+    }
+    var hash = use.needsSignIn() ? null : CommonPasswords.hashUnlessCommon(password);
+    if (use.needsCode()) {
+      credentials.requireCode(client, use.account(), code);
+    }
+    return hash;
+  }
+
+  private LinkUse find(String token) {
+    return ledger.write(tx -> LinkUse.of(tx, Links.find(tx, token)));
   }
 
   /** Counts a stranger's call; answers the network under which it counts. */

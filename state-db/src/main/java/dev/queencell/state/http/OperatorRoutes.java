@@ -64,7 +64,8 @@ record OperatorRoutes(
     var email = body.required("email").email();
     var password = body.required("password").require("8 to 72 bytes").anyText();
     var made = FirstOperator.ensure(ledger, email, password, body.optional("cell").slug());
-    return Answers.of("user_id", made.value()).put("created", made.created());
+    return Answers.warnIfCommon(Answers.of("user_id", made.value()), password)
+        .put("created", made.created());
   }
 
   private Object samples(Context ctx) {

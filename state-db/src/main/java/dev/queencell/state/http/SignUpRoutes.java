@@ -3,6 +3,8 @@ package dev.queencell.state.http;
 import static dev.queencell.state.http.Answers.json;
 
 import dev.queencell.platform.Json;
+import dev.queencell.state.control.Accounts;
+import dev.queencell.state.control.AdminRemoval;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Links;
 import dev.queencell.state.control.Refusal;
@@ -74,13 +76,20 @@ record SignUpRoutes(Ledger ledger, Sessions sessions, Links links, LinkRoutes li
             throw Refusal.notFound("no such request, or sign-up is closed");
           }
           tx.audit(Target.inCell(id.toString()), "sign_up_link_issued", Json.object());
-          return Answers.of("link", links.mint(tx, id));
+          return Answers.of("link", links.showToOperator(tx, id));
         });
   }
 
   private Object deleteAccount(Context ctx) {
     var email = Field.body(ctx).required("email").email();
-    return Answers.of("existed", ledger.write(tx -> Leaving.deleteAccount(tx, email)));
+    var tenant = Field.body(ctx).optional("tenant_slug").slug();
+    return ledger.write(
+        tx -> {
+          var account = Accounts.named(tx, email, tenant);
+          var removal =
+              account.isPresent() ? Leaving.deleteAccount(tx, account.get()) : AdminRemoval.NONE;
+          return Answers.tree(removal).put("existed", account.isPresent());
+        });
   }
 
   private Object leave(Context ctx) throws InterruptedException {
@@ -88,14 +97,14 @@ record SignUpRoutes(Ledger ledger, Sessions sessions, Links links, LinkRoutes li
     var person = sessions.person(caller.token(), "there is no live session");
     var body = Field.body(ctx);
     var tenant = body.optional("close_tenant").slug();
-    if (tenant != null && !tenant.equals(person.account().tenantSlug())) {
+    if (tenant != null && !sessions.belongsTo(person, tenant)) {
       throw Refusal.invalid("close_tenant is not the slug of your tenant");
     }
     sessions.prove(caller.client(), person, body.required("password").anyText());
     if (tenant == null) {
       ledger
           .atConsole(person.id())
-          .change(tx -> Leaving.deleteAccount(tx, person.account().email()));
+          .change(tx -> Leaving.deleteAccount(tx, Accounts.lock(tx, person.id())));
       return Answers.ok();
     }
     var closing =

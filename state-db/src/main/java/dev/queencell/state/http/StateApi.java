@@ -84,6 +84,7 @@ public final class StateApi {
               .addTo(routes);
           var front = new FrontRoutes(parts.sessions(), access.cookieDomain());
           front.addTo(routes);
+          new SecurityRoutes(ledger, parts.sessions(), front).addTo(routes);
           var console =
               new ConsoleRoutes(
                   ledger, parts.sessions(), parts.sqsPairs(), parts.quotas().warnPercent());

@@ -79,7 +79,7 @@ record TenantRoutes(Ledger ledger, SqsPairs sqsPairs) {
               return done;
             });
     return sqsPairs
-        .withPair(answer(made), made.key())
+        .withPair(Answers.warnIfCommon(answer(made), password), made.key())
         .put("api_key", made.key().text())
         .put("password_set", made.user().passwordSet())
         .put("can_login", made.user().canLogin());
@@ -200,8 +200,10 @@ record TenantRoutes(Ledger ledger, SqsPairs sqsPairs) {
     var body = Field.body(ctx);
     var tenantSlug = body.required("tenant_slug").slug();
     var email = body.required("email").email();
-    var hash = Users.hash(body.optional("password").anyText());
-    return Answers.of("user_id", ledger.write(tx -> Users.create(tx, tenantSlug, email, hash)));
+    var password = body.optional("password").anyText();
+    var hash = Users.hash(password);
+    var id = ledger.write(tx -> Users.create(tx, tenantSlug, email, hash));
+    return Answers.warnIfCommon(Answers.of("user_id", id), password);
   }
 
   private Object setPassword(Context ctx) {
@@ -209,7 +211,9 @@ record TenantRoutes(Ledger ledger, SqsPairs sqsPairs) {
     var email = body.required("email").email();
     var password = body.required("password").anyText();
     boolean bySession = ctx.attribute(Answers.OPERATOR) != null;
-    return ok().put("changed", Passwords.set(ledger, email, password, bySession));
+    var tenant = body.optional("tenant_slug").slug();
+    boolean changed = Passwords.set(ledger, email, tenant, password, bySession);
+    return Answers.warnIfCommon(ok().put("changed", changed), password);
   }
 
   private Object setOperator(Context ctx) {

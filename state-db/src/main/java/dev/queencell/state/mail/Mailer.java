@@ -2,10 +2,12 @@ package dev.queencell.state.mail;
 
 import dev.queencell.platform.sql.Tx;
 import dev.queencell.state.control.Closings;
+import dev.queencell.state.control.EmailAddress;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Links;
 import jakarta.mail.MessagingException;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import org.slf4j.Logger;
@@ -82,6 +84,10 @@ public final class Mailer {
   }
 
   private static void address(Tx tx, Row notice) throws SQLException {
+    if (notice.text("account") != null) {
+      tx.change("mail/copy_to", false, List.of(notice.text("account")), notice.id());
+      return;
+    }
     var admins =
         tx.list(
             "contacts/of_tenant",
@@ -151,7 +157,7 @@ public final class Mailer {
       return;
     }
     try {
-      smtp.get().send(row.recipient(), mail.get());
+      smtp.get().send(EmailAddress.ascii(row.recipient()), mail.get());
       ledger.change(tx -> noteSent(tx, row));
     } catch (MessagingException e) {
       var failure = Failure.of(e);

@@ -64,7 +64,7 @@ final class Notices {
                   slug + " will not be deleted",
                   "The closing of the tenant %s was undone by %s."
                       .formatted(slug, payload.path("by").asString("")));
-          default -> null;
+          default -> SecurityMails.of(kind);
         });
   }
 

@@ -100,6 +100,7 @@ public final class Deletion {
     clusters.forEach(cluster -> tx.clusterChanged(cluster.id(), cluster.slug()));
     tx.change("billing/remember_clusters", tenantId);
     tx.change("purges/delete_clusters", tenantId);
+    tx.change("purges/hand_over_users", tenantId);
     tx.change("purges/delete_users", tenantId);
     tx.change("purges/delete_tenant", tenantId);
   }

@@ -2,39 +2,37 @@ package dev.queencell.state.purge;
 
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
+import dev.queencell.state.control.Account;
+import dev.queencell.state.control.Accounts;
+import dev.queencell.state.control.AdminRemoval;
 import dev.queencell.state.control.Closings;
 import dev.queencell.state.control.Members;
 import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Refusal;
-import dev.queencell.state.control.Target;
 import dev.queencell.state.control.Tenants;
 import java.sql.SQLException;
 import java.util.UUID;
 
 /** Deletes accounts, and closes tenants at the wish of their own admins. */
 public final class Leaving {
-  private record Account(UUID id, UUID tenantId, boolean isOperator, boolean hasPassword) {}
 
   /** Each closing mails all admins and operators. */
   private static final int DAILY_CLOSINGS_MAX = 3;
 
   private Leaving() {}
 
-  /** Deletes an account, unless it is an operator or a cluster's last admin; false for none. */
-  public static boolean deleteAccount(Mutation tx, String email) throws SQLException {
-    var account = tx.one("tenants/user_by_email", Account.class, email).orElse(null);
-    if (account == null) {
-      return false;
-    }
+  /** Deletes an account, unless it is an operator or a cluster's last admin. */
+  public static AdminRemoval deleteAccount(Mutation tx, Account account) throws SQLException {
     if (account.isOperator()) {
       throw Refusal.forbidden("an operator's account stays until it has lost that right");
     }
-    for (var clusterId : tx.list("leaving/roles", UUID.class, account.id())) {
-      Members.setRole(tx, clusterId, email, null);
+    var removal = AdminRemoval.NONE;
+    for (var role : Accounts.roles(tx, account)) {
+      removal = removal.plus(Members.setRole(tx, role.id(), account.email(), null));
     }
-    tx.change("leaving/delete_user", account.id());
-    tx.audit(Target.inTenant(account.tenantId(), account.id()), "user_deleted", Json.object());
-    return true;
+    tx.change("accounts/delete", account.id());
+    tx.audit(account.target(), "user_deleted", Json.object());
+    return removal;
   }
 
   /** Closes a tenant at the wish of a person who is admin of all its clusters. */

@@ -18,6 +18,7 @@ public record Sweeps(Ledger ledger) {
 
   private record Account(UUID id, UUID tenantId) {}
 
+  private static final int AUDIT_DAYS = 730;
   private static final int INVOICE_DAYS = 10 * 366;
 
   private static final List<Sweep> SWEEPS =
@@ -29,12 +30,13 @@ public record Sweeps(Ledger ledger) {
           new Sweep("sweeps/keys", 90),
           new Sweep("sweeps/moves", 90),
           new Sweep("sweeps/deleted_clusters", INVOICE_DAYS),
-          new Sweep("sweeps/audit", 730),
+          new Sweep("sweeps/audit", AUDIT_DAYS),
+          new Sweep("sweeps/deleted_users", AUDIT_DAYS),
           new Sweep("sweeps/plan_changes", INVOICE_DAYS),
           new Sweep("sweeps/months", INVOICE_DAYS),
           new Sweep("sweeps/storage_days", INVOICE_DAYS));
 
-  /** An address has one account, so an account without a role keeps its owner out of the cell. */
+  /** For so long a removed member can get a role again without a new invitation. */
   private static final int ACCOUNT_WITHOUT_ROLE_DAYS = 30;
 
   private static final int STEP_ROWS = 1_000;
@@ -55,7 +57,7 @@ public record Sweeps(Ledger ledger) {
   private static int deleteAccounts(Mutation tx) throws SQLException {
     var accounts = tx.list("sweeps/accounts", Account.class, ACCOUNT_WITHOUT_ROLE_DAYS, STEP_ROWS);
     for (var account : accounts) {
-      tx.change("leaving/delete_user", account.id());
+      tx.change("accounts/delete", account.id());
       tx.auditSystem(
           Target.inTenant(account.tenantId(), account.id()), "user_deleted", Json.object());
     }

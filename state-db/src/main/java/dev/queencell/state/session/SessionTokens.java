@@ -22,12 +22,18 @@ public final class SessionTokens {
   /**
    * The claims of a valid token.
    *
+   * @param sessionId the {@code jti} of the session that a bearer was derived from, else its own
    * @param cluster the only cluster it is good for, or nothing
    * @param passwordAtMs when the password that opened the session was set; of a token that does not
    *     say so, when the token was issued
    */
   public record Claims(
-      UUID userId, String jti, Instant expiresAt, Optional<String> cluster, long passwordAtMs) {}
+      UUID userId,
+      String jti,
+      String sessionId,
+      Instant expiresAt,
+      Optional<String> cluster,
+      long passwordAtMs) {}
 
   private static final int TOKEN_CHARS_MAX = 4096;
   private static final String ISSUER = "queencell";
@@ -50,20 +56,30 @@ public final class SessionTokens {
     return key.signer() != null;
   }
 
-  /** Makes a token with an id of its own. */
-  public String mint(
-      UUID userId, Instant now, Duration life, Optional<String> cluster, long passwordAtMs) {
+  /** Makes the token of a new session. */
+  String mint(UUID userId, Instant now, Duration life, long passwordAtMs) {
+    return SignedToken.sign(
+        key.algorithm(), key.signer(), newClaims(userId, now, life, passwordAtMs));
+  }
+
+  /** Makes a further token of a session, which opens no more clusters than its parent. */
+  String derive(Claims parent, Instant now, Duration life, Optional<String> cluster) {
     var claims =
-        Json.object()
-            .put("sub", userId.toString())
-            .put("iss", ISSUER)
-            .put("iat", now.getEpochSecond())
-            .put("exp", now.plus(life).getEpochSecond())
-            .put("jti", UUID.randomUUID().toString())
-            .put("password_at_ms", passwordAtMs)
-            .put("role", "viewer");
-    cluster.ifPresent(id -> claims.put("cluster", id));
+        newClaims(parent.userId(), now, life, parent.passwordAtMs())
+            .put("parent_jti", parent.sessionId());
+    parent.cluster().or(() -> cluster).ifPresent(id -> claims.put("cluster", id));
     return SignedToken.sign(key.algorithm(), key.signer(), claims);
+  }
+
+  private static ObjectNode newClaims(UUID userId, Instant now, Duration life, long passwordAtMs) {
+    return Json.object()
+        .put("sub", userId.toString())
+        .put("iss", ISSUER)
+        .put("iat", now.getEpochSecond())
+        .put("exp", now.plus(life).getEpochSecond())
+        .put("jti", UUID.randomUUID().toString())
+        .put("password_at_ms", passwordAtMs)
+        .put("role", "viewer");
   }
 
   /** The claims of a token; nothing for a foreign, altered or expired token. */
@@ -104,7 +120,14 @@ public final class SessionTokens {
     var cluster = claims.path("cluster").asStringOpt().filter(id -> !id.isEmpty());
     var expiresAt = Instant.ofEpochSecond(expires.asLong());
     long passwordAtMs = claims.path("password_at_ms").asLong(claims.path("iat").asLong(0) * 1000);
-    return Optional.of(new Claims(UUID.fromString(subject), jti, expiresAt, cluster, passwordAtMs));
+    return Optional.of(
+        new Claims(
+            UUID.fromString(subject),
+            jti,
+            claims.path("parent_jti").asString(jti),
+            expiresAt,
+            cluster,
+            passwordAtMs));
   }
 
   private boolean isForUs(JsonNode named) {

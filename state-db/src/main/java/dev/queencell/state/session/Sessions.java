@@ -2,29 +2,28 @@ package dev.queencell.state.session;
 
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.sql.Tx;
+import dev.queencell.state.control.Account;
+import dev.queencell.state.control.Accounts;
 import dev.queencell.state.control.Ids;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Passwords;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.control.Target;
-import dev.queencell.state.control.Users;
 import dev.queencell.state.session.SessionTokens.Claims;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Who somebody is and what they may do on a cluster now. A token only names a user; whether the
  * session was ended, the account still is there, and which role it has is looked up each time.
  *
- * <p>Checking a password is slow on purpose, so only a few are checked at once and an address may
- * only try so often. Thread-safe.
+ * <p>Thread-safe.
  */
 public final class Sessions {
   /**
@@ -37,45 +36,42 @@ public final class Sessions {
   public record Rules(Optional<SessionTokens> tokens, Duration life, boolean operators) {}
 
   /** A person with a live session; the claims are those of the session's token. */
-  public record Person(Claims claims, Account account, boolean operator) {
+  public record Person(Claims claims, Profile account, boolean operator) {
     public UUID id() {
       return claims.userId();
     }
   }
 
   /** A person's row. */
-  public record Account(UUID tenantId, String tenantSlug, String email, boolean isOperator) {}
+  public record Profile(UUID tenantId, String tenantSlug, String email, boolean isOperator) {}
 
   /** A cluster that a person acts on, and the role there. */
   public record Acting(UUID clusterId, String role) {}
 
   /** The life of a bearer token for a page's scripts. */
-  public static final Duration BEARER_LIFE = Duration.ofMinutes(15);
+  private static final Duration BEARER_LIFE = Duration.ofMinutes(15);
 
-  /** Passwords checked at once: each takes a CPU for some 50 ms, which a small cell lacks then. */
-  private static final int CHECKS_MAX = Runtime.getRuntime().availableProcessors() > 2 ? 2 : 1;
-
-  private static final int CHECK_WAIT_SECONDS = 5;
   private static final int RETRY_AFTER_SECONDS = (int) LoginThrottle.WINDOW.toSeconds();
-
-  /**
-   * The hash for an unknown email, whose check must take as long as a known one's. It has as many
-   * rounds as real hashes; computing it here would take a tenth of the service's start.
-   */
-  private static final String NOBODYS_HASH =
-      "$2a$10$LkmhciUs/JlEENdbY8lvd.vEu9r1PU3fLFpdSopUwd06fYZGnEoHS";
 
   private final Ledger ledger;
   private final Rules rules;
   private final InstantSource clock;
-  private final LoginThrottle throttle = new LoginThrottle();
+  private final Credentials credentials;
   private final LoginThrottle linkThrottle = new LoginThrottle();
-  private final Semaphore checks = new Semaphore(CHECKS_MAX, true);
 
   public Sessions(Ledger ledger, Rules rules, InstantSource clock) {
     this.ledger = ledger;
     this.rules = rules;
     this.clock = clock;
+    this.credentials = new Credentials(ledger, clock);
+  }
+
+  public Credentials credentials() {
+    return credentials;
+  }
+
+  public Instant now() {
+    return clock.instant();
   }
 
   /** Whether there are sessions at all. */
@@ -88,19 +84,19 @@ public final class Sessions {
   }
 
   /**
-   * Checks a password; answers a token.
+   * Checks a password and any second factor; answers a token.
    *
    * @param client the address that tries
-   * @throws HttpProblem 429 {@code rate_limited}, 401 {@code unauthorized}, 503 {@code
-   *     not_configured}
+   * @param cluster see {@link Credentials#identify}
+   * @throws HttpProblem 429 {@code rate_limited}, 401 {@code unauthorized} or {@code
+   *     second_factor_required}, 503 {@code not_configured}
    */
-  public String login(String client, String email, String password) throws InterruptedException {
-    var tokens = minting();
-    var login =
-        check(client, email, password)
-            .orElseThrow(() -> Refusal.unauthorized("wrong email or password"));
-    return tokens.mint(
-        login.id(), clock.instant(), rules.life(), Optional.empty(), login.passwordAtMs());
+  public String login(String client, String email, String password, String code, String cluster)
+      throws InterruptedException {
+    minting();
+    var account = credentials.identify(client, email, password, cluster);
+    credentials.requireCode(client, account, code);
+    return open(client, account);
   }
 
   /**
@@ -112,37 +108,38 @@ public final class Sessions {
    */
   public String changePassword(String client, Person person, String present, String wanted)
       throws InterruptedException {
-    var tokens = minting();
-    var email = person.account().email();
-    var login = prove(client, person, present);
-    var hash = Users.hash(wanted);
-    long passwordAtMs = ledger.write(tx -> Passwords.change(tx, email, login, hash));
-    return tokens.mint(person.id(), clock.instant(), rules.life(), Optional.empty(), passwordAtMs);
+    minting();
+    var account = prove(client, person, present);
+    var hash = CommonPasswords.hashUnlessCommon(wanted);
+    return token(ledger.write(tx -> Passwords.change(tx, account, hash)));
   }
 
   /** Checks a person's password once more, as an attempt to log in; 403 for a wrong one. */
-  public Users.Login prove(String client, Person person, String password)
-      throws InterruptedException {
-    return check(client, person.account().email(), password)
-        .orElseThrow(() -> Refusal.forbidden("the present password is wrong"));
-  }
-
-  /** The account that a password opens; an unknown email takes as long as a wrong password. */
-  private Optional<Users.Login> check(String client, String email, String password)
-      throws InterruptedException {
-    if (!throttle.admit(client, clock.instant())) {
-      throw new HttpProblem(
-          429, "too many attempts to log in; wait a minute", "rate_limited", RETRY_AFTER_SECONDS);
+  public Account prove(String client, Person person, String password) throws InterruptedException {
+    var account = account(person);
+    if (!credentials.isPassword(client, account, password)) {
+      throw Refusal.forbidden("the present password is wrong");
     }
-    var login = ledger.read(tx -> tx.one("sessions/login", Users.Login.class, email));
-    var hash = login.map(Users.Login::passwordHash).orElse(NOBODYS_HASH);
-    return matches(password, hash) ? login : Optional.empty();
+    return account;
   }
 
-  /** A token for an account whose one-time link was just used. */
-  public String open(Users.Login login) {
-    return minting()
-        .mint(login.id(), clock.instant(), rules.life(), Optional.empty(), login.passwordAtMs());
+  /** A person's account; 401 if the person's session has ended meanwhile. */
+  public Account account(Person person) {
+    return ledger
+        .read(tx -> Accounts.byId(tx, person.id()))
+        .filter(account -> account.passwordAtMs() <= person.claims().passwordAtMs())
+        .orElseThrow(() -> Refusal.unauthorized("there is no live session"));
+  }
+
+  /** Records the sign-in of an authenticated account, and returns the token of a new session. */
+  public String open(String client, Account account) {
+    credentials.recordSignIn(client, account);
+    return token(account);
+  }
+
+  /** The token of a new session, for a person whose own change has ended the account's sessions. */
+  public String token(Account account) {
+    return minting().mint(account.id(), clock.instant(), rules.life(), account.passwordAtMs());
   }
 
   /** Counts a call that asks for a link or uses one; answers the network under which it counts. */
@@ -155,15 +152,18 @@ public final class Sessions {
     return LoginThrottle.counted(client);
   }
 
-  /** A bearer for a page's scripts, good for one cluster or for all. */
+  /** A bearer for a page's scripts, good for one cluster or for all. It ends with its session. */
   public String bearer(Person person, Optional<UUID> cluster) {
     return minting()
-        .mint(
-            person.id(),
-            clock.instant(),
-            BEARER_LIFE,
-            cluster.map(UUID::toString),
-            person.claims().passwordAtMs());
+        .derive(person.claims(), clock.instant(), bearerLife(person), cluster.map(UUID::toString));
+  }
+
+  /**
+   * A bearer never outlives its session, whose revocation is kept only until the session expires.
+   */
+  public Duration bearerLife(Person person) {
+    var left = Duration.between(clock.instant(), person.claims().expiresAt());
+    return left.compareTo(BEARER_LIFE) < 0 ? left : BEARER_LIFE;
   }
 
   /** The person of a token; 401 with the given text when there is no live session. */
@@ -177,11 +177,16 @@ public final class Sessions {
   private Optional<Person> lookUp(Tx tx, Claims claims) throws SQLException {
 
     return tx.one(
-            "sessions/person", Account.class, claims.userId(), claims.passwordAtMs(), claims.jti())
+            "sessions/person",
+            Profile.class,
+            claims.userId(),
+            claims.passwordAtMs(),
+            claims.jti(),
+            claims.sessionId())
         .map(account -> new Person(claims, account, rules.operators() && account.isOperator()));
   }
 
-  /** Ends a session; the edge hears of it. */
+  /** Ends a session with its bearers, or one bearer; the edge hears of it. */
   public void end(Person person) {
     var claims = person.claims();
     var jti = claims.jti();
@@ -190,7 +195,7 @@ public final class Sessions {
           if (tx.change("sessions/revoke", jti, claims.expiresAt().toString()) > 0) {
             var session = Target.inTenant(person.account().tenantId(), jti);
             tx.auditUserIfRoom(person.id(), session, "session_ended");
-            tx.sessionEnded(jti);
+            tx.sessionEnded(claims.sessionId());
           }
         });
   }
@@ -209,6 +214,13 @@ public final class Sessions {
             person.account().tenantId(),
             operatorRowsMax)
         : ledger.rows("sessions/clusters_of_user", person.id(), Ledger.ROWS_MAX);
+  }
+
+  /** Whether a tenant has made the person's account, or has given the person a role. */
+  public boolean belongsTo(Person person, String tenantSlug) {
+    return tenantSlug.equals(person.account().tenantSlug())
+        || ledger.rows("sessions/clusters_of_user", person.id(), Ledger.ROWS_MAX).stream()
+            .anyMatch(cluster -> cluster.get("tenant").stringValue().equals(tenantSlug));
   }
 
   /**
@@ -236,18 +248,6 @@ public final class Sessions {
       throw Refusal.forbidden("token not valid for this cluster");
     }
     return person.operator() ? new Acting(clusterId, "admin") : found.get();
-  }
-
-  private boolean matches(String password, String hash) throws InterruptedException {
-    if (!checks.tryAcquire(CHECK_WAIT_SECONDS, TimeUnit.SECONDS)) {
-      throw new HttpProblem(
-          429, "too many attempts to log in at once", "rate_limited", CHECK_WAIT_SECONDS);
-    }
-    try {
-      return Users.matches(password, hash);
-    } finally {
-      checks.release();
-    }
   }
 
   private SessionTokens minting() {

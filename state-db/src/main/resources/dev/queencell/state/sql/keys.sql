@@ -90,8 +90,18 @@ SELECT id, name,
        to_char(last_used_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS last_used_at,
        to_char(expires_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS expires_at,
        to_char(revoked_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS revoked_at,
-       replaced_by, scopes
+       replaced_by, scopes, created_by
 FROM queen_proxy.api_keys
 WHERE cluster_id = ?
 ORDER BY api_keys.created_at, id
+LIMIT ?;
+
+-- name: set_creator
+UPDATE queen_proxy.api_keys SET created_by = (SELECT email FROM queen_proxy.users WHERE id = ?) WHERE id = ?;
+
+-- name: live_of_creators
+-- api_keys_cluster
+SELECT id, name, scopes, created_by FROM queen_proxy.api_keys
+WHERE cluster_id = ? AND created_by = ANY (?::text[]) AND revoked_at IS NULL
+ORDER BY created_at, id
 LIMIT ?;

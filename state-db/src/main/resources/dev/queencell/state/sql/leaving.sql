@@ -1,10 +1,3 @@
--- name: roles
--- The primary key of cluster_roles.
-SELECT cluster_id FROM queen_proxy.cluster_roles WHERE user_id = ? ORDER BY cluster_id;
-
--- name: delete_user
-DELETE FROM queen_proxy.users WHERE id = ?;
-
 -- name: may_close
 -- clusters_tenant and users_tenant. The person is admin of every cluster, and no operator's account would go.
 SELECT NOT EXISTS (

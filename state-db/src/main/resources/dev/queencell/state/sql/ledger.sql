@@ -35,8 +35,10 @@ INSERT INTO queen_proxy.outbox (kind, payload, consumed_at) VALUES ('status_set'
 -- what was written about it (operations_deleted_tenant).
 SELECT to_char(at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS at,
        actor, actor_id, action, target, cluster_id, meta,
-       CASE WHEN actor = 'user' THEN (SELECT email FROM queen_proxy.users WHERE id = actor_id::uuid) END
-         AS actor_email
+       CASE WHEN actor = 'user' THEN coalesce(
+         (SELECT email FROM queen_proxy.users WHERE id = actor_id::uuid),
+         (SELECT email FROM queen_proxy.deleted_users WHERE id = actor_id::uuid)
+       ) END AS actor_email
 FROM (
   SELECT id AS named FROM queen_proxy.tenants WHERE slug = ?1
   UNION
@@ -56,7 +58,7 @@ WHERE cluster_id = ? AND at > now() - interval '24 hours' AND actor = 'api_key';
 -- name: acts_of_people
 -- A day's range of operations_tenant. For a tenant that it knows to be large the planner would read all tenants' day.
 SELECT count(*) FROM queen_proxy.operations
-WHERE tenant_id = (SELECT ?::uuid) AND at > now() - interval '24 hours' AND actor = 'user';
+WHERE tenant_id = (SELECT ?::uuid) AND at > now() - interval '24 hours' AND actor = 'user' AND action <> 'signed_in';
 
 -- name: trail
 -- Walks operations_cluster, operations_tenant or operations_at downwards, each in a branch of its own. The ids stand in
@@ -82,12 +84,15 @@ WITH listed AS NOT MATERIALIZED (
 )
 SELECT o.id::text AS id, to_char(o.at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS at,
        o.actor, o.action, o.target, o.meta,
-       CASE WHEN o.actor = 'user' THEN (SELECT email FROM queen_proxy.users WHERE id = o.actor_id::uuid) END
-         AS actor_email,
+       CASE WHEN o.actor = 'user' THEN coalesce(
+         (SELECT email FROM queen_proxy.users WHERE id = o.actor_id::uuid),
+         (SELECT email FROM queen_proxy.deleted_users WHERE id = o.actor_id::uuid)
+       ) END AS actor_email,
        CASE WHEN o.actor = 'api_key' THEN (SELECT name FROM queen_proxy.api_keys WHERE id = o.actor_id::uuid) END
          AS actor_key,
        CASE WHEN o.target ~ '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' THEN coalesce(
-         (SELECT email FROM queen_proxy.users WHERE id = o.target::uuid AND tenant_id = o.tenant_id),
+         (SELECT email FROM queen_proxy.users WHERE id = o.target::uuid),
+         (SELECT email FROM queen_proxy.deleted_users WHERE id = o.target::uuid),
          (SELECT name FROM queen_proxy.api_keys WHERE id = o.target::uuid AND cluster_id = o.cluster_id)
        ) END AS target_name,
        (SELECT slug FROM queen_proxy.tenants WHERE id = o.tenant_id) AS tenant
@@ -105,3 +110,8 @@ LIMIT ?;
 
 -- name: consume_message
 UPDATE queen_proxy.outbox SET consumed_at = now() WHERE id = ? AND consumed_at IS NULL;
+
+-- name: sign_ins_of_day
+-- A day's range of operations_tenant.
+SELECT count(*) FROM queen_proxy.operations
+WHERE tenant_id = (SELECT ?::uuid) AND at > now() - interval '24 hours' AND action = 'signed_in';

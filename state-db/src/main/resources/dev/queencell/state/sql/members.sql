@@ -1,15 +1,12 @@
 -- name: list
 -- cluster_roles_cluster
-SELECT u.id AS user_id, u.email, r.role
+SELECT u.id AS user_id, u.email, r.role, u.verified_by, u.password_hash IS NOT NULL AS has_password,
+       ARRAY(SELECT email FROM queen_proxy.users WHERE id = ANY (u.link_seen_by) ORDER BY email) AS link_seen_by
 FROM queen_proxy.cluster_roles r
 JOIN queen_proxy.users u ON u.id = r.user_id
 WHERE r.cluster_id = ?
 ORDER BY u.email
 LIMIT ?;
-
--- name: user_of_tenant
--- users_email_key
-SELECT id FROM queen_proxy.users WHERE tenant_id = ? AND email = ?;
 
 -- name: role_for_update
 SELECT role FROM queen_proxy.cluster_roles WHERE user_id = ? AND cluster_id = ? FOR UPDATE;
@@ -27,15 +24,21 @@ DELETE FROM queen_proxy.cluster_roles WHERE user_id = ? AND cluster_id = ?;
 UPDATE queen_proxy.users SET role_lost_at = now() WHERE id = ? AND made_by_link;
 
 -- name: of_tenant
--- users_tenant, then the primary key of cluster_roles.
+-- users_tenant, clusters_tenant and cluster_roles_cluster, then primary keys.
 SELECT id AS user_id, email, is_operator AS operator,
        (SELECT coalesce(jsonb_object_agg(c.slug, r.role), '{}')
         FROM queen_proxy.cluster_roles r JOIN queen_proxy.clusters c ON c.id = r.cluster_id
-        WHERE r.user_id = u.id) AS roles
+        WHERE r.user_id = u.id AND c.tenant_id = ?1) AS roles,
+       verified_by, sign_ins -> 0 ->> 'at' AS last_sign_in_at,
+       coalesce((SELECT confirmed FROM queen_proxy.second_factors WHERE user_id = u.id), false) AS second_factor
 FROM queen_proxy.users u
-WHERE tenant_id = ?
+WHERE id = ANY (ARRAY(
+  SELECT id FROM queen_proxy.users WHERE tenant_id = ?1
+  UNION
+  SELECT user_id FROM queen_proxy.cluster_roles
+  WHERE cluster_id = ANY (ARRAY(SELECT id FROM queen_proxy.clusters WHERE tenant_id = ?1))))
 ORDER BY email
-LIMIT ?;
+LIMIT ?2;
 
 -- name: set_operator
 UPDATE queen_proxy.users SET is_operator = ? WHERE id = ?;

@@ -3,5 +3,4 @@
 UPDATE queen_proxy.users
 SET password_hash = ?,
     password_at_ms = greatest(password_at_ms + 1, (extract(epoch FROM now()) * 1000)::bigint)
-WHERE id = ?
-RETURNING password_at_ms;
+WHERE id = ?;

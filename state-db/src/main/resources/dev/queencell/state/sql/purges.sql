@@ -59,7 +59,18 @@ WHERE c.tenant_id = ? AND k.revoked_at IS NULL;
 DELETE FROM queen_proxy.clusters WHERE tenant_id = ?;
 
 -- name: delete_users
-DELETE FROM queen_proxy.users WHERE tenant_id = ?;
+-- users_tenant
+WITH deleted AS (DELETE FROM queen_proxy.users WHERE tenant_id = ? RETURNING id, email)
+INSERT INTO queen_proxy.deleted_users (id, email) SELECT id, email FROM deleted
+ON CONFLICT (id) DO UPDATE SET email = excluded.email, deleted_at = now();
 
 -- name: delete_tenant
 DELETE FROM queen_proxy.tenants WHERE id = ?;
+
+-- name: hand_over_users
+-- users_tenant. An account with a role in another tenant moves to that tenant.
+UPDATE queen_proxy.users u
+SET tenant_id = coalesce((
+  SELECT c.tenant_id FROM queen_proxy.cluster_roles r JOIN queen_proxy.clusters c ON c.id = r.cluster_id
+  WHERE r.user_id = u.id AND c.tenant_id <> ?1 ORDER BY c.created_at LIMIT 1), tenant_id)
+WHERE tenant_id = ?1;

@@ -1,16 +1,10 @@
--- name: login
--- users_email_key
-SELECT id, password_hash, password_at_ms
-FROM queen_proxy.users
-WHERE email = ? AND password_hash IS NOT NULL;
-
 -- name: person
 -- Yields nothing for a session that was ended, or that an earlier password opened.
 SELECT u.tenant_id, t.slug AS tenant_slug, u.email, u.is_operator
 FROM queen_proxy.users u
 JOIN queen_proxy.tenants t ON t.id = u.tenant_id
 WHERE u.id = ? AND u.password_at_ms <= ?
-  AND NOT EXISTS (SELECT FROM queen_proxy.revoked_tokens WHERE jti = ?);
+  AND NOT EXISTS (SELECT FROM queen_proxy.revoked_tokens WHERE jti IN (?, ?));
 
 -- name: revoke
 INSERT INTO queen_proxy.revoked_tokens (jti, expires_at)
@@ -18,7 +12,7 @@ VALUES (?, ?::timestamptz)
 ON CONFLICT (jti) DO NOTHING;
 
 -- name: clusters_of_user
-SELECT c.id, c.slug, r.role
+SELECT c.id, c.slug, r.role, (SELECT slug FROM queen_proxy.tenants WHERE id = c.tenant_id) AS tenant
 FROM queen_proxy.cluster_roles r
 JOIN queen_proxy.clusters c ON c.id = r.cluster_id
 WHERE r.user_id = ?
@@ -49,3 +43,20 @@ SELECT c.id AS cluster_id, r.role
 FROM queen_proxy.clusters c
 LEFT JOIN queen_proxy.cluster_roles r ON r.cluster_id = c.id AND r.user_id = ?
 WHERE c.slug = ?;
+
+-- name: record
+-- Keeps the latest 20 sign-ins.
+UPDATE queen_proxy.users
+SET sign_ins = jsonb_build_object('at', to_char(now() AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"'),
+                                  'client', ?::text, 'network', ?::text) || (sign_ins - 19)
+WHERE id = ?;
+
+-- name: knows_network
+SELECT EXISTS (
+  SELECT FROM queen_proxy.users WHERE id = ? AND sign_ins @> jsonb_build_array(jsonb_build_object('network', ?::text)));
+
+-- name: security
+SELECT u.verified_by, coalesce(f.confirmed, false) AS second_factor,
+       coalesce(cardinality(f.recovery_hashes), 0) AS recovery_codes_left, u.sign_ins
+FROM queen_proxy.users u LEFT JOIN queen_proxy.second_factors f ON f.user_id = u.id
+WHERE u.id = ?;

@@ -96,3 +96,10 @@ WHERE role_lost_at < now() - make_interval(days => ?) AND NOT is_operator
   AND NOT EXISTS (SELECT FROM queen_proxy.cluster_roles WHERE user_id = u.id OFFSET 0)
 ORDER BY role_lost_at LIMIT ?
 FOR UPDATE SKIP LOCKED;
+
+-- name: deleted_users
+-- deleted_users_deleted
+DELETE FROM queen_proxy.deleted_users
+WHERE id = ANY (ARRAY(
+  SELECT id FROM queen_proxy.deleted_users WHERE deleted_at < now() - make_interval(days => ?)
+  ORDER BY deleted_at LIMIT ?));

@@ -62,18 +62,6 @@ WHERE id = ?;
 -- name: set_status_reason
 UPDATE queen_proxy.tenants SET status_reason = ?1::text WHERE id = ?2 AND status_reason IS DISTINCT FROM ?1::text;
 
--- name: insert_user
-INSERT INTO queen_proxy.users (id, tenant_id, email, password_hash)
-VALUES (coalesce(?::uuid, gen_random_uuid()), ?, ?, ?)
-ON CONFLICT DO NOTHING;
-
--- name: user_by_email
--- users_email_key
-SELECT id, tenant_id, is_operator, password_hash IS NOT NULL AS has_password
-FROM queen_proxy.users
-WHERE email = ?
-FOR UPDATE;
-
 -- name: set_password
 UPDATE queen_proxy.users
 SET password_hash = ?

@@ -93,6 +93,8 @@ BEGIN
   UPDATE queen_proxy.tenants SET deletion_at = now() WHERE id = id(7) AND first = 1;
   INSERT INTO queen_proxy.users (id, tenant_id, email, password_hash, role_lost_at)
   SELECT id, id, name, name, CASE n WHEN 7 THEN now() END FROM t;
+  INSERT INTO queen_proxy.second_factors (user_id, secret) SELECT id, name FROM t;
+  INSERT INTO queen_proxy.deleted_users SELECT id, name, now() + CASE n WHEN 7 THEN interval '0' ELSE '1 day' END FROM t;
   INSERT INTO queen_proxy.identities SELECT id, 'local', name, true FROM t;
   INSERT INTO queen_proxy.clusters (id, slug, tenant_id, cell_id, plan_id, broker_tenant_uuid)
   SELECT id, name, id, id(7), id(7), id FROM t;

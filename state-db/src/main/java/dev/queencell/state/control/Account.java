@@ -1,0 +1,34 @@
+package dev.queencell.state.control;
+
+import java.util.UUID;
+
+/**
+ * A person's account.
+ *
+ * @param tenantId the tenant that made the account; an unverified account has roles only there
+ * @param passwordHash null while the account has no password
+ * @param passwordAtMs sessions that were opened before this time have ended
+ * @param verified whether the account is known to belong to the owner of its address
+ */
+public record Account(
+    UUID id,
+    UUID tenantId,
+    String email,
+    boolean isOperator,
+    String passwordHash,
+    long passwordAtMs,
+    boolean verified,
+    boolean hasSecondFactor) {
+  public boolean hasPassword() {
+    return passwordHash != null;
+  }
+
+  public Target target() {
+    return Target.inTenant(tenantId, id);
+  }
+
+  @Override
+  public String toString() {
+    return "Account[" + id + "]";
+  }
+}

@@ -1,0 +1,122 @@
+package dev.queencell.state.http;
+
+import static dev.queencell.state.http.Answers.json;
+
+import dev.queencell.platform.Json;
+import dev.queencell.state.control.Account;
+import dev.queencell.state.control.Accounts;
+import dev.queencell.state.control.Ledger;
+import dev.queencell.state.control.Refusal;
+import dev.queencell.state.session.SecondFactors;
+import dev.queencell.state.session.Sessions;
+import io.javalin.config.RoutesConfig;
+import io.javalin.http.Context;
+import io.nayuki.qrcodegen.QrCode;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import tools.jackson.databind.node.ObjectNode;
+
+/** A person's recent sign-ins and second factor, and the operator's reset of a second factor. */
+record SecurityRoutes(Ledger ledger, Sessions sessions, FrontRoutes front) {
+  private static final String SECOND_FACTOR = Caller.FRONT + "/auth/second-factor";
+
+  void addTo(RoutesConfig routes) {
+    routes.get(Caller.FRONT + "/auth/security", json(this::show));
+    routes.post(SECOND_FACTOR, json(this::begin));
+    routes.post(SECOND_FACTOR + "/confirm", json(this::confirm));
+    routes.delete(SECOND_FACTOR, json(this::remove));
+    routes.delete("/api/cp/users/second-factor", json(this::reset));
+  }
+
+  private Object show(Context ctx) {
+    var person = person(ctx);
+    return ledger
+        .read(tx -> tx.one("sessions/security", ObjectNode.class, person.id()))
+        .orElseThrow(() -> Accounts.unknown(person.account().email()));
+  }
+
+  private Object begin(Context ctx) throws InterruptedException {
+    var account = reauthenticate(ctx);
+    var secret = ledger.write(tx -> SecondFactors.begin(tx, account));
+    var label = URLEncoder.encode(account.email(), StandardCharsets.UTF_8);
+    var uri = "otpauth://totp/Queen%20Cell:" + label + "?issuer=Queen%20Cell&secret=" + secret;
+    return Json.object().put("secret", secret).put("uri", uri).putPOJO("qr", qrRows(uri));
+  }
+
+  private Object confirm(Context ctx) {
+    var account = sessions.account(person(ctx));
+    sessions.admitForLink(Caller.of(ctx).client());
+    var code = Field.body(ctx).required("code").anyText();
+    var recoveryCodes = SecondFactors.newRecoveryCodes();
+    renewSession(
+        ctx,
+        ledger.write(
+            tx -> SecondFactors.confirm(tx, account, code, recoveryCodes, sessions.now())));
+    return Answers.of("recovery_codes", recoveryCodes);
+  }
+
+  private Object remove(Context ctx) throws InterruptedException {
+    var account = reauthenticate(ctx);
+    if (account.hasSecondFactor()) {
+      var code = Field.body(ctx).optional("code").anyText();
+      sessions.credentials().requireCode(Caller.of(ctx).client(), account, code);
+      var changed =
+          ledger.write(
+              tx -> {
+                tx.auditUserIfRoom(account.id(), account.target(), "second_factor_removed");
+                return SecondFactors.remove(tx, account);
+              });
+      renewSession(ctx, changed);
+    }
+    return Answers.ok();
+  }
+
+  private Object reset(Context ctx) {
+    if (ctx.attribute(Answers.OPERATOR) != null) {
+      throw Refusal.forbidden("this call needs the admin token, not a session");
+    }
+    var body = Field.body(ctx);
+    var email = body.required("email").email();
+    var tenant = body.optional("tenant_slug").slug();
+    return ledger.write(
+        tx -> {
+          var account =
+              Accounts.named(tx, email, tenant).orElseThrow(() -> Accounts.unknown(email));
+          if (account.hasSecondFactor()) {
+            SecondFactors.remove(tx, account);
+            tx.audit(account.target(), "second_factor_reset", Json.object());
+          }
+          return Answers.of("existed", account.hasSecondFactor());
+        });
+  }
+
+  private Sessions.Person person(Context ctx) {
+    ctx.header("Cache-Control", "no-store");
+    return front.person(Caller.of(ctx).token());
+  }
+
+  private Account reauthenticate(Context ctx) throws InterruptedException {
+    return sessions.prove(
+        Caller.of(ctx).client(), person(ctx), Field.body(ctx).required("password").anyText());
+  }
+
+  private void renewSession(Context ctx, Account account) {
+    front.setCookie(ctx, Caller.of(ctx), sessions.token(account), sessions.life().toSeconds());
+  }
+
+  /** The rows of a QR code, with 1 for a dark module. */
+  private static List<String> qrRows(String text) {
+    var code = QrCode.encodeText(text, QrCode.Ecc.LOW);
+    var rows = new ArrayList<String>();
+    for (int y = 0; y < code.size; y++) {
+      var row = new StringBuilder();
+      for (int x = 0; x < code.size; x++) {
+        row.append(code.getModule(x, y) ? '1' : '0');
+      }
+      rows.add(row.toString());
+    }
+    return rows;
+  }
+}

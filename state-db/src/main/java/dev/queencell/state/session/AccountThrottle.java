@@ -1,0 +1,70 @@
+package dev.queencell.state.session;
+
+import dev.queencell.platform.share.Pace;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.SequencedMap;
+import java.util.SequencedSet;
+import java.util.UUID;
+
+/**
+ * Limits the failed sign-ins of each account without locking its owner out.
+ *
+ * <p>A network from which the account has signed in has a token bucket of its own, which strangers
+ * can't drain. All other networks share one bucket. Half of a bucket is reserved for networks
+ * without a failure, so that guesses from a few networks do not keep out an owner who travels.
+ *
+ * <p>Forgets the least recently used entries beyond a bound. Thread-safe.
+ */
+final class AccountThrottle {
+  /**
+   * An attempt on an account; {@code familiar} tells that the account has signed in from the
+   * network.
+   */
+  record Attempt(UUID account, String network, boolean familiar) {
+    private Object bucket() {
+      return familiar ? this : account;
+    }
+  }
+
+  static final int BURST = 20;
+  static final int RESERVED = 10;
+  static final Duration REFILL = Duration.ofMinutes(1);
+
+  private static final int ENTRIES_MAX = 10_000;
+
+  private final SequencedMap<Object, Pace> buckets = new LinkedHashMap<>();
+  private final SequencedSet<Attempt> failed = new LinkedHashSet<>();
+
+  /**
+   * Counts an attempt as failed until it is {@link #refund}ed; false if it must not be made now.
+   */
+  synchronized boolean admit(Attempt attempt, long nanoTime) {
+    var bucket =
+        buckets.computeIfAbsent(
+            attempt.bucket(), _ -> new Pace(1.0 / REFILL.toSeconds(), BURST, nanoTime));
+    buckets.putLast(attempt.bucket(), bucket);
+    if (bucket.available(nanoTime) < 1 + (failed.contains(attempt) ? RESERVED : 0)) {
+      return false;
+    }
+    bucket.take(1, nanoTime);
+    failed.addLast(attempt);
+    if (buckets.size() > ENTRIES_MAX) {
+      buckets.pollFirstEntry();
+    }
+    if (failed.size() > ENTRIES_MAX) {
+      failed.removeFirst();
+    }
+    return true;
+  }
+
+  /** Takes back an admitted attempt that was no wrong guess. */
+  synchronized void refund(Attempt attempt, long nanoTime) {
+    failed.remove(attempt);
+    var bucket = buckets.get(attempt.bucket());
+    if (bucket != null) {
+      bucket.take(-1, nanoTime);
+    }
+  }
+}

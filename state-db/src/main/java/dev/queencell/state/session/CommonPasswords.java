@@ -1,0 +1,78 @@
+package dev.queencell.state.session;
+
+import com.nulabinc.zxcvbn.StandardDictionaries;
+import com.nulabinc.zxcvbn.StandardKeyboards;
+import com.nulabinc.zxcvbn.Zxcvbn;
+import com.nulabinc.zxcvbn.ZxcvbnBuilder;
+import com.nulabinc.zxcvbn.matchers.Dictionary;
+import dev.queencell.state.control.Refusal;
+import dev.queencell.state.control.Users;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.LinkedHashSet;
+import java.util.List;
+
+/**
+ * Recognises common passwords, their simple variations, repeats and keyboard patterns: whatever
+ * zxcvbn expects to be found within a million guesses. Thread-safe.
+ */
+public final class CommonPasswords {
+  /** Loaded at the first use. */
+  private static final class Estimator {
+    static final Zxcvbn INSTANCE = load();
+  }
+
+  private static final double GUESSES_MIN = 1e6;
+
+  /** No listed password is longer, and the time of an estimate rises steeply with the length. */
+  private static final int ESTIMATED_CHARS_MAX = 30;
+
+  /**
+   * To spare the heap, only so many entries of a list are kept, and all passwords of valid length.
+   */
+  private static final int TOP_ENTRIES = 2_000;
+
+  private CommonPasswords() {}
+
+  public static boolean contains(String password) {
+    return password.length() <= ESTIMATED_CHARS_MAX
+        && Estimator.INSTANCE.measure(password).getGuesses() < GUESSES_MIN;
+  }
+
+  /** Hashes a password that a person has chosen; 400 for a common or unusable one. */
+  public static String hashUnlessCommon(String password) {
+    var hash = Users.hash(password);
+    if (contains(password)) {
+      throw Refusal.invalid(
+          "this password is too common; choose another, such as several unrelated words");
+    }
+    return hash;
+  }
+
+  private static Zxcvbn load() {
+    try {
+      var passwords = StandardDictionaries.PASSWORDS_LOADER.load().getFrequencies();
+      var entries = new LinkedHashSet<>(passwords.subList(0, TOP_ENTRIES));
+      entries.add("queencell");
+      passwords.stream()
+          .filter(entry -> entry.length() >= Users.PASSWORD_BYTES_MIN)
+          .forEach(entries::add);
+      // A password that is also a frequent name or word is listed only among those.
+      for (var list :
+          List.of(
+              StandardDictionaries.FEMALE_NAMES_LOADER,
+              StandardDictionaries.MALE_NAMES_LOADER,
+              StandardDictionaries.SURNAMES_LOADER,
+              StandardDictionaries.US_TV_AND_FILM_LOADER,
+              StandardDictionaries.ENGLISH_WIKIPEDIA_LOADER)) {
+        list.load().getFrequencies().stream().limit(TOP_ENTRIES).forEach(entries::add);
+      }
+      return new ZxcvbnBuilder()
+          .dictionary(new Dictionary(StandardDictionaries.PASSWORDS, List.copyOf(entries)))
+          .keyboards(StandardKeyboards.loadAllKeyboards())
+          .build();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}
