@@ -29,6 +29,7 @@ import { ClusterChoice } from "./parts/cluster-choice.js";
 import { ClusterNotices } from "./parts/cluster-notices.js";
 import { Leave } from "./parts/leave.js";
 import { ChangePassword } from "./parts/password.js";
+import { Security } from "./parts/security.js";
 import { SCREENS } from "./screens.js";
 import { Forgot, SignUp, UseLink } from "./screens/link.js";
 import SignIn from "./screens/sign-in.js";
@@ -58,6 +59,7 @@ function Menu({ screens, current }) {
         <span>${session.email ?? "At the broker"}</span>
         <${Badge}>${session.operator ? "operator" : (session.role ?? "no role")}<//>
         ${session.email && html`<${Opens} class="link" dialog=${ChangePassword}>Change password<//>`}
+        ${session.email && html`<${Opens} class="link" dialog=${Security}>Security<//>`}
         ${session.email && !session.operator && html`<${Opens} class="link" dialog=${Leave}>Delete account<//>`}
         ${
           (session.email || identity.Authorization) &&

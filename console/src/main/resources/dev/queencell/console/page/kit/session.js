@@ -68,8 +68,8 @@ async function openAtProxy(wanted) {
   if (cluster && role) identity["x-queen-act-cluster"] = localStorage.cluster = cluster;
 }
 
-export async function signIn({ email, password, token }) {
-  if (!session.atBroker) return post("/auth/login", { email, password });
+export async function signIn({ email, password, code, cluster, token }) {
+  if (!session.atBroker) return post("/auth/login", { email, password, code, cluster });
   identity.Authorization = `Bearer ${token.trim()}`;
   const { levels } = await get("/console/visitor");
   if (!levels.includes("READ_ONLY")) throw new Error("This token has no role that may read.");

@@ -13,14 +13,15 @@ import {
   route,
   useLoad,
 } from "../kit.js";
+import { showRemoval } from "./admin-removal.js";
 
-/** @typedef {{ user_id: string, email: string, operator: boolean, roles: Record<string, string> }} Account */
+/** @typedef {{ user_id: string, email: string, operator: boolean, roles: Record<string, string>, verified_by: string | null, second_factor: boolean, tenant_slug?: string }} Account */
 
-/** @param {{ email: string }} account */
-const Delete = ({ email }) => html`
+/** @param {{ email: string, tenant_slug: string }} account */
+const Delete = ({ email, tenant_slug }) => html`
   <${Dialog} title="Delete the account ${email}" action="Delete for good" danger
-    onSubmit=${() => del("/api/cp/users", {}, { email }).then(() => `The account ${email} is deleted.`)}>
-    <p>The person's roles and sessions end. Keys that the person made keep working. There is no way back.</p>
+    onSubmit=${() => del("/api/cp/users", {}, { email, tenant_slug }).then((answer) => showRemoval(answer, email) || `The account ${email} is deleted.`)}>
+    <p>The person's roles in all tenants and sessions end. Keys that the person made keep working. There is no way back.</p>
   <//>`;
 
 /** @type {{ title: string, kind?: string, cell: (row: Account) => unknown }[]} */
@@ -35,22 +36,28 @@ const COLUMNS = [
             .map(([cluster, role]) => `${role} on ${cluster}`)
             .join(", ") || "none",
   },
+  { title: "Address", cell: ({ verified_by }) => (verified_by ? "verified" : "unverified") },
+  { title: "Second factor", cell: ({ second_factor }) => (second_factor ? "on" : "off") },
   {
     title: "Actions",
     kind: "buttons",
-    cell: ({ email, operator }) =>
+    cell: ({ email, operator, tenant_slug }) =>
       !operator &&
-      html`<${Opens} class="destroys" dialog=${Delete} of=${{ email }}>Delete account<//>`,
+      html`<${Opens} class="destroys" dialog=${Delete} of=${{ email, tenant_slug }}>Delete account<//>`,
   },
 ];
 
-/** @param {{ users: Account[] }} answer */
-const table = ({ users }) => html`
+/** @param {Account[]} users */
+const table = (users) => html`
   <${Table} label="Accounts" columns=${COLUMNS} rows=${users} id=${(/** @type {Account} */ row) => row.user_id}
     empty=${html`<${Empty} title="No accounts">Invite a person under Members.<//>`} />`;
 
 /** @param {{ cluster: { tenant_slug: string } }} tab */
 export function Accounts({ cluster: { tenant_slug } }) {
-  const load = useLoad(() => get(route`/api/cp/tenants/${tenant_slug}/users`), [tenant_slug]);
+  const load = useLoad(async () => {
+    /** @type {{ users: Account[] }} */
+    const { users } = await get(route`/api/cp/tenants/${tenant_slug}/users`);
+    return users.map((user) => Object.assign(user, { tenant_slug }));
+  }, [tenant_slug]);
   return html`<${Section} title="Accounts of ${tenant_slug}"><${Loaded} from=${load}>${table}<//><//>`;
 }

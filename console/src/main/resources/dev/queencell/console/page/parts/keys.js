@@ -122,7 +122,8 @@ export function KeyList({ calls }) {
     {
       title: "Made",
       by: (row) => row.created_at,
-      cell: (row) => html`<${When} at=${row.created_at} />`,
+      cell: (row) =>
+        html`<${When} at=${row.created_at} />${row.created_by && html`<div><small class="quiet">by ${row.created_by}</small></div>`}`,
     },
     {
       title: "Last used",

@@ -1,5 +1,6 @@
 // The dialogs in which people delete their account, and admins close their tenant.
 import { Dialog, Field, Opens, askWhoIAm, html, post, session, useLoad } from "../kit.js";
+import { CurrentPassword } from "./password.js";
 
 /** @param {{ password: string, close_tenant?: string }} body */
 async function leave(body) {
@@ -8,23 +9,21 @@ async function leave(body) {
   else location.assign("/console/?left=account");
 }
 
-const Password = () => html`
-  <${Field} label="Your password" name="password" type="password" autocomplete="current-password" required />`;
-
 export function CloseTenant() {
-  /** @type {{ data?: { tenant: { slug: string } } }} */
+  /** @type {{ data?: { clusters: { slug: string, tenant: string }[] } }} */
   const { data } = useLoad(askWhoIAm);
-  const slug = data?.tenant.slug;
+  const slug = data?.clusters.find((cluster) => cluster.slug === session.cluster)?.tenant;
   return html`
     <${Dialog} title="Close the tenant" action="Close tenant" danger onSubmit=${leave}>
       <p>From now on all its requests are refused. Its admins and the operator are notified, and can reopen it for seven days.</p>
       <p>After that, its clusters, queues, messages and API keys are deleted for good.</p>
       <${Field} label="Type ${slug ?? "its slug"} to confirm" name="close_tenant" required pattern=${slug} />
-      <${Password} />
+      <${CurrentPassword} />
     <//>`;
 }
 
 const lastAdmin = () => html`
+  <p class="quiet">Members whose invitation or reset link you were shown will need a new reset link.</p>
   <p class="quiet">
     A cluster's last admin must first name another admin, or${" "}
     <${Opens} class="link" dialog=${CloseTenant}>close the whole tenant<//>.
@@ -32,7 +31,7 @@ const lastAdmin = () => html`
 
 export const Leave = () => html`
   <${Dialog} title="Delete your account" action="Delete for good" danger onSubmit=${leave}>
-    <p>The account ${session.email} and its roles are deleted. Queues and keys stay. There is no way back.</p>
-    <${Password} />
+    <p>The account ${session.email} and its roles in all tenants are deleted. Queues and keys stay. There is no way back.</p>
+    <${CurrentPassword} />
     ${session.role === "admin" && lastAdmin()}
   <//>`;

@@ -1,5 +1,5 @@
 // @ts-nocheck
-// The people of one cluster. `calls` are { path, grant }, at /api/console or at /api/cp.
+// The people of one cluster. `calls` are { path, grant, setRole }, at /api/console or at /api/cp.
 import {
   Badge,
   Dialog,
@@ -14,6 +14,7 @@ import {
   session,
   useLoad,
 } from "../kit.js";
+import { RemovalWarning, showRemoval } from "./admin-removal.js";
 import { Invitations, Reset, showLink } from "./links.js";
 
 const ROLES = {
@@ -24,18 +25,23 @@ const ROLES = {
 };
 
 /** The page's rights are those of the role that it was opened with. */
-function changed(email, notice) {
+function changed(email, answer, notice) {
   if (email === session.email) location.reload();
-  return notice;
+  return showRemoval(answer, email) ? null : notice;
 }
 
 /** Adds a member, or changes the role of the one in `row`. Children are further fields. */
-export function Grant({ calls, row, children }) {
+export function Grant({ calls, row, members, children }) {
   async function grant(values) {
     const email = row?.email ?? values.email;
-    const notice = showLink(await calls.grant({ ...values, email }), email);
+    const answer = await (row ? calls.setRole : calls.grant)({ ...values, email });
+    const notice = showLink(answer, email);
     if (notice !== undefined) return notice;
-    return changed(email, `${email} is ${values.role} now.`);
+    return changed(
+      email,
+      answer,
+      `${email} is ${values.role} now.${answer.warning ? ` Warning: ${answer.warning}.` : ""}`,
+    );
   }
   const roles = Object.entries(ROLES).map(([role, text]) => [role, `${role}: ${text}`]);
   return html`
@@ -43,26 +49,33 @@ export function Grant({ calls, row, children }) {
       ${!row && html`<${Field} label="Email" name="email" type="email" required />`}
       ${children}
       <${Field} label="Role" name="role" options=${roles} value=${row?.role ?? "viewer"} />
+      ${row && html`<${RemovalWarning} email=${row.email} members=${members} />`}
     <//>`;
 }
 
-const Remove = ({ calls, row: { email } }) => html`
+const Remove = ({ calls, row: { email }, members }) => html`
   <${Dialog} title="Remove ${email}" action="Remove member" danger
-    onSubmit=${() => del(calls.path, {}, { email }).then(() => changed(email, `${email} is removed.`))}>
-    <p>The person loses access to this cluster. Keys that the person made keep working.</p>
+    onSubmit=${() => del(calls.path, {}, { email }).then((answer) => changed(email, answer, `${email} is removed.`))}>
+    <p>The person loses access to this cluster. Keys that the person made keep working, and are listed next.</p>
+    <${RemovalWarning} email=${email} members=${members} />
   <//>`;
+
+const unverified = ({ has_password, link_seen_by }) => html`
+  <${Badge} tone="warn">${has_password ? "unverified" : "needs a reset link"}<//>
+  ${link_seen_by.length > 0 && html`<div><small class="quiet">Link seen by ${link_seen_by.join(", ")}</small></div>`}`;
 
 export function MemberList({ calls }) {
   const load = useLoad(() => get(calls.path), [calls.path]);
   const buttons = (row) => html`
-    <${Opens} dialog=${Grant} of=${{ calls, row }}>Change role<//>
+    <${Opens} dialog=${Grant} of=${{ calls, row, members: load.data.members }}>Change role<//>
     ${row.email !== session.email && html`<${Opens} dialog=${Reset} of=${{ path: calls.path, email: row.email }}>Reset password<//>`}
-    <${Opens} class="destroys" dialog=${Remove} of=${{ calls, row }}>Remove<//>`;
+    <${Opens} class="destroys" dialog=${Remove} of=${{ calls, row, members: load.data.members }}>Remove<//>`;
   const columns = [
     {
       title: "Email",
       by: (row) => row.email,
-      cell: ({ email }) => html`<b>${email}</b> ${email === session.email && "(you)"}`,
+      cell: (row) =>
+        html`<b>${row.email}</b> ${row.email === session.email && "(you)"} ${!row.verified_by && unverified(row)}`,
     },
     {
       title: "Role",

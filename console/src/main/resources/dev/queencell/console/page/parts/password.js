@@ -11,11 +11,14 @@ async function change({ password, new_password, repeated }) {
 const OF_FIRST_OPERATOR = html`
   <p class="quiet">Each start of the cell gives the first operator the password in <code>secrets/operator-password</code> again.</p>`;
 
+export const CurrentPassword = () => html`
+  <${Field} label="Your password" name="password" type="password" autocomplete="current-password" required />`;
+
 export const ChangePassword = () => html`
   <${Dialog} title="Change your password" action="Save password" onSubmit=${change}>
     <${Field} label="Present password" name="password" type="password" autocomplete="current-password" required />
     <${Field} label="New password" name="new_password" type="password" autocomplete="new-password" required
-      minlength="8" maxlength="72" hint="8 to 72 bytes. Your other sessions end; keys keep working." />
+      minlength="8" maxlength="72" hint="8 to 72 bytes, and no common password. Your other sessions end; keys keep working." />
     <${Field} label="New password again" name="repeated" type="password" autocomplete="new-password" required />
     ${session.operator && OF_FIRST_OPERATOR}
   <//>`;

@@ -68,7 +68,9 @@ export function Create({ plans, cells, tenant }) {
     await rereadClusters();
     const cluster = body.cluster_slug ?? body.tenant_slug;
     const invited = admin_email && !values.password && (await inviteAdmin(cluster, admin_email));
-    if (made.api_key) showKey(made, cluster, undefined, invited);
+    const warning =
+      made.warning && html`<${Strip} tone="warn" title="The admin's password">${made.warning}<//>`;
+    if (made.api_key) showKey(made, cluster, undefined, invited || warning);
   }
   const slug = { pattern: "[a-z0-9]([a-z0-9\\-]*[a-z0-9])?", maxlength: 63 };
   return html`

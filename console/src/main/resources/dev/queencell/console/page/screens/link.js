@@ -1,8 +1,10 @@
 // The page of a one-time link, and the requests for such a link. None needs a session.
 import { Code, Field, Form, Loaded, Strip, html, post, useLoad, useState } from "../kit.js";
+import { CodeField } from "../parts/code-field.js";
+import { CurrentPassword } from "../parts/password.js";
 import { Contact, useOffer } from "../parts/service.js";
 
-/** @typedef {{ kind: string, email: string, tenant_name: string }} Link */
+/** @typedef {{ kind: string, email: string, tenant_name: string, needs_sign_in: boolean, needs_code: boolean }} Link */
 /** @typedef {import("../parts/service.js").Offer} Offer */
 
 /** @param {{ title: string, wide?: boolean, children: unknown }} properties */
@@ -51,6 +53,14 @@ export function Forgot() {
   return html`<${Page} title="Forgotten password"><${Loaded} from=${useOffer()}>${show}<//><//>`;
 }
 
+const NewPassword = () => html`
+  <${Field} label="New password" name="password" type="password" autocomplete="new-password" required
+    minlength="8" maxlength="72" hint="8 to 72 bytes, and no common password." />`;
+
+const ExistingAccount = () => html`
+  <${CurrentPassword} />
+  <small class="quiet">This address has an account already. <a href="/console/forgot">Forgot your password?</a></small>`;
+
 export function UseLink() {
   const token = location.hash.slice(1);
   /** @type {{ data?: Link, error?: Error & { status?: number } }} */
@@ -59,6 +69,8 @@ export function UseLink() {
   /** @param {{ password: string, name?: string }} values */
   async function save(values) {
     const answer = await post("/auth/link", { token, ...values });
+    // A person with several tenants begins in the one just joined.
+    if (answer.cluster) localStorage.cluster = answer.cluster;
     if (answer.key) setKey(answer.key);
     else location.replace("/console");
   }
@@ -71,15 +83,16 @@ export function UseLink() {
       <//>`;
   }
   /** @param {Link} link */
-  const form = ({ kind, email, tenant_name }) => html`
-    <${Form} action=${kind === "reset" ? "Save password" : "Join"} onSubmit=${save}>
+  const form = ({ kind, email, tenant_name, needs_sign_in, needs_code }) => html`
+    <${Form} action=${kind === "reset" && !needs_sign_in ? "Save password" : "Join"} onSubmit=${save}>
       ${kind === "invitation" && html`<p>You are invited to <b>${tenant_name}</b>.</p>`}
       ${kind === "sign_up" && html`<${Field} label="Name of your team" name="name" maxlength="200" required />`}
       <${Field} label="Email" value=${email} autocomplete="username" readonly />
-      <${Field} label="New password" name="password" type="password" autocomplete="new-password" required
-        minlength="8" maxlength="72" hint="8 to 72 bytes." />
+      <${needs_sign_in ? ExistingAccount : NewPassword} />
+      ${needs_code && html`<${CodeField} />`}
     <//>`;
-  return html`<${Page} title="Choose a password"><${Loaded} from=${load}>${form}<//><//>`;
+  const title = load.data?.needs_sign_in ? "Sign in to join" : "Choose a password";
+  return html`<${Page} title=${title}><${Loaded} from=${load}>${form}<//><//>`;
 }
 
 export function SignUp() {

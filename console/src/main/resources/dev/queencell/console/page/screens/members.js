@@ -6,7 +6,11 @@ import { CloseTenant } from "../parts/leave.js";
 import { Grant, MemberList } from "../parts/members.js";
 
 const path = "/api/console/members";
-const calls = { path, grant: (body) => post(`${path}/invitations`, body) };
+const calls = {
+  path,
+  grant: (body) => post(`${path}/invitations`, body),
+  setRole: (body) => post(path, body),
+};
 
 const Add = () => html`
   <${Grant} calls=${calls}>

@@ -1,5 +1,6 @@
 // @ts-nocheck
-import { Field, Form, Strip, address, html, session, signIn } from "../kit.js";
+import { Field, Form, Strip, address, html, session, signIn, useEffect, useState } from "../kit.js";
+import { CodeField } from "../parts/code-field.js";
 import { WaysIn } from "./link.js";
 
 const Account = () => html`
@@ -11,14 +12,22 @@ const Token = () => html`
     hint="This broker asks for a JSON Web Token. The browser keeps it until you close the tab." />`;
 
 export default function SignIn({ onDone }) {
+  const [needsCode, setNeedsCode] = useState(false);
+  useEffect(() => document.querySelector("[name=code]")?.focus(), [needsCode]);
+  const submit = (values) =>
+    signIn({ ...values, cluster: address().query.cluster }).then(onDone, (error) => {
+      if (needsCode || error.code !== "second_factor_required") throw error;
+      setNeedsCode(true);
+    });
   const farewell = address().query.left === "account" && "Your account is deleted.";
   return html`
     <main class="sign-in">
       <div class="brand"><img src="/console/icon.svg" alt="" /><h1>Queen Cell</h1></div>
       ${farewell && html`<${Strip} role="status">${farewell}<//>`}
       <div class="card">
-        <${Form} action="Sign in" onSubmit=${(values) => signIn(values).then(onDone)}>
+        <${Form} action="Sign in" onSubmit=${submit}>
           <${session.atBroker ? Token : Account} />
+          ${needsCode && html`<${CodeField} />`}
         <//>
       </div>
       ${!session.atBroker && html`<${WaysIn} />`}

@@ -100,11 +100,11 @@ const AddMember = ({ calls }) => html`
 function Members({ cluster }) {
   const path = `/api/cp/clusters/${cluster.id}/members`;
   async function grant({ email, password, role }) {
-    if (password)
-      await post("/api/cp/users", { tenant_slug: cluster.tenant_slug, email, password });
-    return post(`${path}/invitations`, { email, role });
+    const account = { tenant_slug: cluster.tenant_slug, email, password };
+    const { warning } = password ? await post("/api/cp/users", account) : {};
+    return { ...(await post(`${path}/invitations`, { email, role })), warning };
   }
-  const calls = { path, grant };
+  const calls = { path, grant, setRole: (body) => put(path, body) };
   return html`
     <${Section} title="Members of ${cluster.slug}" actions=${html`<${Opens} dialog=${AddMember} of=${{ calls }}>Add member<//>`}>
       <${MemberList} calls=${calls} />
