@@ -14,6 +14,7 @@ public final class DatabaseSwitches implements Switches {
   private static final int TIMEOUT_SECONDS = 5;
 
   private final KeptSession session;
+  private volatile boolean hasTable;
 
   public DatabaseSwitches(Database database) {
     session = new KeptSession(database.primary(), "maintenance", TIMEOUT_SECONDS, SQL);
@@ -21,6 +22,13 @@ public final class DatabaseSwitches implements Switches {
 
   @Override
   public Set<Kind> read() throws SQLException {
+    // On a first start the migrations still run, and PostgreSQL would log each read as an error.
+    if (!hasTable) {
+      hasTable = session.call(tx -> tx.list("has_switches", row -> row.getBoolean(1))).getFirst();
+      if (!hasTable) {
+        throw new SQLException("the migrations have not made queen.maintenance yet");
+      }
+    }
     var enabled = session.call(tx -> tx.list("read_switches", row -> row.getString(1)));
     var paused = EnumSet.allOf(Kind.class);
     paused.removeIf(kind -> !enabled.contains(kind.rowName()));

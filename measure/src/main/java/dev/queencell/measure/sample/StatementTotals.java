@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * What each statement cost during a run: two snapshots of {@code pg_stat_statements}, where it is
@@ -20,18 +19,22 @@ import java.util.Set;
  */
 record StatementTotals(Map<String, Map<String, Object>> before) {
   private static final String QUERY = Resource.text(Postgres.class, "statements.sql");
+  private static final String HAS_VIEW = Resource.text(Postgres.class, "has-statements.sql");
   private static final List<String> NUMBERS =
       List.of("calls", "rows", "execMicros", "walBytes", "blocksHit", "blocksRead");
 
-  /** No such view; or the view is there but the server was started without the library. */
-  private static final Set<String> NOT_INSTALLED = Set.of("42P01", "55000");
+  /** The view is there but the server was started without the library. */
+  private static final String NOT_LOADED = "55000";
 
   /** Takes the first snapshot; nothing where the extension is not installed. */
   static Optional<StatementTotals> begin(Postgres postgres) throws SQLException {
+    if (postgres.inside(HAS_VIEW).isEmpty()) {
+      return Optional.empty();
+    }
     try {
       return Optional.of(new StatementTotals(snapshot(postgres)));
     } catch (SQLException e) {
-      if (NOT_INSTALLED.contains(String.valueOf(e.getSQLState()))) {
+      if (NOT_LOADED.equals(e.getSQLState())) {
         return Optional.empty();
       }
       throw e;
