@@ -32,12 +32,18 @@ public abstract class Program implements Runnable {
   protected static CommandLine commandLine(
       Program program, List<Class<?>> subcommands, String... args) {
     var line = new CommandLine(program);
+    line.getCommandSpec().versionProvider(() -> new String[] {"Queen Cell " + version()});
     var asked =
         subcommands.stream().filter(c -> args.length > 0 && nameOf(c).equals(args[0])).toList();
     (asked.isEmpty() ? subcommands : asked).forEach(line::addSubcommand);
     return line.setCaseInsensitiveEnumValuesAllowed(true)
         .setParameterExceptionHandler(Program::wrongUse)
         .setExecutionExceptionHandler(Program::failed);
+  }
+
+  /** The release of this jar, like {@code 0.5.0}. */
+  public static String version() {
+    return Resource.text(Program.class, "version.txt").strip();
   }
 
   private static String nameOf(Class<?> subcommand) {

@@ -1,6 +1,7 @@
 package dev.queencell.cell.status;
 
 import dev.queencell.cell.output.Json;
+import dev.queencell.cell.output.Program;
 import dev.queencell.cell.status.CellStatus.UnitStatus;
 import java.util.Locale;
 import java.util.OptionalLong;
@@ -16,6 +17,7 @@ final class StatusJson {
   static ObjectNode of(CellStatus status) {
     var json = Json.object();
     json.put("home", status.home());
+    json.put("version", Program.version());
     json.put("up", status.isUp());
     json.put("healthy", status.exitCode() == CellStatus.EXIT_HEALTHY);
     json.set("caps", caps(status.caps()));

@@ -1,5 +1,6 @@
 package dev.queencell.cell.status;
 
+import dev.queencell.cell.output.Program;
 import dev.queencell.cell.output.TextTable;
 import dev.queencell.cell.status.CellStatus.UnitStatus;
 import java.time.Duration;
@@ -18,6 +19,7 @@ final class StatusText {
   static String of(CellStatus status) {
     var text = new StringBuilder();
     text.append("cell ").append(status.home()).append('\n');
+    text.append("version ").append(Program.version()).append('\n');
     text.append(caps(status.caps())).append('\n');
     text.append(processes(status)).append('\n');
     text.append("proxy  %s; admin port %d%n".formatted(mode(status), status.proxyAdminPort()));
@@ -126,8 +128,9 @@ final class StatusText {
     if (plans.isEmpty()) {
       return "";
     }
-    return ("  queues keep completed messages for ever under the plans %s; to give new queues a default retention:%n"
-            + "    tools/tenant.sh define-plan PLAN default_retention_seconds=86400%n")
+    return ("  queues keep completed messages for ever under the plans %s; to give new queues a"
+                + " default retention:%n    tools/tenant.sh define-plan PLAN"
+                + " default_retention_seconds=86400%n")
         .formatted(String.join(", ", plans));
   }
 
