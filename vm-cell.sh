@@ -50,12 +50,14 @@ Options
   --purge            remove the data too                    (down)
   --json             for machines                           (status)
   --follow           keep printing                          (logs)
+  --version          the release of these scripts; status shows that of the running cell
   -h, --help         this text
 
 Environment: JAVA_HOME; QUEENCELL_HOME; QUEENCELL_USER, whom the services run as when root starts
 them (default queencell, made when missing); PGSS=1 preloads pg_stat_statements at up;
 QUEENCELL_AOT=0 starts the JVMs without their ahead-of-time caches; QUEENCELL_PATIENCE=N multiplies
-every deadline, for a slow machine.
+every deadline, for a slow machine; QUEENCELL_INSTALL=0 forbids installing a missing JDK or Maven
+into the cache.
 
 Example: vm-cell.sh up --cell-cpus 2 --cell-mem 8 --enforce 1
 END

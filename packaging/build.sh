@@ -68,7 +68,7 @@ match_postgres() {
 # copy_libraries: the Java libraries, as a Maven repository. A trial takes those that are built.
 copy_libraries() {
   local version module artifact from to
-  version=$(pom_version)
+  version=$(kit_version)
   for module in client client/spring-boot-starter client/junit; do
     artifact=${module/\//-} from=$QUEENCELL_ROOT/$module/target
     to=$TREE/maven/dev/queencell/$artifact/$version
@@ -82,8 +82,6 @@ copy_libraries() {
     if [[ $module == */junit ]]; then zip -qd "$to/$artifact-$version.jar" '*.jar'; fi
   done
 }
-
-pom_version() { sed -n 's:^  <version>\(.*\)</version>:\1:p' "$QUEENCELL_ROOT/pom.xml"; }
 
 # unlink_sources: a page's link to a file that the package lacks becomes its text, and that file's path in the sources.
 unlink_sources() (
@@ -139,7 +137,7 @@ for format in "${WORDS[@]:-}"; do
   esac
 done
 need_programs "${needed[@]}"
-VERSION=${OPT_VERSION:-$(pom_version)}
+VERSION=${OPT_VERSION:-$(kit_version)}
 if [[ ! $VERSION =~ ^[0-9][A-Za-z0-9.-]{0,39}$ ]]; then wrong_use "--version is '$VERSION'; it takes up to 40 letters, digits, dots and dashes, a digit first"; fi
 if [[ -n $OPT_JMODS && ! -f $OPT_JMODS/java.base.jmod ]]; then wrong_use "--jmods: '$OPT_JMODS' has no java.base.jmod"; fi
 if [[ -n $OPT_BASE && ! -f $OPT_BASE ]]; then wrong_use "--base: there is no file '$OPT_BASE'"; fi

@@ -125,7 +125,7 @@ setup() { open_folder; }
 @test "a new home below a link is known by its own path from the first up on" {
   mkdir "$FOLDER/real"
   ln -s real "$FOLDER/link"
-  run kit_shell "for step in lock_home find_jdk need_jars find_account own_home check_account_access check_settings take_settings bring_up; do eval \"\$step() { :; }\"; done
+  run kit_shell "for step in lock_home check_ports_before_build provide_toolchain find_jdk need_jars find_account own_home check_account_access check_settings take_settings bring_up; do eval \"\$step() { :; }\"; done
     ACCOUNT='' OPT_HOME='$FOLDER/link/cell'; show_status() { echo \"home: \$QUEENCELL_HOME\"; }; cmd_up"
   exits 0
   has "home: $(cd "$FOLDER/real" && pwd -P)/cell"

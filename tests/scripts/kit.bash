@@ -8,6 +8,8 @@ export QUEENCELL_FORCE_POINT=1
 # The loads of tests are too small for the optimising compiler to pay.
 export LOADER_JAVA_OPTS=-XX:TieredStopAtLevel=1
 export QUEENCELL_WARM_UP_MS=0
+# Only toolchain.bats installs a JDK, from its own server.
+export QUEENCELL_INSTALL=0
 
 # A folder of this test that the services' user can enter and write to, whoever runs the tests.
 open_folder() {

@@ -22,5 +22,6 @@ teardown() { "$ROOT/vm-cell.sh" down --purge --force --home "$FOLDER/my cell" >/
   has 'missing 0  duplicate 0'
   has '/console'
   lacks 'missing: '
+  [[ $("$FOLDER/un packed/bin/vm-cell.sh" --version) == "$("$ROOT/vm-cell.sh" --version)" ]]
   [[ $(tr '\0' ' ' <"/proc/$(pid_of broker "$FOLDER/my cell")/cmdline") == "$FOLDER/my cell/lib/runtime-"* ]]
 }

@@ -46,7 +46,7 @@ load kit
 @test "an up of a cell that is not well ends with the status of its status" {
   fake java <<<'echo "broker: not well"; exit 3'
   run kit_shell "resolve_home() { QUEENCELL_HOME='$BATS_TEST_TMPDIR'; }; load_cell_env() { return 0; }
-    for step in make_home_folder lock_home find_jdk need_jars find_account own_home check_account_access check_settings take_settings bring_up; do eval \"\$step() { :; }\"; done
+    for step in make_home_folder lock_home check_ports_before_build provide_toolchain find_jdk need_jars find_account own_home check_account_access check_settings take_settings bring_up; do eval \"\$step() { :; }\"; done
     JAVA='$FAKES/java' ACCOUNT=''; cmd_up"
   exits 3
   has 'broker: not well'

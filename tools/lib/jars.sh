@@ -16,6 +16,16 @@ jar_path() {
   if is_package; then printf '%s/lib/%s.jar' "$QUEENCELL_ROOT" "$1"; else printf '%s/%s/target/%s.jar' "$QUEENCELL_ROOT" "$1" "$1"; fi
 }
 
+# kit_version: the release that these scripts belong to.
+kit_version() {
+  if is_package; then
+    [[ $(<"$QUEENCELL_ROOT/RELEASE") =~ ^queen-cell-(.*)-linux- ]]
+  else
+    [[ $(<"$QUEENCELL_ROOT/pom.xml") =~ \<version\>([^<]*) ]]
+  fi
+  printf '%s' "${BASH_REMATCH[1]}"
+}
+
 same_file() { [[ -f $1 && -f $2 && $(cksum <"$1") == "$(cksum <"$2")" ]]; }
 
 # cell_jar SUBCOMMAND…: the part of the kit that computes.
@@ -92,7 +102,7 @@ need_jars() {
 
 build_jars() {
   local log=$QUEENCELL_HOME/log/build.log modules jdk errors
-  if ! command -v mvn >/dev/null; then die "${1:+$1 and }Maven is missing; install it with: $(install_command mvn)"; fi
+  if [[ -z $(maven_path) ]]; then die "${1:+$1 and }Maven is missing; install it with: $(install_command mvn)"; fi
   jdk=$(find_jdk javac && printf '%s' "$QUEENCELL_JDK")
   # Two homes may come up at once from one source tree.
   exec 8<"$QUEENCELL_ROOT/pom.xml"
@@ -125,7 +135,7 @@ build_jars() {
 run_maven() {
   local modules
   modules=$(IFS=, && printf '%s' "${JAR_MODULES[*]}")
-  (cd -- "$QUEENCELL_ROOT" && as_caller env JAVA_HOME="$1" mvn -B -T2 -Dmaven.test.skip=true "${@:3}" -pl "$modules" -am package) >"$2" 2>&1 </dev/null 8<&- 9>&-
+  (cd -- "$QUEENCELL_ROOT" && as_caller env JAVA_HOME="$1" "$(maven_path)" -B -T2 -Dmaven.test.skip=true "${@:3}" -pl "$modules" -am package) >"$2" 2>&1 </dev/null 8<&- 9>&-
 }
 
 # build_without_postgres JDK LOG: builds again where Maven could not fetch the embedded PostgreSQL and

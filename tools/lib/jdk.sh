@@ -1,9 +1,21 @@
-# Finds the Java that builds and runs the cell.
+# Finds the Java that builds and runs the cell, and Maven. toolchain.sh installs them.
 
 JDK_RELEASE_MIN=25
 
 # is_package: whether these scripts came with jars and a runtime instead of sources.
 is_package() { [[ -f ${QUEENCELL_ROOT:-.}/runtime/id ]]; }
+
+# tool_cache: the folder of installed tools, as in PostgresBinaries.java. The services' user can't enter root's home.
+tool_cache() {
+  local folder=${XDG_CACHE_HOME:-${HOME:-/nonexistent}/.cache}
+  if ((EUID == 0)); then folder=/var/cache; fi
+  folder=${QUEENCELL_CACHE:-$folder/queencell}
+  if [[ $folder != /* ]]; then folder=$PWD/$folder; fi
+  printf '%s' "$folder"
+}
+
+# maven_path: the mvn on the PATH, else the one in the cache; nothing when there is none.
+maven_path() { command -v mvn || command -v "$(tool_cache)/maven/bin/mvn" || true; }
 
 # home_runtime: where the home keeps its copy of this package's runtime.
 home_runtime() { printf '%s/lib/runtime-%s' "${QUEENCELL_HOME:-/nonexistent}" "$(<"$QUEENCELL_ROOT/runtime/id")"; }
@@ -32,7 +44,7 @@ jdk_places() {
     sed -n 's:.*<jdkHome>[[:space:]]*\(.*[^[:space:]]\)[[:space:]]*</jdkHome>.*:\1:p' "$HOME/.m2/toolchains.xml"
   fi
   printf '%s\n' "${QUEENCELL_JDK_FOLDER:-/usr/lib/jvm}"/* /usr/java/* /opt/java/* /opt/jdk* /opt/*/jdk* \
-    "${HOME:-/nonexistent}"/{.sdkman/candidates/java,.jdks}/*
+    "${HOME:-/nonexistent}"/{.sdkman/candidates/java,.jdks}/* "$(tool_cache)/jdk-$JDK_RELEASE_MIN"
 }
 
 # find_jdk [PROGRAM]: sets QUEENCELL_JDK (its folder) and JAVA (its launcher), or says what to install. To run
@@ -51,8 +63,8 @@ find_jdk() {
     if ((release >= JDK_RELEASE_MIN)); then release="$place, a runtime without the compiler $program"; fi
     if [[ "$found," != *" $release,"* ]]; then found+="${found:+,} $release"; fi
   done
-  if ! command -v mvn >/dev/null; then missing+=(mvn); fi
+  if [[ -z $(maven_path) ]]; then missing+=(mvn); fi
   die "no JDK of release $JDK_RELEASE_MIN or newer${found:+ (found only$found)}; install one or set JAVA_HOME to it
-  install with: $(install_command "${missing[@]}")
-  where the system has no such package (Debian 12), unpack a JDK $JDK_RELEASE_MIN from https://adoptium.net into /opt"
+  vm-cell.sh up installs one into $(tool_cache) without root, unless QUEENCELL_INSTALL is 0
+  or install with: $(install_command "${missing[@]}")"
 }

@@ -46,6 +46,17 @@ need_free_ports() {
   fi
 }
 
+# check_ports_before_build: names taken ports before minutes go into downloads and the build. A home that may have
+# running processes holds its own ports, and is checked only at the start of the cell.
+check_ports_before_build() (
+  if [[ -n ${OPT_NO_BUILD:-} || -e $QUEENCELL_HOME/up || -d $(unfinished_up) ]]; then return 0; fi
+  load_cell_env || true
+  set_ports "${OPT_PORT_BASE:-${QUEENCELL_PORT_BASE:-}}"
+  if [[ -n ${OPT_PG:-} ]]; then parse_pg "$OPT_PG"; fi
+  if [[ -n ${OPT_STATE_PG:-} ]]; then parse_statepg "$OPT_STATE_PG"; fi
+  need_free_ports
+)
+
 HTTP_TIMEOUT_S=$((10 * PATIENCE))
 
 # http METHOD [HOST/]PORT PATH [HEADER] [BODY]: one call, by default to 127.0.0.1. Sets HTTP_STATUS (0: no answer) and

@@ -5,13 +5,15 @@
 # Locale, time zone, umask, options for bash, Java, PostgreSQL and grep: what the caller has set for
 # himself reaches neither these scripts nor the programs that they start. Only what is in KEPT stays.
 set -Eeuo pipefail
+# shellcheck source=/dev/null # checked on its own
+source "${BASH_SOURCE[0]%/*}/linux.sh"
 
 # The kit's own settings (docs/reference.md) come last.
 KEPT=' PATH HOME USER LOGNAME SHELL PWD TMPDIR LD_LIBRARY_PATH XDG_CACHE_HOME XDG_RUNTIME_DIR DBUS_SESSION_BUS_ADDRESS
  TERM COLUMNS LINES PAGER LESS EDITOR VISUAL JAVA_HOME LOADER_JAVA_OPTS PGSS QUEENCELL_ADMIN_TOKEN
  QUEENCELL_ADMIN_TOKEN_FILE QUEENCELL_AOT QUEENCELL_CACHE QUEENCELL_CGROUP_ROOT QUEENCELL_FORCE_POINT QUEENCELL_HOME
  QUEENCELL_JDK_FOLDER QUEENCELL_PATIENCE QUEENCELL_PG QUEENCELL_POSTGRES_FOLDER QUEENCELL_SYSTEMD_MARK QUEENCELL_TRACE
- QUEENCELL_STATE_PG QUEENCELL_USER QUEENCELL_WARM_UP_MS '
+ QUEENCELL_STATE_PG QUEENCELL_USER QUEENCELL_WARM_UP_MS QUEENCELL_INSTALL QUEENCELL_ADOPTIUM_URL QUEENCELL_APACHE_URL '
 KEPT=${KEPT//$'\n'/}
 
 # shellcheck disable=SC2046 # names hold no blanks
@@ -47,9 +49,14 @@ SCRIPT=$(readlink -f -- "$0")
 SCRIPT=${SCRIPT#"$QUEENCELL_ROOT/"}
 SAY_AS=${SCRIPT##*/}
 
-for part in say options settings home copies unfinished jdk ports account secrets jars postgres units caps backend-supervised \
+for part in say options settings home copies unfinished jdk toolchain ports account secrets jars postgres units caps backend-supervised \
   backend-systemd aot network restore up change down try upgrade shapes conductor points faults pair; do
   # shellcheck source=/dev/null # each is checked on its own
   source "$QUEENCELL_ROOT/tools/lib/$part.sh"
 done
 trap say_unexpected ERR
+
+if [[ $* == --version ]]; then
+  say "Queen Cell $(kit_version)"
+  exit 0
+fi

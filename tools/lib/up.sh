@@ -41,6 +41,8 @@ ensure_up() {
   if is_package; then
     step 'take the Java runtime of the package' install_runtime
   else
+    check_ports_before_build
+    provide_toolchain
     step 'find a JDK' find_jdk
     step 'build the jars' need_jars
   fi

@@ -1,0 +1,130 @@
+# Installs a missing JDK or Maven into the cache, without root: from conda-forge where a conda client exists,
+# otherwise from Adoptium and Apache.
+#
+# A tool's files go to CACHE/toolchain/TOOL. The link CACHE/TOOL, by which jdk.sh finds the tool, is made
+# last, so an interrupted installation is never used.
+
+MAVEN_VERSION=3.9.16
+ADOPTIUM_URL=${QUEENCELL_ADOPTIUM_URL:-https://api.adoptium.net}
+APACHE_URL=${QUEENCELL_APACHE_URL:-https://archive.apache.org/dist}
+DOWNLOAD_TIMEOUT_S=$((30 * PATIENCE))
+CA_BUNDLES=(/etc/ssl/certs/ca-certificates.crt /etc/pki/tls/certs/ca-bundle.crt /etc/ssl/ca-bundle.pem)
+
+# provide_toolchain: installs what this command needs: a JDK, and Maven too if the jars must be built.
+provide_toolchain() {
+  if is_package; then return 0; fi
+  if [[ -n ${OPT_BUILD:-} || (-z ${OPT_NO_BUILD:-} && -n $(stale_jar)) ]]; then install_missing javac; else install_missing java; fi
+}
+
+# install_missing java|javac: java asks for a runtime, javac for a compiler and Maven.
+install_missing() {
+  local cache conda='' jdk='' maven='' wanted
+  case ${QUEENCELL_INSTALL:-1} in
+    0) return 0 ;;
+    1) conda=$(command -v micromamba || command -v mamba || command -v conda) || true ;;
+    download) ;;
+    *) wrong_use "QUEENCELL_INSTALL is '$QUEENCELL_INSTALL'; it takes 1 (install a missing JDK or Maven), download (the same without conda) or 0" ;;
+  esac
+  if ! (find_jdk "$1") 2>/dev/null; then jdk="JDK $JDK_RELEASE_MIN (up to 180 MB)"; fi
+  if [[ $1 == javac && -z $(maven_path) ]]; then maven='Maven (10 MB)'; fi
+  if [[ -n $jdk$maven ]]; then
+    cache=$(tool_cache) wanted=$jdk${jdk:+${maven:+ and }}$maven
+    say "Installing $wanted into $cache${conda:+, with ${conda##*/} from conda-forge}. QUEENCELL_INSTALL=0 forbids this."
+    if ! mkdir -p -- "$cache/toolchain" 2>/dev/null || [[ ! -w $cache/toolchain ]]; then die "can't write in $cache; name another folder in QUEENCELL_CACHE"; fi
+    exec 8<"$cache/toolchain"
+    flock -n 8 || step 'wait for another installation' flock 8
+    if [[ -n $jdk ]]; then step 'install the JDK' install_tool "jdk-$JDK_RELEASE_MIN" javac "$conda"; fi
+    if [[ -n $maven ]]; then step 'install Maven' install_tool maven mvn "$conda"; fi
+    rm -rf -- "$cache/toolchain/downloads"
+    exec 8<&-
+  fi
+  sync_trust_store "$1"
+}
+
+# install_tool TOOL PROGRAM [CONDA-CLIENT]: the functions below fill TOOL_FOLDER, and write to TOOL_LOG.
+install_tool() {
+  local cache inside=''
+  cache=$(tool_cache)
+  TOOL_FOLDER=$cache/toolchain/$1 TOOL_LOG=$cache/toolchain/$1.log DOWNLOADS=$cache/toolchain/downloads
+  STEP_NOTE=$cache/$1
+  # Another command may have installed the tool while this one waited for the lock.
+  if [[ -x $cache/$1/bin/$2 ]]; then return 0; fi
+  rm -rf -- "${cache:?}/$1" "$TOOL_FOLDER" "$TOOL_LOG" "$DOWNLOADS"
+  mkdir -- "$DOWNLOADS"
+  tell_progress size_text "$DOWNLOADS"
+  case $2:${3:+conda} in
+    javac:conda) inside=/lib/jvm && conda_create "$3" "openjdk=$JDK_RELEASE_MIN" ;;
+    mvn:conda) conda_create "$3" --no-deps 'maven=3' ;;
+    javac:) download_jdk ;;
+    mvn:) download_maven ;;
+  esac
+  if [[ ! -x $TOOL_FOLDER$inside/bin/$2 ]]; then die "$TOOL_FOLDER$inside has no bin/$2 that can be run"; fi
+  sync -f -- "$TOOL_FOLDER"
+  ln -sT -- "toolchain/$1$inside" "$cache/$1"
+}
+
+# conda_create CLIENT ARGUMENT…: with the caller's environment, which has the proxies and mirrors.
+conda_create() {
+  as_caller env CONDA_PKGS_DIRS="$DOWNLOADS" "$1" create --yes --prefix "$TOOL_FOLDER" --override-channels --channel conda-forge "${@:2}" \
+    >"$TOOL_LOG" 2>&1 </dev/null 9>&- || die_with_log "${1##*/} failed (QUEENCELL_INSTALL=download does without it)" "$TOOL_LOG" less
+}
+
+# download_jdk: the newest Temurin of the release. Adoptium's API returns its address and checksum.
+download_jdk() {
+  local asset url='' checksum=''
+  download "$ADOPTIUM_URL/v3/assets/latest/$JDK_RELEASE_MIN/hotspot?os=linux&architecture=${HOSTTYPE/x86_64/x64}&image_type=jdk&vendor=eclipse" asset.json
+  asset=$(<"$DOWNLOADS/asset.json") asset=${asset#*\"package\"}
+  if [[ $asset =~ \"link\"\ *:\ *\"(https?://[^\"]+)\" ]]; then url=${BASH_REMATCH[1]}; fi
+  if [[ $asset =~ \"checksum\"\ *:\ *\"([0-9a-f]{64})\" ]]; then checksum=${BASH_REMATCH[1]}; fi
+  if [[ -z $url || -z $checksum ]]; then die "$(masked "$ADOPTIUM_URL") lists no JDK $JDK_RELEASE_MIN for Linux on $HOSTTYPE; install one, and set JAVA_HOME"; fi
+  unpack_verified "$url" sha256sum "$checksum"
+}
+
+download_maven() {
+  local checksum url=$APACHE_URL/maven/maven-3/$MAVEN_VERSION/binaries/apache-maven-$MAVEN_VERSION-bin.tar.gz
+  download "$url.sha512" checksum
+  checksum=$(<"$DOWNLOADS/checksum")
+  unpack_verified "$url" sha512sum "${checksum%%[[:space:]]*}"
+}
+
+# unpack_verified URL CHECKSUM-PROGRAM CHECKSUM
+unpack_verified() {
+  need_programs tar gzip
+  download "$1" archive
+  if [[ $("$2" <"$DOWNLOADS/archive") != "$3  -" ]]; then
+    rm -f -- "$DOWNLOADS/archive"
+    die "$(masked "$1") does not match its published checksum, and was not installed"
+  fi
+  mkdir -- "$TOOL_FOLDER"
+  tar -xzf "$DOWNLOADS/archive" -C "$TOOL_FOLDER" --strip-components 1 --no-same-owner --no-same-permissions 2>>"$TOOL_LOG" ||
+    die_with_log "can't unpack into $TOOL_FOLDER ($(free_space_text "$TOOL_FOLDER"))" "$TOOL_LOG" less
+}
+
+# download URL NAME: into DOWNLOADS. A stalled transfer times out; a slow one does not.
+download() {
+  local -a client=(curl -fsSL --proto-redir '=https' --retry 2 --connect-timeout "$DOWNLOAD_TIMEOUT_S" --speed-time "$DOWNLOAD_TIMEOUT_S" -o)
+  if ! command -v curl >/dev/null && command -v wget >/dev/null; then client=(wget -nv --tries 3 --timeout "$DOWNLOAD_TIMEOUT_S" -O); fi
+  need_programs "${client[0]}"
+  as_caller "${client[@]}" "$DOWNLOADS/$2" "$1" 2>"$TOOL_LOG" 9>&- || die_with_log "can't download $(masked "$1")" "$TOOL_LOG" less
+}
+
+# sync_trust_store java|javac: makes the cache's JDK, if it is the one in use, trust the same certificate authorities as
+# the system and SSL_CERT_FILE. With the JDK's own list, Maven fails behind a proxy that inspects TLS.
+sync_trust_store() {
+  local jdk file checksum said
+  local -a bundles=()
+  jdk=$(tool_cache)/jdk-$JDK_RELEASE_MIN
+  if [[ ! -w $jdk || $(find_jdk "$1" && say "$QUEENCELL_JDK") != "$jdk" ]]; then return 0; fi
+  for file in "${CA_BUNDLES[@]}" "$(as_caller printenv SSL_CERT_FILE || true)"; do
+    if [[ -f $file && -r $file ]]; then bundles+=("$file"); fi
+  done
+  if ((${#bundles[@]} == 0)); then return 0; fi
+  checksum=$(cat -- "${bundles[@]}" | cksum)
+  if [[ -f $jdk/trusted && $(<"$jdk/trusted") == "$checksum" ]]; then return 0; fi
+  if said=$("$jdk/bin/java" "${CELL_JVM[@]}" "$QUEENCELL_ROOT/cell/src/main/java/dev/queencell/cell/prepare/TrustStore.java" \
+    "$jdk/lib/security/cacerts" "${bundles[@]}" 2>&1); then
+    say "$checksum" >"$jdk/trusted"
+  else
+    note "the JDK's trust store was not updated from ${bundles[*]}: ${said%%$'\n'*}"
+  fi
+}
