@@ -11,6 +11,7 @@ import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
+import dev.queencell.testsupport.TestSeed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -75,7 +76,7 @@ class PartitionHistoryIT {
 
   @Test
   void everyHistoryObeysTheRulesOfAPartition() throws Exception {
-    seed = Long.getLong("queencell.seed", System.nanoTime());
+    seed = TestSeed.get();
     System.out.println("PartitionHistoryIT seed " + seed);
     var tenants = List.of(tenant, neighbour);
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {

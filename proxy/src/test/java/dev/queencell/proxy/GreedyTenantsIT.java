@@ -10,7 +10,9 @@ import dev.queencell.platform.Json;
 import dev.queencell.proxy.GreedyCalls.Call;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
+import dev.queencell.testsupport.RunsAlone;
 import dev.queencell.testsupport.TestDatabase;
+import dev.queencell.testsupport.TestSeed;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,7 +23,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * {@code -Dqueencell.rounds=N} runs longer; each round brings new tenants, and one more odd value
  * for every field.
  */
+@RunsAlone
 class GreedyTenantsIT {
   private static final int ROUNDS = Integer.getInteger("queencell.rounds", 1);
   private static final int TENANTS_A_ROUND = 2;
@@ -76,8 +78,7 @@ class GreedyTenantsIT {
   @RegisterExtension static final TestDatabase STATE = EdgeBench.stateDatabase();
   @RegisterExtension static final TestDatabase MESSAGES = EdgeBench.brokerDatabase();
 
-  private final long seed =
-      Long.getLong("queencell.seed", ThreadLocalRandom.current().nextLong(1L << 40));
+  private final long seed = TestSeed.get();
   private final SplittableRandom random = new SplittableRandom(seed);
   private final GreedyCalls calls = new GreedyCalls();
   private final Set<String> validated = new HashSet<>();

@@ -13,6 +13,7 @@ import dev.queencell.state.store.Database;
 import dev.queencell.state.usage.MonthlyQuotas;
 import dev.queencell.testsupport.LoggedErrors;
 import dev.queencell.testsupport.TestDatabase;
+import dev.queencell.testsupport.TestSeed;
 import java.time.Instant;
 import java.time.YearMonth;
 import java.time.ZoneOffset;
@@ -108,7 +109,7 @@ class MeteringIT {
 
   @Test
   void batchesFromManySendersAtOnceWithRepetitionsAddUpExactly() throws Exception {
-    long seed = System.nanoTime();
+    long seed = TestSeed.get();
     var random = new Random(seed);
     var clusters = List.of(state.tenant("a"), state.tenant("b"), state.tenant("c"));
     var calls = new ArrayList<Callable<StateClient.Answer>>();

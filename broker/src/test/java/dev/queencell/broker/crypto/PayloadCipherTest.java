@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.TestSeed;
 import java.util.Base64;
 import java.util.List;
 import java.util.Random;
@@ -42,7 +43,7 @@ class PayloadCipherTest {
 
   @Test
   void theLargestMessageOpensToo() {
-    var seed = System.nanoTime();
+    var seed = TestSeed.get();
     var bytes = new byte[16 * 1024 * 1024];
     new Random(seed).nextBytes(bytes);
     assertArrayEquals(bytes, open(cipher, cipher.seal(bytes, 0, bytes.length)), "seed " + seed);

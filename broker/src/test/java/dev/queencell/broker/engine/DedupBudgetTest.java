@@ -9,6 +9,7 @@ import dev.queencell.broker.rule.DedupWindow;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.Simulation;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.TestSeed;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -45,7 +46,7 @@ class DedupBudgetTest {
 
   @Test
   void windowsLargerThanTheBudgetGiveTheVerdictsOfAMap() {
-    long seed = System.nanoTime();
+    long seed = TestSeed.get();
     System.out.println("DedupBudgetTest seed " + seed);
     var random = new Random(seed);
     Map<String, UUID> stored = new HashMap<>();

@@ -10,6 +10,7 @@ import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.RunsAlone;
 import dev.queencell.testsupport.TestDatabase;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryType;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a partition costs while it is idle, and with one leased message. */
 @Timeout(300)
+@RunsAlone
 class PartitionMemoryIT {
   private static final int PARTITIONS = 50_000;
 
@@ -176,7 +178,8 @@ class PartitionMemoryIT {
 
   private static boolean isCheckpointed() {
     var sql =
-        "SELECT count(*) FROM queen.partitions p JOIN queen.queues q ON q.id = p.queue_id WHERE q.name = 'open' AND p.next_offset = 0";
+        "SELECT count(*) FROM queen.partitions p JOIN queen.queues q ON q.id = p.queue_id WHERE"
+            + " q.name = 'open' AND p.next_offset = 0";
     return DATABASE.number(sql) == 0;
   }
 

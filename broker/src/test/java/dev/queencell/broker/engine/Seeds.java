@@ -2,9 +2,9 @@ package dev.queencell.broker.engine;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.queencell.testsupport.TestSeed;
 import java.lang.management.ManagementFactory;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.zip.CRC32C;
 
 /**
@@ -23,7 +23,7 @@ final class Seeds {
   /** Prints the seeds, the speed and a digest of all answers; a failure names its seed. */
   static void run(String name, int histories, History history) {
     Long only = Long.getLong("queencell.seed");
-    long first = only == null ? ThreadLocalRandom.current().nextLong(1L << 40) : only;
+    long first = TestSeed.get();
     int count = Integer.getInteger("queencell.histories", only == null ? histories : 1);
     var digest = new CRC32C();
     System.out.printf("%s: seeds %d to %d%n", name, first, first + count - 1);

@@ -18,6 +18,7 @@ import dev.queencell.broker.store.Database;
 import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
+import dev.queencell.testsupport.TestSeed;
 import java.io.ByteArrayOutputStream;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -162,7 +163,7 @@ class JsonTortureIT {
   @ParameterizedTest
   @ValueSource(strings = {"plain", "sealed"})
   void theLargestStringComesBackAndAByteMoreIsRefused(String queue) throws Exception {
-    long seed = System.nanoTime();
+    long seed = TestSeed.get();
     var random = new Random(seed);
     var payload = new byte[LARGEST_BYTES];
     payload[0] = '"';

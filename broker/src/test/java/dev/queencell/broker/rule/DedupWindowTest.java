@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.testsupport.TestSeed;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Random;
@@ -33,7 +34,7 @@ class DedupWindowTest {
 
   @Test
   void aWindowThatGrowsAndShrinksGivesTheVerdictsOfAMapOrNone() {
-    long seed = System.nanoTime();
+    long seed = TestSeed.get();
     var random = new Random(seed);
     var window = new DedupWindow(Long.MIN_VALUE);
     var offsets = new HashMap<TransactionKey, Long>();

@@ -12,6 +12,7 @@ import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.engine.Transactions;
+import dev.queencell.testsupport.TestSeed;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -57,7 +58,7 @@ class TransactionOrderTest {
   @ParameterizedTest
   @CsvSource({"span,true", "span,false", "shared,true", "ordered,true"})
   void transactionsInAnyOrderAndSentTwiceGiveEachOutputOnce(String delivery, boolean namesLease) {
-    long seed = System.nanoTime();
+    long seed = TestSeed.get();
     var random = new Random(seed);
     var inputs = IntStream.range(10, 30).mapToObj(Integer::toString).toList();
     in.configure("'delivery':'%s'".formatted(delivery));

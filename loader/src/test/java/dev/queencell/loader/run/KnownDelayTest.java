@@ -14,6 +14,7 @@ import dev.queencell.loader.pace.MovingWindow;
 import dev.queencell.loader.pace.Schedule;
 import dev.queencell.loader.pace.Ticks;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.TestSeed;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
@@ -48,7 +49,7 @@ class KnownDelayTest {
 
   @Test
   void percentilesAreThoseOfTheKnownDelaysFromScheduleAndFromSend() {
-    long seed = System.nanoTime();
+    long seed = TestSeed.get();
     System.out.println("seed " + seed);
     var random = new Random(seed);
     var ticks = new ServersTicks();

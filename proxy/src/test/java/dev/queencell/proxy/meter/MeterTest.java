@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.TestSeed;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -285,7 +286,7 @@ class MeterTest {
   @Test
   void manyThreadsAndManyBatchesAddUpExactly() throws Exception {
     var ledger = new Ledger();
-    long seed = System.nanoTime();
+    long seed = TestSeed.get();
     long expected;
     try (var meter = meter(ledger, 1)) {
       var threads = new ArrayList<Thread>();

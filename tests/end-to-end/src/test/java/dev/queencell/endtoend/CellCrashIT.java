@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.RunsAlone;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -45,6 +46,7 @@ class CellCrashIT {
   @TempDir Path folder;
 
   @Test
+  @RunsAlone
   void aRestartOfTheBrokerFailsNoRequestAndTheLatencyCountsTheWait() throws Exception {
     var awayMs = new AtomicLong();
     var record =

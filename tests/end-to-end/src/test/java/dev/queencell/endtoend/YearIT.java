@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.TestDatabase;
+import dev.queencell.testsupport.TestSeed;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
@@ -54,7 +55,7 @@ class YearIT {
   @RegisterExtension static final TestDatabase BROKER = TestDatabase.empty();
   @RegisterExtension static final TestDatabase STATE = TestDatabase.empty();
 
-  private final long seed = System.nanoTime();
+  private final long seed = TestSeed.get();
   private final Random random = new Random(seed);
   private final List<String> clusters = new ArrayList<>();
   private final TreeMap<Instant, List<ObjectNode>> lateBatches = new TreeMap<>();

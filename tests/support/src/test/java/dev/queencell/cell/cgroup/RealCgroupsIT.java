@@ -34,7 +34,8 @@ class RealCgroupsIT {
   @BeforeEach
   void requireCgroups() {
     var detection = Detection.here();
-    assumeTrue(detection.cgroups().isPresent(), detection::reason);
+    assumeTrue(
+        detection.cgroups().isPresent(), () -> "no writable control groups: " + detection.reason());
     cgroups = detection.cgroups().get();
   }
 

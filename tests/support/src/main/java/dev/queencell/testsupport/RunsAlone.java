@@ -1,0 +1,16 @@
+package dev.queencell.testsupport;
+
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import org.junit.jupiter.api.Tag;
+
+/**
+ * Marks a test that measures a heap, or restarts a service within its clients' time-out. {@code
+ * tests/all.sh} runs it last, in a JVM of its own, while no other test runs.
+ */
+@Tag("alone")
+@Retention(RetentionPolicy.RUNTIME)
+@Target({ElementType.TYPE, ElementType.METHOD})
+public @interface RunsAlone {}
