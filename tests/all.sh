@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Runs every test: builds once, then runs the Java tests of each module, the tests of the scripts and
-# the check of the formatting side by side. Installs nothing. QUEENCELL_TEST_JOBS=N runs N jobs at once.
+# the check of the formatting side by side. Installs only a missing JDK or Maven. QUEENCELL_TEST_JOBS=N runs N jobs at once.
 # `--since REF` runs only what the changes since that commit reach; with `--list` it only says what that is.
-# QUEENCELL_TEST_SETUP names a program that runs beside the build; .ci/run installs tools with it.
+# `--rest` follows check.sh: it uses that build, and leaves out those tests.
 set -euo pipefail
 cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/.."
 source tests/jobs.sh
@@ -17,15 +17,11 @@ JOBS_OF_CHANGED_SERVICE=3
 
 WAITS_LONGEST=tests/scripts/sqs.bats
 
-# This test restarts a broker under load, within its clients' time-out: it needs the whole machine.
-ALONE='.*CellCrashIT#aRestart.*'
-ALONE_SOURCE=tests/end-to-end/src/test/java/dev/queencell/endtoend/CellCrashIT.java
-
-# reached_classes MODULE
+# reached_classes MODULE: without the classes that run alone as a whole.
 reached_classes() {
   local class
   for class in $(test_classes "$1" 'Test|IT'); do
-    if is_reached "$1/src/test/java/$class"; then printf '%s\n' "$class"; fi
+    if is_reached "$1/src/test/java/$class" && ! grep -q '^@RunsAlone' "$1/src/test/java/$class"; then printf '%s\n' "$class"; fi
   done
 }
 
@@ -45,34 +41,49 @@ start_module_jobs() {
   for ((job = 1; job <= jobs; job++)); do
     mapfile -t classes < <(reached_classes "$1" | awk -v job="$job" -v jobs="$jobs" 'NR % jobs == job % jobs' | selecting)
     if ((jobs > 1)); then name=${1##*/}-$job; fi
-    if ((${#classes[@]} > 0)); then start_java_job "$name" "$1" "${classes[@]}" --exclude-methodname "$ALONE"; fi
+    if ((${#classes[@]} > 0)); then start_java_job "$name" "$1" "${classes[@]}" --exclude-tag alone; fi
+  done
+}
+
+# run_alone MODULE: its tests with @RunsAlone, one class after the other.
+run_alone() {
+  local class
+  for class in $(alone_classes "$1"); do
+    if ! is_reached "$1/src/test/java/$class"; then continue; fi
+    await_jobs
+    start_java_job "alone-$(basename -- "$class" .java)" "$1" "$(selecting <<<"$class")" --include-tag alone
+  done
+}
+
+reach_rest() {
+  local module class
+  if [[ ! -e $JOB_LOGS/built ]]; then die '--rest needs the build of tests/check.sh; run that first'; fi
+  reach "${TESTS[@]}"
+  for module in $(modules_but ''); do
+    for class in $(check_classes "$module"); do unset "REACHED[$module/src/test/java/$class]"; done
   done
 }
 
 list_tests
 case $#:${1:-}:${3:-} in
   0::) reach "${TESTS[@]}" ;;
+  1:--rest:) reach_rest ;;
   2:--since: | 3:--since:--list)
     reach_since "$2"
     tell_reach
     if (($# == 3 || ${#REACHED[@]} == 0)); then exit 0; fi
     ;;
-  *) SAID_STATUS=2 die 'it takes --since REF [--list], or nothing' ;;
+  *) SAID_STATUS=2 die 'it takes --since REF [--list], --rest, or nothing' ;;
 esac
-need_programs mvn python3
-if [[ -z ${QUEENCELL_TEST_SETUP:-} ]]; then need_programs jq curl npx bats shellcheck shfmt; fi
-use_jdk
-
-printf 'Building, then %d to %d jobs at once; the logs are in %s\n' "$JOBS_AT_ONCE" "$JOBS_MAX" "$JOB_LOGS"
-start_build_job package
-if [[ -n ${QUEENCELL_TEST_SETUP:-} ]]; then start_job setup "$QUEENCELL_TEST_SETUP"; fi
-require_jobs
+if [[ -z ${QUEENCELL_TEST_SETUP:-} ]]; then need_programs python3 jq curl npx bats shellcheck shfmt; fi
+if [[ ${1:-} == --rest ]]; then use_jdk; else build package; fi
 
 # The checks use the CPUs while the tests wait for the seed's home and class archives.
 if reaches_services; then start_job seed tests/scripts/seed-home.sh "$TEST_RUN_FOLDER/seed"; fi
 if is_reached error-prone; then start_job error-prone tests/lint/error-prone.sh "${CHANGED_JAVA[@]}"; fi
 if is_reached spotless; then start_spotless_job "${CHANGED_JAVA[@]}"; fi
 await_job seed
+if (($# == 0)); then start_job whole-cell tests/whole-cell.sh; fi
 for module in "${SLOW_MODULES[@]}"; do start_module_jobs "$module"; done
 start_reached_scripts "$WAITS_LONGEST"
 for file in "${SLOW_SCRIPT_TESTS[@]}"; do
@@ -82,6 +93,5 @@ for module in $(modules_but "${SLOW_MODULES[@]}"); do start_module_jobs "$module
 if is_reached lint; then start_job lint tests/lint.sh; fi
 if is_reached languages; then start_job languages tests/lint/languages.sh; fi
 start_reached_scripts "${QUICK_SCRIPT_TESTS[@]}"
-await_jobs
-if is_reached "$ALONE_SOURCE"; then start_java_job alone tests/end-to-end "$(selecting <<<"${ALONE_SOURCE#*/java/}")" --include-methodname "$ALONE"; fi
+for module in $(modules_but ''); do run_alone "$module"; done
 finish_jobs

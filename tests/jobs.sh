@@ -1,6 +1,9 @@
 # shellcheck shell=bash
-# Runs test jobs side by side, for all.sh, quick.sh and run.sh. Each job writes to its own log. A job that fails
+# Runs test jobs side by side, for all.sh, check.sh, quick.sh and run.sh. Each job has its own log. A job that fails
 # stops no other, and the output ends with every failure. Sourced in the repository's top folder.
+
+# shellcheck source=/dev/null # checked on its own
+source "${BASH_SOURCE[0]%/*}/../tools/lib/linux.sh"
 
 # Tests wait for much of their time. While the CPUs idle, further jobs start, up to JOBS_MAX. A job takes about 1 GiB.
 JOBS_AT_ONCE=${QUEENCELL_TEST_JOBS:-$(($(nproc) < 5 ? $(nproc) + 1 : 6))}
@@ -15,6 +18,11 @@ FAILURE_LINES_MAX=150
 
 if ! [[ $JOBS_AT_ONCE =~ ^[1-9][0-9]?$ ]]; then
   printf "%s: QUEENCELL_TEST_JOBS is '%s'; it takes a whole number from 1 to 99\n" "$0" "$JOBS_AT_ONCE" >&2
+  exit 2
+fi
+
+if ! [[ ${QUEENCELL_TEST_SEED:-} =~ ^[0-9]{0,18}$ ]]; then
+  printf "%s: QUEENCELL_TEST_SEED is '%s'; it takes a whole number of up to 18 digits\n" "$0" "$QUEENCELL_TEST_SEED" >&2
   exit 2
 fi
 
@@ -58,9 +66,11 @@ source "${BASH_SOURCE[0]%/*}/../tools/lib/say.sh"
 # start_job NAME COMMAND…: waits for a free place first. Linux shares the CPUs out by session, so a
 # session for each job keeps a test with many threads from starving the others.
 start_job() {
+  local -a cpu_timer=()
+  if command -v python3 >/dev/null; then cpu_timer=(tests/cpu-time.py "$TEST_RUN_FOLDER/$1.cpu"); fi
   await_place
   setsid env --default-signal=INT,QUIT PYTHONCOERCECLOCALE=0 timeout --verbose --signal INT --kill-after 2m "$JOB_DEADLINE" \
-    tests/cpu-time.py "$TEST_RUN_FOLDER/$1.cpu" "${@:2}" >"$JOB_LOGS/$1.log" 2>&1 </dev/null {SILENT_PIPE}<&- &
+    "${cpu_timer[@]}" "${@:2}" >"$JOB_LOGS/$1.log" 2>&1 </dev/null {SILENT_PIPE}<&- &
   RUNNING[$!]=$1 BEGAN[$!]=$SECONDS
 }
 
@@ -99,14 +109,14 @@ collect_jobs() {
 
 # tell_job NAME STATUS SECONDS: a job that fails without a failed test, such as a linter, counts as one failure.
 tell_job() {
-  local passed failed skipped cpu_s=0 tests='' result=passed
+  local passed failed skipped cpu_s='' tests='' result=passed
   read -r passed failed skipped < <(counts "$JOB_LOGS/$1.log")
   if [[ -s $TEST_RUN_FOLDER/$1.cpu ]]; then cpu_s=$(<"$TEST_RUN_FOLDER/$1.cpu"); fi
   if ((passed + failed + skipped > 0)); then printf -v tests '%4d tests' $((passed + failed + skipped)); fi
   if ((skipped > 0)); then tests+=", $skipped skipped"; fi
   if (($2 != 0 && failed == 0)); then failed=1; fi
   if ((failed > 0)); then result=FAILED FAILED+=("$1"); fi
-  printf '%s %5d s %5d s CPU  %-26s%s\n' "$result" "$3" "$cpu_s" "$1" "$tests"
+  printf '%s %5d s %11s  %-26s%s\n' "$result" "$3" "${cpu_s:+$cpu_s s CPU}" "$1" "$tests"
   ((TESTS_PASSED += passed, TESTS_FAILED += failed, TESTS_SKIPPED += skipped, CPU_S += cpu_s)) || true
 }
 
@@ -135,14 +145,17 @@ failures() {
 
 # finish_jobs: waits for all jobs, tells every failure and the sum, and ends the script.
 finish_jobs() {
-  local name
+  local name cpu=''
   await_jobs
+  if ((CPU_S > 0)); then cpu=", $CPU_S s CPU"; fi
   for name in "${FAILED[@]}"; do
     printf '\n=== %s failed; the whole log is %s\n' "$name" "$JOB_LOGS/$name.log"
     failures "$JOB_LOGS/$name.log" | abridge
   done
-  printf '\n%d s, %d s CPU, %d tests skipped%s\n' "$SECONDS" "$CPU_S" "$TESTS_SKIPPED" "${FAILED[*]:+; FAILED: ${FAILED[*]}}"
+  printf '\n%d s%s, %d tests skipped%s\n' "$SECONDS" "$cpu" "$TESTS_SKIPPED" "${FAILED[*]:+; FAILED: ${FAILED[*]}}"
   printf '%d passed, %d failed\n' "$TESTS_PASSED" "$TESTS_FAILED"
+  # .ci/run adds up its stages from this file.
+  say "$TESTS_PASSED $TESTS_FAILED ${FAILED[*]}" >>"$JOB_LOGS/totals"
   exit $((${#FAILED[@]} > 0))
 }
 

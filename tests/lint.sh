@@ -3,7 +3,7 @@
 set -euo pipefail
 cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/.."
 
-mapfile -t scripts < <(find ./*.sh .ci tools tests packaging -name '*.sh' | sort)
+mapfile -t scripts < <(find ./*.sh .ci tools tests packaging -name '*.sh' -o -path .ci/run | sort)
 mapfile -t tests < <(find tests packaging -name '*.bats' | sort)
 # SC2034, SC2154: the parts in tools/lib share variables, and shellcheck looks at one file at a time.
 shellcheck --external-sources --exclude=SC2034,SC2154 -- "${scripts[@]}"

@@ -1,22 +1,40 @@
 # shellcheck shell=bash disable=SC2154
 # Maven builds once and writes each module's class path; JUnit's console launcher runs the built classes.
-# For all.sh and quick.sh, sourced after jobs.sh.
+# For all.sh, check.sh and quick.sh, sourced after jobs.sh.
 
 # Huge pages save compiler and tests about a tenth of their CPU time. A JVM goes without where Linux has none.
 HUGE_PAGES='-XX:+UseTransparentHugePages -Xlog:pagesize=off'
 CLASS_PATH_FILE=target/test-class-path
 
+# The integration tests of check.sh. They need no program but Java.
+CHECK_ITS='BrokerConformance|DeliveryModes|Transaction|PostgresStorage|Migrations|ControlPlane|TenantLife|Isolation|ClientAgainstBroker'
+
 # use_jdk: makes Maven itself run on the JDK that builds, so that it compiles without starting another JVM.
 use_jdk() {
   # shellcheck source=/dev/null # checked on its own
-  JAVA_HOME=$(source tools/lib/jdk.sh && find_jdk javac && printf '%s' "$QUEENCELL_JDK")
-  export JAVA_HOME MAVEN_OPTS="$HUGE_PAGES ${MAVEN_OPTS:-}"
+  source tools/lib/jdk.sh
+  find_jdk javac
+  PATH+=:$(tool_cache)/maven/bin
+  need_programs mvn
+  export JAVA_HOME=$QUEENCELL_JDK MAVEN_OPTS="$HUGE_PAGES ${MAVEN_OPTS:-}"
 }
 
-# start_build_job PHASE: without Error Prone, which is a job of its own (lint/error-prone.sh).
-start_build_job() {
+# build PHASE: ends the script after a failure. Error Prone is a job of its own (lint/error-prone.sh).
+# QUEENCELL_TEST_SETUP names a program that runs beside the build; .ci/run installs tools with it.
+build() {
+  rm -f -- "$JOB_LOGS"/{built,totals}
+  tests/install-toolchain.sh
+  use_jdk
+  printf 'Building, then %d to %d jobs at once; the logs are in %s\n' "$JOBS_AT_ONCE" "$JOBS_MAX" "$JOB_LOGS"
   start_job build mvn -B --fail-at-end -T2 "$1" dependency:build-classpath -Dmdep.outputFile="$CLASS_PATH_FILE" \
     -DskipTests -Dmaven.compiler.fork=false -Djavac.checks=-proc:none -Dspotless.check.skip
+  if [[ -n ${QUEENCELL_TEST_SETUP:-} ]]; then start_job setup "$QUEENCELL_TEST_SETUP"; fi
+  # Without a terminal as its output the progress comes as whole lines, which mix with the jobs' lines.
+  SAY_STEP=build STEP_BEGAN_MS=$(now_ms) tell_progress maven_progress "$JOB_LOGS/build.log" >/dev/null
+  await_job build
+  end_progress
+  require_jobs
+  if [[ $1 == package ]]; then : >"$JOB_LOGS/built"; fi
 }
 
 # start_spotless_job [FILE…]: checks the formatting of these Java files, or of all.
@@ -32,10 +50,11 @@ class_path() {
 }
 
 # start_java_job NAME MODULE LAUNCHER-OPTION…: in the module's folder, with the JVM flags that the pom gives surefire and failsafe.
+# The classes of tests/support also seed the property tests of the modules that do not depend on it.
 start_java_job() {
   local -a flags
   read -r -a flags <<<"$(sed -n 's:.*<test.jvmFlags>\(.*\)</test.jvmFlags>:\1:p' pom.xml) $HUGE_PAGES"
-  start_job "$1" env -C "$2" "$JAVA_HOME/bin/java" "${flags[@]}" -ea -Djava.io.tmpdir="$TMPDIR" -cp "$(class_path "$2")" \
+  start_job "$1" env -C "$2" "$JAVA_HOME/bin/java" "${flags[@]}" -ea -Djava.io.tmpdir="$TMPDIR" -cp "$(class_path "$2"):$PWD/tests/support/target/classes" \
     org.junit.platform.console.ConsoleLauncher execute --disable-banner --disable-ansi-colors --details testfeed --details-theme ascii \
     --fail-if-no-tests --include-classname '.*' --config "jqwik.database=$TMPDIR/jqwik-$1" --reports-dir "$PWD/$JOB_LOGS/$1" "${@:3}"
 }
@@ -50,3 +69,13 @@ modules_but() { sed -n 's:.*<module>\(.*\)</module>.*:\1:p' pom.xml | grep -vxF 
 test_classes() {
   if [[ -d $1/src/test/java ]]; then find "$1/src/test/java" -regextype posix-extended -regex ".*($2)\.java" -printf '%P\n' | sort; fi
 }
+
+# alone_classes MODULE: those of its test classes in which a test has @RunsAlone.
+alone_classes() { grep -rlsE --include='*.java' '^ *@RunsAlone' "$1/src/test/java" | sed 's:.*/src/test/java/::' | sort || true; }
+
+# quick_classes MODULE [ENDING|ENDING…]: its classes of quick.sh, and those with these endings. The loader's *ModeTest run
+# whole loads in real time.
+quick_classes() { test_classes "$1" "Test${2:+|$2}" | grep -v '/loader/.*ModeTest\.java$' | grep -vxF -f <(alone_classes "$1") || true; }
+
+# check_classes MODULE: its classes of check.sh.
+check_classes() { quick_classes "$1" "/($CHECK_ITS)IT"; }

@@ -8,18 +8,11 @@ source tests/jobs.sh
 source tests/maven.sh
 
 SLOW_MODULES=(http broker)
-# These run whole loads in real time.
-LEFT_OUT='/loader/.*ModeTest\.java$'
 
 if (($# > 0)); then SAID_STATUS=2 die 'it takes no arguments; CONTRIBUTING.md says how to run a part of the tests'; fi
-need_programs mvn python3
-use_jdk
-
-printf 'Compiling, then %d to %d jobs at once; the logs are in %s\n' "$JOBS_AT_ONCE" "$JOBS_MAX" "$JOB_LOGS"
-start_build_job test-compile
-require_jobs
+build test-compile
 for module in "${SLOW_MODULES[@]}" $(modules_but "${SLOW_MODULES[@]}"); do
-  mapfile -t classes < <(test_classes "$module" Test | grep -v "$LEFT_OUT" | selecting)
+  mapfile -t classes < <(quick_classes "$module" | selecting)
   if ((${#classes[@]} > 0)); then start_java_job "${module##*/}" "$module" "${classes[@]}"; fi
 done
 finish_jobs

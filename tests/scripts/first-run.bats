@@ -48,3 +48,17 @@ END
   has "--rate is 'many'"
   [[ ! -e $BATS_TEST_TMPDIR/home ]]
 }
+
+@test "on macOS a script says in one line what to use instead" {
+  for script in vm-cell.sh tools/compare.sh tests/check.sh; do
+    run env OSTYPE=darwin24 "$ROOT/$script" -h
+    exits 1
+    has 'on macOS use a Linux virtual machine'
+    ((${#lines[@]} == 1))
+  done
+}
+
+@test "every script prints the version of the build" {
+  version=$(sed -n 's:^  <version>\(.*\)</version>:\1:p' "$ROOT/pom.xml")
+  for script in "$ROOT"/*.sh "$ROOT"/tools/*.sh; do [[ $("$script" --version) == "Queen Cell $version" ]]; done
+}

@@ -29,7 +29,7 @@ record Tracked(String path, boolean isExecutable, String text) {
   }
 
   boolean isShell() {
-    return path.startsWith(".ci/") || SHELL.stream().anyMatch(path::endsWith);
+    return path.equals(".ci/run") || SHELL.stream().anyMatch(path::endsWith);
   }
 
   List<String> lines() {

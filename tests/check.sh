@@ -1,0 +1,19 @@
+#!/usr/bin/env bash
+# Checks a clone on any Linux machine, without root: builds the jars, and runs the unit tests, the main integration tests
+# on a real PostgreSQL, and one whole cell under load. Installs a missing JDK or Maven as vm-cell.sh does.
+set -euo pipefail
+cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/.."
+source tests/jobs.sh
+source tests/maven.sh
+
+SLOW_MODULES=(broker http proxy)
+
+if (($# > 0)); then SAID_STATUS=2 die 'it takes no arguments; CONTRIBUTING.md says how to run other tests'; fi
+need_programs git
+build package
+start_job check-cell tests/whole-cell.sh
+for module in "${SLOW_MODULES[@]}" $(modules_but "${SLOW_MODULES[@]}"); do
+  mapfile -t classes < <(check_classes "$module" | selecting)
+  if ((${#classes[@]} > 0)); then start_java_job "check-${module##*/}" "$module" "${classes[@]}"; fi
+done
+finish_jobs

@@ -1,0 +1,52 @@
+#!/usr/bin/env bats
+# The two stages of .ci/run, in a small repository with the real runner. Maven and Java only record their calls.
+# shellcheck disable=SC2016 # text for other shells: $ is meant literally
+
+load kit
+
+# file PATH TEXT
+file() { mkdir -p -- "${1%/*}" && printf '%s\n' "$2" >"$1" && chmod +x "$1"; }
+
+setup() {
+  cd "$BATS_TEST_TMPDIR" || return
+  (cd "$ROOT" && cp -R --parents .ci pom.xml tests/*.{sh,py} tools/lib "$BATS_TEST_TMPDIR")
+  for script in .ci/install tests/{lint,whole-cell,lint/error-prone,lint/languages,scripts/seed-home}; do file "$script.sh" '#!/bin/sh'; done
+  for class in UnitTest MigrationsIT OtherIT; do file "broker/src/test/java/a/$class.java" ''; done
+  file broker/src/test/java/a/HeapIT.java @RunsAlone
+  file broker/target/test-class-path ''
+  file tests/scripts/one.bats ''
+  file jdk/release 'JAVA_VERSION="25"'
+  file jdk/bin/javac ''
+  file jdk/bin/java '#!/bin/sh
+    echo "$*" | grep -o "class=[^ ]*" >>../classes
+    echo "[ 1 tests successful ]"
+    case $* in *UnitTest*) printf "%b\n" "${UNIT_SAYS:-}" ;; esac'
+  fake mvn <<<'exit "${BUILD_STATUS:-0}"'
+  fake bats <<<'echo "ok 1 a script${BATS_SAYS:-}"'
+  export JAVA_HOME=$PWD/jdk QUEENCELL_TEST_JOBS=9
+}
+
+@test "the stages build once, run each class once and the heap's test last, and accept a listed skip" {
+  BATS_SAYS=' # skip not a machine for it; tools/test-systemd.sh makes one' run .ci/run
+  exits 0
+  [[ ${lines[-1]} == '3 passed, 0 failed' ]]
+  [[ $(xargs <classes) == 'class=a.MigrationsIT class=a.UnitTest class=a.OtherIT class=a.HeapIT' ]]
+  [[ $(grep -cx package "$FAKES/mvn.calls") == 1 ]]
+}
+
+@test "a skip that is not listed fails the run, in bats and in JUnit" {
+  BATS_SAYS=' # skip no browser' UNIT_SAYS='A :: ABORTED\n\tno network\nB > b() :: SKIPPED\n\tReason: disabled' run .ci/run
+  exits 1
+  has 'a script: no browser'
+  has 'A :: ABORTED: no network'
+  [[ ${lines[-1]} == '3 passed, 3 failed' ]]
+}
+
+@test "a failed test of the first stage fails the run after the second stage; a failed build ends it at once" {
+  BUILD_STATUS=1 run .ci/run
+  exits 1
+  [[ ! -e classes ]]
+  UNIT_SAYS='[ 2 tests failed ]' run .ci/run
+  exits 1
+  [[ ${lines[-2]} == 'FAILED: check-broker' && ${lines[-1]} == '4 passed, 2 failed' ]]
+}
