@@ -40,6 +40,8 @@ import dev.queencell.broker.message.PopRoute;
 import dev.queencell.broker.message.Pops;
 import dev.queencell.broker.message.PushRoute;
 import dev.queencell.broker.message.TransactionRoutes;
+import dev.queencell.broker.monitor.IncidentRoute;
+import dev.queencell.broker.monitor.TenantMetrics;
 import dev.queencell.broker.move.MoveRoutes;
 import dev.queencell.broker.queues.ConfigureRoute;
 import dev.queencell.broker.queues.DeletedNames;
@@ -57,6 +59,7 @@ import dev.queencell.broker.system.StatusRoutes;
 import dev.queencell.broker.system.SystemRoutes;
 import dev.queencell.broker.timers.Firing;
 import dev.queencell.broker.timers.Schedules;
+import dev.queencell.broker.timers.SkippingSchedules;
 import dev.queencell.broker.timers.TimerRoutes;
 import dev.queencell.broker.traces.TraceRoutes;
 import dev.queencell.broker.writer.GroupCalls;
@@ -129,7 +132,8 @@ public final class BrokerApi implements AutoCloseable {
     var pushRoute = new PushRoute(engine, gates.pushes());
     var ephemeral = new EphemeralRoutes(calls, config, gates.maintenance());
     store.measure(meters);
-    var firing = Firing.start(calls, gates.cipher(), gates.maintenance(), meters);
+    var skipping = new SkippingSchedules();
+    var firing = Firing.start(calls, gates.cipher(), gates.maintenance(), meters, skipping);
     ephemeral.measure(meters);
     var messages = new MessageRoutes(engine, pushRoute, popRoute, tenancy, bodies, refusals);
     var actions = sqsActions(engine, calls, pops, store, gates);
@@ -146,6 +150,7 @@ public final class BrokerApi implements AutoCloseable {
           stateAndFetch(api, calls, gates, store, meters);
           ephemeral.register(api);
           management(api, calls, gates, store, replays, analytics);
+          monitoring(api, calls, gates, store, skipping);
           new StatusRoutes(engine, config, build, metrics, warmUp).register(routes);
           new SystemRoutes(engine, gates.pushes(), gates.maintenance(), ephemeral::status)
               .register(api);
@@ -260,10 +265,16 @@ public final class BrokerApi implements AutoCloseable {
     new TraceRoutes(calls, api.tenancy()).register(api);
     new GroupRoutes(new Groups(calls), new GroupCalls(calls), gates.maintenance()).register(api);
     new InterventionRoutes(new GroupCalls(calls)).register(api);
-    new TenantBacklogs(calls).register(api);
     new OverviewRoutes(api.engine(), analytics).register(api);
     new AnalyticsRoutes(analytics).register(api);
     new CellRoutes(analytics).register(api);
+  }
+
+  private static void monitoring(
+      ApiRoutes api, WriterCalls calls, Gates gates, EntryStore store, SkippingSchedules skipping) {
+    new TenantBacklogs(calls, skipping::lastSkipMicros).register(api);
+    new IncidentRoute(api.engine(), calls, store, gates.maintenance()).register(api);
+    new TenantMetrics(api.engine(), new Groups(calls)).register(api);
   }
 
   /** The port that is listened on. */

@@ -93,6 +93,19 @@ class BrokerArchitectureTest {
               Map.entry(
                   "deadletters",
                   List.of("http", "json", "writer", "maintenance", "engine", "crypto", "store")),
+              Map.entry(
+                  "monitor",
+                  List.of(
+                      "groups",
+                      "deadletters",
+                      "timers",
+                      "entries",
+                      "http",
+                      "json",
+                      "maintenance",
+                      "writer",
+                      "engine",
+                      "store")),
               Map.entry("traces", List.of("http", "json", "writer", "engine", "store")),
               Map.entry("browse", List.of("http", "json", "writer", "engine", "crypto", "store")),
               Map.entry(

@@ -60,6 +60,7 @@ class OpenApiAnswersIT {
             "dlq",
             "timers",
             "system/backlogs",
+            "system/incidents",
             "messages",
             "traces/names",
             "status",

@@ -14,6 +14,7 @@ import dev.queencell.platform.Json;
 import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.UUID;
@@ -67,7 +68,7 @@ final class StateFixture implements AutoCloseable {
             new GatesFixture(engine, null, GatesFixture.switches(), GatesFixture.OPEN, CIPHER));
     neighbour = new DocumentedClient(api);
     neighbour.post("kv", "[" + put("k", "'theirs'", "") + "]");
-    neighbour.post("timers", "[" + schedule("t", 3_600_000, "theirs") + "]");
+    neighbour.post("timers", "[" + schedule("t", Duration.ofDays(7).toMillis(), "theirs") + "]");
   }
 
   /** The client of a new tenant. */
@@ -112,7 +113,8 @@ final class StateFixture implements AutoCloseable {
   void reload() {
     long takeovers = engine.stats().takeovers();
     count(
-        "pg_stat_activity WHERE CASE WHEN datname = current_database() AND pid <> pg_backend_pid() THEN pg_terminate_backend(pid) END");
+        "pg_stat_activity WHERE CASE WHEN datname = current_database() AND pid <> pg_backend_pid()"
+            + " THEN pg_terminate_backend(pid) END");
     Await.until(
         "the engine owns its database again",
         () -> engine.stats().takeovers() > takeovers && engine.role() == Engine.Role.OWNER);
@@ -137,10 +139,10 @@ final class StateFixture implements AutoCloseable {
           0,
           count(
               """
-          (SELECT tenant, kind, space, count(*) n, sum(bytes) b FROM queen.entries GROUP BY 1, 2, 3) e
-          FULL JOIN queen.entry_spaces s USING (tenant, kind, space)
-          WHERE (n, b) IS DISTINCT FROM (entries, bytes)
-          """),
+              (SELECT tenant, kind, space, count(*) n, sum(bytes) b FROM queen.entries GROUP BY 1, 2, 3) e
+              FULL JOIN queen.entry_spaces s USING (tenant, kind, space)
+              WHERE (n, b) IS DISTINCT FROM (entries, bytes)
+              """),
           "spaces whose sums are wrong");
     }
   }

@@ -63,6 +63,7 @@ final class IsolationCases {
       GET    /api/v1/resources/queues/{queue}/depth      | ?group={group} |
       GET    /api/v1/resources/namespaces                |  |
       GET    /api/v1/resources/tasks                     |  |
+      GET    /api/v1/metrics                             |  |
       GET    /api/v1/resources/overview                  |  |
       GET    /api/v1/consumer-groups                     |  |
       GET    /api/v1/consumer-groups/lagging             | ?minLagSeconds=0 |
@@ -91,6 +92,7 @@ final class IsolationCases {
       POST   /streams/v1/cycle                           |  | {"query_id":"{queryId}","partition_id":"{partitionId}","consumer_group":"{group}","state_ops":[{"type":"delete","key":"k"}],"ack":{ack}}
       DELETE /streams/v1/queries/{name}                  |  |
       GET    /api/v1/system/backlogs                     |  |
+      GET    /api/v1/system/incidents                    |  |
       GET    /api/v1/system/kv-timers                    |  |
       POST   /api/v1/system/kv-timers                    |  | {"kv":false}
       DELETE /api/v1/system/state                        |  |

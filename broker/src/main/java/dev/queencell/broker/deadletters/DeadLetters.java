@@ -102,6 +102,16 @@ public record DeadLetters(WriterCalls calls) {
 
   private static final int PURGE_ROWS = 1_000;
 
+  /** When a queue got its newest dead letter. */
+  public record Newest(String queue, long failedAtMicros) {}
+
+  /** The tenant's queues that have dead letters, the queue with the newest one first. */
+  public List<Newest> newestByQueue(UUID tenant, int queuesMax) {
+    Tx.Row<Newest> newest =
+        row -> new Newest(row.getString("name"), row.getLong("failed_at_micros"));
+    return calls.read(SQL, tx -> tx.list("newest_by_queue", newest, tenant, queuesMax));
+  }
+
   /**
    * Chooses a page of a tenant's dead letters, newest first; it ends behind the one whose payload
    * passes {@code bytesMax}.

@@ -189,6 +189,14 @@ public final class EntryStore {
         rowsMax);
   }
 
+  /**
+   * A tenant's schedules that have skipped so many runs in a row, without payloads. Reads its other
+   * timers too.
+   */
+  public List<Entry> skippingSchedules(UUID tenant, int skipsMin, int rowsMax) {
+    return list("entries/skipping_schedules", Entry::of, tenant, skipsMin, rowsMax);
+  }
+
   /** The keys of a queue's schedules that follow a key. Reads the timers between them too. */
   public List<EntryKey> scheduleKeys(EntryKey after, int rowsMax) {
     Tx.Row<EntryKey> key =

@@ -3,56 +3,82 @@ package dev.queencell.broker.groups;
 import dev.queencell.broker.engine.GroupCommands;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
+import dev.queencell.broker.store.TenantSummary;
 import dev.queencell.broker.writer.GroupCalls;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
+import java.util.function.LongFunction;
 
 /**
  * {@code GET /api/v1/system/backlogs}: the backlog, dead letters and groups in trouble of every
  * tenant that has any, for the operator's list of tenants. The numbers come from memory. The writer
  * adds them up in short steps, and serves requests between the steps.
+ *
+ * <p>The tenant-state service also reads the list, to choose the tenants that it asks for
+ * incidents.
+ *
+ * @param lastSkipMicros gives, for the present time, when a schedule of each tenant last kept
+ *     skipping
  */
-public record TenantBacklogs(WriterCalls calls) {
-  record Sum(UUID tenant, long backlog, long deadLetters, long troubledGroups) {
+public record TenantBacklogs(WriterCalls calls, LongFunction<Map<UUID, Long>> lastSkipMicros) {
+  /**
+   * One tenant's row.
+   *
+   * @param unattended some group has a backlog and no consumer, whether or not a message is due
+   * @param lastSkipMicros 0 for none
+   */
+  record Sum(
+      UUID tenant,
+      long backlog,
+      long deadLetters,
+      long troubledGroups,
+      boolean unattended,
+      long lastSkipMicros) {
     Sum plus(Sum other) {
       return new Sum(
           tenant,
           backlog + other.backlog,
           deadLetters + other.deadLetters,
-          troubledGroups + other.troubledGroups);
+          troubledGroups + other.troubledGroups,
+          unattended || other.unattended,
+          Math.max(lastSkipMicros, other.lastSkipMicros));
     }
   }
 
   public void register(ApiRoutes routes) {
-    routes.get(
-        "/api/v1/system/backlogs",
-        _ -> Document.of("tenants", calls.inOneTerm(TenantBacklogs::sums)));
+    routes.get("/api/v1/system/backlogs", _ -> Document.of("tenants", calls.inOneTerm(this::sums)));
   }
 
-  private static List<Sum> sums(Term term) {
+  private List<Sum> sums(Term term) {
     var byTenant = new HashMap<UUID, Sum>();
     GroupCalls.forEachBacklog(term, queue -> byTenant.merge(queue.tenant(), sum(queue), Sum::plus));
     GroupCalls.summaries(term)
+        .forEach((tenant, unloaded) -> byTenant.put(tenant, sum(tenant, unloaded)));
+    lastSkipMicros
+        .apply(term.nowMicros())
         .forEach(
-            (tenant, absent) ->
-                byTenant.put(
-                    tenant,
-                    new Sum(
-                        tenant,
-                        absent.pending(),
-                        absent.deadLetters().count(),
-                        absent.lag().troubledGroups())));
+            (tenant, micros) ->
+                byTenant.merge(tenant, new Sum(tenant, 0, 0, 0, false, micros), Sum::plus));
     return byTenant.values().stream()
-        .filter(sum -> sum.backlog > 0 || sum.deadLetters > 0)
+        .filter(sum -> sum.backlog > 0 || sum.deadLetters > 0 || sum.lastSkipMicros > 0)
         .toList();
   }
 
+  private static Sum sum(UUID tenant, TenantSummary unloaded) {
+    long troubled = unloaded.lag().troubledGroups();
+    boolean unattended = troubled > 0 || (unloaded.groups() > 0 && unloaded.pending() > 0);
+    return new Sum(
+        tenant, unloaded.pending(), unloaded.deadLetters().count(), troubled, unattended, 0);
+  }
+
   private static Sum sum(GroupCommands.QueueBacklog queue) {
-    long troubled =
-        queue.groups().stream().map(GroupView::new).filter(GroupView::isInTrouble).count();
-    return new Sum(queue.tenant(), queue.messages(), queue.deadLetters(), troubled);
+    var groups = queue.groups().stream().map(GroupView::new).toList();
+    long troubled = groups.stream().filter(GroupView::isInTrouble).count();
+    boolean unattended = groups.stream().anyMatch(group -> group.lag() > 0 && !group.hasConsumer());
+    return new Sum(queue.tenant(), queue.messages(), queue.deadLetters(), troubled, unattended, 0);
   }
 }

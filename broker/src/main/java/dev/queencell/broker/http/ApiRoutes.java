@@ -13,6 +13,7 @@ import io.javalin.http.Context;
 import io.javalin.http.Handler;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -92,7 +93,14 @@ public record ApiRoutes(
   }
 
   /** An answer, or a piece of a page; {@code rest} is the page while more pieces follow. */
-  private record Written(int status, byte[] json, int length, StoredPage rest) {}
+  private record Written(int status, String contentType, byte[] body, int length, StoredPage rest) {
+    Written(int status, byte[] json, int length, StoredPage rest) {
+      this(status, Answer.JSON, json, length, rest);
+    }
+  }
+
+  /** What a handler returns for a response that is not JSON. */
+  public record Text(String contentType, String text) {}
 
   /** Sends a handler's answer, or the first piece of a page; returns the page if more follow. */
   private StoredPage sendFirst(ApiRequest request, Function<ApiRequest, ?> handler, Share share)
@@ -115,9 +123,9 @@ public record ApiRoutes(
               });
     }
     if (written.rest == null) {
-      Answer.send(request.ctx, written.status, Answer.JSON, written.json, written.length);
+      Answer.send(request.ctx, written.status, written.contentType, written.body, written.length);
     } else {
-      Answer.inPieces(request.ctx).write(written.json, 0, written.length);
+      Answer.inPieces(request.ctx).write(written.body, 0, written.length);
     }
     return written.rest;
   }
@@ -130,7 +138,7 @@ public record ApiRoutes(
     try {
       while (page.hasMore()) {
         var piece = list(request, () -> write(request, page, share));
-        request.ctx.res().getOutputStream().write(piece.json, 0, piece.length);
+        request.ctx.res().getOutputStream().write(piece.body, 0, piece.length);
       }
     } catch (IOException | HttpProblem | EngineUnavailableException e) {
       LOG.debug("a page was cut: {}", e.toString());
@@ -157,11 +165,15 @@ public record ApiRoutes(
     }
   }
 
-  /** Writes an answer as JSON; its bytes then take the place of what was reserved for them. */
+  /** Writes an answer; its bytes then take the place of what was reserved for them. */
   private static Written write(ApiRequest request, Object answer, Share share) {
     var written =
         switch (answer) {
           case JsonOut json -> new Written(200, json.buffer(), json.size(), null);
+          case Text text -> {
+            var bytes = text.text.getBytes(StandardCharsets.UTF_8);
+            yield new Written(200, text.contentType, bytes, bytes.length, null);
+          }
           case StoredPage page -> {
             var piece = page.nextPiece(request.pieceBytes());
             yield new Written(200, piece.buffer(), piece.size(), page.hasMore() ? page : null);
@@ -173,9 +185,9 @@ public record ApiRoutes(
           }
         };
     if (written.rest == null) {
-      share.resize(written.length > TenantShares.SMALL_BYTES ? written.json.length : 0);
+      share.resize(written.length > TenantShares.SMALL_BYTES ? written.body.length : 0);
     } else {
-      share.resize(Math.max(written.json.length, request.pieceBytes()) + written.rest.heldBytes());
+      share.resize(Math.max(written.body.length, request.pieceBytes()) + written.rest.heldBytes());
     }
     request.releaseReserved();
     return written;

@@ -67,8 +67,12 @@ public final class Firing implements Rider {
 
   /** Starts the thread that finds due timers and schedules, and fires each tenant's. */
   public static DueEntries start(
-      WriterCalls calls, PayloadCipher cipher, Maintenance maintenance, Meters meters) {
-    var counts = new FiringCounts(meters);
+      WriterCalls calls,
+      PayloadCipher cipher,
+      Maintenance maintenance,
+      Meters meters,
+      SkippingSchedules skipping) {
+    var counts = new FiringCounts(meters, skipping);
     var due =
         new DueEntries(
             calls,
@@ -159,6 +163,7 @@ public final class Firing implements Rider {
     } else {
       schedule = schedule.left(due.runs(), skip.reason);
       counts.skips.get(skip.reason).increment();
+      counts.skipping.note(tenant, schedule, context.nowMicros());
     }
     if (schedule.plannedSeconds() == Cron.NEVER) {
       removeSchedule(context, due);

@@ -11,8 +11,10 @@ final class FiringCounts {
   final LongAdder failed;
   final LongAdder runs;
   final Map<Skip, LongAdder> skips = new EnumMap<>(Skip.class);
+  final SkippingSchedules skipping;
 
-  FiringCounts(Meters meters) {
+  FiringCounts(Meters meters, SkippingSchedules skipping) {
+    this.skipping = skipping;
     fired = meters.adder("queencell.timers.fired", "Timers that became messages");
     failed = meters.adder("queencell.timers.failed", "Tries to fire that failed");
     runs = meters.adder("queencell.schedule.runs", "Messages that schedules made");

@@ -18,6 +18,7 @@ import tools.jackson.databind.node.ObjectNode;
  * @param lastRun null before the first message
  * @param followingSeconds the run after the next, while the next run is one that an edit has kept;
  *     else null
+ * @param streak null unless the latest run was skipped
  */
 record Schedule(
     ScheduleRule rule,
@@ -25,7 +26,8 @@ record Schedule(
     long runs,
     LastRun lastRun,
     Map<Skip, Long> skipped,
-    @JsonInclude(JsonInclude.Include.NON_NULL) Long followingSeconds) {
+    @JsonInclude(JsonInclude.Include.NON_NULL) Long followingSeconds,
+    @JsonInclude(JsonInclude.Include.NON_NULL) Streak streak) {
   private static final long SECOND_MICROS = 1_000_000;
   private static final int RUNS_SHOWN = 3;
 
@@ -34,6 +36,9 @@ record Schedule(
 
   /** Where and when a run's message was appended. A partition's name outlasts a move. */
   record LastRun(String partition, long offset, long atMicros) {}
+
+  /** The runs that were skipped in a row, and the planned instant of the first one. */
+  record Streak(long skips, long sinceSeconds) {}
 
   /**
    * The runs that are due together. Only the latest can make a message.
@@ -56,7 +61,7 @@ record Schedule(
     long afterMicros = Math.max(nowMicros, nowMicros + delayMs * 1_000 - 1);
     long first = rule.cron().next(afterMicros / SECOND_MICROS);
     return former == null || first == Cron.NEVER
-        ? new Schedule(rule, first, 0, null, Map.of(), null)
+        ? new Schedule(rule, first, 0, null, Map.of(), null, null)
         : former.edited(rule, first, nowMicros / SECOND_MICROS);
   }
 
@@ -76,7 +81,7 @@ record Schedule(
       planned = earlierOf(firstSeconds, planned, cron);
       following = null;
     }
-    return new Schedule(edit, planned, runs, lastRun, skipped, following);
+    return new Schedule(edit, planned, runs, lastRun, skipped, following, streak);
   }
 
   /**
@@ -112,14 +117,18 @@ record Schedule(
 
   /** The schedule after the latest due run has made a message. */
   Schedule ran(Due due, LastRun run) {
-    return new Schedule(rule, due.nextSeconds, runs + 1, run, withMissed(due), null);
+    return new Schedule(rule, due.nextSeconds, runs + 1, run, withMissed(due), null, null);
   }
 
   /** The schedule after the latest due run was left out. */
   Schedule left(Due due, Skip why) {
     var counts = withMissed(due);
     counts.merge(why, 1L, Long::sum);
-    return new Schedule(rule, due.nextSeconds, runs, lastRun, counts, null);
+    var longer =
+        streak == null
+            ? new Streak(1, due.plannedSeconds)
+            : new Streak(streak.skips + 1, streak.sinceSeconds);
+    return new Schedule(rule, due.nextSeconds, runs, lastRun, counts, null, longer);
   }
 
   private Map<Skip, Long> withMissed(Due due) {

@@ -46,7 +46,7 @@ public record Schedules(EntryStore store) {
     return runs;
   }
 
-  private boolean hasTotals(UUID tenant) {
+  boolean hasTotals(UUID tenant) {
     return store.sum(tenant, EntryKey.Kind.SCHEDULES).entries() > 0;
   }
 

@@ -74,6 +74,16 @@ WHERE tenant = ? AND kind = 'timer' AND space = ? AND key > ? AND strpos(attribu
 ORDER BY key
 LIMIT ?
 
+-- name: skipping_schedules
+-- A range of the primary key. No user's text can match: its quotes are escaped in the attributes.
+SELECT tenant, kind, space, key, version, created_at_micros, updated_at_micros, due_at_micros, bytes, attributes,
+       NULL::bytea AS value
+FROM queen.entries
+WHERE tenant = ? AND kind = 'timer'
+  AND CASE WHEN strpos(attributes, '"streak":{') > 0 THEN substring(attributes FROM '"skips":([0-9]+)')::bigint END >= ?
+ORDER BY space, key
+LIMIT ?
+
 -- name: timer_queues
 -- A range of the primary key of entry_spaces, and the first row of entries_next_timer for each queue.
 SELECT s.space, s.entries, next.due_at_micros

@@ -15,6 +15,7 @@ import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.timers.Firing;
+import dev.queencell.broker.timers.SkippingSchedules;
 import dev.queencell.broker.timers.TimerBatch;
 import dev.queencell.broker.writer.TransactionCalls;
 import dev.queencell.platform.Json;
@@ -119,7 +120,8 @@ final class StateModel {
                 engine.calls(),
                 PayloadCipher.NONE,
                 maintenance,
-                new Meters(new SimpleMeterRegistry()))) {
+                new Meters(new SimpleMeterRegistry()),
+                new SkippingSchedules())) {
       var all = new EntryKey(TENANT, EntryKey.Kind.TIMER, space, "");
       Await.until("only the other timers are pending", () -> store.count(all) == timers.size());
     }

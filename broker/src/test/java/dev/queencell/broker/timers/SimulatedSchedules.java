@@ -29,7 +29,7 @@ import tools.jackson.databind.node.ObjectNode;
  */
 record SimulatedSchedules(Simulation simulation, UUID tenant) {
   private static final FiringCounts COUNTS =
-      new FiringCounts(new Meters(new SimpleMeterRegistry()));
+      new FiringCounts(new Meters(new SimpleMeterRegistry()), new SkippingSchedules());
 
   static final int SCHEDULES_MAX = 4;
 

@@ -1,0 +1,109 @@
+package dev.queencell.broker.monitor;
+
+import dev.queencell.broker.groups.GroupView;
+import dev.queencell.broker.http.Document;
+import dev.queencell.broker.timers.SkippingSchedules;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.stream.Stream;
+
+/**
+ * Collects one tenant's incidents at one instant, and when time alone can change them. Not
+ * thread-safe.
+ */
+final class IncidentScan {
+  /**
+   * Something that the tenant's admins should look at.
+   *
+   * @param name of the consumer group or the schedule; null for dead letters
+   * @param reason a group's alarm, or the cause of a schedule's latest skip; null for dead letters
+   * @param count of waiting messages, dead letters or skipped runs
+   */
+  record Incident(
+      String kind, String queue, String name, String reason, long count, Instant since) {}
+
+  static final int OF_EACH_KIND_MAX = 20;
+
+  /** Dead letters that follow each other within this time are one incident. */
+  private static final Duration DEAD_LETTERS_QUIET = Duration.ofDays(1);
+
+  private final Instant now;
+  private final Duration threshold;
+  private final List<Incident> others = new ArrayList<>();
+
+  /** Keeps the newest, so that abandoned groups do not hide a consumer that has just died. */
+  private final PriorityQueue<Incident> stalled =
+      new PriorityQueue<>(Comparator.comparing(Incident::since));
+
+  private Instant recheckAt;
+
+  /**
+   * @param threshold how long a group must have stalled, or a schedule have skipped
+   */
+  IncidentScan(Instant now, Duration threshold) {
+    this.now = now;
+    this.threshold = threshold;
+  }
+
+  void addGroup(GroupView group) {
+    var since = group.waitingSince().orElse(null);
+    if (since == null) {
+      return;
+    }
+    var alarm = group.alarm();
+    if (alarm.isEmpty() || isRecent(since)) {
+      recheckBy(since.plus(threshold));
+      return;
+    }
+    stalled.add(
+        new Incident("stalled_group", group.queue, group.name, alarm.get(), group.lag(), since));
+    if (stalled.size() > OF_EACH_KIND_MAX) {
+      stalled.remove();
+    }
+  }
+
+  void addDeadLetters(String queue, long count, Instant newestAt) {
+    var endsAt = newestAt.plus(DEAD_LETTERS_QUIET);
+    if (count > 0 && now.isBefore(endsAt)) {
+      others.add(new Incident("dead_letters", queue, null, null, count, newestAt));
+      recheckBy(endsAt);
+    }
+  }
+
+  void addSchedule(SkippingSchedules.Skipping schedule) {
+    if (!isRecent(schedule.since())) {
+      others.add(
+          new Incident(
+              "skipping_schedule",
+              schedule.queue(),
+              schedule.key(),
+              schedule.cause(),
+              schedule.skips(),
+              schedule.since()));
+    }
+    recheckBy(schedule.nextRunAt());
+  }
+
+  Document document() {
+    var seconds =
+        Optional.ofNullable(recheckAt)
+            .map(at -> Math.max(0, Duration.between(now, at).toSeconds() + 1));
+    return Document.of("incidents", Stream.concat(stalled.stream(), others.stream()).toList())
+        .put("recheckInSeconds", seconds);
+  }
+
+  private boolean isRecent(Instant since) {
+    return now.isBefore(since.plus(threshold));
+  }
+
+  private void recheckBy(Instant at) {
+    if (recheckAt == null || at.isBefore(recheckAt)) {
+      recheckAt = at;
+    }
+  }
+}
