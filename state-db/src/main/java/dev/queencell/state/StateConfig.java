@@ -22,6 +22,8 @@ import java.util.Optional;
  * @param sqsPairs derives the SQS pairs of keys
  * @param smtp where notices are mailed, or nothing
  * @param links how one-time links reach people
+ * @param incidentSeconds how long a group must have stalled before its tenant is notified; 0 for
+ *     never
  * @param history what is sampled for the console
  * @param points the folder of measured points, or null
  * @param home the cell's home, or null
@@ -34,6 +36,7 @@ record StateConfig(
     SqsPairs sqsPairs,
     Optional<Smtp> smtp,
     Links links,
+    int incidentSeconds,
     CellHistory.Sources history,
     Path points,
     Path home) {
@@ -51,6 +54,7 @@ record StateConfig(
   private static final long ROLL_UP_MS_MIN = 1_000;
   private static final long ROLL_UP_MS_MAX = 86_400_000;
   private static final int KEEP_DAYS_MAX = 3650;
+  private static final int INCIDENT_SECONDS_MAX = 86_400;
   private static final long SAMPLE_MS_MIN = 100;
   private static final long SAMPLE_MS_MAX = 3_600_000;
 
@@ -93,6 +97,8 @@ record StateConfig(
     var home = settings.text("QUEENCELL_HOME", null);
     var smtp = Smtp.read(settings);
     var address = linkAddress(settings, smtp.isPresent());
+    int incidentSeconds =
+        settings.integer("QUEENCELL_INCIDENT_AFTER_S", 300, 0, INCIDENT_SECONDS_MAX);
     settings.conclude();
     return new StateConfig(
         new StateApi.Access(host, port, adminToken, edgeToken, cookieDomain),
@@ -102,6 +108,7 @@ record StateConfig(
         new SqsPairs(sqsSecret),
         smtp,
         new Links(address, smtp.isPresent()),
+        incidentSeconds,
         history,
         points == null ? null : Path.of(points),
         home == null ? null : Path.of(home));

@@ -12,6 +12,7 @@ import dev.queencell.state.control.KeyRotation;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.edge.ChangeFeed;
 import dev.queencell.state.http.StateApi;
+import dev.queencell.state.incident.IncidentWatch;
 import dev.queencell.state.mail.Mailer;
 import dev.queencell.state.move.Mover;
 import dev.queencell.state.purge.ClosedTenants;
@@ -50,6 +51,7 @@ public final class StateMain implements AutoCloseable {
   private final Housekeeping moving = new Housekeeping("moves");
   private final Housekeeping mailing = new Housekeeping("mail");
   private final Housekeeping sampling = new Housekeeping("sample");
+  private final Housekeeping watching = new Housekeeping("incidents");
 
   private StateMain(StateConfig config, Database database) {
     this.database = database;
@@ -85,6 +87,10 @@ public final class StateMain implements AutoCloseable {
             moving.onDemand("move clusters", new Mover(ledger)::run),
             mailing.onDemand("send mail", mailer::run));
     looking.every("look for due work", 0, LOOK_INTERVAL_MS, due::look);
+    if (config.incidentSeconds() > 0) {
+      var watch = new IncidentWatch(ledger, config.incidentSeconds());
+      watching.every("look for incidents", watch.intervalMs(), watch.intervalMs(), watch::run);
+    }
     if (config.history().cell() != null) {
       // The first sample waits, and leaves the CPU to the processes that are starting.
       long intervalMs = config.history().intervalMs();
@@ -145,7 +151,7 @@ public final class StateMain implements AutoCloseable {
 
   @Override
   public void close() {
-    List.of(looking, housekeeping, addingUp, expiring, purging, moving, mailing, sampling)
+    List.of(looking, housekeeping, addingUp, expiring, purging, moving, mailing, sampling, watching)
         .forEach(rounds -> rounds.close(STOP_MS));
     feed.close();
     try {

@@ -36,6 +36,8 @@ class ArchitectureTest {
         .definedBy("dev.queencell.state.mail")
         .layer("watch")
         .definedBy("dev.queencell.state.watch")
+        .layer("incident")
+        .definedBy("dev.queencell.state.incident")
         .layer("move")
         .definedBy("dev.queencell.state.move")
         .layer("broker")
@@ -62,15 +64,27 @@ class ArchitectureTest {
         .mayOnlyBeAccessedByLayers("main")
         .whereLayer("watch")
         .mayOnlyBeAccessedByLayers("http", "main")
+        .whereLayer("incident")
+        .mayOnlyBeAccessedByLayers("http", "main")
         .whereLayer("move")
         .mayOnlyBeAccessedByLayers("http", "main")
         .whereLayer("broker")
-        .mayOnlyBeAccessedByLayers("http", "purge", "watch")
+        .mayOnlyBeAccessedByLayers("http", "purge", "watch", "incident")
         .whereLayer("quota")
         .mayOnlyBeAccessedByLayers("http")
         .whereLayer("control")
         .mayOnlyBeAccessedByLayers(
-            "http", "main", "edge", "session", "usage", "quota", "purge", "broker", "move", "watch",
+            "http",
+            "main",
+            "edge",
+            "session",
+            "usage",
+            "quota",
+            "purge",
+            "broker",
+            "move",
+            "watch",
+            "incident",
             "mail")
         .whereLayer("policy")
         .mayOnlyBeAccessedByLayers("http", "edge", "control", "session", "usage", "quota", "purge")

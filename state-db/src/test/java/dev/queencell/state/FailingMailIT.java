@@ -38,6 +38,7 @@ class FailingMailIT {
                 "QUEENCELL_MAIL_FROM", "cell@example.test",
                 "QUEEN_PROXY_JWT_SECRET", FrontFixture.SECRET,
                 "QUEEN_PROXY_PUBLIC_URL", "https://queues.example.test"));
+    state.takeBrokerAway();
     state.tenant("acme");
   }
 

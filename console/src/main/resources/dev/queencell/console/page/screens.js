@@ -23,6 +23,7 @@ export const SCREENS = [
   { path: "ephemeral", title: "Ephemeral queues", section: "State", shown: having("ephemeral") },
   { path: "streams", title: "Streams", section: "State", shown: having("streams") },
   { path: "usage", title: "Usage", section: "Account", shown: atProxy },
+  { path: "incidents", title: "Incidents", section: "Account", shown: atProxy },
   { path: "keys", title: "Keys", section: "Account", shown: admin },
   { path: "members", title: "Members", section: "Account", shown: admin },
   { path: "operations", title: "Operations", section: "Cell", shown: operator },

@@ -62,14 +62,25 @@ public final class CellBroker {
 
   /** The broker's list of all tenants' backlogs, as JSON. */
   public byte[] backlogs(String cell) {
-    try (var broker = namespace(cell, Clusters.DEFAULT_NAMESPACE)) {
-      var answer = broker.call("GET", "/api/v1/system/backlogs", null, QUEUES_BYTES_MAX);
-      if (answer.status() != 200) {
-        throw new IOException("it answered " + answer.status());
-      }
-      return answer.body();
+    try {
+      return read(cell, Clusters.DEFAULT_NAMESPACE, "/api/v1/system/backlogs");
     } catch (IOException e) {
       throw Refusal.unavailable("the broker of cell %s tells no backlogs".formatted(cell));
+    }
+  }
+
+  /** The incidents of one namespace, as JSON. */
+  public byte[] incidents(String cell, UUID tenant, int afterSeconds) throws IOException {
+    return read(cell, tenant, "/api/v1/system/incidents?afterSeconds=" + afterSeconds);
+  }
+
+  private byte[] read(String cell, UUID tenant, String path) throws IOException {
+    try (var broker = namespace(cell, tenant)) {
+      var answer = broker.call("GET", path, null, QUEUES_BYTES_MAX);
+      if (answer.status() != 200) {
+        throw new IOException("the broker responded with " + answer.status());
+      }
+      return answer.body();
     }
   }
 

@@ -96,6 +96,7 @@ public final class StateApi {
               .addTo(routes);
           new StandingRoutes(ledger, new Backlogs(broker, InstantSource.system())).addTo(routes);
           new BillingRoutes(ledger).addTo(routes);
+          new IncidentRoutes(ledger, console).addTo(routes);
           new ClosingRoutes(ledger, parts.sessions(), console).addTo(routes);
           new UseRoutes(ledger, parts.quotas().warnPercent()).addTo(routes);
           new PlanRoutes(ledger, parts.quotas()).addTo(routes);

@@ -9,7 +9,9 @@ import dev.queencell.platform.token.Sha256;
 import dev.queencell.state.control.Closings;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Refusal;
+import dev.queencell.state.control.SignUp;
 import dev.queencell.state.edge.EdgeViews;
+import dev.queencell.state.incident.Incidents;
 import dev.queencell.state.policy.Features;
 import dev.queencell.state.policy.MonthlyQuota;
 import dev.queencell.state.purge.Dormancy;
@@ -122,6 +124,8 @@ record UseRoutes(Ledger ledger, int warnPercent) {
         .put("queues", use.queues())
         .put("partitions_per_queue", use.partitions())
         .set("stored_byte_hours", tallies.get("stored_byte_hours"));
+    answer.putPOJO("incidents", Incidents.of(tx, id).incidents());
+    answer.put("contact", SignUp.rules(tx).contact());
     answer.set("holdings", use.holdings());
     answer
         .putObject("refusals")

@@ -78,7 +78,9 @@ public final class Mailer {
       if (smtp.isPresent() && Notices.of(notice.kind(), notice.payload()).isPresent()) {
         address(tx, notice);
       }
-      tx.change("mail/addressed", notice.id());
+      // A cluster keeps its open incidents itself, so their notices need not stay.
+      tx.change(
+          notice.kind().equals(IncidentMails.KIND) ? "mail/remove" : "mail/addressed", notice.id());
     }
     return claimed;
   }

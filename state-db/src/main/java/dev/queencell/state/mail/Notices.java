@@ -57,6 +57,7 @@ final class Notices {
                   stored(payload)
                       + "Pushes are refused until the cluster stores less or the quota is raised.");
           case "status_set" -> ofStatus(slug, payload);
+          case IncidentMails.KIND -> IncidentMails.of(slug, payload);
           case DORMANT -> ofDormancy(slug, payload);
           case Closings.CLOSED -> ofClosing(slug, payload);
           case Closings.REOPENED ->

@@ -1,0 +1,95 @@
+package dev.queencell.state.incident;
+
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Json;
+import dev.queencell.state.broker.CellBroker;
+import dev.queencell.state.control.Ledger;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * Finds the tenants' incidents in two steps. One call for each cell gives the sums of all tenants,
+ * unloaded ones too. Only a tenant whose sums have changed is then checked, which loads it, and at
+ * most once within the threshold. So an abandoned tenant is loaded once, and never again.
+ *
+ * <p>Only a check opens or ends an incident: a restart or a move repeats no notice. Thread-safe;
+ * several processes share the checks.
+ *
+ * @param thresholdSeconds how long a group must have stalled, or a schedule have skipped
+ */
+public record IncidentWatch(Ledger ledger, int thresholdSeconds) {
+  private record Found(List<ObjectNode> incidents, Long recheckInSeconds) {}
+
+  private static final Logger LOG = LoggerFactory.getLogger(IncidentWatch.class);
+  private static final int ROUNDS_PER_THRESHOLD = 5;
+  private static final long INTERVAL_MS_MIN = 1_000;
+
+  /** The bounds of a round for each cell. The checks that have waited longest come first. */
+  private static final int ROUND_CHECKS_MAX = 200;
+
+  private static final Duration ROUND = Duration.ofSeconds(30);
+
+  /** The pause between two calls of {@link #run}. */
+  public long intervalMs() {
+    return Math.max(
+        INTERVAL_MS_MIN, TimeUnit.SECONDS.toMillis(thresholdSeconds) / ROUNDS_PER_THRESHOLD);
+  }
+
+  public void run() {
+    for (var cell : ledger.list("standings/cells", String.class, Ledger.ROWS_MAX)) {
+      try {
+        noteSignals(
+            cell, new String(new CellBroker(ledger).backlogs(cell), StandardCharsets.UTF_8));
+        checkDue(cell);
+      } catch (HttpProblem e) {
+        LOG.warn("can't look for incidents in cell {}: {}", cell, e.getMessage());
+      }
+    }
+  }
+
+  /** Schedules the checks of the clusters whose sums differ in the broker's list of backlogs. */
+  public void noteSignals(String cell, String backlogsJson) {
+    ledger.change(tx -> tx.change("incidents/note_signals", cell, backlogsJson, thresholdSeconds));
+  }
+
+  /** Takes the check that has been due longest. */
+  public Optional<Incidents.Check> claim(String cell) {
+    return ledger.write(
+        tx -> tx.one("incidents/claim", Incidents.Check.class, cell, thresholdSeconds));
+  }
+
+  private void checkDue(String cell) {
+    long startedNanos = System.nanoTime();
+    for (int i = 0;
+        i < ROUND_CHECKS_MAX && System.nanoTime() - startedNanos < ROUND.toNanos();
+        i++) {
+      var due = claim(cell);
+      if (due.isEmpty()) {
+        return;
+      }
+      due.filter(Incidents.Check::served).ifPresent(cluster -> check(cell, cluster));
+    }
+  }
+
+  private void check(String cell, Incidents.Check cluster) {
+    try {
+      var response =
+          new CellBroker(ledger).incidents(cell, cluster.brokerTenantUuid(), thresholdSeconds);
+      var found = Json.mapper().readValue(response, Found.class);
+      var recheck =
+          Optional.ofNullable(found.recheckInSeconds())
+              .map(seconds -> Math.max(seconds, thresholdSeconds));
+      ledger.change(tx -> Incidents.store(tx, cluster, found.incidents(), recheck.orElse(null)));
+    } catch (IOException | HttpProblem | JacksonException e) {
+      LOG.warn("can't check cluster {} for incidents: {}", cluster.slug(), e.getMessage());
+    }
+  }
+}

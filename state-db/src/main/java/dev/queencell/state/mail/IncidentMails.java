@@ -1,0 +1,72 @@
+package dev.queencell.state.mail;
+
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * The mail about a cluster's new incidents. The names of queues, groups and schedules stay out of
+ * its subject.
+ */
+final class IncidentMails {
+  static final String KIND = "incidents";
+
+  private IncidentMails() {}
+
+  static Mail of(String slug, JsonNode payload) {
+    var incidents = payload.get("incidents");
+    int count = payload.get("count").intValue();
+    var text = new StringBuilder();
+    incidents.forEach(incident -> text.append(describe(incident)).append("\n\n"));
+    if (count > incidents.size()) {
+      text.append("The console lists %d more.\n\n".formatted(count - incidents.size()));
+    }
+    text.append(
+        "You get one mail for each incident. An admin can turn these mails off in the console,"
+            + " under Incidents.");
+    var more = count > 1 ? ", and %d more".formatted(count - 1) : "";
+    return new Mail(slug + ": " + headline(incidents.get(0)) + more, text.toString());
+  }
+
+  private static String headline(JsonNode incident) {
+    return switch (incident.get("kind").asString()) {
+      case "stalled_group" -> "a consumer group has stalled";
+      case "dead_letters" -> "a queue has new dead letters";
+      default -> "a schedule keeps skipping";
+    };
+  }
+
+  private static String describe(JsonNode incident) {
+    var queue = Notices.quoted(incident.get("queue").asString());
+    var name = incident.path("name").asString("");
+    var reason = incident.path("reason").asString("");
+    long count = incident.get("count").longValue();
+    var since = Instant.parse(incident.get("since").asString()).truncatedTo(ChronoUnit.SECONDS);
+    return switch (incident.get("kind").asString()) {
+      case "stalled_group" ->
+          "%s of the queue %s has stalled: %s.\nWaiting messages: %d, since %s."
+              .formatted(groupName(name), queue, whyStalled(reason), count, since);
+      case "dead_letters" ->
+          "The queue %s has new dead letters.\nDead letters: %d, the newest from %s."
+              .formatted(queue, count, since);
+      default ->
+          "The schedule %s of the queue %s has skipped %d runs in a row, since %s.\nThe latest cause: %s."
+              .formatted(Notices.quoted(name), queue, count, since, Notices.quoted(reason));
+    };
+  }
+
+  private static String groupName(String name) {
+    return name.equals("__QUEUE_MODE__")
+        ? "The default consumer group"
+        : "The consumer group " + Notices.quoted(name);
+  }
+
+  private static String whyStalled(String alarm) {
+    return switch (alarm) {
+      case "no_consumer" -> "no consumer is polling";
+      case "failing" -> "a message keeps failing, or its lease keeps expiring";
+      case "paused" -> "the queue's pops are paused";
+      default -> "its consumers are too slow, or hold a message without acknowledging it";
+    };
+  }
+}

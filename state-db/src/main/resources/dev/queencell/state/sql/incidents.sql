@@ -1,0 +1,78 @@
+-- name: note_signals
+-- Takes a cell, its broker's list of backlogs, and the threshold in seconds. Reads every cluster of the cell, and writes
+-- the rows whose signals have changed. A backlog that consumers work on counts as 0. An unchanged backlog stays as it is
+-- stored, so that loading or unloading a tenant causes no check.
+WITH signals AS (
+  SELECT c.id, w.backlog AS former_backlog, w.dead_letters AS former_letters, w.last_skip_micros AS former_skip,
+         w.check_at, w.checked_at, coalesce(w.incidents <> '[]', false) AS has_incidents,
+         CASE WHEN s.unattended OR s."troubledGroups" > 0 OR s.backlog = w.backlog THEN s.backlog ELSE 0 END AS backlog,
+         coalesce(s."deadLetters", 0) AS letters, coalesce(s."lastSkipMicros", 0) AS skip
+  FROM (SELECT * FROM queen_proxy.clusters WHERE cell_id = (SELECT id FROM queen_proxy.cells WHERE slug = ?1)) AS c
+  -- A full join is never a nested loop, whatever number of rows the planner assumes.
+  FULL JOIN json_to_recordset(?2::json -> 'tenants')
+    AS s (tenant uuid, backlog bigint, "deadLetters" bigint, "troubledGroups" bigint, unattended boolean, "lastSkipMicros" bigint)
+    ON s.tenant = c.broker_tenant_uuid
+  LEFT JOIN queen_proxy.incident_watches w ON w.cluster_id = c.id
+  OFFSET 0
+)
+INSERT INTO queen_proxy.incident_watches (cluster_id, backlog, dead_letters, last_skip_micros, check_at)
+SELECT id, backlog, letters, skip,
+       CASE WHEN has_incidents OR letters > coalesce(former_letters, 0) OR skip > coalesce(former_skip, 0)
+              THEN least(check_at, greatest(now(), checked_at + make_interval(secs => ?3)))
+            WHEN (backlog, letters, skip) <> (0, 0, 0) THEN least(check_at, now() + make_interval(secs => ?3)) END
+FROM signals
+WHERE id IS NOT NULL
+  AND (backlog, letters, skip) <> (coalesce(former_backlog, 0), coalesce(former_letters, 0), coalesce(former_skip, 0))
+ORDER BY id
+ON CONFLICT (cluster_id) DO UPDATE
+SET backlog = excluded.backlog, dead_letters = excluded.dead_letters, last_skip_micros = excluded.last_skip_micros,
+    check_at = excluded.check_at;
+
+-- name: claim
+-- incident_watches_due. Takes a cell and the threshold, after which a failed check is retried. A suspended cluster waits
+-- twelve times as long.
+UPDATE queen_proxy.incident_watches w
+SET check_at = now() + make_interval(secs => ?2) * CASE WHEN due.served THEN 1 ELSE 12 END
+FROM (
+  SELECT c.id, c.slug, c.tenant_id, c.broker_tenant_uuid,
+         c.status IN ('active', 'push_blocked')
+           AND (SELECT status FROM queen_proxy.tenants WHERE id = c.tenant_id) IN ('active', 'grace') AS served
+  FROM queen_proxy.incident_watches d
+  CROSS JOIN LATERAL (SELECT * FROM queen_proxy.clusters WHERE id = d.cluster_id OFFSET 0) AS c
+  WHERE d.check_at <= now() AND c.cell_id = (SELECT id FROM queen_proxy.cells WHERE slug = ?1)
+  ORDER BY d.check_at LIMIT 1
+  FOR UPDATE OF d SKIP LOCKED
+) AS due
+WHERE w.cluster_id = due.id
+RETURNING due.*, (w.backlog, w.dead_letters, w.last_skip_micros)::text AS signals;
+
+-- name: lock
+SELECT mail_enabled, incidents FROM queen_proxy.incident_watches WHERE cluster_id = ? FOR UPDATE;
+
+-- name: of_cluster
+SELECT mail_enabled, incidents FROM queen_proxy.incident_watches WHERE cluster_id = ?;
+
+-- name: count_notice
+-- Changes no row once the cluster has had the given number of notices today.
+UPDATE queen_proxy.incident_watches
+SET notices = CASE WHEN notice_day = today THEN notices + 1 ELSE 1 END, notice_day = today
+FROM (SELECT (now() AT TIME ZONE 'UTC')::date AS today) AS clock
+WHERE cluster_id = ? AND (notice_day IS DISTINCT FROM today OR notices < ?);
+
+-- name: insert_notice
+-- Only the mailer needs the row: the operator has the alerts.
+INSERT INTO queen_proxy.outbox (kind, payload, consumed_at) VALUES ('incidents', ?::jsonb, now());
+
+-- name: store
+-- The next check comes when the broker has asked for it, tomorrow if a notice is held back, or as the claim has set it
+-- if another process has noted new signals since.
+UPDATE queen_proxy.incident_watches
+SET incidents = ?::jsonb, checked_at = now(),
+    check_at = least(now() + ?::bigint * interval '1 second',
+                     CASE WHEN ?::boolean THEN date_trunc('day', now(), 'UTC') + interval '24 hours' END,
+                     CASE WHEN (backlog, dead_letters, last_skip_micros)::text <> ? THEN check_at END)
+WHERE cluster_id = ?;
+
+-- name: set_mail
+INSERT INTO queen_proxy.incident_watches (cluster_id, mail_enabled) VALUES (?, ?)
+ON CONFLICT (cluster_id) DO UPDATE SET mail_enabled = excluded.mail_enabled;

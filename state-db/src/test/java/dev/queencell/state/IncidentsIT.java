@@ -1,0 +1,104 @@
+package dev.queencell.state;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.platform.Json;
+import dev.queencell.state.control.Ledger;
+import dev.queencell.state.incident.IncidentWatch;
+import dev.queencell.state.incident.Incidents;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** When a cluster is checked for incidents, and which of them are mailed. */
+class IncidentsIT extends FrontFixture {
+  private Ledger ledger;
+  private IncidentWatch watch;
+
+  @BeforeEach
+  void watch() {
+    state.takeBrokerAway();
+    state.withLedger(second -> ledger = second);
+    watch = new IncidentWatch(ledger, 300);
+  }
+
+  @Test
+  void onlyATenantWhoseBacklogHasChangedWithoutAConsumerIsChecked() throws Exception {
+    report(5, false);
+    assertTrue(dueAfter(6).isEmpty(), "consumers are at work");
+    report(6, true);
+    report(0, false);
+    assertTrue(dueAfter(6).isEmpty(), "the consumer came back in time");
+    report(7, true);
+    assertTrue(dueAfter(0).isEmpty(), "not before the threshold");
+    assertEquals("acme", dueAfter(6).orElseThrow().slug());
+    store(dueAfter(6).orElseThrow(), "retried");
+
+    report(7, false);
+    report(7, true);
+    assertTrue(dueAfter(10_000).isEmpty(), "an abandoned tenant is not loaded again");
+    state.client().put("/api/cp/tenants/acme/status", "{\"status\": \"suspended\"}");
+    report(0, false);
+    assertFalse(dueAfter(6).orElseThrow().served());
+  }
+
+  @Test
+  void anIncidentIsMailedOnceAndAClusterFiveTimesADayUnlessItsAdminSaysNo() throws Exception {
+    report(1, true);
+    var check = dueAfter(6).orElseThrow();
+    assertEquals(1, store(check, "a", "b"));
+    assertEquals(1, store(check, "a"));
+    assertEquals(2, store(check, "a", "b"), "b has stalled anew");
+    List.of("c", "d", "e").forEach(group -> store(check, group));
+    assertEquals(5, store(check, "f"));
+    state.execute("UPDATE queen_proxy.incident_watches SET notice_day = notice_day - 1");
+    assertEquals(1, store(dueAfter(24 * 60).orElseThrow(), "f"), "f has waited for the next day");
+
+    var off = "{\"mail_enabled\": false}";
+    var viewer = session("vic@acme.test");
+    assertEquals(403, console("PUT", "/incidents", off, viewer).statusCode());
+    assertEquals(403, console("GET", "/incidents", null, session("eve@other.test")).statusCode());
+    assertEquals(200, console("PUT", "/incidents", off, session("ann@acme.test")).statusCode());
+    assertEquals(1, store(check, "g"));
+    assertEquals(
+        List.of("g"), json(console("GET", "/incidents", null, viewer)).findValuesAsString("name"));
+  }
+
+  private void report(long backlog, boolean unattended) {
+    var list = Json.object();
+    var tenants = list.putArray("tenants");
+    tenants.addObject().put("tenant", UUID.randomUUID().toString()).put("deadLetters", 1);
+    tenants
+        .addObject()
+        .put("backlog", backlog)
+        .put("unattended", unattended)
+        .set("tenant", state.view(acme).get("broker_tenant_uuid"));
+    watch.noteSignals("bench", list.toString());
+  }
+
+  private Optional<Incidents.Check> dueAfter(int minutes) throws Exception {
+    state.execute(
+        "UPDATE queen_proxy.incident_watches SET check_at = check_at - interval '%d minutes'"
+            .formatted(minutes));
+    return watch.claim("bench");
+  }
+
+  /**
+   * Stores a check that has found these groups stalled, and returns the day's number of notices.
+   */
+  private long store(Incidents.Check check, String... groups) {
+    var found =
+        Stream.of(groups)
+            .map(
+                name ->
+                    Json.object().put("kind", "stalled_group").put("queue", "q").put("name", name))
+            .toList();
+    ledger.change(tx -> Incidents.store(tx, check, found, null));
+    return state.count("SELECT notices FROM queen_proxy.incident_watches");
+  }
+}
