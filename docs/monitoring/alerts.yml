@@ -139,6 +139,13 @@ groups:
         annotations:
           summary: "A replication slot of the {{ $labels.database }} database has no consumer, or keeps much WAL"
 
+      - alert: QueenCellArchivingFails
+        expr: max by (cell, database) (queencell_db_wal_archive_age_seconds) > 60
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "WAL of the {{ $labels.database }} database has waited for the archiver for {{ $value | humanizeDuration }}"
+
       - alert: QueenCellTransactionIdsOld
         expr: max by (cell, database) (queencell_db_transaction_id_age) > 5e8
         for: 5m

@@ -127,6 +127,20 @@ tests:
             exp_annotations: {summary: "Accepted messages were not stored: 3 files in failed/ of the spool of a"}
       - {eval_time: 4m, alertname: QueenCellSpoolFailed, exp_alerts: []}
 
+  # The archiver of the messages fails for ten minutes. That of the tenant state keeps up.
+  - interval: 1m
+    input_series:
+      - {series: 'queencell_db_wal_archive_age_seconds{cell="c",database="messages"}', values: "0+60x10 0+0x5"}
+      - {series: 'queencell_db_wal_archive_age_seconds{cell="c",database="state"}', values: "2+0x15"}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: QueenCellArchivingFails, exp_alerts: []}
+      - eval_time: 10m
+        alertname: QueenCellArchivingFails
+        exp_alerts:
+          - exp_labels: {severity: critical, cell: c, database: messages}
+            exp_annotations: {summary: "WAL of the messages database has waited for the archiver for 10m 0s"}
+      - {eval_time: 12m, alertname: QueenCellArchivingFails, exp_alerts: []}
+
   # The database of a fills its stated size beside an empty spool. The size of the database of b is unknown.
   - interval: 1m
     input_series:

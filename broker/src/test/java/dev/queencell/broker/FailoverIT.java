@@ -79,7 +79,8 @@ class FailoverIT {
     assertEquals(200, api.get("/live").status());
     assertEquals("buffered", push("p", "during"));
     var waiting =
-        "SELECT string_agg(pid::text, ',') FROM pg_stat_activity WHERE wait_event = 'SyncRep' OR wait_event_type = 'Lock'";
+        "SELECT string_agg(pid::text, ',') FROM pg_stat_activity WHERE wait_event = 'SyncRep' OR"
+            + " wait_event_type = 'Lock'";
     var one = Await.value("one try waits", () -> sql(servers.first(), waiting), FailoverIT::isOne);
     Await.value(
         "the next try waits alone",
@@ -162,11 +163,33 @@ class FailoverIT {
       var page = api.get("/metrics/prometheus").body();
       for (var gauge : DatabaseAges.GAUGES) {
         var series = gauge.name().replace('.', '_') + "{database=\"messages\"} ";
-        assertTrue(page.contains(series) && !page.contains(series + "0.0"), series);
+        assertTrue(page.contains(series), series);
+        assertEquals(series.contains("archive"), page.contains(series + "0.0"), series);
       }
     }
     sql(servers.first(), "SELECT pg_drop_replication_slot('forgotten')");
     awaitAges(now -> now.snapshotSeconds() == 0 && now.slot().isEmpty());
+  }
+
+  @Test
+  void walThatIsNotArchivedAgesUntilTheArchiverWorks() {
+    var server = servers.first();
+    sql(server, "ALTER SYSTEM SET archive_mode = on");
+    sql(server, "ALTER SYSTEM SET archive_command = 'false'");
+    server.restart();
+    sql(server, "SELECT pg_logical_emit_message(false, 'a', 'b'), pg_switch_wal()");
+    awaitAges(now -> now.archiveSeconds() > 0 && !now.archiveFailedWal().isEmpty());
+
+    // PostgreSQL counts no failure for a missing program, so only its folder shows the backlog.
+    ServerPair.set(server, "archive_command", "/no/such/program");
+    server.restart();
+    sql(server, "SELECT pg_stat_reset_shared('archiver')");
+    sql(server, "GRANT pg_monitor TO " + ServerPair.OWNER);
+    awaitAges(now -> now.archiveSeconds() > 0 && now.archiveFailedWal().isEmpty());
+
+    ServerPair.set(server, "archive_command", "true");
+    server.restart();
+    awaitAges(now -> now.archiveSeconds() == 0 && now.transactionIds() > 0);
   }
 
   private DatabaseAges awaitAges(Predicate<DatabaseAges> wanted) {

@@ -12,6 +12,8 @@ import tools.jackson.databind.JsonNode;
  * @param slotSeconds how long a replication slot has been without a consumer
  * @param slot the name of the slot that keeps the most WAL; empty without slots
  * @param transactionIds the age of the oldest transaction id that is not frozen
+ * @param archiveSeconds how long a finished WAL file has waited for the archiver
+ * @param archiveFailedWal the WAL file of the archiver's last attempt if that failed; else empty
  */
 record Ages(
     long snapshotSeconds,
@@ -20,11 +22,14 @@ record Ages(
     long slotSeconds,
     long slotWalBytes,
     String slot,
-    long transactionIds) {
+    long transactionIds,
+    long archiveSeconds,
+    String archiveFailedWal) {
   // The thresholds of the alerts in docs/monitoring/alerts.yml.
   private static final long SNAPSHOT_SECONDS_MAX = 900;
   private static final long SLOT_SECONDS_MAX = 3_600;
   private static final long SLOT_WAL_BYTES_MAX = 512L << 20;
+  private static final long ARCHIVE_SECONDS_MAX = 60;
   private static final long TRANSACTION_IDS_MAX = 500_000_000;
 
   /** The ages in a health answer; null when it has none. */
@@ -38,7 +43,9 @@ record Ages(
             json.path("slotSeconds").asLong(0),
             json.path("slotWalBytes").asLong(0),
             json.path("slot").asString(""),
-            json.path("transactionIds").asLong(0))
+            json.path("transactionIds").asLong(0),
+            json.path("archiveSeconds").asLong(0),
+            json.path("archiveFailedWal").asString(""))
         : null;
   }
 
@@ -48,6 +55,10 @@ record Ages(
 
   boolean isSlotBehind() {
     return slotSeconds > SLOT_SECONDS_MAX || slotWalBytes > SLOT_WAL_BYTES_MAX;
+  }
+
+  boolean isArchivingFailing() {
+    return !archiveFailedWal.isEmpty() || archiveSeconds > ARCHIVE_SECONDS_MAX;
   }
 
   boolean areTransactionIdsOld() {

@@ -180,7 +180,19 @@ final class StatusText {
         + line("replication slots: " + slots, ages.isSlotBehind())
         + line(
             "transaction ids: %d old, of about 2 billion".formatted(ages.transactionIds()),
-            ages.areTransactionIdsOld());
+            ages.areTransactionIdsOld())
+        + archiveWarning(ages);
+  }
+
+  private static String archiveWarning(Ages ages) {
+    if (!ages.isArchivingFailing()) {
+      return "";
+    }
+    var file = ages.archiveFailedWal().isEmpty() ? "a WAL file" : ages.archiveFailedWal();
+    return line(
+        "WAL archiving fails or lags: %s has waited for %s, and pg_wal grows; see the server's log"
+            .formatted(file, duration(ages.archiveSeconds() * 1000)),
+        true);
   }
 
   private static String line(String text, boolean isWarning) {

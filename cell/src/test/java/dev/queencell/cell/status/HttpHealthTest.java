@@ -53,8 +53,8 @@ class HttpHealthTest {
   @Test
   void theAgesInTheDatabaseAreKeptAlsoFromAServiceThatIsNotWell() throws IOException {
     var body = "{\"primary\":{\"ages\":{\"snapshotSeconds\":5,\"transactionIds\":9}}}";
-    assertEquals(new Ages(5, 0, "", 0, 0, "", 9), answered(200, body).ages());
-    assertEquals(new Ages(5, 0, "", 0, 0, "", 9), answered(503, body).ages());
+    assertEquals(new Ages(5, 0, "", 0, 0, "", 9, 0, ""), answered(200, body).ages());
+    assertEquals(new Ages(5, 0, "", 0, 0, "", 9, 0, ""), answered(503, body).ages());
   }
 
   @Test

@@ -125,7 +125,7 @@ class StatusOutputTest {
   @Test
   void everyKeyForMachinesIsInTheReferenceAndNoOther() throws IOException {
     var keys = new TreeSet<String>();
-    var health = Health.well("").with(new Ages(0, 0, "", 0, 0, "", 1));
+    var health = Health.well("").with(new Ages(0, 0, "", 0, 0, "", 1, 0, ""));
     collect(StatusJson.of(cell(caps(CAPPED), broker(RUNNING, health))), "", keys);
     var reference = Files.readString(Path.of("../docs/reference.md"));
     var section = reference.split("\n## The status for machines\n", -1)[1].split("\n## ", 2)[0];
@@ -190,7 +190,8 @@ class StatusOutputTest {
 
   @Test
   void theAgesInADatabaseAreToldAndOldOnesAreMarked() {
-    var ages = new Ages(3_725, 144_000, "process 7 of ann (psql)", 60, 5 << 20, "copy", 900);
+    var ages =
+        new Ages(3_725, 144_000, "process 7 of ann (psql)", 60, 5 << 20, "copy", 900, 75, "");
     var status = cell(caps(CAPPED), broker(RUNNING, Health.well("").with(ages)));
     var text = StatusText.of(status);
     var told =
@@ -198,7 +199,9 @@ class StatusOutputTest {
           *** oldest snapshot: 1h02m and 144000 transactions old, held by process 7 of ann (psql) ***
           replication slots: copy keeps 5 MiB of WAL; the longest time without a consumer is 1m00s
           transaction ids: 900 old, of about 2 billion
-        statepg""";
+          *** WAL archiving fails or lags: a WAL file has waited for 1m15s, and pg_wal grows; see the server's log ***
+        statepg\
+        """;
     assertTrue(text.contains(told), text);
     assertTrue(text.contains("ages: unknown"), text);
     assertEquals(3_725, StatusJson.of(status).at("/postgres/pg/ages/snapshotSeconds").intValue());

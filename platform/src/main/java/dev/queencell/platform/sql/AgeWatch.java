@@ -58,7 +58,11 @@ final class AgeWatch {
     }
     nextNanos = nowNanos + INTERVAL_NANOS;
     try {
-      ages = largest(timed(tx.list("primary/ages", Holder::of), nowNanos));
+      var holders = new ArrayList<>(tx.list("primary/ages", Holder::of));
+      if (holders.stream().anyMatch(holder -> holder.kind.equals("archive_readable"))) {
+        holders.addAll(tx.list("primary/archive_backlog", Holder::of));
+      }
+      ages = largest(timed(holders, nowNanos));
     } catch (SQLException e) {
       if (Primary.isLost(e)) {
         throw e;
@@ -89,6 +93,7 @@ final class AgeWatch {
   private static DatabaseAges largest(List<Holder> holders) {
     var oldestSnapshot = largest(holders, "snapshot", Holder::seconds);
     var fullestSlot = largest(holders, "slot", Holder::amount);
+    var failedWal = largest(holders, "archive_failure", Holder::seconds);
     return new DatabaseAges(
         oldestSnapshot.seconds,
         largest(holders, "snapshot", Holder::amount).amount,
@@ -96,7 +101,9 @@ final class AgeWatch {
         largest(holders, "slot", Holder::seconds).seconds,
         fullestSlot.amount,
         fullestSlot.name,
-        largest(holders, "ids", Holder::amount).amount);
+        largest(holders, "ids", Holder::amount).amount,
+        Math.max(failedWal.seconds, largest(holders, "archive_backlog", Holder::seconds).seconds),
+        failedWal.name);
   }
 
   private static Holder largest(List<Holder> holders, String kind, ToLongFunction<Holder> by) {

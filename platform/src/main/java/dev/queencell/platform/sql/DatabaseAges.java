@@ -16,6 +16,8 @@ import tools.jackson.databind.JsonNode;
  * @param slotWalBytes the WAL that a replication slot keeps
  * @param slot the name of the slot that keeps the most WAL; empty without slots
  * @param transactionIds the age of the oldest transaction id or multixact id that is not frozen
+ * @param archiveSeconds how long a finished WAL file has waited for the archiver
+ * @param archiveFailedWal the WAL file of the archiver's last attempt if that failed; else empty
  */
 public record DatabaseAges(
     long snapshotSeconds,
@@ -24,9 +26,11 @@ public record DatabaseAges(
     long slotSeconds,
     long slotWalBytes,
     String slot,
-    long transactionIds) {
+    long transactionIds,
+    long archiveSeconds,
+    String archiveFailedWal) {
   /** Before the first reading. */
-  public static final DatabaseAges NONE = new DatabaseAges(0, 0, "", 0, 0, "", 0);
+  public static final DatabaseAges NONE = new DatabaseAges(0, 0, "", 0, 0, "", 0, 0, "");
 
   /** One of the numbers as a metric. */
   public record Gauge(String name, String help, ToLongFunction<DatabaseAges> value) {}
@@ -53,7 +57,11 @@ public record DatabaseAges(
           new Gauge(
               "queencell.db.transaction.id.age",
               "Transactions since the oldest transaction id that is not frozen",
-              DatabaseAges::transactionIds));
+              DatabaseAges::transactionIds),
+          new Gauge(
+              "queencell.db.wal.archive.age.seconds",
+              "How long a finished WAL file has waited for the archiver",
+              DatabaseAges::archiveSeconds));
 
   /** The record as services tell it; null before the first reading. */
   public JsonNode json() {
@@ -69,6 +77,8 @@ public record DatabaseAges(
         json.path("slotSeconds").asLong(0),
         json.path("slotWalBytes").asLong(0),
         json.path("slot").asString(""),
-        json.path("transactionIds").asLong(0));
+        json.path("transactionIds").asLong(0),
+        json.path("archiveSeconds").asLong(0),
+        json.path("archiveFailedWal").asString(""));
   }
 }

@@ -1,4 +1,4 @@
--- Every role may run these statements.
+-- Every role may run these statements, except archive_backlog.
 
 -- name: set_up
 -- Whatever the defaults of server and role are: commits wait for the disk and the synchronous standby, the
@@ -61,6 +61,20 @@ FROM pg_replication_slots s
 UNION ALL
 SELECT 'ids', NULL, '', max(greatest(age(datfrozenxid), mxid_age(datminmxid))), NULL
 FROM pg_database
+UNION ALL
+SELECT 'archive_failure', 'archive ' || last_failed_wal, last_failed_wal, 0, NULL
+FROM pg_stat_archiver
+WHERE current_setting('archive_mode') <> 'off' AND last_failed_time > coalesce(last_archived_time, '-infinity')
+UNION ALL
+SELECT 'archive_readable', NULL, '', 0, NULL
+WHERE current_setting('archive_mode') <> 'off' AND has_function_privilege('pg_ls_archive_statusdir()', 'EXECUTE')
+
+-- name: archive_backlog
+-- A row like those of `ages`. pg_stat_archiver records no failure for a command that hangs, is missing or is killed.
+-- Lists pg_wal/archive_status, which needs the role pg_monitor: run it only after a row 'archive_readable'.
+SELECT 'archive_backlog', NULL, '', count(*), extract(epoch FROM clock_timestamp() - min(modification))::bigint
+FROM pg_ls_archive_statusdir()
+WHERE name LIKE '%.ready'
 
 -- name: confirm
 -- Only a commit that wrote WAL waits for the standby. A shared row lock writes WAL, leaves no dead row, and
