@@ -45,6 +45,7 @@ public final class Database implements AutoCloseable {
 
   private static final String SCHEMA = "queen_proxy";
   private static final int POOL_SIZE_MAX = 8;
+  private static final int FIRST_LOGIN_RETRIES = 5;
   private static final int POOL_IDLE_MIN = 1;
   private static final int CONNECT_TIMEOUT_MS = 5_000;
   private static final int STATEMENT_TIMEOUT_MS = 10_000;
@@ -204,6 +205,9 @@ public final class Database implements AutoCloseable {
     var flyway =
         Flyway.configure()
             .dataSource(primary.dataSource("state-migration", Primary.NO_TIMEOUT))
+            // On a busy machine the first login of a cold JVM can exceed its time-out.
+            .connectRetries(FIRST_LOGIN_RETRIES)
+            .connectRetriesInterval(1)
             .schemas(SCHEMA)
             .locations("classpath:dev/queencell/state/schema")
             .validateMigrationNaming(true)
