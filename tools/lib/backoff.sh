@@ -44,7 +44,10 @@ if read -r failures let_go_s 2>/dev/null <"$file" && [[ $failures =~ ^[0-9]{1,6}
   fi
 fi
 rm -f -- "$wait_file"
-while [[ -e $1/$2.paused ]]; do sleep 0.05; done
+if [[ -e $1/$2.paused ]]; then
+  # Reading an empty pipe waits without starting a process, which would take CPU from the units that start meanwhile.
+  while [[ -e $1/$2.paused ]]; do read -r -t 0.05; done <> <(:)
+fi
 # A killed service leaves its unpacked native libraries behind.
 rm -rf -- "$1/$2.tmp"/*
 printf '%d %d\n' "$failures" "$(uptime_s)" >"$file"

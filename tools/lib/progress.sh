@@ -25,8 +25,10 @@ end_progress() {
 
 # tick TERMINAL [FUNCTION ARGUMENT…]: ends with the script at the latest.
 tick() {
-  local ticks=0 detail time
-  while sleep 1 >/dev/null 2>&1 && kill -0 $$ 2>/dev/null; do
+  local ticks=0 detail time silent
+  # Reading an empty pipe waits without starting a process.
+  exec {silent}<> <(:)
+  while ! read -r -t 1 -u "$silent" && kill -0 $$ 2>/dev/null; do
     if [[ -z $1 ]] && ((++ticks % PROGRESS_LINE_EVERY_S != 0)); then continue; fi
     detail=$("${@:2}" 2>/dev/null) || true
     time="$((($(now_ms) - STEP_BEGAN_MS) / 1000)) s"

@@ -9,6 +9,7 @@
 # Deadlines are written for a usual machine; a slow one (an emulated one, say) multiplies them all.
 PATIENCE=${QUEENCELL_PATIENCE:-1}
 PATIENCE_MAX=100
+POLL_PAUSE_MAX_MS=5000
 
 # The step that is running, for the failure text; empty between steps.
 SAY_STEP=''
@@ -79,13 +80,18 @@ step() {
 # wait_until DEADLINE-MS FUNCTION [ARGUMENTS…]: asks again and again until it is true.
 # Returns 1 when the deadline passes first.
 wait_until() {
-  local deadline=$(($(now_ms) + $1)) pause_s=0.02 tries=0
+  local asked_ms=$((${EPOCHREALTIME/[.,]/} / 1000)) deadline answered_ms pause_ms pause_s least_ms=20 tries=0
+  deadline=$((asked_ms + $1))
   shift
   until "$@"; do
-    if (($(now_ms) >= deadline)); then return 1; fi
+    answered_ms=$((${EPOCHREALTIME/[.,]/} / 1000))
+    if ((answered_ms >= deadline)); then return 1; fi
+    # On a slow machine the asking takes CPU from what it waits for, so a costly check is followed by a long pause.
+    pause_ms=$(((answered_ms - asked_ms) * (PATIENCE - 1)))
+    pause_ms=$((pause_ms < least_ms ? least_ms : pause_ms > POLL_PAUSE_MAX_MS ? POLL_PAUSE_MAX_MS : pause_ms))
+    printf -v pause_s '%d.%03d' $((pause_ms / 1000)) $((pause_ms % 1000))
     sleep "$pause_s"
-    # On a slow machine the asking takes CPU from what it waits for.
-    if ((++tries < 10 || PATIENCE == 1)); then pause_s=0.1; else pause_s=0.3; fi
+    asked_ms=$((${EPOCHREALTIME/[.,]/} / 1000)) least_ms=$((++tries < 10 || PATIENCE == 1 ? 100 : 300))
   done
 }
 
