@@ -50,7 +50,10 @@ class ReportMainTest {
     assertTrue(html.indexOf("id=\"points\"") < html.indexOf("id=\"throughput\""));
     assertTrue(html.indexOf("class=\"budget\"") < html.indexOf("id=\"identity\""));
     assertTrue(
-        out.toString().startsWith("PASS: every message accounted for; RATE NOT HELD: br-2000\n"));
+        out.toString()
+            .startsWith(
+                "PASS: every message accounted for; RATE NOT HELD: br-2000; DOUBTFUL: loader"
+                    + " saturated, samples missing\n"));
   }
 
   @Test
@@ -196,7 +199,10 @@ class ReportMainTest {
     assertEquals(
         0, run("--markdown", "--out", folder.resolve("r.html").toString(), folder.toString()));
     var markdown = Files.readString(folder.resolve("r.md"));
-    assertTrue(markdown.contains("**PASS: every message accounted for; RATE NOT HELD: br-2000**"));
+    assertTrue(
+        markdown.contains(
+            "**PASS: every message accounted for; RATE NOT HELD: br-2000; DOUBTFUL: loader"
+                + " saturated, samples missing**"));
     assertTrue(markdown.contains("| br-2000 | ✓ PASS | broker | 2,000/s |"));
     assertTrue(markdown.contains("| --- | --- | --- | ---: |"));
   }
@@ -234,9 +240,9 @@ class ReportMainTest {
 
   private static String hostileWaits() {
     return """
-        monotonicMs,epochMs,spanMs,database,backendType,waitEventType,waitEvent,backends
-        20000,1796076588285,0,queencell,client backend,IO,%s,1
-        """
+    monotonicMs,epochMs,spanMs,database,backendType,waitEventType,waitEvent,backends
+    20000,1796076588285,0,queencell,client backend,IO,%s,1
+    """
         .formatted(HOSTILE);
   }
 

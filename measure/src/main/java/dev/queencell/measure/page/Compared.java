@@ -3,6 +3,7 @@ package dev.queencell.measure.page;
 import dev.queencell.measure.figure.ComparisonFigure;
 import dev.queencell.measure.figure.ComparisonFigure.Measure;
 import dev.queencell.measure.figure.Unit;
+import dev.queencell.measure.point.Doubt;
 import dev.queencell.measure.series.Comparison;
 import dev.queencell.measure.series.Metric;
 import dev.queencell.measure.series.Spread;
@@ -18,6 +19,10 @@ record Compared(Comparison sides) {
   /** The result in words. */
   String text() {
     var text = new StringJoiner(" ");
+    var doubts = Doubt.warning("", sides.points());
+    if (!doubts.isEmpty()) {
+      text.add(doubts + ".");
+    }
     if (sides.isOfProxy()) {
       var own = spread(Unit.MICROS, sides.a(Metric.PROXY_REQUEST_CPU));
       var ofCell = spread(Unit.MICROS, sides.cellCpuPerProxyRequest());

@@ -1,6 +1,7 @@
 package dev.queencell.measure.page;
 
 import dev.queencell.measure.figure.Unit;
+import dev.queencell.measure.point.Doubt;
 import dev.queencell.measure.point.HeldRate;
 import dev.queencell.measure.point.LoaderVerdict;
 import dev.queencell.measure.point.Point;
@@ -12,7 +13,8 @@ import java.util.StringJoiner;
 /**
  * The verdict of a report and the reservations about each point.
  *
- * @param outcome {@code pass} when all points passed, {@code fail} when one failed, or {@code open}
+ * @param outcome {@code pass} when all points passed and none is doubtful, {@code fail} when one
+ *     failed, or {@code open}
  * @param headline the verdict in one line
  */
 public record Findings(String outcome, String headline, List<Note> notes) {
@@ -46,9 +48,10 @@ public record Findings(String outcome, String headline, List<Note> notes) {
               "fail", "FAIL: a neighbour hurt a quiet tenant, or could not be tried", notes)
           : new Findings("pass", "PASS: no neighbour hurt a quiet tenant", notes);
     }
-    var unfailed = open.isEmpty() ? "pass" : "open";
+    var doubts = Doubt.warning("; ", points);
+    var unfailed = open.isEmpty() && doubts.isEmpty() ? "pass" : "open";
     var missed = points.stream().filter(point -> HeldRate.of(point).isMissed()).toList();
-    var headline = headline(points, failed, open) + names("; RATE NOT HELD: ", missed);
+    var headline = headline(points, failed, open) + names("; RATE NOT HELD: ", missed) + doubts;
     return new Findings(failed.isEmpty() ? unfailed : "fail", headline, notes);
   }
 
@@ -103,8 +106,21 @@ public record Findings(String outcome, String headline, List<Note> notes) {
     if (point.summary().path("capped").isBoolean() && !point.flag("capped")) {
       notes.add("no cap was in force: compare it with nothing that had one");
     }
+    addDoubts(point, notes);
     addOddities(point, notes);
     return notes;
+  }
+
+  private static void addDoubts(Point point, List<String> notes) {
+    if (Doubt.BUSY_MACHINE.appliesTo(point)) {
+      notes.add(Doubt.busyText(point));
+    }
+    if (Doubt.OTHER_CAPS.appliesTo(point)) {
+      notes.add(Doubt.tuningText(point));
+    }
+    if (Doubt.NO_DELIVERIES.appliesTo(point)) {
+      notes.add("no message was delivered in the steady window");
+    }
   }
 
   private static void addOddities(Point point, List<String> notes) {

@@ -19,6 +19,9 @@ record SampledCell(CellHome home, Groups groups, Path proc) {
   /** The whole cell as a unit. */
   static final String SLICE = "slice";
 
+  /** systemd rounds a cap to whole percents of a CPU, and the kernel to whole pages. */
+  private static final double CAP_TOLERANCE = 0.01;
+
   /** The cell of a home on this machine. */
   static SampledCell at(Path home) {
     var groups = Detection.present().map(Groups::of).orElse(Groups.NONE);
@@ -45,6 +48,22 @@ record SampledCell(CellHome home, Groups groups, Path proc) {
     } catch (IllegalStateException e) {
       return Caps.NONE;
     }
+  }
+
+  /** The budget that heaps and PostgreSQL were sized for, if other caps are in force. */
+  Optional<String> tunedForOtherCaps() {
+    var cpus = home.get("PLANNED_CPUS");
+    var gib = home.get("PLANNED_MEM");
+    if (cpus.isEmpty() || gib.isEmpty()) {
+      return Optional.empty();
+    }
+    var inForce = caps();
+    if (Math.abs(home.number("PLANNED_CPUS") - inForce.cpus()) < CAP_TOLERANCE
+        && Math.abs(home.number("PLANNED_MEM") - inForce.memoryBytes() / (double) (1L << 30))
+            < CAP_TOLERANCE) {
+      return Optional.empty();
+    }
+    return Optional.of("--cell-cpus %s --cell-mem %s".formatted(cpus, gib));
   }
 
   /** The process of a unit that the scripts started last; it may be gone since. */

@@ -97,6 +97,7 @@ final class Sampler {
     if (caps.memoryBytes() > 0) {
       report.put("capMemoryBytes", caps.memoryBytes());
     }
+    cell.tunedForOtherCaps().ifPresent(budget -> report.put("tunedForOtherCaps", budget));
     report.set("neighbours", neighbours);
     report.put("hostCpus", Runtime.getRuntime().availableProcessors());
     var others = neighbours.path("text").asString("not looked at");

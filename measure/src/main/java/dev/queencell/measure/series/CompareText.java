@@ -1,6 +1,7 @@
 package dev.queencell.measure.series;
 
 import dev.queencell.cell.output.TextTable;
+import dev.queencell.measure.point.Doubt;
 import java.util.List;
 
 /** A comparison for a terminal: a table per rate, and what the proxy costs in words. */
@@ -12,8 +13,12 @@ final class CompareText {
     var text = new StringBuilder();
     for (var one : comparisons) {
       text.append(
-          "%s/s, %d of %d rounds, median (least..most)%n"
-              .formatted(Rates.plain(one.ratePerSec()), one.rounds().size(), rounds));
+          "%s/s, %d of %d rounds, median (least..most)%s%n"
+              .formatted(
+                  Rates.plain(one.ratePerSec()),
+                  one.rounds().size(),
+                  rounds,
+                  Doubt.warning("; ", one.points())));
       if (!one.rounds().isEmpty()) {
         text.append(table(one));
       }
@@ -23,8 +28,9 @@ final class CompareText {
       }
       if (one.overQuota() > 0) {
         text.append(
-            ("%d rounds don't count: a quota refused requests at the proxy, and the broker knows no quota."
-                    + " `loader.sh -mode provision -plan bench` with -tenants lifts the tenants' quotas%n")
+            ("%d rounds don't count: a quota refused requests at the proxy, and the broker knows no"
+                 + " quota. `loader.sh -mode provision -plan bench` with -tenants lifts the"
+                 + " tenants' quotas%n")
                 .formatted(one.overQuota()));
       }
       text.append('\n');

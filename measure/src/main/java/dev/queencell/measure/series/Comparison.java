@@ -3,6 +3,7 @@ package dev.queencell.measure.series;
 import dev.queencell.measure.point.Point;
 import java.util.List;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
 
 /**
  * Two sides at one rate, round by round. A round counts when both of its points are verified; its
@@ -77,6 +78,11 @@ public record Comparison(
   /** How many rounds don't count because a verdict is no PASS. */
   public int unverified() {
     return discarded - overQuota;
+  }
+
+  /** Both points of each round that counts. */
+  public List<Point> points() {
+    return rounds.stream().flatMap(round -> Stream.of(round.a(), round.b())).toList();
   }
 
   /** Whether the difference is what the proxy costs. */

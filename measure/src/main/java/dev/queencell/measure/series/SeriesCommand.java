@@ -1,6 +1,7 @@
 package dev.queencell.measure.series;
 
 import dev.queencell.cell.output.Subcommand;
+import dev.queencell.measure.point.Doubt;
 import dev.queencell.measure.point.Point;
 import dev.queencell.measure.summary.PointTable;
 import java.io.BufferedReader;
@@ -87,7 +88,12 @@ public abstract class SeriesCommand<P extends Record> extends Subcommand impleme
   /** Writes both files anew and prints the tables; exit status 3 when nothing counts. */
   @Command(name = "show", description = "Writes the files and prints the tables.")
   public int show(@Option(names = "--out", required = true) Path out) throws IOException {
-    return show(folder(out), folder(out).plan(planType)) ? 0 : NOTHING_COUNTS;
+    boolean counts = show(folder(out), folder(out).plan(planType));
+    var doubts = Doubt.warning("", folder(out).points());
+    if (!doubts.isEmpty()) {
+      print(doubts + "\n");
+    }
+    return counts ? 0 : NOTHING_COUNTS;
   }
 
   /** Begins or resumes a series. A plan that can't be made is a mistake of the caller's. */

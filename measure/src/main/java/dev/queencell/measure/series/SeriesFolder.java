@@ -2,10 +2,14 @@ package dev.queencell.measure.series;
 
 import dev.queencell.cell.output.Json;
 import dev.queencell.measure.file.JsonFile;
+import dev.queencell.measure.point.Doubt;
 import dev.queencell.measure.point.Point;
+import dev.queencell.measure.point.PointReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.node.ObjectNode;
@@ -40,6 +44,15 @@ record SeriesFolder(Path path, Kind kind) {
       }
     }
     return Optional.empty();
+  }
+
+  /** All points that were measured to their end. */
+  List<Point> points() throws IOException {
+    var points = new ArrayList<Point>();
+    for (var runId : PointReader.runs(path)) {
+      Point.whole(path, runId).ifPresent(points::add);
+    }
+    return points;
   }
 
   /** A run id for the point that no file here has. */
@@ -120,7 +133,12 @@ record SeriesFolder(Path path, Kind kind) {
   void write(Record plan, ObjectNode findings, CharSequence csv) throws IOException {
     Files.createDirectories(path);
     var document = Json.object().put("kind", kind.word()).putPOJO("plan", plan);
-    JsonFile.write(path.resolve(kind.json()), document.setAll(findings));
+    document.setAll(findings);
+    var doubts = document.putObject("doubts");
+    for (var point : points()) {
+      Doubt.of(point).forEach(doubt -> doubts.withArray(doubt.key()).add(point.runId()));
+    }
+    JsonFile.write(path.resolve(kind.json()), document);
     JsonFile.replace(path.resolve(kind.stem + ".csv"), csv.toString());
   }
 }

@@ -1,8 +1,10 @@
 package dev.queencell.measure.summary;
 
 import dev.queencell.measure.file.Numbers;
+import dev.queencell.measure.point.Doubt;
 import dev.queencell.measure.point.HeldRate;
 import dev.queencell.measure.point.Point;
+import java.util.List;
 import java.util.StringJoiner;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -23,7 +25,12 @@ public final class PointTable {
   /** Verdict and rate on one line. */
   public static String line(Point point) {
     var table = new PointTable(point);
-    return table.verdict() + ", " + table.rate() + "; " + HeldRate.of(point).text();
+    return table.verdict()
+        + ", "
+        + table.rate()
+        + "; "
+        + HeldRate.of(point).text()
+        + Doubt.warning("; ", List.of(point));
   }
 
   static String render(Point point) {
@@ -47,17 +54,15 @@ public final class PointTable {
             number("steadySeconds", 1));
   }
 
-  /** Whether others used more during the run than a quiet machine allows before one. */
-  private boolean wasBusy() {
-    return point.number("othersCores") > point.number("neighbours.limitCpus");
-  }
-
   private void load() {
     var target = point.text("target");
     var id = point.summary().path("runId").asString(UNKNOWN);
     var way = target.isEmpty() ? "" : "  through " + target;
-    var busy = wasBusy() ? "  ON A BUSY MACHINE" : "";
+    var busy = Doubt.wasBusyDuring(point) ? "  ON A BUSY MACHINE" : "";
     row("point", id, verdict() + way + busy, HeldRate.of(point).text());
+    if (!Doubt.of(point).isEmpty()) {
+      row("", Doubt.warning("", List.of(point)));
+    }
     row("rate", rate());
     row(
         "delivery",
@@ -83,12 +88,11 @@ public final class PointTable {
         Stream.of("p50", "p90", "p99", "p999", "max")
             .map(key -> key + " " + number("latencyMs." + key, 1))
             .toArray(String[]::new));
-    if (wasBusy()) {
+    if (Doubt.wasBusyDuring(point)) {
       row(
           "",
-          "other programs used %s cores during the run, which adds to these latencies;"
-                  .formatted(number("othersCores", 2))
-              + " the verdict is about delivery only");
+          Doubt.busyText(point)
+              + ", which adds to these latencies; the verdict is about delivery only");
     }
     row("waits", waits());
     var sync = number("walFsyncMicrosMean", 0);
@@ -103,6 +107,7 @@ public final class PointTable {
   }
 
   private void notes() {
+    noteIf(Doubt.OTHER_CAPS.appliesTo(point), Doubt.tuningText(point));
     noteIf(
         point.flag("loaderSaturated"),
         point.text("limitedBy").equals(Limit.CPU_CAP.word())

@@ -1,6 +1,7 @@
 package dev.queencell.measure.summary;
 
 import dev.queencell.cell.output.Json;
+import dev.queencell.measure.point.Doubt;
 import dev.queencell.measure.point.Point;
 import dev.queencell.measure.point.Window;
 import dev.queencell.measure.sample.Sample;
@@ -51,6 +52,8 @@ final class Summary {
     summary.limit();
     summary.sampler();
     summary.neighbours();
+    var doubts = summary.out.putArray("doubts");
+    Doubt.of(Point.of(point.runId(), summary.out)).forEach(doubt -> doubts.add(doubt.key()));
     return summary.out;
   }
 
@@ -69,7 +72,7 @@ final class Summary {
   private void loader() {
     out.set("runId", point.record().path("runId"));
     out.set("verdict", point.record().path("verdict"));
-    copy(point.sampler(), "capped", "capCpus", "capMemoryBytes");
+    copy(point.sampler(), "capped", "capCpus", "capMemoryBytes", "tunedForOtherCaps");
     copy(point.record(), "target", "mode", "partial", "plans");
     copy(point.record(), "offeredPerSec", "achievedPushPerSec", "deliveredPerSec");
     copy(point.record(), "missing", "duplicate", "crossTenant", "loaderSaturated", "latencyMs");

@@ -1,0 +1,93 @@
+package dev.queencell.measure.point;
+
+import dev.queencell.measure.file.Numbers;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.StringJoiner;
+import java.util.stream.Stream;
+
+/**
+ * A reason to distrust a point's numbers, whatever its verdict on delivery. Summaries, series and
+ * reports all read this table. Each reason follows from a point's summary alone.
+ */
+public enum Doubt {
+  BUSY_MACHINE("busy machine"),
+  OTHER_CAPS("tuned for other caps"),
+  NO_DELIVERIES("no deliveries"),
+  LOADER_SATURATED("loader saturated"),
+  RESTARTS("process restarted"),
+  CUT_SHORT("cut short"),
+  SAMPLES_MISSING("samples missing");
+
+  /** Points that measure an idle cell offer at most this rate, and deliver nothing by design. */
+  private static final double IDLE_PER_SEC = 0.001;
+
+  private static final double SAMPLE_COVERAGE_MIN = 0.9;
+
+  private final String title;
+
+  Doubt(String title) {
+    this.title = title;
+  }
+
+  /** The doubts about a point; empty when its numbers can be trusted. */
+  public static List<Doubt> of(Point point) {
+    return Stream.of(values()).filter(doubt -> doubt.appliesTo(point)).toList();
+  }
+
+  /** {@code DOUBTFUL: busy machine (2 of 6 points)} behind {@code lead}; empty without doubts. */
+  public static String warning(String lead, Collection<Point> points) {
+    var text = new StringJoiner(", ", lead + "DOUBTFUL: ", "").setEmptyValue("");
+    for (var doubt : values()) {
+      long count = points.stream().filter(doubt::appliesTo).count();
+      if (count > 0) {
+        var share = points.size() == 1 ? "" : " (%d of %d points)".formatted(count, points.size());
+        text.add(doubt.title + share);
+      }
+    }
+    return text.toString();
+  }
+
+  /** The name in JSON files, such as {@code busy-machine}. */
+  public String key() {
+    return name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+
+  /** Whether the point's summary shows this reason. An unknown number raises no doubt. */
+  public boolean appliesTo(Point point) {
+    return switch (this) {
+      case BUSY_MACHINE ->
+          wasBusyDuring(point) || !point.summary().at("/neighbours/quiet").asBoolean(true);
+      case OTHER_CAPS -> !point.text("tunedForOtherCaps").isEmpty();
+      case NO_DELIVERIES ->
+          point.number("deliveredPerSec") == 0 && point.number("offeredPerSec") > IDLE_PER_SEC;
+      // A cell at its cap makes the loader late too, and is still what the point measures.
+      case LOADER_SATURATED ->
+          point.flag("loaderSaturated") && !point.text("limitedBy").equals("cpu-cap");
+      case RESTARTS -> !point.restarts().isEmpty();
+      case CUT_SHORT -> point.flag("partial");
+      case SAMPLES_MISSING ->
+          point.flag("samplerDied") || point.number("sampleCoverage") < SAMPLE_COVERAGE_MIN;
+    };
+  }
+
+  /** Whether other programs used more CPU during the run than a quiet machine allows before one. */
+  public static boolean wasBusyDuring(Point point) {
+    return point.number("othersCores") > point.number("neighbours.limitCpus");
+  }
+
+  /** The evidence of {@link #BUSY_MACHINE}. */
+  public static String busyText(Point point) {
+    return wasBusyDuring(point)
+        ? "other programs used %s cores during the run"
+            .formatted(Numbers.rounded(point.number("othersCores"), 2))
+        : point.summary().at("/neighbours/text").asString("");
+  }
+
+  /** The evidence of {@link #OTHER_CAPS}. */
+  public static String tuningText(Point point) {
+    return "heaps and PostgreSQL were sized for %s, and these caps were not in force"
+        .formatted(point.text("tunedForOtherCaps"));
+  }
+}
