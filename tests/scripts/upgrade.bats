@@ -29,10 +29,12 @@ teardown() { own down --purge >/dev/null 2>&1 || true; }
 @test "a failed upgrade can be undone, a good one keeps the messages and fails no push, and the former release then refuses" {
   base=$(free_port_base)
   copy_home "$OWN_HOME"
+  mv "$OWN_HOME/pg/pg_wal" "$FOLDER/wal"
+  ln -s "$FOLDER/wal" "$OWN_HOME/pg/pg_wal"
   own up --port-base "$base" --cell-cpus 1 --cell-mem 1
   curl -fsS "127.0.0.1:$((base + 3))/api/v1/push" -d '{"items":[{"queue":"q","payload":"from before"}]}'
   own down
-  before=$(cd "$OWN_HOME" && find pg statepg lib/*.jar -type f -exec cksum {} + | sort)
+  before=$(cd "$OWN_HOME" && find pg pg/pg_wal/ statepg lib/*.jar -type f -exec cksum {} + | sort)
 
   later 'SELECT 1 / 0;'
   ROOT=$LATER run own up
@@ -44,7 +46,7 @@ teardown() { own down --purge >/dev/null 2>&1 || true; }
   exits 1
   has 'or undo its unfinished upgrade with: '
   own rollback
-  [[ $(cd "$OWN_HOME" && find pg statepg lib/*.jar -type f -exec cksum {} + | sort) == "$before" ]]
+  [[ $(cd "$OWN_HOME" && find pg pg/pg_wal/ statepg lib/*.jar -type f -exec cksum {} + | sort) == "$before" ]]
 
   later 'CREATE TABLE public.later (n int);'
   own up

@@ -42,19 +42,20 @@ note_external_data() { if [[ ${QUEENCELL_PG_MODE:-}/${QUEENCELL_STATEPG_MODE:-} 
 # measure_way_back: sets begin_upgrade's `folders` and `size`, and refuses a copy that can't be made.
 measure_way_back() {
   local one free
+  local -a linked_wal=()
   rm -rf -- "$(way_back).draft"
   for one in "${WAY_BACK_FOLDERS[@]/#/"$QUEENCELL_HOME"/}"; do
-    if [[ -L $one/pg_wal ]]; then die "$one/pg_wal is a link, which a copy would not follow; make a backup, and upgrade with --no-way-back"; fi
+    if [[ -L $one/pg_wal ]]; then linked_wal+=("$one/pg_wal/"); fi
     if [[ -d $one ]]; then folders+=("$one/"); fi
   done
-  size=$(size_mb "${folders[@]}" "$QUEENCELL_HOME"/lib/*.jar) free=$(free_space_mb "$QUEENCELL_HOME")
+  size=$(size_mb "${folders[@]}" "${linked_wal[@]}" "$QUEENCELL_HOME"/lib/*.jar) free=$(free_space_mb "$QUEENCELL_HOME")
   if ((free < size + DISK_FREE_MIN_MB)); then
     die "the copy and the cell need $((size + DISK_FREE_MIN_MB)) MiB, and $free MiB are free; make room, or upgrade with --no-way-back"
   fi
 }
 
 keep_way_back() {
-  local draft
+  local draft one
   if [[ -d $(way_back) ]]; then
     STEP_NOTE="the copy of $(way_back_time) stays"
     return 0
@@ -63,6 +64,9 @@ keep_way_back() {
   tell_progress size_text "$draft" "$size"
   mkdir -m 0700 -- "$draft"
   cp -a --reflink=auto -- "${folders[@]}" "$QUEENCELL_HOME/cell.env" "$draft/"
+  for one in pg statepg; do
+    if [[ -L $draft/$one/pg_wal ]]; then cp -a --reflink=auto -- "$QUEENCELL_HOME/$one/pg_wal/." "$draft/$one.wal"; fi
+  done
   copy_jars "$QUEENCELL_HOME/lib" "$draft"
   : >"$draft/made"
   sync -f -- "$draft"
@@ -117,6 +121,10 @@ restore_way_back() {
     rm -rf -- "${QUEENCELL_HOME:?}/$one"/*
     tell_progress size_text "$QUEENCELL_HOME/$one/" "$(size_mb "$(way_back)/$one")"
     cp -a --reflink=auto -- "$(way_back)/$one/." "$QUEENCELL_HOME/$one/"
+    if [[ -d $(way_back)/$one.wal ]]; then
+      empty_folder "$QUEENCELL_HOME/$one/pg_wal"
+      cp -a --reflink=auto -- "$(way_back)/$one.wal/." "$QUEENCELL_HOME/$one/pg_wal/"
+    fi
   done
   rm -f -- "$QUEENCELL_HOME"/lib/*.{jar,aot}
   copy_jars "$(way_back)" "$QUEENCELL_HOME/lib"
