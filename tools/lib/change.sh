@@ -15,6 +15,12 @@ change_running_cell() {
     return
   fi
   start_what_is_down
+  if needs_smaller_plan; then
+    # First, because a wrong setting is undone there and leaves the cell running.
+    change_settings
+    shrink_cell
+    return
+  fi
   change_caps
   change_settings
   if [[ -z $changed ]]; then say "the cell in $QUEENCELL_HOME is up already; nothing differs"; fi
@@ -70,6 +76,28 @@ start_what_is_down() {
   done
 }
 
+# needs_smaller_plan: whether --cell-mem lowers the cap below the memory that heaps and buffers were sized for.
+# The kernel would then kill a process, at once or when the heaps have grown.
+needs_smaller_plan() {
+  [[ $QUEENCELL_CAP != none && -n $OPT_CELL_MEM ]] && all exceeds_asked_memory "$QUEENCELL_CELL_MEM" "$QUEENCELL_PLANNED_MEM"
+}
+
+# exceeds_asked_memory GIB: 0 is no cap.
+exceeds_asked_memory() {
+  local asked gib=$1
+  asked=$(thousandths "$OPT_CELL_MEM")
+  if [[ $gib == 0 ]]; then gib=$(machine_mem_gib); fi
+  ((asked > 0 && $(thousandths "$gib") > asked))
+}
+
+# shrink_cell: the cap is lowered while the processes are stopped.
+shrink_cell() {
+  refuse_during_point
+  say "heaps and buffers are too large for $OPT_CELL_MEM GiB, so the cell restarts with smaller ones"
+  PGSS=$QUEENCELL_PGSS take_settings
+  bring_up stop_all_units 'stop the processes'
+}
+
 change_caps() {
   local cpus mem
   cpus=$(plain_number "${OPT_CELL_CPUS:-$QUEENCELL_CELL_CPUS}") mem=$(plain_number "${OPT_CELL_MEM:-$QUEENCELL_CELL_MEM}")
@@ -108,12 +136,13 @@ change_release() {
   refuse_during_point
   say "the jars of $(newer_jars)differ from those that run"
   PGSS=$QUEENCELL_PGSS take_settings
-  bring_up stop_for_release
+  bring_up stop_all_units 'stop the former release'
 }
 
-stop_for_release() {
+# stop_all_units STEP-TITLE
+stop_all_units() {
   mapfile -t RESTARTED_UNITS < <(cell_units)
-  step 'stop the former release' stop_restarted_units
+  step "$1" stop_restarted_units
 }
 
 # stop_restarted_units: sets PORT_HELD when the tenants' port stays open.
