@@ -88,6 +88,7 @@ cmd_status() {
     exit 4
   fi
   find_jdk
+  if [[ -z $OPT_JSON ]]; then note_logout; fi
   show_status ${OPT_JSON:+--json}
 }
 

@@ -9,7 +9,6 @@ for part in say ports secrets; do
 done
 
 STATE_PORT=${QUEENCELL_STATE_PORT:-6720}
-STATE_READY_MS=$((300000 * PATIENCE))
 SHORT_JVM=(java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData -Xmx48m)
 
 # secret NAME: from the file that NAME_FILE names, else from the variable.
@@ -40,7 +39,10 @@ serve() {
 register() {
   local cell password
   cell=$(json_string "$QUEENCELL_STATE_CELL") password=$(secret QUEENCELL_OPERATOR_PASSWORD)
-  wait_until "$STATE_READY_MS" http_ok "$STATE_PORT" /healthz || die 'the tenant-state service did not become healthy'
+  # No deadline: a migration takes as long as its data needs, and a service that can't start exits.
+  until wait_until 1000 http_ok "$STATE_PORT" /healthz; do
+    is_alive $$ || die 'the tenant-state service did not become healthy'
+  done
   control POST cells "{\"slug\":$cell,\"base_url\":$(json_string "$QUEENCELL_BROKER_URL")}"
   if [[ -n $password ]]; then
     control PUT operators/first "{\"email\":\"operator@localhost\",\"password\":$(json_string "$password"),\"cell\":$cell}"

@@ -80,11 +80,10 @@ restarts_at_least() { (($(cat "$RUN/unit.restarts") >= $1)); }
   [[ ! -e $RUN/unit.wait ]]
 }
 
-@test "it does not start a process again that ended with status 0" {
+@test "it also restarts a process that ended with status 0" {
   supervise "TERM:5 KILL:1" true
-  eventually 5 gone "$SUPERVISOR"
-  [[ $(cat "$RUN/unit.restarts") == 0 ]]
-  grep -q '^status 0 ' "$RUN/unit.exit"
+  eventually 5 restarts_at_least 1
+  grep -q 'ended with status 0' "$RUN/log"
 }
 
 @test "it ends the process and itself when told to" {

@@ -87,7 +87,7 @@ called_with() {
 
 @test "a failing unit is started again, a stopped one has its deadline" {
   run as_up 'start_unit broker'
-  called_with systemd-run --property=Restart=on-failure
+  called_with systemd-run --property=Restart=always
   called_with systemd-run --property=RestartSec=200ms
   called_with systemd-run "--property=ExecStartPre=-/bin/bash \"$HOME_FOLDER/lib/backoff.sh\" \"$HOME_FOLDER/run\" broker 200"
   called_with systemd-run --property=StartLimitIntervalSec=0
@@ -176,10 +176,42 @@ since_boot() { awk -v plus="$1" '{printf "%d", $1 + plus}' /proc/uptime; }
   never_called_with systemd-run --uid=65534
 }
 
+# sandbox_of NAME: its properties, for a services' user who is the caller.
+sandbox_of() { run as_up "ACCOUNT_UID=$EUID; build_unit $1; add_settings $1; sandbox_properties $1"; }
+
 @test "a private /tmp is given unless the home lies in it" {
-  run as_up 'QUEENCELL_HOME=/srv/cell; systemd_private_tmp; QUEENCELL_HOME=/tmp/1; systemd_private_tmp; QUEENCELL_HOME=/tmp1; systemd_private_tmp'
-  exits 0
-  [[ $output == PrivateTmp=yesPrivateTmp=noPrivateTmp=yes ]]
+  run as_up 'UNIT_ENV=(); for QUEENCELL_HOME in /srv/cell /tmp/1 /var/tmp/1 /tmp1; do sandbox_properties broker 2>/dev/null | tail -n 1; done'
+  [[ ${lines[*]} == 'PrivateTmp=yes PrivateTmp=no PrivateTmp=no PrivateTmp=yes' ]]
+}
+
+@test "a unit may write to its own linked folders and spool outside of the home, and not to those of another unit" {
+  mkdir -p "$HOME_FOLDER/pg/pg_tblspc" "$FOLDER"/{wal,space}
+  ln -s "$FOLDER/wal" "$HOME_FOLDER/pg/pg_wal"
+  ln -s "$FOLDER/space" "$HOME_FOLDER/pg/pg_tblspc/1"
+  echo "FILE_BUFFER_DIR=$FOLDER/new spool" >"$HOME_FOLDER/conf/broker.local.env"
+  sandbox_of pg
+  for text in ProtectSystem=strict ReadWritePaths=\""$FOLDER"/{wal,space}\"; do has "$text"; done
+  lacks spool
+  sandbox_of broker
+  has "ReadWritePaths=\"$FOLDER/new spool\""
+  lacks "$FOLDER/wal"
+}
+
+@test "during a shutdown down waits for neither the socket nor the slice" {
+  fake systemctl <<<'if [[ $* == *is-system-running* ]]; then echo stopping; fi'
+  as_up 'stop_unit proxy; systemd_remove'
+  called_with systemctl --no-block
+  for unit in queencell-proxy.socket queencell.slice; do never_called_with systemctl "$unit"; done
+}
+
+@test "a cell stops at logout under a user's manager without lingering, and in a session that logind kills" {
+  remedy() { kit_shell "logout_remedy 0::/user.slice/user-1000.slice/$1"; }
+  fake loginctl <<<'echo no'
+  fake busctl <<<'echo b false'
+  [[ $(remedy user@1000.service/queencell.slice) == 'loginctl enable-linger' && -z $(remedy session-3.scope) ]]
+  fake loginctl <<<'echo yes'
+  fake busctl <<<'echo b true'
+  [[ -z $(remedy user@1000.service/queencell.slice) && $(remedy session-3.scope) == *'systemd-run --user --scope' ]]
 }
 
 @test "no secret is ever an argument or in an environment" {

@@ -31,7 +31,7 @@ train_aot() {
   local unit pid made=0
   TRAINED_PIDS=()
   for unit in state broker; do train_unit "$unit"; done
-  wait_until "$UNIT_READY_DEADLINE_MS" trained_or_gone state broker || true
+  wait_while_progressing trained_or_gone state broker || true
   train_unit proxy
   wait_until "$UNIT_READY_DEADLINE_MS" trained_or_gone proxy || true
   await_warm_up

@@ -3,16 +3,18 @@
 
 # systemd's own wait before each new start; backoff.sh adds the rest of a longer one.
 SYSTEMD_RESTART_MS=200
+# Only `systemctl stop` keeps a unit down. A paused unit waits in its start for as long as an upgrade takes.
+SYSTEMD_RESTART=(Restart=always TimeoutStartSec=infinity)
 # Every unit gets these. JVMs write code at run time, so MemoryDenyWriteExecute is not among them.
 SYSTEMD_EVERYWHERE=(
-  Restart=on-failure "RestartSec=${SYSTEMD_RESTART_MS}ms" StartLimitIntervalSec=0
+  "RestartSec=${SYSTEMD_RESTART_MS}ms" StartLimitIntervalSec=0
   CPUAccounting=yes MemoryAccounting=yes IOAccounting=yes TasksAccounting=yes
   NoNewPrivileges=yes UMask=0077 LimitNOFILE=65536 StandardInput=null
   RestrictSUIDSGID=yes RestrictRealtime=yes LockPersonality=yes SystemCallArchitectures=native
 )
-# These need root's manager.
+# These need root's manager, like those of sandbox.sh.
 SYSTEMD_AS_ROOT=(
-  CapabilityBoundingSet= AmbientCapabilities= ProtectSystem=strict ProtectHome=read-only
+  CapabilityBoundingSet= AmbientCapabilities=
   PrivateDevices=yes ProtectKernelTunables=yes ProtectKernelModules=yes ProtectKernelLogs=yes
   ProtectControlGroups=yes ProtectClock=yes ProtectHostname=yes RestrictNamespaces=yes
   "RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX AF_NETLINK"
@@ -45,7 +47,7 @@ systemd_usable() {
   elif [[ " $controllers " != *' cpu '* || " $controllers " != *' memory '* ]]; then
     CAP_WHY="systemd runs this machine, but has not handed the cpu and memory controllers to this user (handed over: ${controllers:-none}; see Delegate= in user@.service)"
   else
-    CAP_WHY="systemd runs this machine and hands cpu and memory to this user's manager; without loginctl enable-linger the cell ends with the last session"
+    CAP_WHY="systemd runs this machine and hands cpu and memory to this user's manager"
     return 0
   fi
   return 1
@@ -69,20 +71,23 @@ systemd_start() {
   local -a run=(systemd-run --quiet "--unit=$(systemd_unit "$name")" "--slice=$(systemd_slice)"
   "--description=$(systemd_description "$name")" --service-type=exec)
   if ((EUID == 0)); then run+=("--uid=$ACCOUNT_UID" "--gid=$ACCOUNT_GID"); else run+=(--user); fi
+  # These may differ from the unit's last start.
+  local -a renewed=("${SYSTEMD_RESTART[@]}")
+  if ((EUID == 0)); then mapfile -t -O "${#renewed[@]}" renewed < <(sandbox_properties "$name"); fi
   local -a properties=(
-    "${SYSTEMD_EVERYWHERE[@]}" "${UNIT_SYSTEMD[@]}" "CPUWeight=$(unit_cpu_weight "$name")"
+    "${renewed[@]}" "${SYSTEMD_EVERYWHERE[@]}" "${UNIT_SYSTEMD[@]}" "CPUWeight=$(unit_cpu_weight "$name")"
     "WorkingDirectory=$QUEENCELL_HOME/run" "EnvironmentFile=$(systemd_environment_file "$name")"
     "ExecStartPre=-/bin/bash \"$QUEENCELL_HOME/lib/backoff.sh\" \"$QUEENCELL_HOME/run\" $name $SYSTEMD_RESTART_MS"
     "StandardOutput=append:$(unit_log "$name")" "StandardError=append:$(unit_log "$name")"
   )
-  if ((EUID == 0)); then properties+=("${SYSTEMD_AS_ROOT[@]}" "ReadWritePaths=\"$QUEENCELL_HOME\"" "$(systemd_private_tmp)"); fi
+  if ((EUID == 0)); then properties+=("${SYSTEMD_AS_ROOT[@]}"); fi
   # When the machine shuts down, a service ends before those that it needs.
   for needed in ${SYSTEMD_AFTER[$name]:-}; do properties+=("After=$(systemd_unit "$needed")"); done
   # Every user can read the properties of a unit, and its environment may hold secrets.
   printf '%s\n' "${UNIT_ENV[@]}" | sed 's/["\$`]/\\&/g; s/=/="/; s/$/"/' |
     write_file "$(systemd_environment_file "$name")" 0600 || return 1
   if unit_paused "$name"; then
-    systemd_resume "$name" >>"$(unit_log "$name")" 2>&1 9>&-
+    systemd_resume "$name" "${renewed[@]}" >>"$(unit_log "$name")" 2>&1 9>&-
     return
   fi
   listen=$(systemd_listen_stream)
@@ -95,7 +100,7 @@ systemd_start() {
   rm -f -- "$QUEENCELL_HOME/run/$name".{backoff,wait,paused}
   # A stopped unit stays loaded while another one is ordered after it.
   if [[ $name != proxy && $(systemd_property "$name" FragmentPath) == /*/transient/* ]] && ! systemd_is_others "$name"; then
-    systemd_resume "$name" >>"$(unit_log "$name")" 2>&1 9>&-
+    systemd_resume "$name" "${renewed[@]}" >>"$(unit_log "$name")" 2>&1 9>&-
     return
   fi
   {
@@ -112,17 +117,18 @@ systemd_pause() {
   sd restart --no-block "$(systemd_unit "$1")" 2>/dev/null && wait_until "$(stop_deadline_ms)" unit_paused "$1"
 }
 
-# systemd_resume NAME: a transient unit can't be defined anew while it is loaded, so a drop-in gives it the
-# new command. The drop-in lies beside the unit's file, and systemd removes both together.
+# systemd_resume NAME PROPERTY…: a transient unit can't be defined anew while it is loaded, so a drop-in gives it the
+# new command and properties. The drop-in lies beside the unit's file, and systemd removes both together.
 systemd_resume() {
   local file word command=''
+  local -a properties=("${@:2}")
   file=$(systemd_property "$1" FragmentPath)
   for word in "${UNIT_ARGV[@]}"; do
     word=${word//\\/\\\\} word=${word//\"/\\\"} word=${word//%/%%}
     command+=" \"${word//\$/\$\$}\""
   done
   [[ $file == /* ]] && mkdir -p -- "$file.d" &&
-    printf '[Service]\nExecStart=\nExecStart=%s\n' "${command# }" | write_file "$file.d/command.conf" 0644 &&
+    printf '%s\n' '[Service]' ExecStart= "ExecStart=${command# }" ReadWritePaths= "${properties[@]//%/%%}" | write_file "$file.d/command.conf" 0644 &&
     sd daemon-reload && sd reset-failed "$(systemd_unit "$1")" &&
     rm -f -- "$(pause_mark "$1")" && sd start "$(systemd_unit "$1")"
 }
@@ -139,17 +145,14 @@ systemd_listen_stream() {
   esac
 }
 
+# During a shutdown systemd stops sockets only after all services, and the caller may be one of those services.
+# Waiting for that stop would block the shutdown until the caller's time-out.
+systemd_is_shutting_down() { [[ $(sd is-system-running 2>/dev/null) == stopping ]]; }
+
 systemd_close_socket() {
+  if systemd_is_shutting_down; then return 0; fi
   sd stop "$(systemd_socket "$1")" 2>/dev/null || true
   sd reset-failed "$(systemd_socket "$1")" 2>/dev/null || true
-}
-
-# A private /tmp would hide a home that lies in it.
-systemd_private_tmp() {
-  case $QUEENCELL_HOME/ in
-    /tmp/* | /var/tmp/*) printf 'PrivateTmp=no' ;;
-    *) printf 'PrivateTmp=yes' ;;
-  esac
 }
 
 # systemd_state NAME: running | restarting | failed | down. A unit of the same name that another
@@ -210,7 +213,7 @@ systemd_is_others() {
 
 # systemd_remove: the empty slice goes, and what set-property left. With a slice ends all that is in it.
 systemd_remove() {
-  if any systemd_is_others "${UNITS[@]}"; then return 0; fi
+  if systemd_is_shutting_down || any systemd_is_others "${UNITS[@]}"; then return 0; fi
   sd stop "$(systemd_slice)" 2>/dev/null || true
   sd revert "$(systemd_slice)" >/dev/null 2>&1 || true
 }

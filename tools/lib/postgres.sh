@@ -191,6 +191,12 @@ add_pg_setting() {
   return 1
 }
 
+# query_database KEY NAME [FIRST-STATEMENT]: runs sql/NAME.sql, and prints its rows.
+query_database() {
+  tools_jar sql --jdbc-url "$(pg_get "$1" JDBC_URL)" --user "$(pg_get "$1" USER)" --password-file "$(pg_get "$1" PASSWORD_FILE)" \
+    <<<"${3:-}$(<"$QUEENCELL_ROOT/tools/lib/sql/$2.sql")"
+}
+
 # create_pgss: the extension's view in the messages' database, for PGSS=1.
 create_pgss() {
   local out

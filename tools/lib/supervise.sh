@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Keeps one process of a cell running where no systemd does: starts it, starts it again when it
-# fails, waiting longer each time, and ends it when told to. One supervisor per process; it runs as
+# exits, waiting longer each time, and ends it when told to. One supervisor per process; it runs as
 # the services' user inside the process's own cgroup, and needs nothing but bash and sleep.
 #
 #   supervise.sh RUN-DIR NAME STOP-STEPS COMMAND…
@@ -16,7 +16,7 @@
 #   NAME.wait         while it waits to be started again: for how many milliseconds in all
 #   NAME.tmp/         the process's temporary files, if it has the folder; emptied before each start
 #
-# A status of 0 is a wish to end, as for systemd's Restart=on-failure; any other status is a failure.
+# Every exit leads to a restart, as with systemd's Restart=always: PostgreSQL exits with 0 after a signal.
 # The process gets the supervisor's standard input. A listening socket there stays open between starts.
 #
 # The socket can also outlive this script. While the file NAME.paused exists, no process is started, and SIGTERM
@@ -107,7 +107,7 @@ until $stopping || [[ -e $run_dir/$name.paused ]]; do
   child=0
   rm -f -- "$run_dir/$name.pid" "$run_dir/$name.started"
   record exit "status $status after $((EPOCHSECONDS - began_s)) s"
-  if $stopping || ((status == 0)); then break; fi
+  if $stopping; then break; fi
   if ((EPOCHSECONDS - began_s >= HEALTHY_AFTER_S)); then backoff_ms=$BACKOFF_FIRST_MS; fi
   tell "$name ended with status $status; start number $((restarts + 2)) in $backoff_ms ms"
   record wait "$backoff_ms"

@@ -38,7 +38,7 @@ build_unit() {
   UNIT_ENV=("PATH=/usr/local/bin:/usr/bin:/bin" "LANG=C.UTF-8" "HOME=$QUEENCELL_HOME/run" "QUEENCELL_HOME=$QUEENCELL_HOME" "QUEENCELL_UNIT=queencell-$name")
   case $name in
     pg | statepg)
-      UNIT_ARGV=("$QUEENCELL_PG_BIN/postgres" -D "$QUEENCELL_HOME/$name")
+      UNIT_ARGV=(/bin/bash "$QUEENCELL_HOME/lib/postmaster.sh" "$QUEENCELL_HOME/$name" "$QUEENCELL_PG_BIN/postgres" -D "$QUEENCELL_HOME/$name")
       if lacks_cxx; then UNIT_ENV+=("LD_LIBRARY_PATH=$QUEENCELL_JDK/cxx"); fi
       # Fast shutdown, then immediate.
       UNIT_STOP_STEPS="INT:$((20 * PATIENCE)) QUIT:$((5 * PATIENCE)) KILL:5"
@@ -218,7 +218,10 @@ start_unit() {
   log=$(unit_log "$1")
   # The services bound both while they run (LogBound.java); the folder is none of theirs.
   touch -- "$log" "$log.1" && own "$log" "$log.1"
-  if [[ $1 == pg || $1 == statepg ]]; then clear_stale_pid "$1"; fi
+  if [[ $1 == pg || $1 == statepg ]]; then
+    clear_stale_pid "$1"
+    install_file "$QUEENCELL_ROOT/tools/lib/postmaster.sh" "$QUEENCELL_HOME/lib/postmaster.sh"
+  fi
   build_unit "$1"
   add_settings "$1"
   choose_held_port "$1"
@@ -228,8 +231,8 @@ start_unit() {
 
 # await_unit NAME: until it is well; a process that ends or is started again meanwhile has failed.
 await_unit() {
-  local how="it was not well after $((UNIT_READY_DEADLINE_MS / 1000)) s" ended=''
-  if wait_until "$UNIT_READY_DEADLINE_MS" unit_settled "$1"; then
+  local how="it was not well after $((UNIT_READY_DEADLINE_MS / 1000)) s without progress" ended=''
+  if wait_while_progressing unit_settled "$1"; then
     if [[ -z $ended ]]; then return 0; fi
     wait_until $((2000 * PATIENCE)) exit_is_known "$1" || true
     how="the process ended ($("${BACKEND}_exit" "$1"))"

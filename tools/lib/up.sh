@@ -63,6 +63,7 @@ ensure_up() {
   fi
   end_upgrade
   trap - EXIT INT TERM HUP
+  note_logout
 }
 
 check_up_options() {

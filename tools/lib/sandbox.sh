@@ -1,0 +1,40 @@
+# Where a unit of root's systemd may write: in the home, and in the folders outside of it that the operator has
+# given to the unit by a link or a setting.
+
+# sandbox_properties NAME: the unit's properties, one a line. Reads what build_unit and add_settings have set.
+sandbox_properties() {
+  local folder private_tmp=yes
+  if [[ $1 == *pg ]] && archives_wal; then
+    # An archive command is any program, so only file permissions can say where it writes.
+    printf '%s\n' ProtectSystem=full ProtectHome=no
+    private_tmp=no
+  else
+    printf '%s\n' ProtectSystem=strict ProtectHome=read-only
+  fi
+  while IFS= read -r folder; do
+    # A private /tmp would hide the folder.
+    if [[ $folder/ == ?(/var)/tmp/* ]]; then private_tmp=no; fi
+    folder=${folder//\\/\\\\}
+    printf 'ReadWritePaths="%s"\n' "${folder//\"/\\\"}"
+  done < <(say "$QUEENCELL_HOME" && outside_folders "$1")
+  printf 'PrivateTmp=%s\n' "$private_tmp"
+}
+
+# archives_wal: asks the server's program, which also knows what ALTER SYSTEM has set.
+archives_wal() { [[ $(as_account "${UNIT_ARGV[@]}" -C archive_mode 2>/dev/null) == @(on|always) ]]; }
+
+# outside_folders NAME: the real paths of the unit's folders that lie outside of the home.
+outside_folders() {
+  local one
+  local -a folders=("$QUEENCELL_HOME"/{run,log,spool})
+  if [[ $1 == *pg ]]; then folders+=("$QUEENCELL_HOME/$1"/{,pg_wal,pg_tblspc/*}); fi
+  for one in "${UNIT_ENV[@]}"; do
+    if [[ $one == @(FILE_BUFFER_DIR|QUEEN_PROXY_SPOOL_DIR)=?* ]]; then folders+=("${one#*=}"); fi
+  done
+  while IFS= read -r -d '' one; do
+    if [[ $one/ == "$QUEENCELL_HOME"/* || $one == *[[:cntrl:]*]* ]]; then continue; fi
+    # In its sandbox a service could not make a missing spool.
+    if [[ $1 != *pg ]]; then as_account mkdir -p -m 0700 -- "$one" 2>/dev/null || true; fi
+    if as_account test -w "$one"; then say "$one"; fi
+  done < <(cd -- "$QUEENCELL_HOME/run" && realpath -mz -- "${folders[@]}")
+}
