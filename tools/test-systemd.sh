@@ -6,21 +6,25 @@
 source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh"
 
 # What the machine has beyond a minimal Debian.
-GUEST_PACKAGES=systemd,systemd-sysv,dbus,dbus-user-session,libpam-systemd,procps,iproute2,udev,kmod,bats
-GUEST_DISK_MB=3000
+GUEST_PACKAGES=systemd,systemd-sysv,dbus,dbus-user-session,libpam-systemd,procps,iproute2,udev,kmod,libstdc++6,bats
+GUEST_DISK_MB=5000
+# A machine has one CPU, so two share the checks.
+MACHINES=(kit package)
 # User-mode Linux runs programs at the machine's own speed on one CPU; its system calls are slow.
 GUEST_SLOWNESS=5
 CONSOLE_LINES_SHOWN=25
+LAST_LINE='# all checks have run'
 
 usage() {
   cat <<'END'
 Usage: tools/test-systemd.sh [OPTIONS]
 
-Boots a virtual machine with systemd and cgroup v2, brings a cell up in it and checks caps, units,
-hardening, restarts and what is left after down. Exits 0 when every check passed, 1 otherwise.
+Boots two virtual machines with systemd and cgroup v2, brings cells up in them and checks caps, units,
+hardening, signals, the Debian package across a reboot, and what is left after down.
+Exits 0 when every check passed, 1 otherwise.
 
   --work DIR      where the machine's disks are kept, about 4 GiB  (default /var/tmp/queencell-systemd)
-  --mem GIB       memory of the machine                             (default 3)
+  --mem GIB       memory of each machine                            (default 3)
   --deadline MIN  minutes until the machine is given up             (default 120)
   --suite NAME    release of Debian in the machine                  (default: this machine's, else bookworm)
   --sources FILE  apt's sources for it                              (default: this machine's)
@@ -32,8 +36,8 @@ hardening, restarts and what is left after down. Exits 0 when every check passed
 
 QUEENCELL_PATIENCE=N multiplies the deadlines in the machine, for a host that has others to serve.
 
-Needs root (for the disk's files), mmdebstrap, mke2fs, linux.uml, the built jars and a JDK that the
-machine gets a copy of. The system's disk is made once and kept; a run changes nothing on it.
+Needs root (for the disk's files), mmdebstrap, mke2fs, linux.uml, dpkg-deb, zip, the built jars and a
+JDK that the machine gets a copy of. The system's disk is made once and kept; a run changes nothing on it.
 
 Example: tools/test-systemd.sh --short
 END
@@ -42,7 +46,7 @@ END
 # need_tools: everything that is missing, in one message.
 need_tools() {
   local one missing=''
-  for one in mmdebstrap:mmdebstrap flock:util-linux mke2fs:e2fsprogs linux.uml:user-mode-linux; do
+  for one in mmdebstrap:mmdebstrap flock:util-linux taskset:util-linux mke2fs:e2fsprogs linux.uml:user-mode-linux; do
     if ! command -v "${one%:*}" >/dev/null; then missing+=" ${one%:*} (package ${one#*:}),"; fi
   done
   if [[ $(uname -m) != x86_64 ]]; then die "this machine is a $(uname -m); the virtual machine's system is made for x86_64 only"; fi
@@ -64,14 +68,13 @@ choose_sources() {
   fi
 }
 
-# guest_unit: the unit that runs the checks and then turns the machine off, whatever came out.
+# guest_unit: the unit that runs the checks at each boot.
 guest_unit() {
   cat <<'END'
 [Unit]
 Description=The checks on the kit's disk
 RequiresMountsFor=/kit
 After=dbus.service systemd-logind.service systemd-user-sessions.service
-SuccessAction=poweroff-force
 FailureAction=poweroff-force
 [Service]
 Type=oneshot
@@ -120,7 +123,35 @@ make_disk() {
   rm -rf -- "${WORK:?}/$1"
 }
 
-# make_kit_disk: the scripts, their tests, the jars and the JDK, as they are now.
+# guest_script: the kernel's command line sets MACHINE. The package's checks span a reboot.
+guest_script() {
+  cat <<END
+#!/bin/bash
+checks() { bats --tap --timing ${OPT_ONLY:+--filter ${OPT_ONLY@Q}} "\$@"; }
+cd /kit/repository/tests/scripts
+if [[ \$MACHINE == kit ]]; then
+  checks ${OPT_SHORT:+--filter-tags short} on-systemd.bats
+elif [[ -e /rebooted || -n '$OPT_SHORT' ]]; then
+  checks --filter-tags rebooted${OPT_SHORT:+,short} on-systemd-package.bats
+  checks on-systemd-backend.bats
+else
+  checks --filter-tags '!rebooted' on-systemd-package.bats
+  touch /rebooted
+  exec systemd-run --quiet --on-active=1 --timer-property=AccuracySec=1 systemctl reboot
+fi
+echo '$LAST_LINE'
+systemctl poweroff --force
+END
+}
+
+# pack_for_guest FILE
+pack_for_guest() {
+  JAVA_HOME=$QUEENCELL_JDK "$QUEENCELL_ROOT/packaging/build.sh" --trial --out "$1.dist" deb >"$WORK/package.log" 2>&1 9>&- ||
+    die_with_log 'the Debian package was not built' "$WORK/package.log" cat
+  mv -- "$1.dist"/*.deb "$1"
+}
+
+# make_kit_disk: the scripts, their tests, the jars, the Debian package and the JDK, as they are now.
 make_kit_disk() {
   local folder=$WORK/kit module slowness=$((GUEST_SLOWNESS * PATIENCE))
   rm -rf -- "${folder:?}" "$WORK/kit.img"
@@ -133,41 +164,56 @@ make_kit_disk() {
   # What a distribution links from elsewhere comes along; what only builds software stays.
   tar -C "$QUEENCELL_JDK" --exclude=./jmods --exclude=./demo --exclude=./man --exclude=./lib/src.zip -chf - . | tar -C "$folder/jdk" --no-same-owner -xf -
   # Training for fast starts takes a slow machine longer than it saves.
-  printf '%s\n' LANG=C.UTF-8 HOME=/root JAVA_HOME=/kit/jdk QUEENCELL_ON_SYSTEMD=1 QUEENCELL_AOT=0 \
+  printf '%s\n' LANG=C.UTF-8 HOME=/root JAVA_HOME=/kit/jdk QUEENCELL_ON_SYSTEMD=1 QUEENCELL_DEB=/kit/package.deb QUEENCELL_AOT=0 \
     "QUEENCELL_PATIENCE=$((slowness < PATIENCE_MAX ? slowness : PATIENCE_MAX))" >"$folder/environment"
-  cat >"$folder/check" <<END
-#!/bin/bash
-exec bats --tap --timing ${OPT_SHORT:+--filter-tags short }$(if [[ -n $OPT_ONLY ]]; then printf -- '--filter %q ' "$OPT_ONLY"; fi)/kit/repository/tests/scripts/on-systemd-backend.bats /kit/repository/tests/scripts/on-systemd.bats
-END
+  if [[ -z $OPT_SHORT ]]; then pack_for_guest "$folder/package.deb"; fi
+  guest_script >"$folder/check"
   chmod 0755 -- "$folder/check"
   chmod -R a+rX -- "$folder"
   STEP_NOTE="JDK $(jdk_release "$QUEENCELL_JDK")"
   make_disk kit "$(($(du -sm -- "$folder" | cut -f1) * 12 / 10 + 64))" -L kit
 }
 
-# become_machine: the disks stay as they are: what the machine writes goes to a temporary file. Its console
+# become_machine NAME CPU: the disks stay as they are: what the machine writes goes to a temporary file. Its console
 # takes pipes and terminals, no files. Its memory is a file that it removes at once.
 become_machine() {
-  rm -rf -- "${WORK:?}"/{scratch.cow,uml}
-  TMPDIR=$WORK exec linux.uml "mem=${OPT_MEM}G" "ubda=$WORK/scratch.cow,$WORK/system.img" "ubdbr=$WORK/kit.img" "umid=machine" "uml_dir=$WORK/uml" \
-    root=/dev/ubda rootfstype=ext4 rw quiet systemd.show_status=0 con=null con0=null,fd:2 ssl0=null,fd:1 > >(exec cat >"$WORK/console.log") 2> >(exec cat)
+  local memory=$WORK
+  if [[ $(findmnt -no OPTIONS /dev/shm) != *noexec* ]] && (($(free_space_mb /dev/shm) > ${#MACHINES[@]} * OPT_MEM * 1024)); then memory=/dev/shm; fi
+  rm -rf -- "${WORK:?}/$1".{cow,uml}
+  # Each system call passes between two processes of the host, which is fastest on one CPU.
+  TMPDIR=$memory exec taskset --cpu-list "$2" linux.uml "mem=${OPT_MEM}G" "ubda=$WORK/$1.cow,$WORK/system.img" "ubdbr=$WORK/kit.img" \
+    umid=machine "uml_dir=$WORK/$1.uml" root=/dev/ubda rootfstype=ext4 rw quiet systemd.show_status=0 "systemd.setenv=MACHINE=$1" \
+    con=null con0=null,fd:2 ssl0=null,fd:1 > >(exec cat >"$WORK/$1.console") 2> >(exec cat)
 }
 
-# boot: runs the machine until it turns itself off, and shows what the checks say meanwhile.
+# usable_cpus: the CPUs that this script may run on, one a line.
+usable_cpus() {
+  local range
+  for range in $(taskset --cpu-list --pid $$ | sed 's/.*: //; s/,/ /g'); do seq "${range%-*}" "${range#*-}"; done
+}
+
+# boot: runs the machines until they turn themselves off, and shows what the checks say meanwhile.
 boot() {
-  local status=0
-  rm -f -- "$WORK/console.log"
-  : >"$WORK/console.log"
-  become_machine >"$WORK/machine.log" 2>&1 </dev/null 9>&- &
-  MACHINE_PID=$!
-  tail -n +1 -s 0.2 -f --pid="$MACHINE_PID" -- "$WORK/console.log" 2>/dev/null | checks_said &
-  if ! wait_until "$((OPT_DEADLINE * 60000))" process_ended "$MACHINE_PID"; then
-    die_with_log "the machine was not done after $OPT_DEADLINE minutes" "$WORK/console.log" cat
-  fi
-  wait "$MACHINE_PID" 2>/dev/null || status=$?
-  MACHINE_PID=''
+  local i name
+  local -a cpus
+  mapfile -t cpus < <(usable_cpus)
+  for i in "${!MACHINES[@]}"; do
+    name=${MACHINES[i]}
+    rm -f -- "$WORK/$name.console"
+    : >"$WORK/$name.console"
+    become_machine "$name" "${cpus[i % ${#cpus[@]}]}" >"$WORK/$name.machine.log" 2>&1 </dev/null 9>&- &
+    MACHINE_PIDS+=($!)
+    tail -n +1 -s 0.2 -f --pid="${MACHINE_PIDS[i]}" -- "$WORK/$name.console" 2>/dev/null | checks_said &
+  done
+  wait_until "$((OPT_DEADLINE * 60000))" all process_ended "${MACHINE_PIDS[@]}" ||
+    die "the machines were not done after $OPT_DEADLINE minutes" "$(quoted tail "$WORK"/*.console)"
+  for i in "${!MACHINES[@]}"; do
+    name=${MACHINES[i]}
+    wait "${MACHINE_PIDS[i]}" 2>/dev/null || die_with_log "a machine ended with status $?" "$WORK/$name.machine.log" "$(quoted cat "$WORK/$name.console")"
+  done
+  MACHINE_PIDS=()
   wait
-  if ((status != 0)); then die_with_log "the machine ended with status $status" "$WORK/machine.log" "$(quoted cat "$WORK/console.log")"; fi
+  cat -- "$WORK"/*.console >"$WORK/console.log"
 }
 
 process_ended() { [[ ! -d /proc/$1 ]] || grep -q '^State:.*zombie' "/proc/$1/status" 2>/dev/null; }
@@ -178,15 +224,16 @@ checks_said() { sed -u -n -e 's/\r//g' -e '/^\(1\.\.[0-9]\|ok \|not ok \|#\)/p';
 judge() {
   local planned passed failed skipped
   checks_said <"$WORK/console.log" >"$WORK/result.txt"
-  planned=$(sed -n 's/^1\.\.\([0-9]*\)$/\1/p' "$WORK/result.txt" | head -n 1)
+  planned=$(awk '/^1\.\.[0-9]+$/ {sum += substr($0, 4)} END {print sum + 0}' "$WORK/result.txt")
   passed=$(grep -c '^ok ' "$WORK/result.txt" || true) failed=$(grep -c '^not ok ' "$WORK/result.txt" || true)
   skipped=$(grep -c '^ok .* # skip' "$WORK/result.txt" || true)
-  if [[ -z $planned || $planned == 0 ]]; then
+  if ((planned == 0)); then
     SAY_LOG_LINES=$CONSOLE_LINES_SHOWN
     die_with_log 'no check ran' "$WORK/console.log" cat
   fi
   say "$((passed - skipped)) passed, $failed failed, $skipped could not be tried here"
   if ((failed > 0)); then die "failed: $(sed -n 's/^not ok \(.*\)$/\1/p' "$WORK/result.txt" | paste -sd ';')" "$(quoted cat "$WORK/result.txt")"; fi
+  if [[ $(grep -cxF -- "$LAST_LINE" "$WORK/result.txt") != "${#MACHINES[@]}" ]]; then die 'a machine stopped before its last check' "$(quoted cat "$WORK/console.log")"; fi
   if ((passed != planned)); then die "only $passed of $planned checks came to an end" "$(quoted cat "$WORK/console.log")"; fi
 }
 
@@ -202,14 +249,14 @@ mkdir -p -- "$WORK" || die "can't make $WORK"
 exec 9>>"$WORK/.lock"
 flock -n 9 || die "another run is using $WORK; give this one a --work of its own"
 # The parts of the kit that build and find jars speak of a home.
-QUEENCELL_HOME=$WORK MACHINE_PID=''
-trap 'send_signal TERM "$MACHINE_PID"' EXIT
+QUEENCELL_HOME=$WORK MACHINE_PIDS=()
+trap 'send_signal TERM "${MACHINE_PIDS[@]}"' EXIT
 trap 'exit 130' INT TERM
 step 'find a JDK' find_jdk
 step 'look at the jars' need_jars
 choose_sources
 step 'make the disk of the system' make_system_disk
 step 'make the disk of the kit' make_kit_disk
-say "boot with $OPT_MEM GiB; the whole console is in $WORK/console.log"
+say "boot ${#MACHINES[@]} machines with $OPT_MEM GiB each; their consoles are $WORK/*.console"
 boot
 judge

@@ -75,7 +75,7 @@ another() { local pid && pid=$(shown MainPID) && [[ $pid != 0 && $pid != "$1" ]]
   for property in NoNewPrivileges=yes ProtectSystem=strict ProtectHome=read-only PrivateTmp=yes PrivateDevices=yes \
     ProtectKernelTunables=yes ProtectKernelModules=yes ProtectKernelLogs=yes ProtectControlGroups=yes ProtectClock=yes \
     ProtectHostname=yes RestrictSUIDSGID=yes RestrictRealtime=yes LockPersonality=yes SystemCallArchitectures=native \
-    CapabilityBoundingSet= AmbientCapabilities= UMask=0077 Restart=on-failure; do
+    CapabilityBoundingSet= AmbientCapabilities= UMask=0077 Restart=always; do
     grep -qxF -- "$property" <<<"$output" || {
       printf 'not %s but %s\n' "$property" "$(grep "^${property%=*}=" <<<"$output")" >&2
       return 1

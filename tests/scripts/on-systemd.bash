@@ -79,3 +79,28 @@ machine_line() {
   printf '# %s; %s; control groups of version %s (%s)\n' "$(uname -r)" "$(systemctl --version | head -n 1)" "$(version)" \
     "$(cat "$GROUPS_ROOT/cgroup.controllers" 2>/dev/null || find "$GROUPS_ROOT" -mindepth 1 -maxdepth 1 -printf '%f ')"
 }
+
+# On a slow machine a short run ends before the optimising compiler has earned its time.
+take_no_time_to_optimise() {
+  if ((${QUEENCELL_PATIENCE:-1} > 1)); then
+    mkdir -p "$CELL_HOME/conf"
+    for service in state broker proxy; do echo 'JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1' >"$CELL_HOME/conf/$service.local.env"; done
+  fi
+}
+
+shown() { systemctl show --property="$2" --value "queencell-$1.service"; }
+main_pid() { shown "$1" MainPID; }
+restarted_as_another() { local pid && pid=$(main_pid "$1") && [[ $pid != 0 && $pid != "$2" ]]; }
+
+# patiently SECONDS COMMAND…: as `eventually`, with long pauses. Starting a process is costly in User-mode Linux, so
+# frequent checks would take the CPU from the cell.
+patiently() { eventually "$1" true_or_pause "${@:2}"; }
+true_or_pause() { "$@" || ! sleep 4; }
+
+# services_answer: whether the services on the usual ports are healthy. Unlike `status`, this starts no JVM.
+services_answer() {
+  local one
+  for one in 6632/health 6720/healthz 6712/healthz; do
+    [[ $(http_get "${one%/*}" "/${one#*/}" 2>/dev/null) == 'HTTP/1.1 200'* ]] || return 1
+  done
+}

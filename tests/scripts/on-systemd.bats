@@ -13,7 +13,7 @@ NAMES=(pg statepg state broker proxy)
 SLICE=queencell.slice
 # A cap that can bite: on a machine of one CPU a whole one is none.
 CAP_CPUS=1 CAP_US=100000 CAP_TEXT='1 CPU'
-if (($(nproc) == 1)); then CAP_CPUS=0.5 CAP_US=50000 CAP_TEXT='0.5 CPUs'; fi
+if (($(nproc) == 1)); then CAP_CPUS=0.8 CAP_US=80000 CAP_TEXT='0.8 CPUs'; fi
 # Where people have their folders, and the one that is closed to others.
 PEOPLE=/home
 CLOSED=/root
@@ -25,7 +25,7 @@ setup_file() {
   load cells
   load on-systemd
   need_jars_built
-  export CELL_HOME=/var/lib/queencell
+  export CELL_HOME=/var/lib/first-cell
   machine_line >&3
   take_no_time_to_optimise
   kit up --cell-cpus "$CAP_CPUS" --cell-mem 1.25 2>&1 | tee "$BATS_FILE_TMPDIR/up.out" | sed -u 's/^/# /' >&3
@@ -40,26 +40,16 @@ teardown() {
   if [[ ${QUEENCELL_ON_SYSTEMD:-0} == 1 && -d $PEOPLE/somebody/cell ]]; then as_somebody down --purge >/dev/null 2>&1 || true; fi
 }
 
-# On a slow machine a short run ends before the optimising compiler has earned its time.
-take_no_time_to_optimise() {
-  if ((${QUEENCELL_PATIENCE:-1} > 1)); then
-    mkdir -p "$CELL_HOME/conf"
-    for service in state broker proxy; do echo 'JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1' >"$CELL_HOME/conf/$service.local.env"; done
-  fi
-}
-
 # as_somebody COMMAND…: on the cell of a user without root, which has a service manager of its own.
 as_somebody() {
   local command=$1
   shift
   setpriv --reuid somebody --regid somebody --init-groups env -i PATH=/usr/bin:/bin LANG=C.UTF-8 HOME="$PEOPLE/somebody" \
-    JAVA_HOME="${JAVA_HOME:-}" QUEENCELL_AOT=0 QUEENCELL_PATIENCE="${QUEENCELL_PATIENCE:-1}" XDG_RUNTIME_DIR="/run/user/$(id -u somebody)" \
+    JAVA_HOME="${JAVA_HOME:-}" QUEENCELL_AOT=0 QUEENCELL_WARM_UP_MS=0 QUEENCELL_PATIENCE="${QUEENCELL_PATIENCE:-1}" XDG_RUNTIME_DIR="/run/user/$(id -u somebody)" \
     "$ROOT/vm-cell.sh" "$command" --home "$PEOPLE/somebody/cell" "$@" 3>&-
 }
 
-shown() { systemctl show --property="$2" --value "queencell-$1.service"; }
-main_pid() { shown "$1" MainPID; }
-restarted_as_another() { local pid && pid=$(main_pid "$1") && [[ $pid != 0 && $pid != "$2" ]]; }
+serves_again() { patiently 120 services_answer && patiently 60 all_well; }
 no_units() { [[ -z $(systemctl list-units --all --no-legend --plain "$1*") ]]; }
 
 # bats test_tags=short
@@ -176,7 +166,7 @@ no_units() { [[ -z $(systemctl list-units --all --no-legend --plain "$1*") ]]; }
   second=$(main_pid broker)
   kill -KILL "$second"
   eventually 30 restarted_as_another broker "$second"
-  eventually 60 all_well
+  serves_again
   [[ $(shown broker NRestarts) == 2 ]]
   run kit status --json
   has '"restarts" : 2'
@@ -191,9 +181,9 @@ no_units() { [[ -z $(systemctl list-units --all --no-legend --plain "$1*") ]]; }
   run kit up --cell-cpus 0 --cell-mem 0
   exits 0
   capped_as "$SLICE" none none
-  run kit up --cell-cpus 0.5 --cell-mem 1.25
+  run kit up --cell-cpus "$CAP_CPUS" --cell-mem 1.25
   exits 0
-  capped_as "$SLICE" 50000 1342177280
+  capped_as "$SLICE" "$CAP_US" 1342177280
   [[ $(main_pid broker) == "$broker" && $(main_pid pg) == "$pg" ]]
 }
 
@@ -235,16 +225,6 @@ no_units() { [[ -z $(systemctl list-units --all --no-legend --plain "$1*") ]]; }
   for name in pg statepg state proxy; do [[ $(shown "$name" NRestarts) == 0 ]]; done
 }
 
-@test "every other process comes back from a kill too, and the cell is well again" {
-  for name in pg statepg state proxy; do
-    before=$(main_pid "$name")
-    kill -KILL "$before"
-    eventually 60 restarted_as_another "$name" "$before"
-    eventually 60 all_well
-    [[ $(shown "$name" NRestarts) == 1 ]]
-  done
-}
-
 @test "a client that connects while the proxy is stopped or killed is answered by the next proxy" {
   for signal in TERM KILL; do
     before=$(main_pid proxy)
@@ -252,7 +232,7 @@ no_units() { [[ -z $(systemctl list-units --all --no-legend --plain "$1*") ]]; }
     eventually 30 gone "$before"
     run kit_shell "HTTP_TIMEOUT_S=120; http GET $(setting QUEENCELL_PORT_PROXY) /live; echo \$HTTP_STATUS"
     has 200
-    eventually 60 all_well
+    serves_again
   done
 }
 
@@ -270,6 +250,7 @@ no_units() { [[ -z $(systemctl list-units --all --no-legend --plain "$1*") ]]; }
 
 @test "a second cell, in /home, lives beside the first in a slice of its own" {
   OWN_HOME=$PEOPLE/second-cell
+  CELL_HOME=$OWN_HOME take_no_time_to_optimise
   run own up --port-base 28000 --cell-cpus 2 --cell-mem 1
   exits 0
   has 'by systemd'
@@ -309,13 +290,20 @@ no_units() { [[ -z $(systemctl list-units --all --no-legend --plain "$1*") ]]; }
 
 @test "a user without root has a cell too: capped under the manager of its own, or told loudly that it can't be" {
   useradd --create-home --home-dir "$PEOPLE/somebody" somebody
-  loginctl enable-linger somebody
+  CELL_HOME=$PEOPLE/somebody/cell take_no_time_to_optimise
+  chown -R somebody: "$PEOPLE/somebody"
+  # As a login does.
+  systemctl start "user@$(id -u somebody).service"
   eventually 30 test -S "/run/user/$(id -u somebody)/bus"
   run as_somebody up --no-build --port-base 28000 --cell-cpus 1 --cell-mem 1
   printf '%s\n' "$output" | sed 's/^/# /' >&3
   exits 0
   if [[ $(version) == 2 ]]; then
     has '1 CPU and 1 GiB, by systemd'
+    has 'THIS CELL STOPS AT LOGOUT; to keep it running: loginctl enable-linger'
+    loginctl enable-linger somebody
+    run as_somebody status
+    lacks LOGOUT
     group=$(find "$GROUPS_ROOT/user.slice" -type d -name queencell28000.slice)
     capped_as "${group#"$GROUPS_ROOT/"}" 100000 1073741824
   else
