@@ -28,7 +28,7 @@ declare -A SUBJECTS=(
   ['*/endtoend/@(MeteredTotals|Provision|Year)IT.java']=state-db
   ['*/endtoend/MoveIT.java']='state-db/move state-db/broker state-db/sql broker/move'
   ['*/@(endtoend/NewerDatabase|growth/StatementCost|growth/TableBounds)IT.java']='broker/store broker/sql state-db'
-  ['*/@(backup|capacity|cell|chaos|clients|ladder|on-systemd|package|report|runpt|series|soak|sqs|up).bats']=''
+  ['*/@(backup|capacity|cell|chaos|clients|ladder|live-cell|on-systemd|on-systemd-package|package|report|runpt|series|soak|sqs|up).bats']=''
   ['*/upgrade.bats']=state-db
 )
 

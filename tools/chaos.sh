@@ -27,6 +27,7 @@ nobody read.
   --cell-cpus N, --cell-mem G, --cap HOW, --port-base N
                    bring up a cell for this run, as vm-cell.sh up does, and remove it afterwards; without
                    any of these the running cell of --home is used as it is
+  --destroy-data   also use a running cell with tenants that no measurement made, which is refused otherwise
   --standby HOW    sync or async: bring up a cell on a primary and such a standby; the faults are then
                    failovers, unless --faults names others
   --home DIR       the cell's home   (default $QUEENCELL_HOME, else .cell; for an own cell a temporary one)
@@ -58,7 +59,7 @@ MESSAGE
 parse_options() {
   local one name
   local -a modes
-  take_options 'home= out= modes= rate= faults= minutes= seed= slot= hold= long= standby= recovery= cell-cpus= cell-mem= cap= port-base= no-build list' 0 "$@"
+  take_options 'home= out= modes= rate= faults= minutes= seed= slot= hold= long= standby= recovery= cell-cpus= cell-mem= cap= port-base= destroy-data no-build list' 0 "$@"
   if [[ -n $OPT_LIST ]]; then
     printf '%s\n' "${FAULTS[@]}"
     exit 0
@@ -117,6 +118,7 @@ bring_up_own_cell() {
   chmod 0755 -- "$QUEENCELL_HOME" "$QUEENCELL_HOME"/{log,conf}
   : >"$QUEENCELL_HOME/.lock"
   step 'build the jars' need_jars
+  if [[ -z $OPT_STANDBY ]]; then refuse_live "$QUEENCELL_HOME"; fi
   if [[ -n $OPT_STANDBY ]]; then
     find_account
     step "start a primary and its standby ($OPT_STANDBY)" pair_up "$((OPT_PORT_BASE + RELAY_PORT_OFFSET))" "$OPT_STANDBY"
@@ -189,7 +191,7 @@ on_end() {
   reply
 }
 
-# on_restart FAULT: a server that was told to stop, however rudely, is not started again by its supervisor.
+# on_restart FAULT: the supervisor of an older release does not restart a server that was told to stop.
 on_restart() {
   if [[ -n $FAULT_PID ]]; then wait_until $((OPT_RECOVERY * 1000)) is_gone "$FAULT_PID" || true; fi
   if [[ $1 == stop-pg ]] && unit_stopped pg; then
@@ -264,6 +266,11 @@ declare -A LOAD_PIDS=()
 parse_options "$@"
 if [[ -z $OWN_CELL ]]; then
   need_running_cell "$OPT_HOME"
+  find_jdk
+  why=$(QUEENCELL_PG='' why_live "$QUEENCELL_HOME")
+  if [[ -n $why ]]; then
+    die "$why; --destroy-data injects the faults all the same" "$(quoted "$0" --cell-cpus "$QUEENCELL_CELL_CPUS" --cell-mem "$QUEENCELL_CELL_MEM") uses a scratch cell"
+  fi
 fi
 prepare_out
 trap clean_up EXIT

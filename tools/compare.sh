@@ -55,7 +55,10 @@ choose_sides() {
 
 begin() {
   # B's cell is somebody else's to bring up and down.
-  if [[ -n $HOME_B ]]; then HOME_B=$(need_running_cell "$HOME_B" && say "$QUEENCELL_HOME"); fi
+  if [[ -n $HOME_B ]]; then
+    HOME_B=$(need_running_cell "$HOME_B" && say "$QUEENCELL_HOME")
+    QUEENCELL_PG='' refuse_live "$HOME_B"
+  fi
   : "${HOME_B:=$QUEENCELL_HOME}"
   begin_series --a-name "$NAME_A" --b-name "$NAME_B" --rates "$RATES" --rounds "$ROUNDS" \
     --drain "$OPT_DRAIN" --warmup "$OPT_WARMUP" "${SIDE_A[@]/#/--a=}" "${SIDE_B[@]/#/--b=}"

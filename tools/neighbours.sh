@@ -12,7 +12,7 @@ Usage: tools/neighbours.sh [OPTIONS] [KIND…]
 For each kind of heavy neighbour, or the named ones: makes a tenant on a stock plan, lets it load the
 cell, and meanwhile measures three quiet tenants. Prints a line for each kind and a verdict, and leaves
 neighbours.json and report.html. It deletes its tenants again, and touches no others. All kinds take
-about a quarter of an hour. Not for a cell that serves anybody.
+about a quarter of an hour.
 
   --list              only print the kinds
   --seconds N         length of each kind's load                        (default 10)
@@ -24,6 +24,8 @@ The cell, as for vm-cell.sh; one that is up with these caps and --enforce 1 is u
 it is brought up, and afterwards taken down or given its former options again:
   --cell-cpus N --cell-mem G --cap HOW --pg WHERE --home DIR --port-base N --build|--no-build
   --keep-up           leave the cell as it was measured
+  --destroy-data      also use a cell with tenants that no measurement made; without this option
+                      such a cell stays as it is, and a scratch cell of its shape is measured
 
 Ends with 0 when no quiet tenant had an error or a p99 above the limit, 3 when one had, 130 when
 interrupted, 2 for a wrong command line, 1 for the rest.
@@ -32,7 +34,7 @@ Example: tools/neighbours.sh --cell-cpus 1 --cell-mem 2
 END
 }
 
-take_options 'cell-cpus= cell-mem= cap= pg= home= port-base= build no-build keep-up list seconds= p99-ms= second-cell= out=' 50 "$@"
+take_options 'cell-cpus= cell-mem= cap= pg= home= port-base= build no-build keep-up destroy-data list seconds= p99-ms= second-cell= out=' 50 "$@"
 check_whole --seconds "${OPT_SECONDS:=10}" 1 60
 check_decimal --p99-ms "${OPT_P99_MS:=250}"
 LOAD=(-mode neighbours)

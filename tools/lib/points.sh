@@ -21,6 +21,8 @@ The cell, as for vm-cell.sh; one that is up with these caps is measured as it is
 brought up, and afterwards taken down or given its former caps again:
   --cell-cpus N --cell-mem G --cap HOW --pg WHERE --home DIR --port-base N --build|--no-build
   --keep-up           leave the cell as it was measured
+  --destroy-data      also use a cell with tenants that no measurement made; without this option
+                      such a cell stays as it is, and a scratch cell of its shape is measured
 
 Every point starts with an EMPTY broker: all messages that it had are gone.
   --seconds N         length of a point's load                          (default $SECONDS_DEFAULT)
@@ -31,7 +33,7 @@ Every point starts with an EMPTY broker: all messages that it had are gone.
 END
 }
 
-POINT_OPTIONS='cell-cpus= cell-mem= cap= pg= home= port-base= build no-build keep-up seconds= drain= warmup= force out= resume'
+POINT_OPTIONS='cell-cpus= cell-mem= cap= pg= home= port-base= build no-build keep-up destroy-data seconds= drain= warmup= force out= resume'
 
 # series_options KIND OPTIONS WORD…: reads the command line of a script that measures several points. OPTIONS
 # are those that it has beside the options of a point, as take_options has them.
@@ -80,7 +82,7 @@ finish_series() {
   say ''
   measure_jar "$SERIES_KIND" show --out "$OUT" || shown=$?
   say "points, $SERIES_KIND.json and $SERIES_KIND.csv: $OUT"
-  if [[ -n $WRITES_REPORT ]] && ((shown == 0)); then write_report; else report_for_console; fi
+  if [[ -n $WRITES_REPORT ]] && ((shown == 0)); then write_report; else QUEENCELL_HOME=${LIVE_HOME:-$QUEENCELL_HOME} report_for_console; fi
   if ((status == 0)); then status=$shown; fi
   end_points "$status"
 }
@@ -89,10 +91,9 @@ write_report() {
   if "$QUEENCELL_ROOT/tools/report.sh" "$OUT" >/dev/null; then say "the report: $OUT/report.html"; fi
 }
 
-# begin_points NAME: makes the folder OUT and its log, sets the traps, and builds the jars.
+# begin_points NAME: makes the folder OUT and its log, sets the traps, builds the jars, and chooses the cell.
 begin_points() {
   resolve_home "$OPT_HOME"
-  POINT_HOME=$QUEENCELL_HOME
   find_jdk
   make_out "${OPT_OUT:-out/$1-$(date +%Y%m%d-%H%M%S)}"
   POINT_LOG=$OUT/$1.log
@@ -103,6 +104,8 @@ begin_points() {
   # First, so that the scripts and their jar agree. There may be no home yet for the build's log.
   mkdir -- "$WORK/log"
   QUEENCELL_HOME=$WORK step 'build the jars' need_jars
+  spare_live_cell
+  POINT_HOME=$QUEENCELL_HOME
 }
 
 provide_cell() {
@@ -179,6 +182,7 @@ end_points() {
   SAY_STEP=''
   if [[ -n $CHILD ]]; then kill -TERM -- "-$CHILD" 2>/dev/null; fi
   if [[ -n $PUT_BACK && -z $OPT_KEEP_UP ]]; then put_back_cell; fi
+  if [[ -n $SCRATCH_HOME ]]; then remove_scratch_cell; fi
   rm -rf -- "$WORK"
   exit "$status"
 }
@@ -211,6 +215,7 @@ bring_up_cell() {
   fi
   child_or_die "$QUEENCELL_ROOT/vm-cell.sh" up --no-build --home "$QUEENCELL_HOME" "${UP_OPTIONS[@]}" ${NEEDS_ENFORCING:+--enforce 1}
   need_cell
+  if [[ -n $SCRATCH_HOME ]]; then copy_live_plans; fi
   STEP_NOTE="$(cell_caps_text) in $QUEENCELL_HOME"
 }
 
@@ -267,6 +272,8 @@ point() {
   shift 2
   if [[ $(last_option mode '' "$@") == cm ]]; then rate_option=-rate-events; fi
   set -- "$@" "$rate_option" "$rate"
+  # A tenant may have signed up since the series began.
+  QUEENCELL_PG='' refuse_live "$POINT_HOME"
   child_or_die "$QUEENCELL_ROOT/reset-cell-db.sh" --home "$POINT_HOME"
   stop_if_interrupted
   if ((OPT_WARMUP > 0)); then set -- "$@" -ramp-sec "$OPT_WARMUP"; fi
