@@ -265,6 +265,26 @@ no_units() { [[ -z $(systemctl list-units --all --no-legend --plain "$1*") ]]; }
   all_well
 }
 
+# bats test_tags=short
+@test "down leaves no unit, slice, group, process or port, and keeps the data" {
+  run kit down
+  exits 0
+  no_units queencell
+  no_groups queencell
+  nothing_runs "$CELL_HOME"
+  [[ -z $(ps -o pid= -u queencell) ]]
+  [[ -z $(find /run/systemd -name 'queencell*') ]]
+  for port in 5466 5465 6720 6632 6711 6712; do [[ -z $(ss -Hltn "sport = :$port") ]]; done
+  run kit status
+  exits 4
+}
+
+# copy_databases HOME: from the stopped first cell, which saves a slow machine initdb and the migrations.
+copy_databases() {
+  mkdir -p "$1/conf"
+  if [[ ! -e $CELL_HOME/up ]]; then cp -a "$CELL_HOME"/{pg,statepg,secrets,.lock} "$1/"; fi
+}
+
 @test "a home that the services' user can't reach is refused with the folder in its way" {
   run "$ROOT/vm-cell.sh" up --no-build --home "$CLOSED/cell" --port-base 28000
   exits 1
@@ -275,7 +295,7 @@ no_units() { [[ -z $(systemctl list-units --all --no-legend --plain "$1*") ]]; }
 
 @test "a service that fails ends the up; no unit, slice or process of it is left" {
   OWN_HOME=/var/lib/failing
-  mkdir -p "$OWN_HOME/conf"
+  copy_databases "$OWN_HOME"
   echo 'QUEENCELL_STATE_PORT=none' >"$OWN_HOME/conf/state.local.env"
   run own up --port-base 28000 --cell-cpus 1 --cell-mem 1
   exits 1
@@ -290,12 +310,13 @@ no_units() { [[ -z $(systemctl list-units --all --no-legend --plain "$1*") ]]; }
 
 @test "a user without root has a cell too: capped under the manager of its own, or told loudly that it can't be" {
   useradd --create-home --home-dir "$PEOPLE/somebody" somebody
+  copy_databases "$PEOPLE/somebody/cell"
   CELL_HOME=$PEOPLE/somebody/cell take_no_time_to_optimise
   chown -R somebody: "$PEOPLE/somebody"
   # As a login does.
   systemctl start "user@$(id -u somebody).service"
   eventually 30 test -S "/run/user/$(id -u somebody)/bus"
-  run as_somebody up --no-build --port-base 28000 --cell-cpus 1 --cell-mem 1
+  run as_somebody up --no-build --replace-brokers --port-base 28000 --cell-cpus 1 --cell-mem 1
   printf '%s\n' "$output" | sed 's/^/# /' >&3
   exits 0
   if [[ $(version) == 2 ]]; then
@@ -320,20 +341,6 @@ no_units() { [[ -z $(systemctl list-units --all --no-legend --plain "$1*") ]]; }
   no_groups queencell28000
   nothing_runs "$PEOPLE/somebody/cell"
   loginctl disable-linger somebody
-}
-
-# bats test_tags=short
-@test "down leaves no unit, slice, group, process or port, and keeps the data" {
-  run kit down
-  exits 0
-  no_units queencell
-  no_groups queencell
-  nothing_runs "$CELL_HOME"
-  [[ -z $(ps -o pid= -u queencell) ]]
-  [[ -z $(find /run/systemd -name 'queencell*') ]]
-  for port in 5466 5465 6720 6632 6711 6712; do [[ -z $(ss -Hltn "sport = :$port") ]]; done
-  run kit status
-  exits 4
 }
 
 @test "after a down the data is still there, and a purge takes that too" {
