@@ -195,7 +195,7 @@ points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
 }
 
 @test "a ladder brings the cell up, climbs to its end, and takes the cell down again" {
-  tool ceiling --cell-cpus 1 --cell-mem 4 --cap none --pg postgres://u:sesame@h/d --port-base 21000 --rates 500,1000,2000,4000 --refine 1 --seconds 5 --drain 6 --warmup 3
+  tool ceiling --cell-cpus 1 --cell-mem 4 --cap none --pg postgres://u:sesame@h/d --destroy-data --port-base 21000 --rates 500,1000,2000,4000 --refine 1 --seconds 5 --drain 6 --warmup 3
   exits 0
   grep -q -- "^vm-cell.sh up --no-build --home $CELL --cell-cpus 1 --cell-mem 4 --cap none --port-base 21000$" "$CALLS"
   grep -qx 'its database: postgres://u:sesame@h/d' "$CALLS"

@@ -268,12 +268,14 @@ provision() {
 # part of the steady window, warms both. A warm-up by another loader would leave the measuring one cold,
 # whose first seconds would be the point's highest percentiles.
 point() {
-  local run_id=$1 rate=$2 rate_option=-rate
+  local run_id=$1 rate=$2 rate_option=-rate why
   shift 2
   if [[ $(last_option mode '' "$@") == cm ]]; then rate_option=-rate-events; fi
   set -- "$@" "$rate_option" "$rate"
   # A tenant may have signed up since the series began.
-  QUEENCELL_PG='' refuse_live "$POINT_HOME"
+  why=$(QUEENCELL_PG='' why_live "$POINT_HOME") || why="the tenants of the cell in $POINT_HOME can't be read"
+  stop_if_interrupted
+  if [[ -n $why ]]; then die_of_live_cell "$why"; fi
   child_or_die "$QUEENCELL_ROOT/reset-cell-db.sh" --home "$POINT_HOME"
   stop_if_interrupted
   if ((OPT_WARMUP > 0)); then set -- "$@" -ramp-sec "$OPT_WARMUP"; fi
