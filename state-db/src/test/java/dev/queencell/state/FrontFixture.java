@@ -64,6 +64,37 @@ abstract class FrontFixture {
         .text("cluster_id");
   }
 
+  /** A call under {@code /api/cp} with the admin token. */
+  StateClient.Answer plane(String method, String path, String... fields) {
+    return state
+        .client()
+        .call(
+            method,
+            "/api/cp" + path,
+            fields.length == 0 ? null : Visitor.body(fields),
+            "x-queen-cp-token",
+            StateClient.ADMIN_TOKEN);
+  }
+
+  Visitor signedIn(String email) throws Exception {
+    var visitor = new Visitor(this);
+    assertEquals(
+        200,
+        visitor
+            .auth("login", "email", email, "password", "password of " + email.substring(0, 3))
+            .status());
+    return visitor;
+  }
+
+  int setOperator(String email, boolean enabled) {
+    return state
+        .client()
+        .put(
+            "/api/cp/operators",
+            Json.object().put("email", email).put("enabled", enabled).toString())
+        .status();
+  }
+
   String session(String email) {
     try {
       var answer = login(email, "password of " + email.substring(0, 3));

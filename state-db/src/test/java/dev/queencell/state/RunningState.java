@@ -69,7 +69,11 @@ final class RunningState implements AutoCloseable {
 
   /** The same with one setting changed. */
   void restartWith(String name, String value) {
-    environment.put(name, value);
+    restartWith(Map.of(name, value));
+  }
+
+  void restartWith(Map<String, String> changes) {
+    environment.putAll(changes);
     restart();
   }
 

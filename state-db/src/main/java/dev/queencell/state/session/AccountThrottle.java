@@ -28,8 +28,8 @@ final class AccountThrottle {
     }
   }
 
-  static final int BURST = 20;
-  static final int RESERVED = 10;
+  private static final int BURST = 20;
+  private static final int RESERVED = 10;
   static final Duration REFILL = Duration.ofMinutes(1);
 
   private static final int ENTRIES_MAX = 10_000;

@@ -1,0 +1,110 @@
+package dev.queencell.state;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.state.session.SecondFactors;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** Common passwords, guesses, signing out, and the second factor. */
+class SignInIT extends FrontFixture {
+  private static final String VIC = "vic@acme.test";
+  private static final String PASSWORD = "password of vic";
+
+  @Test
+  void aCommonPasswordIsRefusedToPeopleAndOnlyWarnsTheOperator() throws Exception {
+    var vic = signedIn(VIC);
+    assertEquals(
+        400, vic.auth("password", "password", PASSWORD, "new_password", "Password1!").status());
+    var link = plane("POST", "/clusters/acme/members/reset", "email", VIC).text("link");
+    assertEquals(400, vic.use(link, "12345678").status());
+    assertEquals(200, vic.use(link, "a chosen password").status());
+    assertTrue(
+        plane("PUT", "/users/password", "email", VIC, "password", "12345678")
+            .text("warning")
+            .contains("common"));
+    assertEquals(200, login(VIC, "12345678").statusCode());
+  }
+
+  @Test
+  void guessesFromManyAddressesAreThrottledAndTheOwnerStillSignsIn() throws Exception {
+    login(VIC, PASSWORD, "x-queen-edge-client", "192.0.2.1");
+    var guesser = new Visitor(this);
+    for (int guesses = 0;
+        guesser.auth("login", "email", VIC, "password", "a guess").status() != 429;
+        guesses++) {
+      assertTrue(guesses < 30, "the guesses are not throttled");
+    }
+    assertEquals(200, login(VIC, PASSWORD, "x-queen-edge-client", "192.0.2.1").statusCode());
+    assertEquals(
+        List.of("192.0.2.1", "192.0.2.1"),
+        plane("GET", "/tenants/acme/audit").body().findValuesAsString("client"));
+  }
+
+  @Test
+  void signingOutEndsTheBearersOfThatSessionAlone() throws Exception {
+    var leaving = session(VIC);
+    var staying = bearerOf(session(VIC));
+    var bearer = bearerOf(leaving);
+    var grandchild = bearerOf(bearer);
+    assertEquals(
+        verify(leaving, acme, null).text("jti"),
+        verify(grandchild, acme, null).text("jti"),
+        "proxies drop them together");
+    front("POST", "/auth/logout", "", "Cookie", "queen_session=" + leaving);
+    assertEquals(401, verify(bearer, acme, null).status());
+    assertEquals(401, verify(grandchild, acme, null).status());
+    assertEquals(200, verify(staying, acme, null).status());
+  }
+
+  @Test
+  void aSecondFactorGuardsSignInsAndLinksAndEachCodeWorksOnce() throws Exception {
+    var earlier = signedIn(VIC);
+    var vic = signedIn(VIC);
+    assertEquals(403, vic.auth("second-factor", "password", "a guess").status());
+    var secret = vic.auth("second-factor", "password", PASSWORD).text("secret");
+    assertEquals(403, vic.auth("second-factor/confirm", "code", "wrong").status());
+    var first = SecondFactors.timeCode(secret, Instant.now());
+    var recovery = vic.auth("second-factor/confirm", "code", first).body().get("recovery_codes");
+    assertEquals(Map.of(), earlier.roles());
+    assertEquals(409, vic.auth("second-factor", "password", PASSWORD).status());
+
+    assertEquals("second_factor_required", signIn(null).code());
+    assertEquals(401, signIn(first).status());
+    for (var code :
+        List.of(
+            SecondFactors.timeCode(secret, Instant.now().plusSeconds(30)),
+            recovery.get(0).asString())) {
+      assertEquals(200, signIn(code).status());
+      assertEquals(401, signIn(code).status());
+    }
+    var reset = signedIn("ann@acme.test").reset("acme", VIC);
+    for (var issued : List.of(reset, signedIn("eve@other.test").invite("other", VIC, "viewer"))) {
+      assertEquals("second_factor_required", earlier.use(issued.text("link"), PASSWORD).code());
+    }
+    assertEquals(
+        401, vic.call("DELETE", "/auth/second-factor", null, "password", PASSWORD).status());
+    var token = Visitor.tokenOf(reset.text("link"));
+    assertEquals(
+        200,
+        vic.auth("link", "token", token, "password", PASSWORD, "code", recovery.get(1).asString())
+            .status());
+
+    assertEquals("true", plane("DELETE", "/users/second-factor", "email", VIC).text("existed"));
+    assertEquals(Map.of(), vic.roles());
+    assertEquals(200, signIn(null).status());
+  }
+
+  private StateClient.Answer signIn(String code) throws Exception {
+    return new Visitor(this).auth("login", "email", VIC, "password", PASSWORD, "code", code);
+  }
+
+  private String bearerOf(String token) throws Exception {
+    return json(front("GET", "/auth/session-token", null, "Cookie", "queen_session=" + token))
+        .get("token")
+        .asString();
+  }
+}
