@@ -123,6 +123,21 @@ groups:
           summary: "{{ $labels.job }} at {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its {{ $labels.budget }}"
 
       # Several brokers, or several proxies, tell of the same database.
+      - alert: QueenCellClocksDiffer
+        expr: abs(queencell_clock_offset_seconds{clock="database"}) > 5
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The clocks of PostgreSQL and of the broker at {{ $labels.instance }} differ by {{ $value | humanizeDuration }}"
+
+      - alert: QueenCellClockStepped
+        expr: >-
+          max by (cell) (max_over_time(queencell_clock_offset_seconds{clock="broker"}[1h]))
+            - min by (cell) (min_over_time(queencell_clock_offset_seconds{clock="broker"}[1h])) > 5
+        labels: {severity: warning}
+        annotations:
+          summary: "The broker's wall clock was stepped by {{ $value | humanizeDuration }}"
+
       - alert: QueenCellSnapshotOld
         expr: max by (cell, database) (queencell_db_oldest_snapshot_age_seconds) > 900
         for: 1m

@@ -219,3 +219,24 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, budget: parked_pops, job: proxy, instance: b}
             exp_annotations: {summary: "proxy at b uses 100% of its parked_pops"}
+
+  # A broker whose wall clock is set two hours forward in the tenth minute, and a standby.
+  - interval: 1m
+    input_series:
+      - {series: 'queencell_clock_offset_seconds{clock="broker",instance="a"}', values: "NaN 0+0x8 -7200+0x80"}
+      - {series: 'queencell_clock_offset_seconds{clock="broker",instance="b"}', values: "NaN+0x90"}
+      - {series: 'queencell_clock_offset_seconds{clock="database",instance="a"}', values: "1+0x9 -7200+0x80"}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: QueenCellClockStepped, exp_alerts: []}
+      - {eval_time: 9m, alertname: QueenCellClocksDiffer, exp_alerts: []}
+      - eval_time: 12m
+        alertname: QueenCellClockStepped
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "The broker's wall clock was stepped by 2h 0m 0s"}
+      - eval_time: 12m
+        alertname: QueenCellClocksDiffer
+        exp_alerts:
+          - exp_labels: {severity: warning, clock: database, instance: a}
+            exp_annotations: {summary: "The clocks of PostgreSQL and of the broker at a differ by 2h 0m 0s"}
+      - {eval_time: 80m, alertname: QueenCellClockStepped, exp_alerts: []}

@@ -19,6 +19,7 @@ import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.platform.sql.PrimaryStatus;
@@ -272,5 +273,10 @@ public final class FixtureEngine implements Engine {
   public ExpiringMessages expiringUnder(
       UUID tenant, String queue, ObjectNode options, boolean replace) {
     return ExpiringMessages.NONE;
+  }
+
+  @Override
+  public Timeline timeline() {
+    return Timeline.STEADY;
   }
 }

@@ -22,6 +22,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import tools.jackson.databind.node.ObjectNode;
 
 @Timeout(60)
 class ManagementApiTest {
@@ -155,7 +156,8 @@ class ManagementApiTest {
     assertEquals(
         "{\"status\":\"healthy\",\"database\":\"connected\",\"engine\":\"segments-rust\","
             + "\"version\":\"1.2.3\",\"role\":\"owner\",\"findsRepeatedPushes\":true}",
-        owner.body());
+        ((ObjectNode) owner.json()).without("clock").toString());
+    assertTrue(owner.json().at("/clock/zoneRules").stringValue().matches("20[0-9]{2}[a-z]"));
     engine.role = Role.STANDBY;
     assertEquals("standby", api.get("/health").json().get("role").stringValue());
     assertEquals(200, api.get("/health").status());

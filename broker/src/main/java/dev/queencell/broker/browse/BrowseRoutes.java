@@ -37,7 +37,9 @@ public record BrowseRoutes(WriterCalls calls, PayloadCipher cipher) {
     long lastOffset = lastOffset(request.query().text("offset"));
     return Optional.ofNullable(PartitionId.parse(request.path("partitionId")))
         .flatMap(id -> new LogCalls(calls).partition(tenant, id))
-        .map(found -> new MessageLookup(found.partition(), found.readers(), cipher))
+        .map(
+            found ->
+                new MessageLookup(found.partition(), found.readers(), cipher, calls.timeline()))
         .flatMap(lookup -> lookup.find(calls, key, lastOffset))
         .orElseThrow(() -> Refusals.notFound("Message"))
         .withPayloads();

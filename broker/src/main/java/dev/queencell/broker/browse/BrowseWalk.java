@@ -44,9 +44,9 @@ final class BrowseWalk {
 
   BrowseWalk(WriterCalls calls, List<PartitionState> walked, Window window) {
     this.calls = calls;
-    this.fromMicros = Times.micros(window.from());
+    this.fromMicros = calls.timeline().firstAt(Times.micros(window.from()));
     walked.forEach(partition -> partitions.put(partition.id(), partition));
-    long toMicros = Times.micros(window.toMinuteEnd());
+    long toMicros = calls.timeline().firstAt(Times.micros(window.toMinuteEnd()));
     var searches = walked.stream().map(Search::new).toList();
     var open = new ArrayList<>(searches);
     while (!open.isEmpty()) {

@@ -6,9 +6,9 @@ import dev.queencell.broker.engine.ReadPosition;
 import dev.queencell.broker.engine.Readers;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.http.Document;
-import dev.queencell.broker.http.Times;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.store.Timeline;
 import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
@@ -56,7 +56,7 @@ record BrowsedMessage(PartitionState partition, Readers readers, long offset, bo
   }
 
   /** The fields that a list and a single message have in common. */
-  Document document(Segment segment, Frames.Reader frame, PayloadCipher cipher) {
+  Document document(Segment segment, Frames.Reader frame, PayloadCipher cipher, Timeline timeline) {
     var lease =
         readers.positions().stream()
             .filter(this::isLeasedBy)
@@ -75,7 +75,7 @@ record BrowsedMessage(PartitionState partition, Readers readers, long offset, bo
         .put("traceId", frame.traceId())
         .put("producerSub", frame.producer() == null ? null : frame.producer().text())
         .put("offset", offset)
-        .put("createdAt", Times.instant(segment.createdAtMicros()))
+        .put("createdAt", timeline.instant(segment.createdAtMicros()))
         .put("leaseExpiresAt", lease.map(group -> group.leaseExpiresAt(offset)))
         .put("isEncrypted", !payload.equals(frame.payload()))
         .putUnlessNull("headers", cipher.opened(frame.headers()))
@@ -86,7 +86,7 @@ record BrowsedMessage(PartitionState partition, Readers readers, long offset, bo
   /**
    * The row of the message in a segment; it is stored in the segment that begins at {@code base}.
    */
-  Document listRow(Segment segment, long base, PayloadCipher cipher) {
+  Document listRow(Segment segment, long base, PayloadCipher cipher, Timeline timeline) {
     var frame = segment.frameAt(offset);
     var key = TransactionKey.of(frame);
     var queueMode = readers.positions().stream().filter(ReadPosition::isQueueMode).toList();
@@ -94,7 +94,7 @@ record BrowsedMessage(PartitionState partition, Readers readers, long offset, bo
     var busStatus =
         Document.of("consumedBy", groups.filter(this::isConsumedBy).count())
             .put("totalGroups", readers.mode().busGroupsCount());
-    return document(segment, frame, cipher)
+    return document(segment, frame, cipher, timeline)
         .put("txnHash", new UUID(key.high(), key.low()))
         .put("queueStatus", statusAmong(queueMode))
         .put("busStatus", busStatus)

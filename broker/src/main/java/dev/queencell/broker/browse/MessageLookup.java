@@ -9,6 +9,7 @@ import dev.queencell.broker.http.OptionsDocument;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader;
+import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
@@ -17,7 +18,8 @@ import java.sql.SQLException;
 import java.util.Optional;
 
 /** Finds one message of a partition by its transaction id without taking it, beside the writer. */
-record MessageLookup(PartitionState partition, Readers readers, PayloadCipher cipher) {
+record MessageLookup(
+    PartitionState partition, Readers readers, PayloadCipher cipher, Timeline timeline) {
   private static final Statements SQL = Statements.beside(MessageLookup.class);
 
   /** One message is looked for in no more segments than this, newest first. */
@@ -91,7 +93,7 @@ record MessageLookup(PartitionState partition, Readers readers, PayloadCipher ci
     var failure = new Tx(session, SQL).one("dead_letter_of", Failure.class, partition.id(), offset);
     var message = new BrowsedMessage(partition, readers, offset, failure.isPresent());
     return message
-        .document(segment, segment.frameAt(offset), cipher)
+        .document(segment, segment.frameAt(offset), cipher, timeline)
         .put("errorMessage", failure.map(Failure::error).orElse(null))
         .put("retryCount", failure.map(Failure::retryCount).orElse(0))
         .rows("consumerGroups", readers.positions(), message::seenBy)

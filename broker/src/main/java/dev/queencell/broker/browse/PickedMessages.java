@@ -67,7 +67,7 @@ final class PickedMessages implements StoredPage.Rows {
       long offset = picked.message.offset();
       // A copy, so that the piece does not hold whole segments.
       var alone = segment.only(offset);
-      rows.add(picked.message.listRow(alone, segment.base(), cipher));
+      rows.add(picked.message.listRow(alone, segment.base(), cipher, calls.timeline()));
       // A row shows its payload twice.
       bytes += 2L * alone.frames().length;
       payloadBytesLeft -= alone.frameAt(offset).payloadLength();

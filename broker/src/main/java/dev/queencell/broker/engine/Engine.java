@@ -2,6 +2,7 @@ package dev.queencell.broker.engine;
 
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Disk;
+import dev.queencell.broker.store.Timeline;
 import dev.queencell.platform.sql.PrimaryStatus;
 import java.util.List;
 import java.util.Locale;
@@ -45,6 +46,9 @@ public interface Engine extends AutoCloseable {
 
   /** The primary as this broker saw it last. */
   PrimaryStatus primary();
+
+  /** How stored times relate to the wall clock. Neither waits nor throws. */
+  Timeline timeline();
 
   /**
    * Begins a burst of calls. The writer may wait for the burst's end, so that one commit carries

@@ -41,7 +41,8 @@ public sealed interface ReadPosition {
    * The position on a queue with a lease for each message.
    *
    * @param offsets of the open messages, ascending
-   * @param heldUntilMicros for each of them the end of its lease; 0 without a live lease
+   * @param heldUntilMicros for each of them the end of its lease by the wall clock; 0 without a
+   *     live lease
    * @param deferred tells the offsets of further open messages, which wait outside of memory
    */
   record Open(

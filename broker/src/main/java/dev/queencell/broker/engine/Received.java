@@ -2,6 +2,7 @@ package dev.queencell.broker.engine;
 
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.store.Timeline;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -26,7 +27,8 @@ public record Received(
     int index,
     Frames.Reader frame,
     Slice payload,
-    Slice headers) {
+    Slice headers,
+    Timeline timeline) {
 
   /** One delivery of a message; valid across restarts and moves. */
   public record Handle(UUID partitionId, long offset, UUID leaseId) {}
@@ -39,7 +41,8 @@ public record Received(
    *
    * @param opened decrypts what is sealed, and returns other text and null unchanged
    */
-  public static List<Received> of(PopResult result, UnaryOperator<Slice> opened) {
+  public static List<Received> of(
+      PopResult result, UnaryOperator<Slice> opened, Timeline timeline) {
     var messages = new ArrayList<Received>();
     for (var claim : result.claims()) {
       for (var run : claim.runs()) {
@@ -55,7 +58,8 @@ public record Received(
                   run.skip() + i,
                   frame,
                   opened.apply(frame.payload()),
-                  opened.apply(frame.headers())));
+                  opened.apply(frame.headers()),
+                  timeline));
         }
       }
     }

@@ -47,11 +47,11 @@ public final class RedriveHistory {
   }
 
   public long sentMs() {
-    return number(SENT_MS, received.createdAtMicros() / MICROS_PER_MS);
+    return number(SENT_MS, wallMs(received.createdAtMicros()));
   }
 
   public long firstReceiveMs() {
-    return number(FIRST_RECEIVE_MS, received.firstDeliveredMicros() / MICROS_PER_MS);
+    return number(FIRST_RECEIVE_MS, wallMs(received.firstDeliveredMicros()));
   }
 
   /** The same message in a dead-letter queue. */
@@ -75,6 +75,10 @@ public final class RedriveHistory {
   private long number(String header, long absent) {
     var text = headers.path(header).stringValue("");
     return WHOLE_NUMBER.matcher(text).matches() ? Long.parseLong(text) : absent;
+  }
+
+  private long wallMs(long micros) {
+    return received.timeline().wallMicros(micros) / MICROS_PER_MS;
   }
 
   private boolean isFifo() {

@@ -23,6 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,6 +33,9 @@ import org.slf4j.LoggerFactory;
  * each tenant's rows to the writer as a rider. A tenant with more due rows then stands behind the
  * others, and is paced like other long work. The thread's reads wait for no tenant's. Entries that
  * are not due cost nothing.
+ *
+ * <p>A schedule's due time holds only until the wall clock is stepped. After a step the thread of
+ * timers gives every schedule to the writer once, which computes the due time again.
  */
 public final class DueEntries implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DueEntries.class);
@@ -59,6 +63,10 @@ public final class DueEntries implements AutoCloseable {
   /** For each tenant that a step has not finished, since when its oldest entry is due. */
   private final Map<UUID, Long> overdue = new ConcurrentHashMap<>();
 
+  /** The tenants that may have schedules from before the wall clock's last step. */
+  private final Set<UUID> stale = new HashSet<>();
+
+  private long steppedAtMicros;
   private volatile boolean closed;
 
   /** Starts the thread. */
@@ -77,12 +85,12 @@ public final class DueEntries implements AutoCloseable {
   /** Starts the thread that prunes expired keys. */
   public static DueEntries pruning(WriterCalls calls, Maintenance maintenance) {
     return new DueEntries(
-        calls, EntryKey.Kind.KV, () -> maintenance.paused(Switches.Kind.KV), Rider::removing);
+        calls, EntryKey.Kind.KV, () -> maintenance.paused(Switches.Kind.KV), Rider::expiring);
   }
 
   /** Starts the thread that prunes the expired entries of SQS. */
   public static DueEntries sqsPruning(WriterCalls calls) {
-    return new DueEntries(calls, EntryKey.Kind.SQS, () -> false, Rider::removing);
+    return new DueEntries(calls, EntryKey.Kind.SQS, () -> false, Rider::expiring);
   }
 
   private void run() {
@@ -93,15 +101,30 @@ public final class DueEntries implements AutoCloseable {
         if (term != null && term.epoch != epoch) {
           epoch = term.epoch;
           overdue.clear();
+          stale.clear();
+          steppedAtMicros = 0;
         }
         if (term == null) {
           TimeUnit.MICROSECONDS.sleep(LOOK_MICROS);
         } else {
+          followWallClock(term);
           step(term, new EntryCalls(term).awaitDue(kind, STEP_TENANTS, lateMicros(), LOOK_MICROS));
         }
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+    }
+  }
+
+  private void followWallClock(Term term) {
+    long latest = term.timeline().steppedAtMicros();
+    if (kind == EntryKey.Kind.TIMER && latest != steppedAtMicros) {
+      try {
+        stale.addAll(WriterCalls.joined(new EntryCalls(term).wakeTimers()));
+        steppedAtMicros = latest;
+      } catch (RuntimeException e) {
+        logFailure(e);
+      }
     }
   }
 
@@ -139,7 +162,8 @@ public final class DueEntries implements AutoCloseable {
 
   private void reschedule(Term term, Next next, boolean rests, long tookNanos) {
     long now = term.nowMicros();
-    long atMicros = next.dueAtMicros;
+    long atMicros =
+        stale.contains(next.tenant) ? Math.min(now, next.dueAtMicros) : next.dueAtMicros;
     if (atMicros <= now - lateMicros()) {
       overdue.put(next.tenant, atMicros);
       var pace = calls.shares().pace;
@@ -150,7 +174,26 @@ public final class DueEntries implements AutoCloseable {
         .schedule(kind, next.tenant, rests ? Math.max(atMicros, now + LOOK_MICROS) : atMicros);
   }
 
-  /** Returns the tenants that are not in memory, and those whose rider has failed. */
+  /** Some stale schedules of each tenant; a tenant without any is stale no more. */
+  private List<Entry> staleSchedules(List<UUID> tenants, int rows, long bytes) {
+    var asked = tenants.stream().filter(stale::contains).toList();
+    if (asked.isEmpty()) {
+      return List.of();
+    }
+    var found =
+        calls.readAtOnce(
+            EntryStore.SQL,
+            tx ->
+                tx.list("entries/stale_schedules", Entry::of, asked, steppedAtMicros, rows, bytes));
+    asked.forEach(stale::remove);
+    found.forEach(entry -> stale.add(entry.key().tenant()));
+    return found;
+  }
+
+  /**
+   * Returns the tenants that must wait: they are not in memory, their rider has failed, or the
+   * correction of the clock has postponed their first expiry.
+   */
   private Set<UUID> process(Term term, List<UUID> tenants) {
     var failed = new HashSet<>(new EntryCalls(term).stillAbsent(tenants, LOAD_WAIT_MS_MAX));
     long now = term.nowMicros();
@@ -161,7 +204,9 @@ public final class DueEntries implements AutoCloseable {
             EntryStore.SQL,
             tx -> tx.list("entries/due", Entry::of, tenants, kind.word(), now, rows, bytes));
     var started = new HashMap<UUID, CompletableFuture<Boolean>>();
-    due.stream()
+    Stream.concat(
+            staleSchedules(tenants, rows, bytes).stream(),
+            due.stream().filter(entry -> !stale.contains(entry.key().tenant())))
         .filter(entry -> !failed.contains(entry.key().tenant()))
         .collect(Collectors.groupingBy(entry -> entry.key().tenant()))
         .forEach((tenant, own) -> started.put(tenant, start(term, tenant, own)));
@@ -174,6 +219,10 @@ public final class DueEntries implements AutoCloseable {
             failed.add(tenant);
           }
         });
+    var timeline = term.timeline();
+    due.stream()
+        .filter(entry -> !entry.on(timeline).isDue(now))
+        .forEach(entry -> failed.add(entry.key().tenant()));
     return failed;
   }
 

@@ -4,10 +4,12 @@ import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.EntrySum;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.http.Meters;
+import dev.queencell.broker.http.Times;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.EntryCalls;
 import dev.queencell.broker.writer.Rider;
 import dev.queencell.broker.writer.TransactionCalls;
@@ -95,6 +97,16 @@ public final class EntryStore {
     return calls.term().nowMicros();
   }
 
+  /** How the times of entries relate to the wall clock. */
+  public Timeline timeline() {
+    return calls.timeline();
+  }
+
+  /** A time of an entry as responses show it. */
+  public String shown(long micros) {
+    return Times.text(timeline().wallMicros(micros));
+  }
+
   /** The stored bytes of all of a tenant's entries; 0 between terms. */
   public long bytesOf(UUID tenant) {
     return Stream.of(EntryKey.Kind.values())
@@ -123,10 +135,11 @@ public final class EntryStore {
   /** Reads the beginning of a range. */
   public EntryPage page(Range range, int rowsMax, boolean withValues, long bytesMax) {
     var at = range.prefix();
+    var timeline = calls.term().timeline();
     var found =
         list(
             "entries/page",
-            row -> new Counted(Entry.of(row), row.getLong("spent")),
+            row -> new Counted(Entry.of(row).on(timeline), row.getLong("spent")),
             bytesMax,
             withValues,
             at.tenant(),
@@ -137,6 +150,8 @@ public final class EntryStore {
             range.after(),
             range.keys(),
             range.keys(),
+            timeline.excesses(),
+            timeline.starts(),
             range.dueFromMicros(),
             range.dueToMicros(),
             rowsMax + 1,

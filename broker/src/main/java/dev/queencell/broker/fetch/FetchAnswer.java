@@ -8,6 +8,7 @@ import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.LogCalls;
 import dev.queencell.broker.writer.WriterCalls;
 import java.util.List;
@@ -29,6 +30,7 @@ final class FetchAnswer {
 
   private final JsonOut out = new JsonOut(4_096);
   private final WriterCalls calls;
+  private final Timeline timeline;
   private final PayloadCipher cipher;
   private final UUID tenant;
   private long bytesLeft;
@@ -41,6 +43,7 @@ final class FetchAnswer {
 
   FetchAnswer(WriterCalls calls, PayloadCipher cipher, UUID tenant, long bytesMax) {
     this.calls = calls;
+    this.timeline = calls.timeline();
     this.cipher = cipher;
     this.tenant = tenant;
     this.bytesLeft = bytesMax;
@@ -113,7 +116,7 @@ final class FetchAnswer {
       if (headers != null) {
         out.raw(HEADERS).raw(headers);
       }
-      out.raw(TS).time(segment.createdAtMicros()).raw('}');
+      out.raw(TS).time(timeline.ascendingMicros(segment.createdAtMicros())).raw('}');
       bytesLeft -= out.size() - before;
       records++;
     }

@@ -5,6 +5,7 @@ import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.store.Timeline;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -79,13 +80,13 @@ public final class CursorView {
   }
 
   /** Takes the due time from when the next message was written, and from its queue's delay. */
-  void takeDueTime(long writtenMicros) {
-    dueAt = Times.instant(writtenMicros + Visibility.delayMicros(group.options));
+  void takeDueTime(long writtenMicros, Timeline timeline) {
+    dueAt = timeline.instant(writtenMicros + Visibility.delayMicros(group.options));
   }
 
   /** Takes the due time from the next message's segment, which knows a message's own delay. */
-  void takeDueTime(Segment segment) {
-    dueAt = Times.instant(Visibility.dueMicros(segment, state.nextOffset(), group.options));
+  void takeDueTime(Segment segment, Timeline timeline) {
+    dueAt = timeline.instant(Visibility.dueMicros(segment, state.nextOffset(), group.options));
   }
 
   /** How long the next message has been due; 0 when there is none. */

@@ -85,7 +85,9 @@ public record Groups(WriterCalls calls) {
         unknown.keySet().stream().gather(Gatherers.windowFixed(TIMES_PER_READ)).toList()) {
       calls
           .readSegments(reader -> reader.times(some))
-          .forEach((place, micros) -> unknown.get(place).forEach(one -> one.takeDueTime(micros)));
+          .forEach(
+              (place, micros) ->
+                  unknown.get(place).forEach(one -> one.takeDueTime(micros, calls.timeline())));
     }
     groups.stream()
         .filter(group -> group.options.delaysMessages())
@@ -107,6 +109,7 @@ public record Groups(WriterCalls calls) {
     long offset = place.offset();
     calls
         .readSegments(reader -> reader.forward(source, offset, offset + 1, 1, Long.MAX_VALUE))
-        .forEach(segment -> cursors.forEach(cursor -> cursor.takeDueTime(segment)));
+        .forEach(
+            segment -> cursors.forEach(cursor -> cursor.takeDueTime(segment, calls.timeline())));
   }
 }

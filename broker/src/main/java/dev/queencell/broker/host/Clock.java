@@ -13,6 +13,9 @@ public interface Clock {
   /** Monotonic time, like {@link System#nanoTime}: only differences have a meaning. */
   long nanoTime();
 
+  /** Names the origin of {@link #nanoTime}; processes with the same id share that origin. */
+  String bootId();
+
   /** Wall time, which may jump in both directions. */
   Instant instant();
 

@@ -1,12 +1,15 @@
 package dev.queencell.broker.host;
 
 import dev.queencell.platform.Waits;
+import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -21,7 +24,25 @@ final class SystemHost implements Host, Clock {
   /** Kept, since the look-up takes longer than the rest of a small commit. */
   private final ThreadMXBean threads = ManagementFactory.getThreadMXBean();
 
+  private final String bootId = readBootId();
+
   private SystemHost() {}
+
+  /**
+   * Linux's monotonic clock counts from the boot. Elsewhere only this process is known to share it.
+   */
+  private static String readBootId() {
+    try {
+      return Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
+    } catch (IOException e) {
+      return UUID.randomUUID().toString();
+    }
+  }
+
+  @Override
+  public String bootId() {
+    return bootId;
+  }
 
   @Override
   public long nanoTime() {

@@ -2,6 +2,7 @@ package dev.queencell.broker.journal;
 
 import dev.queencell.broker.store.ReplayJob;
 import dev.queencell.broker.store.Rows.CellMinuteRow;
+import dev.queencell.broker.store.Rows.ClockRow;
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.DeadLetterRow;
@@ -60,6 +61,9 @@ public final class Commit {
 
   /** With this commit the checkpoint holds all segments created before this instant; or 0. */
   public long checkpointMicros;
+
+  /** The row of the clock, if it has changed; else null. */
+  public ClockRow clock;
 
   /**
    * The last term's logged cursors. Each is written unless its row has changed since, or is gone.
@@ -146,6 +150,7 @@ public final class Commit {
         && contents.isEmpty()
         && !leavesRows()
         && checkpointMicros == 0
+        && clock == null
         && restoredCursors.isEmpty()
         && cursorLogGoneFrom == 0
         && partitions.isEmpty();

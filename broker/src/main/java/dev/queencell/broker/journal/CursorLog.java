@@ -8,26 +8,27 @@ import java.util.function.Consumer;
 /**
  * The bytes of a row of {@code cursor_log}: for each cursor the components of its {@link
  * CursorRow}, in their order and big-endian. The revision is that of the cursor's row in {@code
- * cursors}, so any later write of that row outdates the logged cursor.
+ * cursors}, so any later write of that row outdates the logged cursor. A lease is stored as the
+ * milliseconds that it has left at the row's stamp.
  */
 final class CursorLog {
   private static final int CURSOR_BYTES = 8 * Long.BYTES + 3 * Integer.BYTES;
 
   private CursorLog() {}
 
-  static byte[] encode(List<CursorRow> rows) {
+  static byte[] encode(List<CursorRow> rows, long stamp) {
     var out = ByteBuffer.allocate(rows.size() * CURSOR_BYTES);
     for (var row : rows) {
       out.putLong(row.partitionId()).putLong(row.groupId()).putInt(row.revision());
       out.putLong(row.committed()).putLong(row.leaseHigh()).putLong(row.leaseLow());
-      out.putLong(row.leaseEnd()).putLong(row.leaseMs());
+      out.putLong(row.leaseEnd()).putLong(leftMs(row.leaseUntilMicros(), stamp));
       out.putInt(row.attempts()).putLong(row.attemptBase()).putInt(row.retries());
     }
     return out.array();
   }
 
-  /** Gives each cursor as the next write of its row, with what is left of its lease. */
-  static void decode(byte[] bytes, long ageMs, Consumer<CursorRow> each) {
+  /** Gives each cursor as the next write of its row. */
+  static void decode(byte[] bytes, long stamp, Consumer<CursorRow> each) {
     var in = ByteBuffer.wrap(bytes);
     while (in.hasRemaining()) {
       each.accept(
@@ -39,14 +40,18 @@ final class CursorLog {
               in.getLong(),
               in.getLong(),
               in.getLong(),
-              leftMs(in.getLong(), ageMs),
+              untilMicros(in.getLong(), stamp),
               in.getInt(),
               in.getLong(),
               in.getInt()));
     }
   }
 
-  private static long leftMs(long leaseMs, long ageMs) {
-    return leaseMs == 0 ? 0 : Math.max(0, leaseMs - ageMs);
+  private static long leftMs(long untilMicros, long stamp) {
+    return Math.max(0, Math.ceilDiv(untilMicros - stamp, 1_000));
+  }
+
+  private static long untilMicros(long leftMs, long stamp) {
+    return leftMs == 0 ? 0 : stamp + leftMs * 1_000;
   }
 }

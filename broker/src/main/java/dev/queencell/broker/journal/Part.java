@@ -66,7 +66,7 @@ record Part(String statement, List<Object> parameters) {
         longs(rows, CursorRow::leaseHigh),
         longs(rows, CursorRow::leaseLow),
         longs(rows, CursorRow::leaseEnd),
-        longs(rows, CursorRow::leaseMs),
+        longs(rows, CursorRow::leaseUntilMicros),
         ints(rows, CursorRow::attempts),
         longs(rows, CursorRow::attemptBase),
         ints(rows, CursorRow::retries));

@@ -121,7 +121,7 @@ final class PostgresJournal implements Journal {
       parts.add(Part.changedCursors(commit.changedCursors, commit.changedCursors.size()));
     }
     if (!commit.loggedCursors.isEmpty()) {
-      var cursors = CursorLog.encode(commit.loggedCursors);
+      var cursors = CursorLog.encode(commit.loggedCursors, commit.cursorLogStamp);
       parts.add(Part.of("cursor_log/append", commit.cursorLogStamp, cursors));
     }
     commit.open.addTo(parts);

@@ -97,8 +97,7 @@ final class PostgresQueues implements StoredQueues {
   }
 
   @Override
-  public void cursors(
-      long[] partitionIds, long leaseMsMax, Consumer<CursorRow> each, Consumer<RateRow> rates)
+  public void cursors(long[] partitionIds, Consumer<CursorRow> each, Consumer<RateRow> rates)
       throws SQLException {
     Tx.Visitor visitor =
         row -> {
@@ -109,7 +108,7 @@ final class PostgresQueues implements StoredQueues {
             rates.accept(new RateRow(cursor.partitionId(), cursor.groupId(), log));
           }
         };
-    tx.visit("tenant/cursors", visitor, leaseMsMax, partitionIds);
+    tx.visit("tenant/cursors", visitor, partitionIds);
   }
 
   private static CursorRow cursor(ResultSet row) throws SQLException {
@@ -121,7 +120,7 @@ final class PostgresQueues implements StoredQueues {
         row.getLong("lease_high"),
         row.getLong("lease_low"),
         row.getLong("lease_end"),
-        row.getLong("lease_ms"),
+        row.getLong("lease_until_micros"),
         row.getInt("attempts"),
         row.getLong("attempt_base"),
         row.getInt("retries"));

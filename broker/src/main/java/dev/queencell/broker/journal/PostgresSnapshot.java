@@ -1,11 +1,13 @@
 package dev.queencell.broker.journal;
 
 import dev.queencell.broker.store.Database;
+import dev.queencell.broker.store.Rows.ClockRow;
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.HighestIds;
 import dev.queencell.broker.store.Rows.SegmentRow;
 import dev.queencell.broker.store.TenantSummary;
+import dev.queencell.broker.store.Timeline;
 import dev.queencell.platform.sql.Primary;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
@@ -18,6 +20,7 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** A snapshot as one repeatable-read transaction on a session of its own. */
 final class PostgresSnapshot implements Snapshot {
@@ -50,6 +53,26 @@ final class PostgresSnapshot implements Snapshot {
   @Override
   public HighestIds ids() throws SQLException {
     return tx.one("load/ids", HighestIds.class).orElseThrow();
+  }
+
+  @Override
+  public StoredTime time() throws SQLException {
+    return tx.one("load/time", PostgresSnapshot::time).orElseThrow();
+  }
+
+  private static StoredTime time(ResultSet row) throws SQLException {
+    var periods = Stream.of((Long[]) row.getArray("periods").getArray()).mapToLong(Long::longValue);
+    var clock =
+        new ClockRow(
+            row.getString("boot_id"),
+            row.getLong("base_micros"),
+            row.getLong("base_nanos"),
+            Timeline.of(periods.toArray()));
+    return new StoredTime(
+        clock,
+        row.getLong("newest_micros"),
+        row.getLong("database_micros"),
+        row.getLong("version_lead"));
   }
 
   @Override
@@ -93,7 +116,7 @@ final class PostgresSnapshot implements Snapshot {
         "cursor_log/read",
         row -> {
           firstStamp.compareAndSet(0, row.getLong("stamp"));
-          CursorLog.decode(row.getBytes("cursors"), row.getLong("age_ms"), each);
+          CursorLog.decode(row.getBytes("cursors"), row.getLong("stamp"), each);
         });
     return firstStamp.get();
   }

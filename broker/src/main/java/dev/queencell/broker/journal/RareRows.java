@@ -48,6 +48,11 @@ final class RareRows {
     if (commit.cellMinute != null) {
       write(tx, commit.cellMinute);
     }
+    if (commit.clock != null) {
+      var row = commit.clock;
+      tx.change(
+          "write_clock", row.bootId(), row.baseMicros(), row.baseNanos(), row.timeline().toArray());
+    }
     if (commit.checkpointMicros != 0) {
       tx.change("checkpoint_mark", commit.checkpointMicros);
     }

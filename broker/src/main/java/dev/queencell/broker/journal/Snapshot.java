@@ -1,5 +1,6 @@
 package dev.queencell.broker.journal;
 
+import dev.queencell.broker.store.Rows.ClockRow;
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.HighestIds;
@@ -28,7 +29,21 @@ public interface Snapshot extends AutoCloseable {
   /** A tenant that moves to another cell, or is {@code gone} there. */
   record MovingTenant(UUID tenant, boolean gone) {}
 
+  /**
+   * What a term needs to continue broker time.
+   *
+   * @param newestMicros the newest time that was given out; 0 for none
+   * @param databaseMicros the database's wall clock now
+   * @param versionLead how far the versions of entries are ahead of broker time
+   */
+  record StoredTime(ClockRow clock, long newestMicros, long databaseMicros, long versionLead) {
+    /** Of an empty database. */
+    public static final StoredTime NONE = new StoredTime(ClockRow.NONE, 0, 0, 0);
+  }
+
   HighestIds ids() throws SQLException;
+
+  StoredTime time() throws SQLException;
 
   /** Visits each tenant that has queues, with its summary or {@link TenantSummary#UNKNOWN}. */
   void tenants(BiConsumer<UUID, TenantSummary> each) throws SQLException;

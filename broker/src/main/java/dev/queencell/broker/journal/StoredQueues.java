@@ -36,13 +36,11 @@ public interface StoredQueues extends AutoCloseable {
   void partitions(long[] queueIds, Consumer<StoredPartition> each) throws SQLException;
 
   /**
-   * Visits cursors, each with what is left of its lease by the database's wall clock.
+   * Visits cursors.
    *
-   * @param leaseMsMax bounds what is left, since that clock may have jumped back
    * @param rates gets the log of each cursor that has one
    */
-  void cursors(
-      long[] partitionIds, long leaseMsMax, Consumer<CursorRow> each, Consumer<RateRow> rates)
+  void cursors(long[] partitionIds, Consumer<CursorRow> each, Consumer<RateRow> rates)
       throws SQLException;
 
   void openMessages(long[] partitionIds, Consumer<OpenRow> each) throws SQLException;

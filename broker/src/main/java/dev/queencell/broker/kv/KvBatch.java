@@ -5,7 +5,6 @@ import dev.queencell.broker.entries.EntryPage;
 import dev.queencell.broker.entries.EntryStore;
 import dev.queencell.broker.entries.Refusal;
 import dev.queencell.broker.http.Fields;
-import dev.queencell.broker.http.Times;
 import dev.queencell.broker.kv.KvOperation.Delete;
 import dev.queencell.broker.kv.KvOperation.Get;
 import dev.queencell.broker.kv.KvOperation.Incr;
@@ -239,8 +238,8 @@ public final class KvBatch implements Rider, AutoCloseable {
     }
   }
 
-  static String expiresAt(Entry entry) {
-    return entry.dueAtMicros() == Entry.NEVER ? null : Times.text(entry.dueAtMicros());
+  static String expiresAt(EntryStore store, Entry entry) {
+    return entry.dueAtMicros() == Entry.NEVER ? null : store.shown(entry.dueAtMicros());
   }
 
   /** A key as reads show it. */
@@ -250,8 +249,8 @@ public final class KvBatch implements Rider, AutoCloseable {
       row.putRawValue("value", store.value(entry));
     }
     return row.put("version", entry.version())
-        .put("expiresAt", expiresAt(entry))
-        .put("updatedAt", Times.text(entry.updatedAtMicros()));
+        .put("expiresAt", expiresAt(store, entry))
+        .put("updatedAt", store.shown(entry.updatedAtMicros()));
   }
 
   @Override

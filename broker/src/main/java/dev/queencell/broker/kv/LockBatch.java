@@ -3,7 +3,6 @@ package dev.queencell.broker.kv;
 import dev.queencell.broker.entries.EntryStore;
 import dev.queencell.broker.entries.Range;
 import dev.queencell.broker.http.Fields;
-import dev.queencell.broker.http.Times;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Slice;
@@ -150,7 +149,7 @@ final class LockBatch implements Rider {
       return holders(held).put("acquired", false).put("reason", "held");
     }
     return write(
-            context, operation, new Permit(free, null, operation.owner(), Times.text(nowMicros)))
+            context, operation, new Permit(free, null, operation.owner(), store.shown(nowMicros)))
         .put("acquired", true);
   }
 
@@ -232,7 +231,7 @@ final class LockBatch implements Rider {
     return permits;
   }
 
-  private static ObjectNode holders(List<Permit> held) {
+  private ObjectNode holders(List<Permit> held) {
     var result = Json.object();
     var holders = result.putArray("holders");
     for (var permit : held) {
@@ -243,8 +242,8 @@ final class LockBatch implements Rider {
           .put("owner", permit.owner())
           .put("token", entry.version())
           .put("since", permit.since())
-          .put("renewedAt", Times.text(entry.updatedAtMicros()))
-          .put("expiresAt", KvBatch.expiresAt(entry));
+          .put("renewedAt", store.shown(entry.updatedAtMicros()))
+          .put("expiresAt", KvBatch.expiresAt(store, entry));
     }
     return result;
   }

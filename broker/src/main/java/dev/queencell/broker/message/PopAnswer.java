@@ -4,6 +4,7 @@ import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.store.Frames;
+import dev.queencell.broker.store.Timeline;
 import dev.queencell.platform.Json;
 
 /**
@@ -46,11 +47,13 @@ final class PopAnswer {
   private final PopResult result;
   private final String group;
   private final PayloadCipher cipher;
+  private final Timeline timeline;
 
-  private PopAnswer(PopResult result, String group, PayloadCipher cipher) {
+  private PopAnswer(PopResult result, String group, PayloadCipher cipher, Timeline timeline) {
     this.result = result;
     this.group = group;
     this.cipher = cipher;
+    this.timeline = timeline;
     this.out = new JsonOut(Math.toIntExact(HEAD_BYTES + result.bytes()));
   }
 
@@ -62,8 +65,13 @@ final class PopAnswer {
    * @param chosen by autopilot, beside the partitions
    */
   static JsonOut write(
-      PopResult result, String queue, String group, Chosen chosen, PayloadCipher cipher) {
-    return new PopAnswer(result, group, cipher).document(queue, chosen);
+      PopResult result,
+      String queue,
+      String group,
+      Chosen chosen,
+      PayloadCipher cipher,
+      Timeline timeline) {
+    return new PopAnswer(result, group, cipher, timeline).document(queue, chosen);
   }
 
   /** The empty answer for a group that conflates, or whose pop conflicts with its conflation. */
@@ -149,7 +157,7 @@ final class PopAnswer {
 
   private void run(PopResult.Run run, JsonOut shared) {
     var time = new JsonOut(96 + shared.size());
-    time.raw(CREATED_AT).time(run.createdAtMicros()).raw(shared);
+    time.raw(CREATED_AT).time(timeline.wallMicros(run.createdAtMicros())).raw(shared);
     time.raw(ATTEMPT).number(run.deliveries()).raw(OFFSET);
     var frames = new Frames.Reader(run.frames());
     frames.skip(run.skip());

@@ -70,7 +70,12 @@ public record PopRoute(Pops pops, PayloadCipher cipher, ApiConfig config, HttpCo
   JsonOut write(PopQuery query, PopResult result) {
     var json =
         PopAnswer.write(
-            result, query.queueShown(), query.request().group(), query.chosen(), cipher);
+            result,
+            query.queueShown(),
+            query.request().group(),
+            query.chosen(),
+            cipher,
+            pops.timeline());
     counters.popAnswerBytes.add(json.size());
     return json;
   }

@@ -9,6 +9,7 @@ import dev.queencell.broker.http.HttpCounters;
 import dev.queencell.broker.http.LongPoll;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.share.TenantShares.Share;
+import dev.queencell.broker.store.Timeline;
 import dev.queencell.platform.Waits;
 import java.util.concurrent.TimeUnit;
 
@@ -29,6 +30,11 @@ public final class Pops implements AutoCloseable {
     this.engine = engine;
     this.maintenance = maintenance;
     this.counters = counters;
+  }
+
+  /** How the times of popped messages relate to the wall clock. */
+  public Timeline timeline() {
+    return engine.timeline();
   }
 
   /** Whether an operator has paused pops. */

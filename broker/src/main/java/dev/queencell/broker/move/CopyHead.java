@@ -13,7 +13,7 @@ import java.util.Locale;
  * @param after where the copy before this one has ended
  * @param epoch of the source's term
  * @param untilMicros the stream has the segments from {@code after} to before this time
- * @param snapshotMicros the time of the snapshot by the source's PostgreSQL
+ * @param version no entry that the source has written has a higher one
  * @param clockMicros no message or entry of the snapshot is newer
  * @param highestPartition the last number that the source has given to a partition
  */
@@ -22,7 +22,7 @@ record CopyHead(
     Mark after,
     long epoch,
     long untilMicros,
-    long snapshotMicros,
+    long version,
     long clockMicros,
     long highestPartition) {
 
@@ -95,7 +95,7 @@ record CopyHead(
     out.writeUTF(after.text());
     out.writeLong(epoch);
     out.writeLong(untilMicros);
-    out.writeLong(snapshotMicros);
+    out.writeLong(version);
     out.writeLong(clockMicros);
     out.writeLong(highestPartition);
   }

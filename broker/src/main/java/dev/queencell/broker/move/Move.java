@@ -52,7 +52,10 @@ final class Move implements AutoCloseable {
   /** One statement copies a whole table, in the longest time that a move may take. */
   private static final int STATEMENT_MS_MAX = 10 * 3_600_000;
 
-  /** Twice what the clocks may differ when a move begins. */
+  /** A tenant keeps its stored times if the broker times of both cells differ by no more. */
+  private static final long UNSHIFTED_MICROS_MAX = 10_000_000;
+
+  /** How long the tenant's pause may wait for this cell's broker time. */
   private static final long CLOCK_WAIT_MICROS_MAX = 20_000_000;
 
   private record Last(long move, String state) {}
@@ -161,10 +164,11 @@ final class Move implements AutoCloseable {
     if (!head.continuesIn(term.epoch)) {
       throw refusal("a broker has restarted or lost its database during the copy");
     }
+    long shift = shiftMicros(head);
     if (head.part().pauses()) {
-      awaitClock(head.clockMicros());
+      awaitClock(head.clockMicros() + shift);
     }
-    var rows = copy(head.part(), this::restUnlessFull).read(head, id, in);
+    var rows = copy(head.part(), this::restUnlessFull).read(head, id, shift, in);
     if (head.part() == Part.AHEAD) {
       commit();
       return new Stored(rows, new Mark(head.epoch(), term.epoch, head.untilMicros()));
@@ -174,7 +178,13 @@ final class Move implements AutoCloseable {
     return new Stored(rows, null);
   }
 
-  /** Waits until the writer stamps messages and versions above all those of the source. */
+  /** What turns the source's broker time into this cell's; the same for all parts of a move. */
+  private long shiftMicros(CopyHead head) throws SQLException {
+    long apart = term.nowMicros() - head.clockMicros();
+    return tx.number("moves/shift", Math.abs(apart) > UNSHIFTED_MICROS_MAX ? apart : 0, tenant);
+  }
+
+  /** Waits until the writer stamps messages above all those of the source. */
   private void awaitClock(long sourceMicros) throws InterruptedException {
     long aheadMicros = sourceMicros - term.nowMicros();
     if (aheadMicros > CLOCK_WAIT_MICROS_MAX) {
@@ -189,7 +199,7 @@ final class Move implements AutoCloseable {
       in.transferTo(OutputStream.nullOutputStream());
       return Map.of();
     }
-    var rows = copy(Part.HISTORY, pace::rest).read(head, id, in);
+    var rows = copy(Part.HISTORY, pace::rest).read(head, id, shiftMicros(head), in);
     require(tx.change("moves/history_arrived", tenant, id) == 1);
     commit();
     return rows;

@@ -10,7 +10,6 @@ import dev.queencell.broker.http.Uuids;
 import dev.queencell.broker.move.CopyHead.Mark;
 import dev.queencell.broker.move.CopyHead.Part;
 import dev.queencell.broker.writer.MoveCalls;
-import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.platform.HttpProblem;
@@ -24,7 +23,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,9 +34,6 @@ import tools.jackson.databind.node.ObjectNode;
  */
 public final class MoveRoutes {
   private static final Logger LOG = LoggerFactory.getLogger(MoveRoutes.class);
-
-  /** The tenant's pause lasts until the target's clock has passed the source's. */
-  private static final long CLOCK_AHEAD_SECONDS_MAX = 10;
 
   private final WriterCalls calls;
   private final Tenancy tenancy;
@@ -108,8 +103,7 @@ public final class MoveRoutes {
                 .put("clockMicros", new MoveCalls(term).clockMicros())
                 .putPOJO("keys", move.keyProofs(cipher, sinceMicros(ctx)));
         case "expect" -> {
-          requireFit(
-              Json.readObject(HttpServer.body(ctx, Routing.of(ctx).bodyBytesMax())), move, term);
+          requireFit(Json.readObject(HttpServer.body(ctx, Routing.of(ctx).bodyBytesMax())), move);
           move.expect();
         }
         case "close" -> move.shut();
@@ -142,7 +136,7 @@ public final class MoveRoutes {
         .orElseThrow(() -> HttpProblem.badRequest("since takes the clockMicros of a description"));
   }
 
-  private void requireFit(ObjectNode source, Move move, Term term) throws SQLException {
+  private void requireFit(ObjectNode source, Move move) throws SQLException {
     move.requireDisk();
     if (!move.layout().equals(source.path("layout").asString(""))) {
       throw refusal("its tables differ from the source's; both cells must run the same release");
@@ -150,14 +144,9 @@ public final class MoveRoutes {
     for (var proof : source.path("keys")) {
       if (cipher.openRaw(proof.binaryValue()) == null) {
         throw refusal(
-            "it lacks an encryption key of the source; add the source's keys to QUEENCELL_ENCRYPTION_KEYS_FORMER");
+            "it lacks an encryption key of the source; add the source's keys to"
+                + " QUEENCELL_ENCRYPTION_KEYS_FORMER");
       }
-    }
-    long aheadSeconds =
-        TimeUnit.MICROSECONDS.toSeconds(
-            source.path("clockMicros").asLong(0) - new MoveCalls(term).clockMicros());
-    if (aheadSeconds > CLOCK_AHEAD_SECONDS_MAX) {
-      throw refusal("its clock is %d s behind the source's".formatted(aheadSeconds));
     }
   }
 }

@@ -49,7 +49,7 @@ final class TenantCopy {
   static final int BUFFER_BYTES = 64 * 1024;
 
   /** Cells fit each other only with the same format of the stream. */
-  static final int FORMAT = 2;
+  static final int FORMAT = 3;
 
   /** A binary COPY sends its signature, its flags and an empty extension with the first row. */
   private static final int COPY_HEADER_BYTES = 19;
@@ -81,6 +81,9 @@ final class TenantCopy {
   private final List<TenantTable> tables;
   private final Map<String, Long> rows = new TreeMap<>();
 
+  /** What is added to the arriving rows' broker times. */
+  private long shiftMicros;
+
   /**
    * @param session names its tenant
    * @param rest is called between rows with the bytes stored since, unless the tenant waits for
@@ -102,15 +105,22 @@ final class TenantCopy {
     // Every older segment is durable once the writer has answered, and so is in the snapshot.
     long untilMicros = part == Part.AHEAD ? writer.clockMicros() : Long.MAX_VALUE;
     tx.change("moves/name_span", after.micros(), untilMicros);
+    var timeline = writer.term().timeline();
+    if (after.micros() != 0 && timeline.steppedAtMicros() >= after.micros()) {
+      throw refusal("its clock was stepped during the copy");
+    }
+    tx.change("moves/name_shifts", timeline.excessesInOrder(), timeline.starts());
     session.setAutoCommit(false);
     session.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
     var names = tables.stream().map(table -> "queen." + table.name());
     tx.onTables(names.collect(Collectors.joining(", "))).change("copy/hold_slots");
-    long snapshotMicros = tx.number("copy/now");
+    tx.change("copy/take_snapshot");
     long highest = writer.reserveIds(0, 0, 0, 0).partitionId();
     long epoch = writer.term().epoch;
-    new CopyHead(part, after, epoch, untilMicros, snapshotMicros, writer.clockMicros(), highest)
+    new CopyHead(part, after, epoch, untilMicros, writer.version(), writer.clockMicros(), highest)
         .write(out);
+    // The target compares the time in the head with its own.
+    out.flush();
     for (var table : tables) {
       out.writeUTF(table.toString());
       var copy = copies.copyOut(table.copyOut());
@@ -128,8 +138,10 @@ final class TenantCopy {
    * Stores the stream behind its head, in a transaction that the caller commits; answers the rows
    * by table.
    */
-  Map<String, Long> read(CopyHead head, long move, DataInputStream in)
+  Map<String, Long> read(CopyHead head, long move, long shift, DataInputStream in)
       throws SQLException, IOException {
+    shiftMicros = shift;
+    tx.change("moves/name_shifts", new long[] {shift}, new long[] {0});
     session.setAutoCommit(false);
     LongUnaryOperator numbers = null;
     for (var table : tables) {
@@ -142,6 +154,9 @@ final class TenantCopy {
       } else {
         tx.onTables(table.name(), table.columnList()).change("copy/stage");
         receive(table, "in_" + table.name(), null, in);
+        if (shift != 0 && !table.shifted().equals(table.columnList())) {
+          tx.onTables(table.name(), table.columnList(), table.shifted()).change("copy/shift");
+        }
         tx.onTables(table.name()).change("copy/analyze");
       }
     }
@@ -173,7 +188,7 @@ final class TenantCopy {
       copy.writeToCopy(header, 0, header.length);
       long bytes = 0;
       for (; length > 0 && bytes < COPY_BYTES; length = in.readInt()) {
-        pass(length, numbers, in, buffer, copy);
+        pass(table, length, numbers, in, buffer, copy);
         bytes += length;
       }
       rows.merge(table.name(), copy.endCopy(), Long::sum);
@@ -182,8 +197,13 @@ final class TenantCopy {
   }
 
   /** Passes one row on. */
-  private static void pass(
-      int length, LongUnaryOperator numbers, DataInputStream in, byte[] buffer, CopyIn copy)
+  private void pass(
+      TenantTable table,
+      int length,
+      LongUnaryOperator numbers,
+      DataInputStream in,
+      byte[] buffer,
+      CopyIn copy)
       throws SQLException, IOException {
     for (int left = length; left > 0; left -= BUFFER_BYTES) {
       int piece = Math.min(left, BUFFER_BYTES);
@@ -192,9 +212,20 @@ final class TenantCopy {
       if (numbers != null && left == length && length > ROW_HEADER_BYTES) {
         var row = ByteBuffer.wrap(buffer);
         row.putLong(ROW_HEADER_BYTES, numbers.applyAsLong(row.getLong(ROW_HEADER_BYTES)));
+        int at = valueAt(row, table.columns().indexOf("created_at_micros"));
+        row.putLong(at, Math.max(1, row.getLong(at) + shiftMicros));
       }
       copy.writeToCopy(buffer, 0, piece);
     }
+  }
+
+  /** Where a column's value begins in a binary row; the values before it are short and not null. */
+  private static int valueAt(ByteBuffer row, int column) {
+    int at = ROW_HEADER_BYTES;
+    for (int i = 0; i < column; i++) {
+      at += row.getInt(at - Integer.BYTES) + Integer.BYTES;
+    }
+    return at;
   }
 
   /** Gives the staged partitions their placeholders; returns the new number of each former one. */
@@ -225,14 +256,19 @@ final class TenantCopy {
     tx.change("copy/adjust");
     tx.onTables("entries").change("copy/adjust_streams");
     tx.onTables("entry_spaces").change("copy/adjust_streams");
+    var timeline = writer.term().timeline();
+    tx.change(
+        "copy/fit_entries", writer.term().nowMicros(), timeline.excesses(), timeline.starts());
     tx.change("copy/drop_placeholders", move);
     for (var table : tables) {
       if (!table.isLog()) {
         tx.onTables(table.name(), table.columnList(), table.renumbered()).change("copy/insert");
       }
     }
-    tx.change("copy/resume_open_messages", head.snapshotMicros());
-    tx.change("copy/resume_clocks", head.snapshotMicros(), head.clockMicros());
+    long versionLead = writer.keepVersionsAbove(head.version());
+    long now = writer.term().nowMicros();
+    tx.change("copy/resume_leases", now - (head.clockMicros() + shiftMicros));
+    tx.change("copy/resume_clocks", now, versionLead);
   }
 
   /**
@@ -242,7 +278,7 @@ final class TenantCopy {
   private void addHistory() throws SQLException {
     tx.change("copy/find_queues");
     var queues = tx.list("copy/found_queues", Long.class);
-    long open = TimeUnit.MICROSECONDS.toMinutes(writer.clockMicros()) - OPEN_MINUTES;
+    long open = TimeUnit.MICROSECONDS.toMinutes(writer.term().clock.wallMicros()) - OPEN_MINUTES;
     var history = tables.stream().filter(TenantTable::isHistory).toList();
     for (var table : history) {
       tx.onTables(table.name()).change("copy/index_history");

@@ -31,6 +31,7 @@ record TenantTable(String name, List<String> columns, List<String> types) {
           "flyway_schema_history",
           "owner",
           "checkpoints",
+          "clock",
           "buckets",
           "maintenance",
           "cell_minutes",
@@ -84,13 +85,23 @@ record TenantTable(String name, List<String> columns, List<String> types) {
   /** The statement that sends the rows of the session's tenant; of a log, those of its span. */
   String copyOut() {
     if (!isLog()) {
-      return SQL.named("copy/out").formatted(name, columnList(), condition());
+      return SQL.named("copy/out").formatted(name, shifted(), condition());
     }
     var rows = name.equals("segments") ? "tables/new_segments" : "tables/new_transaction_hashes";
     // The target truncates its table slots at other times.
-    var values = columns.stream().map(one -> one.equals("bucket") ? Ring.KEPT + "::smallint" : one);
+    var values =
+        columns.stream().map(one -> one.equals("bucket") ? Ring.KEPT + "::smallint" : shifted(one));
     return SQL.named("copy/out_of_log")
         .formatted(values.collect(Collectors.joining(", ")), SQL.named(rows));
+  }
+
+  /** The SQL values of a row whose broker times are moved by the session's shifts. */
+  String shifted() {
+    return columns.stream().map(this::shifted).collect(Collectors.joining(", "));
+  }
+
+  private String shifted(String column) {
+    return TimeColumns.shifted(name, column);
   }
 
   boolean namesTenant() {

@@ -31,18 +31,11 @@ final class HistoryPruner {
     this.nextNanos = term.clock.nanoTime();
   }
 
-  /**
-   * Starts a run if it is time to.
-   *
-   * @param writtenMinute the newest minute of this term's history, 0 for none. It is ahead of a
-   *     clock that was set back.
-   */
-  void tick(int writtenMinute) {
+  /** Starts a run if it is time to. */
+  void tick() {
     if (term.clock.nanoTime() - nextNanos >= 0 && (run == null || !run.isAlive())) {
       nextNanos = term.clock.nanoTime() + INTERVAL_NANOS;
-      var now =
-          Instant.ofEpochSecond(
-              Math.max(term.clock.instant().getEpochSecond(), writtenMinute * 60L));
+      var now = term.clock.instant();
       run = Thread.ofVirtual().name("history-pruner").start(() -> age(now));
     }
   }

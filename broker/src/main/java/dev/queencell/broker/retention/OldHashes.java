@@ -1,5 +1,6 @@
 package dev.queencell.broker.retention;
 
+import dev.queencell.broker.store.Timeline;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;
@@ -27,10 +28,11 @@ final class OldHashes {
   private List<Partition> due = List.of();
 
   /** Takes one step of a bounded number of rows; false when the page is done. */
-  boolean step(Connection session, long nowMicros, int rowsMax) throws SQLException {
+  boolean step(Connection session, long nowMicros, Timeline timeline, int rowsMax)
+      throws SQLException {
     var tx = new Tx(session, SQL);
     if (due.isEmpty()) {
-      long endMicros = nowMicros - GRACE_MICROS;
+      long endMicros = timeline.storedSince(nowMicros - GRACE_MICROS);
       var page =
           tx.list("old_hashes/partitions", Partition.class, afterId, PARTITIONS_MAX, endMicros);
       afterId = page.size() < PARTITIONS_MAX ? 0 : page.getLast().id();

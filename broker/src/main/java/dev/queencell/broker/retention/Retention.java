@@ -155,7 +155,9 @@ public final class Retention implements Runnable {
     inSteps(() -> cleanUp(store));
     if (term.clock.nanoTime() - nextCleanupNanos >= 0) {
       boolean more = inSteps(() -> store.tidy(config.batchSize()));
-      more |= inSteps(() -> oldHashes.step(session, term.nowMicros(), config.batchSize()));
+      more |=
+          inSteps(
+              () -> oldHashes.step(session, term.nowMicros(), term.timeline(), config.batchSize()));
       nextCleanupNanos = term.clock.nanoTime() + (more ? 0 : CLEANUP_INTERVAL_NANOS);
       store.expireDeletedNames(config.batchSize());
       tracesDue = config.traceDays() > 0 && term.totals(null).traceBytes() > 0;
@@ -165,7 +167,7 @@ public final class Retention implements Runnable {
       tracesDue = inSteps(() -> traces.expire(config.traceDays()));
     }
     slots.tend(session);
-    pruner.tick(writer.historyMinute());
+    pruner.tick();
   }
 
   private void reclaim(Connection session) throws SQLException, InterruptedException {

@@ -158,7 +158,7 @@ final class Slots {
 
   private void empty(Tx tx, Ring ring, long now) throws SQLException {
     for (var slot : List.copyOf(closed.get(ring))) {
-      long age = now - slot.newestMicros;
+      long age = now - term.timeline().ageFrom(slot.newestMicros);
       boolean dead =
           ring.kind == Kind.HASHES
               ? age > ring.longestLifeSeconds() * MICROS

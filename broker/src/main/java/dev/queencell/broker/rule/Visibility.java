@@ -3,6 +3,7 @@ package dev.queencell.broker.rule;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.store.Timeline;
 
 /**
  * Which messages a queue's options allow to be delivered at one moment: none that has been due for
@@ -10,16 +11,18 @@ import dev.queencell.broker.store.Segment;
  * delay. A partition is served from its head, so a message that is not due holds back all later
  * ones.
  *
- * @param nowMicros the moment, by the clock that gives messages their time
+ * @param nowMicros the moment, in broker time
  * @param ttlMicros what has been due for longer is never delivered; 0 for any age
  * @param delayMicros how old a message must be
  * @param windowMicros how long a message waits for others behind it
  */
-public record Visibility(long nowMicros, long ttlMicros, long delayMicros, long windowMicros) {
+public record Visibility(
+    Timeline timeline, long nowMicros, long ttlMicros, long delayMicros, long windowMicros) {
   private static final long MICROS_PER_SECOND = 1_000_000L;
 
-  public static Visibility of(QueueOptions options, long nowMicros) {
+  public static Visibility of(QueueOptions options, Timeline timeline, long nowMicros) {
     return new Visibility(
+        timeline,
         nowMicros,
         options.ttlInForceSeconds() * MICROS_PER_SECOND,
         delayMicros(options),
@@ -39,19 +42,25 @@ public record Visibility(long nowMicros, long ttlMicros, long delayMicros, long 
 
   /** Messages written before this instant have outlived the {@code ttl}, unless delayed. */
   public long aliveFromMicros() {
-    return Math.max(0, nowMicros - ttlMicros - delayMicros);
+    return timeline.storedSince(nowMicros - ttlMicros - delayMicros);
+  }
+
+  /** The time from which the delays and the age of a segment's messages count. */
+  public long ageFrom(Segment segment) {
+    return timeline.ageFrom(segment.createdAtMicros());
   }
 
   /** Whether one message of a segment has outlived the {@code ttl}. */
   public boolean isExpired(Segment segment, int index) {
     return ttlMicros > 0
-        && dueMicros(segment.createdAtMicros(), segment.frames(), index, delayMicros) + ttlMicros
+        && dueMicros(ageFrom(segment), segment.frames(), index, delayMicros) + ttlMicros
             < nowMicros;
   }
 
   /** Whether a message with a delay of its own, or with 0, is too old. */
   public boolean isExpired(long createdAtMicros, int delaySeconds) {
-    long due = createdAtMicros + Math.max(delayMicros, delaySeconds * MICROS_PER_SECOND);
+    long due =
+        timeline.ageFrom(createdAtMicros) + Math.max(delayMicros, delaySeconds * MICROS_PER_SECOND);
     return ttlMicros > 0 && due + ttlMicros < nowMicros;
   }
 
@@ -69,7 +78,7 @@ public record Visibility(long nowMicros, long ttlMicros, long delayMicros, long 
 
   /** How long the queue's delay still hides a segment; a message's own delay may be longer. */
   public long untilVisibleMicros(Segment segment) {
-    return delayMicros == 0 ? 0 : Math.max(0, segment.createdAtMicros() + delayMicros - nowMicros);
+    return delayMicros == 0 ? 0 : Math.max(0, ageFrom(segment) + delayMicros - nowMicros);
   }
 
   /** How long {@code windowBuffer} still holds the first pending message; 0 when it is over. */
@@ -99,8 +108,12 @@ public record Visibility(long nowMicros, long ttlMicros, long delayMicros, long 
   }
 
   private long untilDueMicros(Segment segment, Frames.Reader frame) {
-    long due = segment.createdAtMicros() + frame.delaySeconds() * MICROS_PER_SECOND;
-    return Math.max(0, due - nowMicros);
+    return Math.max(0, delayEndMicros(segment, frame) - nowMicros);
+  }
+
+  /** When a message's own delay ends. */
+  public long delayEndMicros(Segment segment, Frames.Reader frame) {
+    return ageFrom(segment) + frame.delaySeconds() * MICROS_PER_SECOND;
   }
 
   /** The last message of a segment's {@code [from, to)} that is due; -1 when none is. */

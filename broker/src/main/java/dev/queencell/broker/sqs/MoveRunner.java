@@ -138,7 +138,9 @@ final class MoveRunner implements AutoCloseable {
       }
       run.lastMessageNanos = System.nanoTime();
       var moves =
-          Received.of(popped, cipher::opened).stream().map(one -> move(source, task, one)).toList();
+          Received.of(popped, cipher::opened, calls.timeline()).stream()
+              .map(one -> move(source, task, one))
+              .toList();
       movedAll = calls.move(source, task.id(), moves);
       return movedAll;
     } finally {

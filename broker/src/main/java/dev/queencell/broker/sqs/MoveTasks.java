@@ -44,7 +44,7 @@ record MoveTasks(SqsCalls calls, Queues queues, MoveRunner runner) {
             perSecond,
             call.limit(SqsHeaders.MESSAGE_GROUPS_MAX),
             calls.count(source).visible(),
-            calls.nowMicros(),
+            calls.wallMicros(),
             MoveStatus.RUNNING,
             0,
             null);

@@ -247,7 +247,7 @@ record QueueAttributes(SqsCalls calls, PayloadCipher cipher) {
         checkTarget(call, name, redrive);
       }
     }
-    return new Change(options, before.withAttributes(kept, redrive, calls.nowMicros()));
+    return new Change(options, before.withAttributes(kept, redrive, calls.wallMicros()));
   }
 
   /** Sets the native option to which an attribute maps; false when it maps to none. */
@@ -284,9 +284,10 @@ record QueueAttributes(SqsCalls calls, PayloadCipher cipher) {
   /** The attributes of some names, or all of them. Counts are taken only when asked for. */
   Map<String, String> read(ActionCall call, SqsQueue queue, List<String> names) {
     var all = new LinkedHashMap<String, String>();
-    long modifiedMicros = Math.max(queue.createdAtMicros(), queue.sqs().modifiedAtMicros());
+    long createdMicros = calls.timeline().wallMicros(queue.createdAtMicros());
+    long modifiedMicros = Math.max(createdMicros, queue.sqs().modifiedAtMicros());
     all.put("QueueArn", call.arn(queue.name()));
-    all.put("CreatedTimestamp", Long.toString(queue.createdAtMicros() / MICROS_PER_SECOND));
+    all.put("CreatedTimestamp", Long.toString(createdMicros / MICROS_PER_SECOND));
     all.put("LastModifiedTimestamp", Long.toString(modifiedMicros / MICROS_PER_SECOND));
     COUNTS.forEach(name -> all.put(name, null));
     for (var attribute : Attribute.values()) {

@@ -236,7 +236,7 @@ record Receives(SqsCalls calls, Pops pops, PayloadCipher cipher) {
     /** Decrypts, digests and escapes the messages. Leaves the exchange alone, so any thread may. */
     private Written write(PopResult popped, String region) {
       var result = call.result(Math.toIntExact(popped.bytes() + 256));
-      var messages = Received.of(popped, cipher::opened);
+      var messages = Received.of(popped, cipher::opened, calls.timeline());
       if (!messages.isEmpty()) {
         result.structures(
             MESSAGES,

@@ -50,6 +50,22 @@ public record Entry(
         key, version, createdAtMicros, updatedAtMicros, dueAtMicros, bytes, attributes, null);
   }
 
+  /** When the entry is due, without the excess of an outage that was estimated too long. */
+  public long dueOn(Timeline timeline) {
+    return dueAtMicros == NEVER
+        ? NEVER
+        : timeline.ageFrom(updatedAtMicros) + (dueAtMicros - updatedAtMicros);
+  }
+
+  /** A stored entry as requests see it: one that expires does so by {@link #dueOn}. */
+  public Entry on(Timeline timeline) {
+    boolean expires = key.kind() == EntryKey.Kind.KV || key.kind() == EntryKey.Kind.SQS;
+    long due = expires ? dueOn(timeline) : dueAtMicros;
+    return due == dueAtMicros
+        ? this
+        : new Entry(key, version, createdAtMicros, updatedAtMicros, due, bytes, attributes, value);
+  }
+
   public boolean isDue(long nowMicros) {
     return dueAtMicros <= nowMicros;
   }

@@ -33,8 +33,16 @@ public final class Rows {
   /** A new partition. */
   public record PartitionRow(long id, long queueId, String name, long createdAtMicros) {}
 
-  /** The highest ids in use and the newest message time; the owner counts on from here. */
-  public record HighestIds(long queueId, long partitionId, long groupId, long createdAtMicros) {}
+  /** The highest ids in use; the owner counts on from here. */
+  public record HighestIds(long queueId, long partitionId, long groupId) {}
+
+  /**
+   * Broker time was {@code baseMicros} when the monotonic clock of a boot read {@code baseNanos}.
+   */
+  public record ClockRow(String bootId, long baseMicros, long baseNanos, Timeline timeline) {
+    /** The row of a database that no broker has written to. */
+    public static final ClockRow NONE = new ClockRow("", 0, 0, Timeline.STEADY);
+  }
 
   /**
    * What a partition holds, as of {@code nextOffset}.
@@ -82,7 +90,7 @@ public final class Rows {
    * @param revision numbers the writes of this row, from 1; after the highest comes 2
    * @param leaseEnd last leased offset, meaningless without a lease; with a lease for each message,
    *     the highest offset handed out
-   * @param leaseMs what is left of the lease; 0 for none
+   * @param leaseUntilMicros when the lease ends, in broker time; 0 for none
    */
   public record CursorRow(
       long partitionId,
@@ -92,7 +100,7 @@ public final class Rows {
       long leaseHigh,
       long leaseLow,
       long leaseEnd,
-      long leaseMs,
+      long leaseUntilMicros,
       int attempts,
       long attemptBase,
       int retries) {

@@ -11,7 +11,6 @@ import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.Meters;
 import dev.queencell.broker.http.MissingFeatures;
-import dev.queencell.broker.http.Times;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.share.Shares;
@@ -118,7 +117,7 @@ public final class StreamRoutes {
   private Document stateRow(StateAddress address, Entry entry) {
     return Document.of("key", address.stateKey(entry))
         .put("value", store.value(entry))
-        .put("updated_at", Times.text(entry.updatedAtMicros()));
+        .put("updated_at", store.shown(entry.updatedAtMicros()));
   }
 
   private static Range range(StateAddress address, Fields fields) {
@@ -180,16 +179,16 @@ public final class StreamRoutes {
     var all = Range.of(new EntryKey(request.tenant(), EntryKey.Kind.QUERY, "", ""), "");
     var rows =
         store.page(all, StreamQueries.QUERIES_MAX, false, Long.MAX_VALUE).entries().stream()
-            .map(StreamRoutes::row)
+            .map(this::row)
             .sorted(Comparator.comparing(row -> row.get("name").stringValue()))
             .toList();
     return Document.of("queries", rows);
   }
 
-  private static ObjectNode row(Entry query) {
+  private ObjectNode row(Entry query) {
     return Json.snakeCase()
         .<ObjectNode>valueToTree(StreamQuery.of(query))
         .put("query_id", query.key().key())
-        .put("created_at", Times.text(query.createdAtMicros()));
+        .put("created_at", store.shown(query.createdAtMicros()));
   }
 }

@@ -81,6 +81,7 @@ public final class MetricsPages {
     new ProcessorMetrics().bindTo(registry);
     new FileDescriptorMetrics().bindTo(registry);
     primaryMeters();
+    new ClockStatus(engine).measure(meters);
     queenMeters();
     clusterMeters();
     engineMeters();

@@ -49,6 +49,7 @@ public record StatusRoutes(
     if (tenant == null) {
       answer.put("findsRepeatedPushes", true);
       engine.primary().addTo(answer);
+      answer.set("clock", new ClockStatus(engine).json());
       int marks = engine.disk().marksPassed();
       if (marks > 0) {
         answer.put("disk", marks == 1 ? "nearly full" : "full");

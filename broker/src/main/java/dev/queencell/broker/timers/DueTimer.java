@@ -28,7 +28,7 @@ record DueTimer(
     String problem,
     boolean decrypted) {
 
-  static DueTimer of(Entry entry, long nowMicros, PayloadCipher cipher) {
+  static DueTimer of(Entry entry, long wallMicros, PayloadCipher cipher) {
     var timer = PendingTimer.of(entry);
     var stored = entry.value();
     var opened = timer.sealed() ? cipher.open(stored, 0, stored.length) : stored;
@@ -44,18 +44,15 @@ record DueTimer(
                   + " bytes";
     }
     var payload = asJson(plain != null ? plain : opened != null ? opened : stored);
-    var runs = timer.schedule() == null ? null : timer.schedule().due(entry.key(), nowMicros);
+    var runs = timer.schedule() == null ? null : timer.schedule().due(entry.key(), wallMicros);
     var message = timer.message(entry.key().space(), payload, runs, cipher);
     return new DueTimer(entry, timer, runs, message, problem, timer.sealed() && opened != null);
   }
 
-  /** Whether the timer's time has come. The next term's clock may have been set back. */
-  boolean isDue(long nowMicros) {
-    if (runs == null) {
-      return entry.isDue(nowMicros);
-    }
+  /** Whether the latest of a schedule's runs is still due: the clock may have been set back. */
+  boolean isRunDue(long wallMicros) {
     long missedSeconds = runs.plannedSeconds() - timer.schedule().plannedSeconds();
-    return timer.deliverAtMicros() + TimeUnit.SECONDS.toMicros(missedSeconds) <= nowMicros;
+    return timer.deliverAtMicros() + TimeUnit.SECONDS.toMicros(missedSeconds) <= wallMicros;
   }
 
   /** Why the timer can't fire now; null when it can. */

@@ -9,6 +9,7 @@ import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.writer.Rider;
 import dev.queencell.broker.writer.RiderContext;
+import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,11 +56,11 @@ public final class Firing implements Rider {
   /**
    * @param entries at least one, with their values
    */
-  Firing(List<Entry> entries, long nowMicros, PayloadCipher cipher, FiringCounts counts) {
+  Firing(List<Entry> entries, long wallMicros, PayloadCipher cipher, FiringCounts counts) {
     this.tenant = entries.getFirst().key().tenant();
     this.counts = counts;
     for (int i = 0; i < entries.size() && bytes < BATCH_BYTES; i++) {
-      timers.add(DueTimer.of(entries.get(i), nowMicros, cipher));
+      timers.add(DueTimer.of(entries.get(i), wallMicros, cipher));
       bytes += timers.getLast().message().contentBytes();
     }
     hasSchedules = timers.stream().anyMatch(due -> due.runs() != null);
@@ -78,13 +79,17 @@ public final class Firing implements Rider {
             calls,
             EntryKey.Kind.TIMER,
             () -> !maintenance.known() || maintenance.paused(Switches.Kind.TIMERS_FIRE),
-            entries -> new Firing(entries, calls.term().nowMicros(), cipher, counts));
+            entries -> new Firing(entries, wallMicros(calls.term()), cipher, counts));
 
     meters.gauge(
         "queencell.timers.lag.seconds",
         "How long the oldest due timer has waited",
         due::lagSeconds);
     return due;
+  }
+
+  private static long wallMicros(Term term) {
+    return term.nowMicros() - term.timeline().offsetMicros();
   }
 
   @Override
@@ -108,7 +113,7 @@ public final class Firing implements Rider {
   public void apply(RiderContext context) {
     totals = hasSchedules ? ScheduleTotals.read(context, tenant) : null;
     for (var due : timers) {
-      if (!context.isCurrent(due.entry()) || !due.isDue(context.nowMicros())) {
+      if (!context.isCurrent(due.entry()) || postpones(context, due)) {
         continue;
       }
       if (due.runs() == null) {
@@ -122,6 +127,34 @@ public final class Firing implements Rider {
     if (hasSchedules) {
       totals.store(context, tenant);
     }
+  }
+
+  /** Stores another due time for a timer whose time has not come, after a step of the clock. */
+  private static boolean postpones(RiderContext context, DueTimer due) {
+    var entry = due.entry();
+    var timer = due.timer();
+    if (due.runs() == null) {
+      long dueAt = entry.dueOn(context.timeline());
+      if (dueAt <= context.nowMicros()) {
+        return false;
+      }
+      context.put(entry.key(), dueAt, entry.attributes(), entry.value());
+    } else {
+      var schedule = timer.schedule().following(entry.key(), context.wallMicros());
+      if (schedule.equals(timer.schedule()) && due.isRunDue(context.wallMicros())) {
+        return false;
+      }
+      store(
+          context,
+          entry,
+          timer.setAgain(entry.key(), schedule, timer.messageId(), timer.lastError()));
+    }
+    return true;
+  }
+
+  private static void store(RiderContext context, Entry entry, PendingTimer timer) {
+    context.put(
+        entry.key(), timer.dueMicros(context.timeline()), timer.attributes(), entry.value());
   }
 
   private void fire(RiderContext context, DueTimer due) {
@@ -170,8 +203,13 @@ public final class Firing implements Rider {
     } else {
       var key = due.entry().key();
       var timer =
-          due.timer().setAgain(key, schedule, context.mintId(), skip == null ? null : skip.cause);
-      context.put(key, timer.deliverAtMicros(), timer.attributes(), due.entry().value());
+          due.timer()
+              .setAgain(
+                  key,
+                  schedule.following(key, context.wallMicros()),
+                  context.mintId(),
+                  skip == null ? null : skip.cause);
+      store(context, due.entry(), timer);
     }
   }
 

@@ -8,6 +8,7 @@ import dev.queencell.broker.json.MessageHeaders;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.store.Timeline;
 import dev.queencell.platform.Json;
 import java.util.Base64;
 import java.util.LinkedHashMap;
@@ -20,6 +21,7 @@ import tools.jackson.databind.node.ObjectNode;
  * payload.
  *
  * @param txn the transaction id that the message will have; a schedule adds the planned instant
+ * @param deliverAtMicros by the wall clock as it was when the timer was stored
  * @param encrypted the client has encrypted the payload itself
  * @param sealed the broker has encrypted the payload
  * @param producerSub null for nobody
@@ -54,6 +56,11 @@ record PendingTimer(
 
   String attributes() {
     return Json.mapper().writeValueAsString(this);
+  }
+
+  /** The broker time at which a timer that is being stored falls due. */
+  long dueMicros(Timeline timeline) {
+    return deliverAtMicros + timeline.offsetMicros();
   }
 
   /** The timer after a try to fire has failed. */
@@ -120,13 +127,13 @@ record PendingTimer(
   }
 
   /** Adds the time and the ids of the next message, and a schedule's own fields. */
-  ObjectNode describe(ObjectNode document) {
+  ObjectNode describe(ObjectNode document, Timeline timeline) {
     document
         .put("deliverAt", Times.text(deliverAtMicros))
         .put("txn", schedule == null ? txn : txnOfRun(schedule.plannedSeconds()))
         .put("messageId", messageId.toString());
     if (schedule != null) {
-      schedule.describe(document);
+      schedule.describe(document, timeline);
     }
     return document;
   }
@@ -134,7 +141,7 @@ record PendingTimer(
   /**
    * A timer as reads show it. The writer fires in one step, so that no timer is ever seen claimed.
    */
-  static ObjectNode document(Entry entry) {
+  static ObjectNode document(Entry entry, Timeline timeline) {
     var timer = of(entry);
     var document =
         Json.object()
@@ -142,15 +149,19 @@ record PendingTimer(
             .put("timerKey", entry.key().key())
             .put("partition", timer.partition);
     timer
-        .describe(document)
+        .describe(document, timeline)
         .put("payloadZstd", timer.payloadZstd)
         .put("encrypted", timer.encrypted || timer.sealed)
         .put("producerSub", timer.producerSub)
         .put("attempts", timer.attempts)
         .put("lastError", timer.lastError)
         .put("claimed", false)
-        .put("createdAt", Times.text(entry.createdAtMicros()))
-        .put("updatedAt", Times.text(entry.updatedAtMicros()));
+        .put("createdAt", Times.text(timeline.wallMicros(entry.createdAtMicros())))
+        .put("updatedAt", Times.text(timeline.wallMicros(entry.updatedAtMicros())));
+    if (timer.schedule == null && entry.updatedAtMicros() < timeline.steppedAtMicros()) {
+      // A delay keeps its length through a step of the clock.
+      document.put("deliverAt", Times.text(timeline.wallMicros(entry.dueOn(timeline))));
+    }
     if (timer.headers != null) {
       document.set("headers", Json.mapper().readTree(timer.headers));
     }

@@ -3,21 +3,23 @@ package dev.queencell.broker.timers;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.store.Timeline;
 import java.time.Instant;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The recurrence of a timer: its rule, its next run, and what became of its earlier runs. Stored as
- * JSON inside the {@link PendingTimer}.
+ * JSON inside the {@link PendingTimer}. Its times are those of the wall clock.
  *
  * @param plannedSeconds the instant of the next run without jitter, or {@link Cron#NEVER}
  * @param runs how many messages the schedule has made
  * @param lastRun null before the first message
- * @param followingSeconds the run after the next, while the next run is one that an edit has kept;
- *     else null
+ * @param followingSeconds the run after the next, while the next run is one that an edit has kept
+ *     or one in a gap; else null
  * @param streak null unless the latest run was skipped
  */
 record Schedule(
@@ -27,14 +29,18 @@ record Schedule(
     LastRun lastRun,
     Map<Skip, Long> skipped,
     @JsonInclude(JsonInclude.Include.NON_NULL) Long followingSeconds,
-    @JsonInclude(JsonInclude.Include.NON_NULL) Streak streak) {
+    @JsonInclude(JsonInclude.Include.NON_NULL) Streak streak,
+    List<Gap> gaps) {
   private static final long SECOND_MICROS = 1_000_000;
   private static final int RUNS_SHOWN = 3;
 
   /** A run that is later than this has been missed. */
   private static final long LATE_MICROS_MAX = 60 * SECOND_MICROS;
 
-  /** Where and when a run's message was appended. A partition's name outlasts a move. */
+  /**
+   * Where, and at which broker time, a run's message was appended. A partition's name outlasts a
+   * move.
+   */
   record LastRun(String partition, long offset, long atMicros) {}
 
   /** The runs that were skipped in a row, and the planned instant of the first one. */
@@ -50,6 +56,10 @@ record Schedule(
    */
   record Due(long plannedSeconds, long missed, boolean tooLate, long nextSeconds) {}
 
+  Schedule {
+    gaps = gaps == null ? List.of() : gaps;
+  }
+
   /**
    * The schedule of a rule. An edit keeps the counts and the last run. It keeps the next run if the
    * new times include that run, or if its planned instant has come.
@@ -60,8 +70,10 @@ record Schedule(
   static Schedule of(ScheduleRule rule, Schedule former, long nowMicros, long delayMs) {
     long afterMicros = Math.max(nowMicros, nowMicros + delayMs * 1_000 - 1);
     long first = rule.cron().next(afterMicros / SECOND_MICROS);
+    var past = new Gap(0, nowMicros / SECOND_MICROS + 1);
     return former == null || first == Cron.NEVER
-        ? new Schedule(rule, first, 0, null, Map.of(), null, null)
+        ? new Schedule(
+            rule, first, 0, null, Map.of(), null, null, delayMs > 0 ? null : List.of(past))
         : former.edited(rule, first, nowMicros / SECOND_MICROS);
   }
 
@@ -81,7 +93,7 @@ record Schedule(
       planned = earlierOf(firstSeconds, planned, cron);
       following = null;
     }
-    return new Schedule(edit, planned, runs, lastRun, skipped, following, streak);
+    return new Schedule(edit, planned, runs, lastRun, skipped, following, streak, gaps);
   }
 
   /**
@@ -97,6 +109,44 @@ record Schedule(
     return followingSeconds != null && runSeconds == plannedSeconds
         ? followingSeconds
         : rule.cron().next(runSeconds);
+  }
+
+  /**
+   * The schedule under a wall clock that may have been stepped. While the clock stands in or before
+   * a {@link Gap}, the next run is the first one there, and the regular plan waits as the following
+   * run.
+   */
+  Schedule following(EntryKey key, long nowMicros) {
+    long lateMicros = nowMicros - deliverAtMicros(key);
+    long nowSeconds = nowMicros / SECOND_MICROS;
+    if (plannedSeconds <= nowSeconds && (!isInGap() || lateMicros <= LATE_MICROS_MAX)) {
+      return this;
+    }
+    long regular = isInGap() ? followingSeconds : plannedSeconds;
+    long inGap = nextInGaps(nowSeconds);
+    if (inGap < regular) {
+      return new Schedule(rule, inGap, runs, lastRun, skipped, regular, streak, gaps);
+    }
+    return isInGap()
+        ? new Schedule(rule, regular, runs, lastRun, skipped, null, streak, gaps)
+        : this;
+  }
+
+  private boolean isInGap() {
+    return followingSeconds != null && gaps.stream().anyMatch(gap -> gap.holds(plannedSeconds));
+  }
+
+  private long nextInGaps(long afterSeconds) {
+    return gaps.stream()
+        .mapToLong(gap -> gap.nextRun(rule.cron(), afterSeconds))
+        .reduce(Cron.NEVER, Math::min);
+  }
+
+  /** The run after another one, if the clock is not stepped. */
+  private long expectedAfter(long runSeconds) {
+    return isInGap() && runSeconds < followingSeconds
+        ? Math.min(nextInGaps(runSeconds), followingSeconds)
+        : after(runSeconds);
   }
 
   /** When the next run fires. */
@@ -117,7 +167,8 @@ record Schedule(
 
   /** The schedule after the latest due run has made a message. */
   Schedule ran(Due due, LastRun run) {
-    return new Schedule(rule, due.nextSeconds, runs + 1, run, withMissed(due), null, null);
+    return new Schedule(
+        rule, due.nextSeconds, runs + 1, run, withMissed(due), null, null, gapsAfter(due));
   }
 
   /** The schedule after the latest due run was left out. */
@@ -128,7 +179,11 @@ record Schedule(
         streak == null
             ? new Streak(1, due.plannedSeconds)
             : new Streak(streak.skips + 1, streak.sinceSeconds);
-    return new Schedule(rule, due.nextSeconds, runs, lastRun, counts, null, longer);
+    return new Schedule(rule, due.nextSeconds, runs, lastRun, counts, null, longer, gapsAfter(due));
+  }
+
+  private List<Gap> gapsAfter(Due due) {
+    return Gap.afterRun(gaps, plannedSeconds, due.plannedSeconds);
   }
 
   private Map<Skip, Long> withMissed(Due due) {
@@ -144,18 +199,22 @@ record Schedule(
   }
 
   /** Adds the fields that a schedule has beyond those of a timer. */
-  void describe(ObjectNode timer) {
+  void describe(ObjectNode timer, Timeline timeline) {
     timer
         .put("cron", rule.cron().expression())
         .put("timeZone", rule.cron().timeZone())
         .put("missed", rule.skipsMissed() ? ScheduleRule.SKIP : ScheduleRule.MISSED_DEFAULT)
         .put("overlap", rule.skipsOverlap() ? ScheduleRule.SKIP : ScheduleRule.OVERLAP_DEFAULT)
         .put("jitterSeconds", rule.jitterSeconds());
-    LongStream.iterate(plannedSeconds, run -> run != Cron.NEVER, this::after)
+    LongStream.iterate(plannedSeconds, run -> run != Cron.NEVER, this::expectedAfter)
         .limit(RUNS_SHOWN)
         .mapToObj(run -> Times.text(run * SECOND_MICROS))
         .forEach(timer.putArray("nextRuns")::add);
-    timer.put("runs", runs).put("lastRunAt", lastRun == null ? null : Times.text(lastRun.atMicros));
+    timer
+        .put("runs", runs)
+        .put(
+            "lastRunAt",
+            lastRun == null ? null : Times.text(timeline.wallMicros(lastRun.atMicros)));
     var counts = timer.putObject("skipped");
     for (var why : Skip.values()) {
       counts.put(why.word, skipped.getOrDefault(why, 0L));

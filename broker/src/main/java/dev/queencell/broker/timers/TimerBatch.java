@@ -4,6 +4,7 @@ import dev.queencell.broker.entries.Refusal;
 import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.timers.TimerOperation.Cancel;
 import dev.queencell.broker.timers.TimerOperation.Put;
 import dev.queencell.broker.writer.Rider;
@@ -41,6 +42,7 @@ public final class TimerBatch implements Rider {
   private int moreSchedules;
 
   private Refusal refusal;
+  private Timeline timeline;
 
   /**
    * Reads and checks all operations.
@@ -101,7 +103,7 @@ public final class TimerBatch implements Rider {
         schedules[i] =
             put.rule() == null
                 ? null
-                : Schedule.of(put.rule(), former, context.nowMicros(), put.delayMs());
+                : Schedule.of(put.rule(), former, context.wallMicros(), put.delayMs());
         refusal = refusal(context, put, schedules[i]);
       }
       moreSchedules += (schedules[i] == null ? 0 : 1) - (former == null ? 0 : 1);
@@ -146,6 +148,7 @@ public final class TimerBatch implements Rider {
 
   @Override
   public void apply(RiderContext context) {
+    timeline = context.timeline();
     for (int i = 0; i < before.length; i++) {
       switch (operations.get(i)) {
         case Cancel cancel -> context.remove(cancel.key());
@@ -162,6 +165,7 @@ public final class TimerBatch implements Rider {
   private PendingTimer put(RiderContext context, Put put, int index) {
     var schedule = schedules[index];
     if (schedule != null) {
+      schedule = schedule.following(put.key(), context.wallMicros());
       context.createQueue(put.key().space());
     }
     boolean seals = context.isEncrypted(put.key().space());
@@ -177,7 +181,7 @@ public final class TimerBatch implements Rider {
             put.txn(),
             keepsNextRun(index) ? before[index].messageId() : context.mintId(),
             schedule == null
-                ? nowMicros + put.delayMs() * 1_000
+                ? context.wallMicros() + index + put.delayMs() * 1_000
                 : schedule.deliverAtMicros(put.key()),
             put.payloadZstd(),
             put.encrypted(),
@@ -188,7 +192,7 @@ public final class TimerBatch implements Rider {
             headers == null ? null : headers.text(),
             schedule);
     var payload = seals ? context.sealed(Slice.of(put.payload())) : put.payload();
-    long dueAt = Math.max(timer.deliverAtMicros(), nowMicros - OVERTAKES_MICROS_MAX);
+    long dueAt = Math.max(timer.dueMicros(timeline), nowMicros - OVERTAKES_MICROS_MAX);
     context.put(put.key(), dueAt, timer.attributes(), payload);
     return timer;
   }
@@ -218,7 +222,7 @@ public final class TimerBatch implements Rider {
     };
   }
 
-  private static ObjectNode done(ObjectNode result, String status, PendingTimer timer) {
-    return timer.describe(result.put("ok", true).put("status", status));
+  private ObjectNode done(ObjectNode result, String status, PendingTimer timer) {
+    return timer.describe(result.put("ok", true).put("status", status), timeline);
   }
 }

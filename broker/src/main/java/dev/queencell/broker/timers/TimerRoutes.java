@@ -10,10 +10,10 @@ import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.Query;
-import dev.queencell.broker.http.Times;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.maintenance.Switches;
+import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.platform.Json;
 import java.util.List;
@@ -76,7 +76,11 @@ public record TimerRoutes(EntryStore store, Maintenance maintenance) {
             .page(Range.of(key, "").only(List.of(key.key())), 1, true, EntryPage.BYTES_MAX)
             .entries();
     var answer = Json.object().put("found", !found.isEmpty());
-    return found.isEmpty() ? answer : answer.setAll(PendingTimer.document(found.getFirst()));
+    return found.isEmpty() ? answer : answer.setAll(document(found.getFirst()));
+  }
+
+  private ObjectNode document(Entry timer) {
+    return PendingTimer.document(timer, store.timeline());
   }
 
   private ObjectNode list(ApiRequest request) {
@@ -105,7 +109,7 @@ public record TimerRoutes(EntryStore store, Maintenance maintenance) {
             .textOr("", "after", TimerOperation.KEY_BYTES_MAX);
     return store
         .page(Range.of(prefix(request, ""), after), limit, false, EntryPage.BYTES_MAX)
-        .document(PendingTimer::document);
+        .document(this::document);
   }
 
   private ObjectNode partitions(ApiRequest request) {
@@ -127,7 +131,7 @@ public record TimerRoutes(EntryStore store, Maintenance maintenance) {
         store.nextTimers(
             prefix(request, after.group(2)), Long.parseLong(after.group(1)), limit + 1);
     var page = Json.object();
-    page.putArray("rows").addAll(found.stream().limit(limit).map(PendingTimer::document).toList());
+    page.putArray("rows").addAll(found.stream().limit(limit).map(this::document).toList());
     var last = found.size() > limit ? found.get(limit - 1) : null;
     return page.put("truncated", last != null)
         .put("nextAfter", last == null ? null : last.dueAtMicros() + ":" + last.key().key());
@@ -142,7 +146,7 @@ public record TimerRoutes(EntryStore store, Maintenance maintenance) {
             row ->
                 Document.of("queue", row.queue())
                     .put("timers", row.timers())
-                    .put("nextDueAt", Times.instant(row.nextDueMicros())))
+                    .put("nextDueAt", store.timeline().instant(row.nextDueMicros())))
         .put("truncated", found.size() > QUEUES_MAX);
   }
 

@@ -10,7 +10,6 @@ import dev.queencell.broker.http.Page;
 import dev.queencell.broker.http.RowsById;
 import dev.queencell.broker.http.StoredPage;
 import dev.queencell.broker.http.Tenancy;
-import dev.queencell.broker.http.Times;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.HistoryCalls;
@@ -93,7 +92,7 @@ public record TraceRoutes(WriterCalls calls, Tenancy tenancy) {
                 offset);
     return page(
         keys,
-        ids -> calls.read(SQL, tx -> tx.list("read_traces", TraceRoutes::trace, ids, tenant)),
+        ids -> calls.read(SQL, tx -> tx.list("read_traces", this::trace, ids, tenant)),
         new Document());
   }
 
@@ -123,8 +122,8 @@ public record TraceRoutes(WriterCalls calls, Tenancy tenancy) {
   }
 
   /** Reads traces with the addresses of their messages. */
-  private static List<Document> addressed(Tx tx, UUID tenant, List<UUID> ids) throws SQLException {
-    var traces = tx.list("read_traces", Addressed::of, ids, tenant);
+  private List<Document> addressed(Tx tx, UUID tenant, List<UUID> ids) throws SQLException {
+    var traces = tx.list("read_traces", row -> Addressed.of(row, trace(row)), ids, tenant);
     var partitions = traces.stream().mapToLong(trace -> trace.partition.partition()).toArray();
     for (var origin : tx.list("read_places", Origin.class, partitions, tenant)) {
       traces.forEach(trace -> trace.nameIfAt(origin));
@@ -137,11 +136,11 @@ public record TraceRoutes(WriterCalls calls, Tenancy tenancy) {
 
   /** A trace with its message's address; the names stay null where the partition is gone. */
   private record Addressed(PartitionId partition, Document document) {
-    static Addressed of(ResultSet row) throws SQLException {
+    static Addressed of(ResultSet row, Document trace) throws SQLException {
       var partition = row.getObject("partition_id", UUID.class);
       return new Addressed(
           PartitionId.of(partition),
-          trace(row)
+          trace
               .put("transaction_id", Slice.of(row.getBytes("transaction_id")).text())
               .put("partition_id", partition)
               .put("queue_name", null)
@@ -163,9 +162,7 @@ public record TraceRoutes(WriterCalls calls, Tenancy tenancy) {
     var names =
         calls.read(
             SQL,
-            tx ->
-                tx.list(
-                    "read_trace_names", TraceRoutes::name, tenant, page.limit(), page.offset()));
+            tx -> tx.list("read_trace_names", this::name, tenant, page.limit(), page.offset()));
     long total = calls.read(SQL, tx -> tx.number("count_trace_names", tenant));
     return Document.of("trace_names", names)
         .put("total", total)
@@ -174,20 +171,20 @@ public record TraceRoutes(WriterCalls calls, Tenancy tenancy) {
   }
 
   /** A trace as reads show it: in snake_case, as in Queen MQ. */
-  private static Document trace(ResultSet row) throws SQLException {
+  private Document trace(ResultSet row) throws SQLException {
     return Document.of("id", row.getString("id"))
         .put("event_type", row.getString("event_type"))
         .put("data", Slice.utf8(row.getString("data")))
         .put("consumer_group", row.getString("consumer_group"))
         .put("worker_id", WORKER_ID)
-        .put("created_at", Times.instant(row.getLong("created_at_micros")))
+        .put("created_at", calls.timeline().instant(row.getLong("created_at_micros")))
         .put("trace_names", List.of((String[]) row.getArray("names").getArray()));
   }
 
-  private static Document name(ResultSet row) throws SQLException {
+  private Document name(ResultSet row) throws SQLException {
     return Document.of("trace_name", row.getString("name"))
         .put("trace_count", row.getLong("traces"))
         .put("message_count", row.getLong("messages"))
-        .put("last_seen", Times.instant(row.getLong("last_micros")));
+        .put("last_seen", calls.timeline().instant(row.getLong("last_micros")));
   }
 }

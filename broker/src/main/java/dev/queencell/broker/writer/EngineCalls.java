@@ -18,6 +18,7 @@ import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.share.Shares;
+import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.ack.AckWork;
 import dev.queencell.broker.writer.ack.FailedBatches;
 import dev.queencell.broker.writer.admin.ExpiryForecast;
@@ -279,13 +280,16 @@ public abstract class EngineCalls implements Engine {
     var views =
         calls.onWriter(
             tenant,
-            writer -> writer.directory.queuesOf(tenant).stream().map(QueueViews::of).toList());
+            writer ->
+                writer.directory.queuesOf(tenant).stream()
+                    .map(queue -> QueueViews.of(queue, timeline()))
+                    .toList());
     return views.stream().sorted(Comparator.comparing(QueueView::name)).toList();
   }
 
   @Override
   public Optional<QueueView> queue(UUID tenant, String queue, String group) {
-    return calls.onQueue(tenant, queue, found -> QueueViews.of(found, group, true));
+    return calls.onQueue(tenant, queue, found -> QueueViews.of(found, group, true, timeline()));
   }
 
   @Override
@@ -296,5 +300,10 @@ public abstract class EngineCalls implements Engine {
   @Override
   public boolean deleteQueue(UUID tenant, String queue) {
     return calls.onWriter(tenant, writer -> writer.deleteQueue(tenant, queue));
+  }
+
+  @Override
+  public Timeline timeline() {
+    return calls.timeline();
   }
 }

@@ -54,6 +54,11 @@ public record EntryCalls(Term term) {
     term.writer.entries.schedule(kind).again(tenant, atMicros);
   }
 
+  /** Makes all tenants with timers due once the open commit is durable, and gives them. */
+  public CompletableFuture<List<UUID>> wakeTimers() {
+    return term.tell(null, _ -> {}).thenApplyAsync(_ -> term.writer.entries.wakeTimers());
+  }
+
   /** The earliest instant on the schedule; {@link Entry#NEVER} without one. */
   public long firstDueMicros(EntryKey.Kind kind) {
     return term.writer.entries.schedule(kind).firstMicros();

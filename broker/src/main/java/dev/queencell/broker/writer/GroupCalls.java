@@ -144,7 +144,7 @@ public record GroupCalls(WriterCalls calls) {
             tenant, writer -> ends(writer.directory.find(tenant, queue), partition, group));
     var starts = new HashMap<Long, Long>();
     ends.forEach(end -> starts.put(end.partition, end.next));
-    long since = from == null ? Long.MAX_VALUE : Cursors.micros(from);
+    long since = from == null ? Long.MAX_VALUE : Cursors.micros(from, calls.timeline());
     if (from != null && !ends.isEmpty()) {
       var one = ends.getFirst();
 

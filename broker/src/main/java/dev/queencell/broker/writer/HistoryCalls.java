@@ -17,7 +17,6 @@ import dev.queencell.broker.writer.admin.QueueViews;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.TenantSums;
-import dev.queencell.broker.writer.state.WriterClock;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -48,14 +47,14 @@ public record HistoryCalls(WriterCalls calls) {
     return ofEach(scope, (_, queue) -> activity(queue));
   }
 
-  private static Activity activity(Queue queue) {
+  private Activity activity(Queue queue) {
     long leases = 0;
     for (var partition : queue.partitions.values()) {
       for (var cursor : partition.cursors()) {
         leases += cursor.processing() > 0 ? 1 : 0;
       }
     }
-    return new Activity(QueueViews.of(queue), leases, queue.parkedPops());
+    return new Activity(QueueViews.of(queue, calls.timeline()), leases, queue.parkedPops());
   }
 
   /** The numbers under which the rows of a scope's queues are stored. */
@@ -65,10 +64,11 @@ public record HistoryCalls(WriterCalls calls) {
 
   /** How alive the partitions of each queue of a scope are. */
   public List<Liveness> liveness(Scope scope) {
-    return ofEach(scope, HistoryCalls::liveness);
+    return ofEach(scope, this::liveness);
   }
 
-  private static Liveness liveness(long now, Queue queue) {
+  private Liveness liveness(long now, Queue queue) {
+    var timeline = calls.timeline();
     var partitions = queue.partitions.values();
     var created = partitions.stream().mapToLong(partition -> partition.createdAtMicros).toArray();
     var written = partitions.stream().mapToLong(partition -> partition.newestAtMicros).toArray();
@@ -82,9 +82,9 @@ public record HistoryCalls(WriterCalls calls) {
         countSince(written, now - TimeUnit.DAYS.toMicros(1)),
         countSince(written, now - TimeUnit.DAYS.toMicros(7)),
         countSince(created, now - TimeUnit.DAYS.toMicros(1)),
-        writes.getCount() == 0 ? null : WriterClock.instantOf(writes.getMin()),
-        writes.getCount() == 0 ? null : WriterClock.instantOf(writes.getMax()),
-        QueueViews.of(queue).pending());
+        writes.getCount() == 0 ? null : timeline.instant(writes.getMin()),
+        writes.getCount() == 0 ? null : timeline.instant(writes.getMax()),
+        QueueViews.of(queue, timeline).pending());
   }
 
   private static long countSince(long[] times, long sinceMicros) {
@@ -120,13 +120,15 @@ public record HistoryCalls(WriterCalls calls) {
         term.ofAbsent(summary -> summary.deadLetters().count()));
   }
 
-  /** When a tenant came back into memory with a backlog, in message time; else 0. */
+  /** When a tenant came back into memory with a backlog, by the wall clock; else 0. */
   public long returnedMicros(UUID tenant) {
     return calls.onWriter(
         tenant,
         writer -> {
           var resident = writer.queues.presence.use(tenant, writer.commit.nowMicros());
-          return resident == null ? 0 : resident.returnedMicros;
+          return resident == null || resident.returnedMicros == 0
+              ? 0
+              : writer.commit.timeline().wallMicros(resident.returnedMicros);
         });
   }
 
@@ -136,7 +138,10 @@ public record HistoryCalls(WriterCalls calls) {
         null,
         writer ->
             writer.directory.queues().stream()
-                .map(queue -> new Pending(queue.id, QueueViews.of(queue).pending()))
+                .map(
+                    queue ->
+                        new Pending(
+                            queue.id, QueueViews.of(queue, writer.commit.timeline()).pending()))
                 .filter(queue -> queue.messages() > 0)
                 .toList());
   }

@@ -8,6 +8,7 @@ import dev.queencell.broker.engine.PartitionWrite.SortKey;
 import dev.queencell.broker.engine.Readers;
 import dev.queencell.broker.engine.Scope;
 import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.intake.AppendWatch;
 import dev.queencell.broker.writer.state.FormerIds;
 import dev.queencell.broker.writer.state.Partition;
@@ -199,16 +200,16 @@ public record LogCalls(WriterCalls calls) {
 
   /**
    * Stores and returns a time at or before which no further message will be written: one
-   * microsecond below the time of the open commit. Every later owner starts its clock above the
-   * stored time, whatever its wall clock says.
+   * microsecond below the {@linkplain Timeline#ascendingMicros ascending time} of the open commit.
+   * Every later owner starts its clock above the stored time, whatever its wall clock says.
    */
   public long safeTimeMicros(UUID tenant) {
     return calls.onWriter(
         tenant,
         writer -> {
-          long micros = writer.commit.nowMicros() - 1;
+          long micros = writer.commit.nowMicros();
           writer.commit.change(SQL, "tell_safe_time", micros);
-          return micros;
+          return writer.commit.timeline().ascendingMicros(micros) - 1;
         });
   }
 
@@ -220,16 +221,18 @@ public record LogCalls(WriterCalls calls) {
    */
   public Optional<List<PartitionWrite>> writtenSince(
       UUID tenant, String queue, long sinceMicros, SortKey after, int count) {
-    return calls.onQueue(tenant, queue, found -> first(found, sinceMicros, after, count));
+    return calls.onQueue(
+        tenant, queue, found -> first(found, calls.timeline(), sinceMicros, after, count));
   }
 
   /** One pass over the partitions: an index by time would cost every push. */
   private static List<PartitionWrite> first(
-      Queue queue, long sinceMicros, SortKey after, int count) {
+      Queue queue, Timeline timeline, long sinceMicros, SortKey after, int count) {
 
     var rows = new TreeMap<SortKey, PartitionWrite>();
     for (var partition : queue.partitions.values()) {
-      long written = Math.max(partition.createdAtMicros, partition.newestAtMicros);
+      long written =
+          timeline.ascendingMicros(Math.max(partition.createdAtMicros, partition.newestAtMicros));
       var place =
           new SortKey(
               sinceMicros == PartitionWrite.BY_NAME ? PartitionWrite.BY_NAME : written,

@@ -92,4 +92,14 @@ public record MoveCalls(Term term) {
     return term.call(
         null, writer -> writer.directory.reserve(queues, partitions, groups, partitionFloor));
   }
+
+  /** A number that the version of no entry exceeds. */
+  public long version() {
+    return term.call(null, writer -> writer.entries.highestVersion());
+  }
+
+  /** Keeps all further versions of entries above one; returns their lead over broker time. */
+  public long keepVersionsAbove(long version) {
+    return term.call(null, writer -> writer.entries.keepVersionsAbove(version));
+  }
 }

@@ -128,11 +128,6 @@ public final class RetentionCalls {
     term.queues.sums.addTraceBytes(tenant, -bytes);
   }
 
-  /** The newest minute since the epoch for which history was written in this term; 0 for none. */
-  public int historyMinute() {
-    return term.sampler.minute();
-  }
-
   /**
    * Names the table slot to which a ring is written, before the writer's thread starts.
    *

@@ -3,6 +3,7 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import java.util.List;
+import java.util.function.BiPredicate;
 
 /**
  * A change of entries that happens with a transaction or not at all. The writer's thread calls the
@@ -12,6 +13,10 @@ import java.util.List;
 public interface Rider {
   /** Removes entries that were read outside the writer, but for those that have changed since. */
   static Rider removing(List<Entry> read) {
+    return removing(read, (_, _) -> true);
+  }
+
+  private static Rider removing(List<Entry> read, BiPredicate<RiderContext, Entry> goes) {
     return new Rider() {
       @Override
       public List<EntryKey> keys() {
@@ -21,12 +26,18 @@ public interface Rider {
       @Override
       public void apply(RiderContext context) {
         for (var entry : read) {
-          if (context.isCurrent(entry)) {
+          if (context.isCurrent(entry) && goes.test(context, entry)) {
             context.remove(entry.key());
           }
         }
       }
     };
+  }
+
+  /** The same for entries that were read as expired. The clock may have been corrected since. */
+  static Rider expiring(List<Entry> read) {
+    return removing(
+        read, (context, entry) -> entry.dueOn(context.timeline()) <= context.nowMicros());
   }
 
   /** Every key that the rider looks at or changes. */

@@ -10,6 +10,7 @@ import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Rows.DeadLetterRow;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.ack.AckByCount;
 import dev.queencell.broker.writer.entries.Entries;
 import dev.queencell.broker.writer.inbox.WriterWork;
@@ -67,9 +68,19 @@ public final class RiderContext {
     this.moving = moving;
   }
 
-  /** The time of the transaction's commit, in microseconds since the epoch. */
+  /** The time of the transaction's commit, in broker time. */
   public long nowMicros() {
     return commit.nowMicros();
+  }
+
+  /** The same by the wall clock. */
+  public long wallMicros() {
+    return commit.wallMicros();
+  }
+
+  /** How broker time relates to the wall clock. */
+  public Timeline timeline() {
+    return commit.timeline();
   }
 
   /** A new message id. */

@@ -17,6 +17,7 @@ import dev.queencell.broker.engine.SqsCommands.Sent;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.share.TenantShares.Share;
+import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.sqs.HandleWork;
 import dev.queencell.broker.writer.sqs.PopRepeat;
 import dev.queencell.broker.writer.sqs.SqsCounts;
@@ -76,6 +77,16 @@ public record SqsCalls(WriterCalls calls) {
   /** The current time of the clock that stamps messages. */
   public long nowMicros() {
     return calls.term().nowMicros();
+  }
+
+  /** How that time relates to the wall clock. */
+  public Timeline timeline() {
+    return calls.timeline();
+  }
+
+  /** The current time of the wall clock. */
+  public long wallMicros() {
+    return calls.clock.wallMicros();
   }
 
   /**

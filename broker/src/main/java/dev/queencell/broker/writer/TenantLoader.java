@@ -145,7 +145,7 @@ final class TenantLoader {
     }
     var cursor = cursors.add(group, partition, row.committed());
     cursor.revision = row.revision();
-    if (row.leaseMs() > 0) {
+    if (row.leaseUntilMicros() > clock.now()) {
       leased.add(row);
     } else {
       cursor.load(row);

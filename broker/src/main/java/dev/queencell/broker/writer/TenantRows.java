@@ -6,7 +6,6 @@ import static dev.queencell.broker.writer.state.QueueCharge.PARTITION_BYTES;
 import static dev.queencell.broker.writer.state.QueueCharge.QUEUE_BYTES;
 import static dev.queencell.broker.writer.state.QueueCharge.SPAN_CURSOR_BYTES;
 
-import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.SqsCommands;
@@ -111,7 +110,6 @@ final class TenantRows {
             .filter(one -> popped.contains(one.row().queueId()))
             .mapToLong(one -> one.row().id())
             .toArray(),
-        Limits.LEASE_SECONDS_MAX * 1_000L,
         row -> cursors.add(counted(row, SPAN_CURSOR_BYTES)),
         row -> rates.add(counted(row, row.log().length)));
     // A cursor with open messages has handed out an offset.

@@ -133,7 +133,7 @@ record TenantUnloader(
   TenantSummary summarize(UUID tenant, List<Queue> popped, long wakeAtMicrosMin) {
     long stayingBytes = bytesOf(directory.poppedOf(tenant)) - bytesOf(popped);
     var queues = popped.stream().filter(queue -> !queue.awaited).toList();
-    var views = queues.stream().map(QueueViews::of).toList();
+    var views = queues.stream().map(queue -> QueueViews.of(queue, commit.timeline())).toList();
     var deepest =
         views.stream()
             .filter(view -> view.deadLetters() > 0)

@@ -8,6 +8,7 @@ import dev.queencell.broker.host.Host;
 import dev.queencell.broker.journal.CommitWatch;
 import dev.queencell.broker.journal.Journal;
 import dev.queencell.broker.journal.PostgresStorage;
+import dev.queencell.broker.journal.Snapshot.StoredTime;
 import dev.queencell.broker.journal.Storage;
 import dev.queencell.broker.share.Turns;
 import dev.queencell.broker.store.Database;
@@ -16,6 +17,7 @@ import dev.queencell.broker.store.FencedSession;
 import dev.queencell.broker.store.Ring;
 import dev.queencell.broker.store.Rows.HighestIds;
 import dev.queencell.broker.store.TenantSummary;
+import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.inbox.Work;
 import dev.queencell.broker.writer.inbox.WriterWork;
 import dev.queencell.broker.writer.state.EngineCounters;
@@ -69,7 +71,16 @@ public final class Term {
     var storage = new PostgresStorage(config.database(), CommitWatch.NONE);
     var journal = storage.scratchJournal();
     var plans = new TenantPlans(new HashMap<>());
-    var term = new Term(-1, counters, plans, new HighestIds(0, 0, 0, 0), config, storage, journal);
+    var term =
+        new Term(
+            -1,
+            counters,
+            plans,
+            new HighestIds(0, 0, 0),
+            StoredTime.NONE,
+            config,
+            storage,
+            journal);
     for (var ring : Ring.values()) {
       term.writer.slots.moveOn(ring, Ring.KEPT);
     }
@@ -82,6 +93,7 @@ public final class Term {
       EngineCounters counters,
       TenantPlans plans,
       HighestIds ids,
+      StoredTime time,
       EngineConfig config,
       Storage storage,
       Journal journal) {
@@ -94,7 +106,7 @@ public final class Term {
     this.counters = counters;
 
     this.plans = plans;
-    this.writer = new Writer(this, storage, journal, ids, config);
+    this.writer = new Writer(this, storage, journal, ids, time, config);
     this.queues = writer.queues;
     this.moving = writer.moving;
   }
@@ -197,6 +209,11 @@ public final class Term {
   /** The time by which messages and entries are due; no later message is older. */
   public long nowMicros() {
     return writer.clock.now();
+  }
+
+  /** How broker time relates to the wall clock. */
+  public Timeline timeline() {
+    return writer.clock.time.timeline();
   }
 
   /** The groups, dead letters and traces of a tenant; of all tenants for null. */

@@ -48,8 +48,10 @@ public final class TermRunner {
     var plans = new TenantPlans(terms.plans);
     try (var snapshot = storage.snapshot()) {
       var ids = snapshot.ids();
+      var time = snapshot.time();
       var term =
-          new Term(epoch, terms.counters, plans, ids, config, storage, storage.journal(epoch));
+          new Term(
+              epoch, terms.counters, plans, ids, time, config, storage, storage.journal(epoch));
       try {
         term.writer.load(snapshot);
         settleDoubts(snapshot);

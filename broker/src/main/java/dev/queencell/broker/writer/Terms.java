@@ -6,6 +6,8 @@ import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PlanTerms;
 import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.share.HeapPlan;
+import dev.queencell.broker.store.Timeline;
+import dev.queencell.broker.writer.state.BrokerTime;
 import dev.queencell.broker.writer.state.EngineCounters;
 import dev.queencell.broker.writer.state.MovingTenants;
 import dev.queencell.platform.process.BudgetUse;
@@ -56,6 +58,11 @@ public final class Terms {
   /** The last term's moving tenants, whose pushes must not be spooled while the next one loads. */
   private volatile MovingTenants moving = new MovingTenants();
 
+  /**
+   * The last term's time, for responses that outlast it; null on a standby and before the first.
+   */
+  private volatile BrokerTime time;
+
   private record State(Role role, Term term, String ownerUrl) {}
 
   /** A waiting request. A parked pop has its own timeout, and is not counted in the bound. */
@@ -79,11 +86,17 @@ public final class Terms {
     synchronized (this) {
       if (role != Role.LOADING) {
         moving = term == null ? new MovingTenants() : term.moving;
+        time = term == null ? null : term.writer.clock.time;
       }
       state = now;
       leaving = role == Role.LOADING ? List.of() : List.copyOf(waiting);
     }
     leaving.forEach(request -> settle(request.next, now));
+  }
+
+  Timeline timeline() {
+    var last = time;
+    return last == null ? Timeline.STEADY : last.timeline();
   }
 
   public Role role() {

@@ -6,6 +6,7 @@ import dev.queencell.broker.engine.OptionRefusedException;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.journal.Journal;
 import dev.queencell.broker.journal.Snapshot;
+import dev.queencell.broker.journal.Snapshot.StoredTime;
 import dev.queencell.broker.journal.Storage;
 import dev.queencell.broker.share.HeapPlan.Part;
 import dev.queencell.broker.share.Shares;
@@ -198,7 +199,13 @@ final class Writer implements WriterWork.Processor {
   volatile long cacheBytes;
   volatile long partitionCount;
 
-  Writer(Term term, Storage storage, Journal journal, HighestIds ids, EngineConfig config) {
+  Writer(
+      Term term,
+      Storage storage,
+      Journal journal,
+      HighestIds ids,
+      StoredTime time,
+      EngineConfig config) {
     this.journal = journal;
     shares = config.shares();
     var host = config.host();
@@ -211,11 +218,11 @@ final class Writer implements WriterWork.Processor {
     answers = shares.answers;
     answering = config.answering();
     later = term::later;
-    clock = new WriterClock(term.clock, ids.createdAtMicros());
+    clock = new WriterClock(term.clock, time);
     pace = new CommitPace(config.pace(), clock.nanoTime());
     inbox = new Inbox(term.clock, counters.works, tenant -> admits(tenant, shares));
     stage = new JournalStage(journal, host, inbox::commitEnded, this::committed);
-    cursorWrites = new CursorWrites(clock, moving, host.loggedCursorsMin());
+    cursorWrites = new CursorWrites(moving, host.loggedCursorsMin());
     commit = new OpenCommit(term::later, new IdMint(host.randomSeed()), cursorWrites);
     encryption = new Encryption(config.cipher());
     history = new QueueMinutes(clock, commit, counters, term.sampler);
@@ -232,7 +239,9 @@ final class Writer implements WriterWork.Processor {
     var dedupBudget = shares.budget(Part.DEDUP, config.dedupBytes());
     dedup = new DedupWindows(commit, reader, dedupBudget);
     var entryBudget = shares.budget(Part.ENTRY_CACHE, config.entryCacheBytes());
-    entries = new Entries(term.epoch, commit, clock, new EntryCache(reader, entryBudget));
+    entries =
+        new Entries(
+            term.epoch, time.versionLead(), commit, clock, new EntryCache(reader, entryBudget));
     inventories = new Inventories(directory, queues.presence, queues.sums, entries, moving);
     var quota = new StorageQuota(commit, plans, inventories::bytesOf);
     appends = new Appends(clock, commit, encryption, directory, dedup, history, disk, quota);
@@ -380,7 +389,7 @@ final class Writer implements WriterWork.Processor {
 
   private void writeRolledForward() throws SQLException {
     long now = clock.nanoTime();
-    commit.stamp(clock.stamp(now));
+    clock.stamp(commit, now);
     for (int i = 0; i < CHECKPOINT_ROWS_MAX && !rolledForward.isEmpty(); i++) {
       var row = rolledForward.pollFirstEntry();
       commit.rows().contents(row.getKey(), row.getValue());
@@ -465,7 +474,7 @@ final class Writer implements WriterWork.Processor {
   /** One pass of the loop: decides the gathered works, and sends their commit. */
   private void pass() throws SQLException {
     long now = clock.nanoTime();
-    commit.stamp(clock.stamp(now));
+    clock.stamp(commit, now);
     for (turn = 0; turn < gathered.size(); turn++) {
       process(gathered.get(turn));
     }
@@ -575,7 +584,7 @@ final class Writer implements WriterWork.Processor {
     // The log takes new pages, and an update of a cursor's row does not.
     boolean mayLog = !checkpoints && !stopping && disk.marksPassed() == 0;
     long logStamp = mayLog ? commit.nowMicros() : 0;
-    cursorWrites.close(commit.rows(), logStamp, nanoTime, retention::completed);
+    cursorWrites.close(commit.rows(), logStamp, retention::completed);
     if (checkpoints) {
       addCheckpoint(nanoTime);
     }
@@ -585,13 +594,14 @@ final class Writer implements WriterWork.Processor {
     commit.answers.clear();
     var rows = commit.rows();
     if (!rows.isEmpty()) {
+      clock.addRow(rows);
       stage.send(new Closed(rows, carried, commit.messagesAppended), overlaps);
       if (!stage.isOverlapping()) {
         stage.await();
       }
       commit.begin();
       // Later appends of this pass go to a new segment, which needs a later time.
-      commit.stamp(clock.stamp(clock.nanoTime()));
+      clock.stamp(commit, clock.nanoTime());
     }
     try {
       followCommit(rows);
@@ -765,7 +775,7 @@ final class Writer implements WriterWork.Processor {
     parked.endEmpty(parkedPops());
     leases.writeAll();
     nextCheckpointNanos = now;
-    commit.stamp(clock.stamp(now));
+    clock.stamp(commit, now);
     flush(now, false);
   }
 

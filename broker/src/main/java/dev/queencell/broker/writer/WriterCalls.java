@@ -17,6 +17,7 @@ import dev.queencell.broker.store.ReadSessions;
 import dev.queencell.broker.store.SegmentReader;
 import dev.queencell.broker.store.SqlFunction;
 import dev.queencell.broker.store.TenantSummary;
+import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.inbox.WriterWork;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.platform.process.BudgetUse;
@@ -88,6 +89,11 @@ public final class WriterCalls {
   /** As {@link Engine#metering}. */
   public Metering metering() {
     return metering;
+  }
+
+  /** As {@link Engine#timeline}. */
+  public Timeline timeline() {
+    return terms.timeline();
   }
 
   /** As {@link Engine#stats}. */

@@ -1,6 +1,6 @@
 -- name: page
 -- A range of the primary key, or some of its keys. Values end at the first budget, and rows behind the one that passes
--- the second.
+-- the second. The arrays correct the expiry of a key, as Entry.on does.
 SELECT tenant, kind, space, key, version, created_at_micros, updated_at_micros, due_at_micros, bytes, attributes,
        spent, CASE WHEN with_values AND spent <= ? THEN value END AS value
 FROM (
@@ -10,7 +10,9 @@ FROM (
     FROM queen.entries, (SELECT ?::boolean AS with_values) asked
     WHERE tenant = ? AND kind = ? AND space = ? AND key >= ? AND starts_with(key, ?) AND key > ?
       AND (?::text[] IS NULL OR key = ANY (?::text[]))
-      AND coalesce(due_at_micros, 9223372036854775807) BETWEEN ? AND ?
+      AND coalesce(
+        due_at_micros + CASE kind WHEN 'kv' THEN (?::bigint[])[width_bucket(updated_at_micros, ?::bigint[])] ELSE 0 END,
+        9223372036854775807) BETWEEN ? AND ?
     ORDER BY key
     LIMIT ?) found) counted
 WHERE spent - cost <= ?
@@ -48,6 +50,19 @@ FROM (
     LIMIT ?) found) counted
 WHERE before < ?
 ORDER BY due_at_micros, version
+
+-- name: stale_schedules
+-- For each of some tenants, schedules that were stored before a time, from entries_schedules. Bounded like the
+-- statement due.
+SELECT tenant, kind, space, key, version, created_at_micros, updated_at_micros, due_at_micros, bytes, attributes, value
+FROM (
+  SELECT found.*, sum(bytes) OVER (PARTITION BY tenant ORDER BY version) - bytes AS before
+  FROM unnest(?::uuid[]) AS asked (id),
+  LATERAL (
+    SELECT * FROM queen.entries
+    WHERE tenant = asked.id AND kind = 'timer' AND strpos(attributes, '"schedule":{') > 0 AND updated_at_micros < ?
+    LIMIT ?) found) counted
+WHERE before < ?
 
 -- name: next_due
 -- One step of entries_due for each of some tenants.

@@ -7,7 +7,7 @@ DELETE FROM queen.cursor_log WHERE stamp >= ?
 
 -- name: read
 -- All rows, which are those of the last seconds of a term, in the order of the primary key.
-SELECT stamp, (extract(epoch FROM now() - logged_at) * 1000)::bigint AS age_ms, cursors
+SELECT stamp, cursors
 FROM queen.cursor_log
 ORDER BY stamp
 

@@ -2,7 +2,7 @@
 INSERT INTO queen.cursors (partition_id, group_id, revision, committed, lease_high, lease_low, lease_end,
   lease_until, attempts, attempt_base, retries, generation)
 SELECT partition_id, group_id, revision, committed, lease_high, lease_low, lease_end,
-  CASE WHEN lease_ms > 0 THEN now() + lease_ms * interval '1 millisecond' END,
+  timestamptz 'epoch' + nullif(lease_until_micros, 0) * interval '1 microsecond',
   attempts, attempt_base, retries,
   coalesce((
     SELECT generation FROM queen.cursors WHERE partition_id = n.partition_id AND group_id = n.group_id
@@ -10,4 +10,4 @@ SELECT partition_id, group_id, revision, committed, lease_high, lease_low, lease
 FROM unnest(?::bigint[], ?::bigint[], ?::integer[], ?::bigint[], ?::bigint[], ?::bigint[], ?::bigint[],
     ?::bigint[], ?::integer[], ?::bigint[], ?::integer[])
   AS n (partition_id, group_id, revision, committed, lease_high, lease_low, lease_end,
-    lease_ms, attempts, attempt_base, retries)
+    lease_until_micros, attempts, attempt_base, retries)

@@ -1,17 +1,24 @@
 -- name: ids
--- The highest ids in use and the newest time given out; the owner counts on from here.
+-- The highest ids in use; the owner counts on from here.
 SELECT greatest((SELECT coalesce(max(id), 0) FROM queen.queues),
     (SELECT coalesce(max(queue_id), 0) FROM queen.queue_reclaims)) AS queue_id,
   greatest((SELECT coalesce(max(id), 0) FROM queen.partitions),
     (SELECT coalesce(max(partition_id), 0) FROM queen.reclaims)) AS partition_id,
   greatest((SELECT coalesce(max(id), 0) FROM queen.groups),
-    (SELECT coalesce(max(group_id), 0) FROM queen.group_reclaims)) AS group_id,
+    (SELECT coalesce(max(group_id), 0) FROM queen.group_reclaims)) AS group_id;
+
+-- name: time
+-- The newest time given out is that of a segment, a checkpoint, a safe time or an entry.
+SELECT boot_id, base_micros, base_nanos, periods, version_lead,
   greatest(
-    (SELECT told_micros FROM queen.safe_time),
+    told_micros,
+    (SELECT max(version) FROM queen.entry_marks) - version_lead,
     (SELECT coalesce(max(created_at_micros), 0) FROM queen.checkpoints),
     (SELECT coalesce(max(created_at_micros), 0) FROM queen.segments
       WHERE created_at_micros >= coalesce((SELECT max(created_at_micros) FROM queen.checkpoints), 0)))
-    AS created_at_micros;
+    AS newest_micros,
+  (extract(epoch FROM clock_timestamp()) * 1000000)::bigint AS database_micros
+FROM queen.clock, queen.safe_time;
 
 -- name: tenants
 -- Each tenant with queues, and its summary in the order of TenantSummary's components; NULLs without one. Reads the

@@ -22,9 +22,9 @@ FROM queen.partitions
 WHERE queue_id = ANY (?::bigint[]);
 
 -- name: cursors
--- By primary key. PostgreSQL's wall clock may have jumped back: no lease is held for longer than one may be given.
+-- By primary key.
 SELECT partition_id, group_id, revision, committed, lease_high, lease_low, lease_end,
-  least(?, greatest(0, extract(epoch FROM lease_until - now()) * 1000))::bigint AS lease_ms,
+  coalesce(extract(epoch FROM lease_until) * 1000000, 0)::bigint AS lease_until_micros,
   attempts, attempt_base, retries, rate_log
 FROM queen.cursors
 WHERE partition_id = ANY (?::bigint[]);

@@ -6,7 +6,7 @@ WITH changed AS (
   UPDATE queen.cursors c
   SET revision = n.revision, committed = n.committed, lease_high = n.lease_high, lease_low = n.lease_low,
     lease_end = n.lease_end,
-    lease_until = CASE WHEN n.lease_ms > 0 THEN now() + n.lease_ms * interval '1 millisecond' END,
+    lease_until = timestamptz 'epoch' + nullif(n.lease_until_micros, 0) * interval '1 microsecond',
     attempts = n.attempts, attempt_base = n.attempt_base, retries = n.retries,
     generation = queen.next_generation(c.generation, c.ctid)
   FROM (
@@ -14,7 +14,7 @@ WITH changed AS (
       unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[]),
       unnest(?::integer[]), unnest(?::bigint[]), unnest(?::integer[])
   ) AS n (partition_id, group_id, revision, committed, lease_high, lease_low, lease_end,
-    lease_ms, attempts, attempt_base, retries)
+    lease_until_micros, attempts, attempt_base, retries)
   WHERE c.ctid = (
     SELECT ctid FROM queen.cursors WHERE partition_id = n.partition_id AND group_id = n.group_id
     ORDER BY generation DESC LIMIT 1)

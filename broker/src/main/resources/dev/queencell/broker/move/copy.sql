@@ -2,11 +2,12 @@
 -- TRUNCATE would take rows from under a snapshot. Writers don't wait for this lock.
 LOCK %s IN ACCESS SHARE MODE;
 
--- name: now
-SELECT (extract(epoch FROM now()) * 1000000)::bigint;
-
 -- name: out
 COPY (SELECT %2$s FROM queen.%1$s t WHERE %3$s) TO STDOUT (FORMAT binary)
+
+-- name: take_snapshot
+-- A transaction's snapshot is taken by its first query.
+SELECT 1;
 
 -- name: out_of_log
 COPY (SELECT %1$s FROM (%2$s) t) TO STDOUT (FORMAT binary)
@@ -98,18 +99,27 @@ coalesce((SELECT n.id FROM new_uuids n WHERE n.former = t.partition_id), t.parti
 -- name: insert
 INSERT INTO queen.%1$s (%2$s) SELECT %3$s FROM in_%1$s t;
 
--- name: resume_clocks
--- A lease keeps the time that it had left in the snapshot. Primary key of cursors.
-UPDATE queen.cursors SET lease_until = clock_timestamp() + (lease_until - to_timestamp(? / 1000000.0))
+-- name: resume_leases
+-- A lease keeps the time that it had left in the snapshot. Primary keys.
+UPDATE queen.cursors SET lease_until = lease_until + ?1::bigint * interval '1 microsecond'
 WHERE lease_until IS NOT NULL AND partition_id IN (SELECT id FROM new_partitions);
--- A later term, too, stamps messages and versions above all those of the former cell.
-UPDATE queen.safe_time SET told_micros = greatest(told_micros, ?);
-
--- name: resume_open_messages
--- The lease of an open message keeps the time that it had left in the snapshot, too. Primary key.
-UPDATE queen.open_messages
-SET due_at_micros = due_at_micros + greatest(0, (extract(epoch FROM clock_timestamp()) * 1000000)::bigint - ?)
+UPDATE queen.open_messages SET due_at_micros = due_at_micros + ?1::bigint
 WHERE leased AND partition_id IN (SELECT id FROM new_partitions);
+
+-- name: shift
+UPDATE in_%1$s t SET (%2$s) = ROW(%3$s);
+
+-- name: fit_entries
+-- This cell's outages did not concern the entries, so what Entry.dueOn will add for them is taken off. A schedule is
+-- due at once, which makes the writer plan it by this cell's wall clock.
+UPDATE in_entries
+SET due_at_micros = CASE WHEN kind = 'timer' AND strpos(attributes, '"schedule":{') > 0 THEN least(due_at_micros, ?)
+  ELSE due_at_micros - (?::bigint[])[width_bucket(updated_at_micros, ?::bigint[])] END
+WHERE kind IN ('kv', 'timer', 'sqs') AND due_at_micros IS NOT NULL;
+
+-- name: resume_clocks
+-- A later term, too, stamps messages and versions above all those of the former cell.
+UPDATE queen.safe_time SET told_micros = greatest(told_micros, ?), version_lead = greatest(version_lead, ?);
 
 -- name: find_queues
 -- The numbers that the staged queues have got in this cell. A queue that was deleted and made anew is another one.

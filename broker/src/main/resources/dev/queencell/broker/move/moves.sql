@@ -10,7 +10,12 @@ WITH given_up AS (
   ON CONFLICT DO NOTHING
 )
 INSERT INTO queen.tenant_moves (tenant, move, state) VALUES (?1, ?2, ?3)
-ON CONFLICT (tenant) DO UPDATE SET move = excluded.move, state = excluded.state;
+ON CONFLICT (tenant) DO UPDATE SET move = excluded.move, state = excluded.state,
+  shift_micros = CASE WHEN excluded.state <> 'expected' OR excluded.move = tenant_moves.move THEN tenant_moves.shift_micros END;
+
+-- name: shift
+-- The first copy of a move settles what is added to the tenant's times. Primary key.
+UPDATE queen.tenant_moves SET shift_micros = coalesce(shift_micros, ?) WHERE tenant = ? RETURNING shift_micros;
 
 -- name: arrive
 UPDATE queen.tenant_moves SET state = 'arrived', history_move = CASE WHEN ? THEN move END
@@ -29,6 +34,10 @@ SELECT set_config('queen.tenant', ?, false), set_config('jit', 'off', false);
 -- name: name_span
 -- The times between which the statements of a move read segments.
 SELECT set_config('queen.from_micros', ?::bigint::text, false), set_config('queen.until_micros', ?::bigint::text, false);
+
+-- name: name_shifts
+-- What tables/shift adds to the times of each period, and where the periods start.
+SELECT set_config('queen.shifts', ?::bigint[]::text, false), set_config('queen.periods', ?::bigint[]::text, false);
 
 -- name: allow_time
 -- The source's transaction is idle while the target stores what it has got, and the other way round.

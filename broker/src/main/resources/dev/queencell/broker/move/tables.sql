@@ -60,6 +60,23 @@ CROSS JOIN LATERAL (
   OFFSET 0) t
 WHERE q.tenant = current_setting('queen.tenant')::uuid
 
+-- name: shift
+-- The microseconds to add to the times of something that was stored at a broker time.
+(SELECT current_setting('queen.shifts')::bigint[])[width_bucket(%s, (SELECT current_setting('queen.periods')::bigint[]))]
+
+-- name: shifted_micros
+-- Zero and null stand for no time.
+CASE WHEN %1$s > 0 AND %3$s THEN greatest(1, %1$s + %2$s) ELSE %1$s END
+
+-- name: shifted_timestamp
+CASE WHEN %1$s > 'epoch' THEN %1$s + %2$s * interval '1 microsecond' ELSE %1$s END
+
+-- name: shifted_json
+-- The same for a number in JSON. No user's text can match: its quotes are escaped.
+coalesce((
+  SELECT replace(%1$s::text, found[1] || micros, found[1] || (micros + %2$s))::%4$s
+  FROM regexp_match(%1$s::text, '([{, ]"%3$s": ?)([1-9][0-9]{0,17})') found, CAST(found[2] AS bigint) micros), %1$s)
+
 -- name: has_rows
 SELECT count(*) FROM (SELECT FROM queen.%s t WHERE %s LIMIT 1) one;
 

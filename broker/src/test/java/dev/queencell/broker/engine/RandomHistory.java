@@ -45,6 +45,7 @@ final class RandomHistory implements Simulation.Listener {
     KILL(1),
     OUTAGE(1),
     JUMP(1),
+    WRONG_START(1),
     UNLOAD(8),
     RELOAD(2);
 
@@ -68,16 +69,6 @@ final class RandomHistory implements Simulation.Listener {
 
   /** The requests that the broker has not answered. */
   private final IdentityHashMap<Object, Boolean> open = new IdentityHashMap<>();
-
-  /** How far the wall clock has jumped forward in all. A new term takes that time as passed. */
-  private long jumpedMs;
-
-  private long skippedMs;
-
-  /**
-   * The same jumps shorten the leases of spans at a load, which reads them by the database's clock.
-   */
-  private long skippedByLoadsMs;
 
   private long lastCommitMs;
   private boolean faulty = true;
@@ -153,12 +144,18 @@ final class RandomHistory implements Simulation.Listener {
       case UNLOAD -> simulation.unload(tenantId(index));
       case RELOAD -> simulation.reload(tenantId(index));
       case OUTAGE -> simulation.loseDatabase(Duration.ofSeconds(random.nextBoolean() ? 1 : 30));
-      case JUMP -> {
-        long byMs = random.nextLong(-20_000, 20_000);
-        jumpedMs += Math.max(0, byMs);
-        simulation.jumpWallClock(Duration.ofMillis(byMs), true);
+      case JUMP -> jump();
+      case WRONG_START -> {
+        jump();
+        simulation.kill();
       }
     }
+  }
+
+  private void jump() {
+    long msMax = random.nextBoolean() ? 20_000 : 7_200_000;
+    simulation.jumpWallClock(
+        Duration.ofMillis(random.nextLong(-msMax, msMax)), random.nextBoolean());
   }
 
   /** Works off what waits. A call that blocks would wait for ever for a killed broker. */
@@ -238,9 +235,9 @@ final class RandomHistory implements Simulation.Listener {
     answers.add(nowMs() + " ms: " + answer);
   }
 
-  /** The most time that the engine may take as passed. */
+  /** The true time, whatever the wall clocks say. */
   long nowMs() {
-    return (simulation.clock().nanoTime() - startNanos) / 1_000_000 + skippedMs + skippedByLoadsMs;
+    return (simulation.clock().nanoTime() - startNanos) / 1_000_000;
   }
 
   /** When the last commit was decided; an answer in doubt comes later than that. */
@@ -255,13 +252,13 @@ final class RandomHistory implements Simulation.Listener {
 
   @Override
   public void termBegan() {
-    skippedMs = jumpedMs;
+
     note("a new term");
   }
 
   @Override
   public void tenantLoaded() {
-    skippedByLoadsMs = jumpedMs;
+
     note("a tenant is loaded");
   }
 

@@ -18,6 +18,8 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class SkippingHost implements Host, Clock {
   private final Host system = Host.system();
   private final AtomicLong skippedNanos = new AtomicLong();
+  private final AtomicLong steppedNanos = new AtomicLong();
+  private final String bootId = UUID.randomUUID().toString();
 
   /** Skips time, and returns once the engine's writer, if it runs, has rung the due alarms. */
   public void skip(Engine engine, Duration time) {
@@ -63,9 +65,19 @@ public final class SkippingHost implements Host, Clock {
     return System.nanoTime() + skippedNanos.get();
   }
 
+  /** Steps the wall clock alone. */
+  public void stepWallClock(Duration by) {
+    steppedNanos.addAndGet(by.toNanos());
+  }
+
+  @Override
+  public String bootId() {
+    return bootId;
+  }
+
   @Override
   public Instant instant() {
-    return Instant.now().plusNanos(skippedNanos.get());
+    return Instant.now().plusNanos(skippedNanos.get() + steppedNanos.get());
   }
 
   @Override

@@ -11,6 +11,7 @@ import java.util.List;
 public final class VirtualClock implements Clock {
   private final List<Waits.Wait> waits = new ArrayList<>();
   private volatile long nanos;
+  private int boots;
 
   /** Wall time less monotonic time; it may wrap around, as monotonic time may. */
   private volatile long wallOffsetNanos;
@@ -23,6 +24,16 @@ public final class VirtualClock implements Clock {
   @Override
   public long nanoTime() {
     return nanos;
+  }
+
+  @Override
+  public synchronized String bootId() {
+    return "boot " + boots;
+  }
+
+  /** The next term can't continue the monotonic clock of the last one. */
+  public synchronized void reboot() {
+    boots++;
   }
 
   @Override

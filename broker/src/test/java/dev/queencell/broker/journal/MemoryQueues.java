@@ -19,12 +19,8 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
-/**
- * The rows of tenants, from tables in memory.
- *
- * @param wallMicros the database's wall clock
- */
-record MemoryQueues(MemoryTables tables, long wallMicros) implements StoredQueues {
+/** The rows of tenants, from tables in memory. */
+record MemoryQueues(MemoryTables tables) implements StoredQueues {
   private static <T> List<T> only(Collection<T> rows, ToLongFunction<T> idOf, long[] ids) {
     var wanted = LongStream.of(ids).boxed().collect(Collectors.toSet());
     return rows.stream().filter(row -> wanted.contains(idOf.applyAsLong(row))).toList();
@@ -48,26 +44,9 @@ record MemoryQueues(MemoryTables tables, long wallMicros) implements StoredQueue
   }
 
   @Override
-  public void cursors(
-      long[] partitionIds, long leaseMsMax, Consumer<CursorRow> each, Consumer<RateRow> rates) {
+  public void cursors(long[] partitionIds, Consumer<CursorRow> each, Consumer<RateRow> rates) {
     only(tables.rates.values(), RateRow::partitionId, partitionIds).forEach(rates);
-    for (var stored : only(tables.cursors.values(), one -> one.row().partitionId(), partitionIds)) {
-      var row = stored.row();
-      long leftMs = row.leaseMs() - Math.round((wallMicros - stored.writtenAtMicros()) / 1_000.0);
-      each.accept(
-          new CursorRow(
-              row.partitionId(),
-              row.groupId(),
-              row.revision(),
-              row.committed(),
-              row.leaseHigh(),
-              row.leaseLow(),
-              row.leaseEnd(),
-              row.leaseMs() == 0 ? 0 : Math.clamp(leftMs, 0, leaseMsMax),
-              row.attempts(),
-              row.attemptBase(),
-              row.retries()));
-    }
+    only(tables.cursors.values(), CursorRow::partitionId, partitionIds).forEach(each);
   }
 
   @Override

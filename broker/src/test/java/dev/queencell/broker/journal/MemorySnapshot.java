@@ -20,12 +20,17 @@ import java.util.function.Consumer;
 record MemorySnapshot(MemoryTables tables, long wallMicros) implements Snapshot {
   @Override
   public HighestIds ids() {
-    long newest = tables.checkpointMicros;
+    return new HighestIds(tables.queueIdMax, tables.partitionIdMax, tables.groupIdMax);
+  }
+
+  @Override
+  public StoredTime time() {
+    long newest = Math.max(tables.checkpointMicros, lastEntryVersion());
     for (var rows : tables.segments.values()) {
       newest =
           rows.isEmpty() ? newest : Math.max(newest, rows.lastEntry().getValue().createdAtMicros());
     }
-    return new HighestIds(tables.queueIdMax, tables.partitionIdMax, tables.groupIdMax, newest);
+    return new StoredTime(tables.clock, newest, wallMicros, 0);
   }
 
   @Override
@@ -73,10 +78,8 @@ record MemorySnapshot(MemoryTables tables, long wallMicros) implements Snapshot 
 
   @Override
   public long loggedCursors(Consumer<CursorRow> each) {
-    for (var logged : tables.cursorLog.values()) {
-      long ageMs = Math.round((wallMicros - logged.writtenAtMicros()) / 1_000.0);
-      CursorLog.decode(CursorLog.encode(logged.rows()), ageMs, each);
-    }
+    tables.cursorLog.forEach(
+        (stamp, rows) -> CursorLog.decode(CursorLog.encode(rows, stamp), stamp, each));
     return tables.cursorLog.isEmpty() ? 0 : tables.cursorLog.firstKey();
   }
 
@@ -143,10 +146,10 @@ record MemorySnapshot(MemoryTables tables, long wallMicros) implements Snapshot 
   public boolean hasCursor(CursorRow row) {
     var stored = tables.cursors.get(CursorKey.of(row));
     return stored != null
-        && stored.row().revision() == row.revision()
-        && stored.row().committed() == row.committed()
-        && stored.row().leaseHigh() == row.leaseHigh()
-        && stored.row().leaseLow() == row.leaseLow();
+        && stored.revision() == row.revision()
+        && stored.committed() == row.committed()
+        && stored.leaseHigh() == row.leaseHigh()
+        && stored.leaseLow() == row.leaseLow();
   }
 
   @Override

@@ -35,7 +35,7 @@ public final class MemoryStorage implements Storage {
   private long currentEpoch;
 
   /**
-   * @param wallMicros the database's wall clock, by which stored leases run out
+   * @param wallMicros the database's wall clock
    */
   public MemoryStorage(LongSupplier wallMicros) {
     this.wallMicros = wallMicros;
@@ -68,7 +68,7 @@ public final class MemoryStorage implements Storage {
 
   /** The rows of tenants, without a session. */
   public StoredQueues queues() {
-    return new MemoryQueues(tables, wallMicros.getAsLong());
+    return new MemoryQueues(tables);
   }
 
   /** Changes the rows of a tenant's queues behind the writer's back. */
@@ -110,7 +110,7 @@ public final class MemoryStorage implements Storage {
     @Override
     public void write(Commit commit) throws SQLException {
       requireAlive();
-      tables.write(commit, wallMicros.getAsLong());
+      tables.write(commit);
     }
 
     @Override

@@ -2,8 +2,8 @@ package dev.queencell.broker.journal;
 
 /** The storage in memory behaves as {@link StorageContract} says. */
 class MemoryStorageTest extends StorageContract {
-  private long nowMicros;
-  private final MemoryStorage storage = new MemoryStorage(() -> nowMicros);
+
+  private final MemoryStorage storage = new MemoryStorage(() -> 0);
 
   @Override
   Storage storage() {
@@ -13,10 +13,5 @@ class MemoryStorageTest extends StorageContract {
   @Override
   long takeOver() {
     return storage.takeOver();
-  }
-
-  @Override
-  void setClockForward(long seconds) {
-    nowMicros += seconds * 1_000_000;
   }
 }

@@ -2,6 +2,7 @@ package dev.queencell.broker.journal;
 
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.store.Rows.ClockRow;
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.DeadLetterRow;
@@ -41,8 +42,8 @@ final class MemoryTables {
   final Map<Long, GroupRow> groups = new TreeMap<>();
   final Map<Long, PartitionRow> partitions = new TreeMap<>();
   final Map<Long, Contents> checkpoints = new HashMap<>();
-  final Map<CursorKey, StoredCursor> cursors = new LinkedHashMap<>();
-  final NavigableMap<Long, LoggedCursors> cursorLog = new TreeMap<>();
+  final Map<CursorKey, CursorRow> cursors = new LinkedHashMap<>();
+  final NavigableMap<Long, List<CursorRow>> cursorLog = new TreeMap<>();
   final Map<OpenKey, OpenRow> openMessages = new LinkedHashMap<>();
   final Map<OpenKey, byte[]> copies = new HashMap<>();
   final Map<CursorKey, RateRow> rates = new LinkedHashMap<>();
@@ -59,6 +60,7 @@ final class MemoryTables {
   final Map<Long, NavigableMap<Long, HashRow>> hashes = new HashMap<>();
 
   long checkpointMicros;
+  ClockRow clock = ClockRow.NONE;
   long queueIdMax;
   long partitionIdMax;
   long groupIdMax;
@@ -69,12 +71,6 @@ final class MemoryTables {
     }
   }
 
-  /** A cursor, and when it was written by the database's wall clock. */
-  record StoredCursor(CursorRow row, long writtenAtMicros) {}
-
-  /** A row of the cursor log, and when it was written by the same clock. */
-  record LoggedCursors(List<CursorRow> rows, long writtenAtMicros) {}
-
   NavigableMap<Long, SegmentRow> segmentsOf(long partitionId) {
     return segments.computeIfAbsent(partitionId, _ -> new TreeMap<>());
   }
@@ -84,7 +80,7 @@ final class MemoryTables {
   }
 
   /** Applies all of a commit, or throws and applies nothing. */
-  void write(Commit commit, long wallMicros) throws SQLException {
+  void write(Commit commit) throws SQLException {
     if (!commit.changes.isEmpty()) {
       throw new AssertionError("a commit with SQL of its own needs PostgreSQL");
     }
@@ -96,22 +92,22 @@ final class MemoryTables {
     commit.segments.forEach(row -> segmentsOf(row.partitionId()).put(row.base(), row));
     commit.hashes.forEach(row -> hashesOf(row.partitionId()).put(row.base(), row));
     for (var rows : List.of(commit.newCursors, commit.changedCursors)) {
-      rows.forEach(row -> cursors.put(CursorKey.of(row), new StoredCursor(row, wallMicros)));
+      rows.forEach(row -> cursors.put(CursorKey.of(row), row));
     }
-    writeCursorLog(commit, wallMicros);
+    writeCursorLog(commit);
     writeOpen(commit.open);
     writeEntries(commit.entries);
     commit.contents.forEach(row -> checkpoints.replace(row.partitionId(), row.contents()));
     commit.deletedPartitions.forEach(partitions::remove);
   }
 
-  private void writeCursorLog(Commit commit, long wallMicros) {
+  private void writeCursorLog(Commit commit) {
     if (!commit.loggedCursors.isEmpty()) {
-      cursorLog.put(commit.cursorLogStamp, new LoggedCursors(commit.loggedCursors, wallMicros));
+      cursorLog.put(commit.cursorLogStamp, commit.loggedCursors);
     }
     commit.restoredCursors.stream()
         .filter(this::followsStoredRow)
-        .forEach(row -> cursors.put(CursorKey.of(row), new StoredCursor(row, wallMicros)));
+        .forEach(row -> cursors.put(CursorKey.of(row), row));
     if (commit.cursorLogGoneFrom != 0) {
       cursorLog.tailMap(commit.cursorLogGoneFrom).clear();
     }
@@ -119,7 +115,7 @@ final class MemoryTables {
 
   private boolean followsStoredRow(CursorRow row) {
     var stored = cursors.get(CursorKey.of(row));
-    return stored != null && row.revision() == CursorRow.revisionAfter(stored.row().revision());
+    return stored != null && row.revision() == CursorRow.revisionAfter(stored.revision());
   }
 
   private void writeRareRows(Commit commit) {
@@ -141,6 +137,7 @@ final class MemoryTables {
     commit.traces.forEach(row -> traces.put(row.id(), row));
     commit.summariesGone.forEach(summaries::remove);
     commit.summaries.forEach(row -> summaries.put(row.tenant(), row.summary()));
+    clock = commit.clock == null ? clock : commit.clock;
     if (commit.checkpointMicros != 0) {
       checkpointMicros = commit.checkpointMicros;
     }
@@ -279,6 +276,7 @@ final class MemoryTables {
     copy.entrySpaces.putAll(entrySpaces);
     copy.entryMarks.putAll(entryMarks);
     segments.forEach((id, rows) -> copy.segments.put(id, new TreeMap<>(rows)));
+    copy.clock = clock;
     copy.checkpointMicros = checkpointMicros;
     copy.queueIdMax = queueIdMax;
     copy.partitionIdMax = partitionIdMax;

@@ -39,18 +39,4 @@ class PostgresStorageIT extends StorageContract {
       return epoch;
     }
   }
-
-  /** A test can't set the server's clock, so it moves the stored deadlines the other way. */
-  @Override
-  void setClockForward(long seconds) throws SQLException {
-    var sql =
-        "UPDATE queen.cursors SET lease_until = lease_until - ? * interval '1 second';"
-            + "UPDATE queen.cursor_log SET logged_at = logged_at - ? * interval '1 second'";
-    try (var connection = DATABASE.connect();
-        var update = connection.prepareStatement(sql)) {
-      update.setLong(1, seconds);
-      update.setLong(2, seconds);
-      update.execute();
-    }
-  }
 }

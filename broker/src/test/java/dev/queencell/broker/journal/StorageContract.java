@@ -17,6 +17,7 @@ import dev.queencell.broker.store.DeferredRows;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.OwnershipLostException;
+import dev.queencell.broker.store.Rows.ClockRow;
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.CopyRow;
 import dev.queencell.broker.store.Rows.CursorRow;
@@ -36,6 +37,7 @@ import dev.queencell.broker.store.SegmentCodec;
 import dev.queencell.broker.store.SegmentReader.Source;
 import dev.queencell.broker.store.StoredKeys.Mark;
 import dev.queencell.broker.store.TenantSummary;
+import dev.queencell.broker.store.Timeline;
 import java.nio.ByteBuffer;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -87,7 +89,8 @@ abstract class StorageContract extends StorageFixture {
         commit -> commit.deletedPartitions.addAll(List.of(id, neighbour)),
         commit -> commit.segment(segment(0, 1, 9)));
     try (var snapshot = storage().snapshot()) {
-      assertEquals(new HighestIds(neighbour, neighbour, neighbour, start + 9), snapshot.ids());
+      assertEquals(new HighestIds(neighbour, neighbour, neighbour), snapshot.ids());
+      assertEquals(start + 9, snapshot.time().newestMicros());
     }
     assertEquals(List.of(), queuesAndGroups());
     assertNull(partition());
@@ -130,19 +133,22 @@ abstract class StorageContract extends StorageFixture {
   }
 
   @Test
-  void aStoredLeaseRunsOutByTheDatabasesClockAndIsBoundedWhenThatJumpsBack() throws SQLException {
-    write(commit -> commit.cursor(cursor(1, 4, 3_600_000)));
-    setClockForward(1_800);
-    var left = storedCursor();
-    assertEquals(cursor(1, 4, left.leaseMs()), left);
-    assertTrue(left.leaseMs() > 1_200_000 && left.leaseMs() <= 1_800_000, left.toString());
-    setClockForward(1_801);
-    assertEquals(cursor(1, 4, 0), storedCursor());
-    setClockForward(-100_000);
-    assertEquals(cursor(1, 4, LEASE_MS_MAX), storedCursor());
-    write(commit -> commit.cursor(cursor(2, 5, 0)));
-    setClockForward(-100_000);
-    assertEquals(cursor(2, 5, 0), storedCursor());
+  void aLeaseEndsAtItsStoredMicrosecond() throws SQLException {
+    write(commit -> commit.cursor(cursor(1, 4, 1_800_000_000_000_001L)));
+    assertEquals(cursor(1, 4, 1_800_000_000_000_001L), storedCursor());
+    write(commit -> commit.cursor(cursor(2, 4, 1_800_000_000_000_003L)));
+    assertEquals(cursor(2, 4, 1_800_000_000_000_003L), storedCursor());
+    write(commit -> commit.cursor(cursor(3, 5, 0)));
+    assertEquals(cursor(3, 5, 0), storedCursor());
+  }
+
+  @Test
+  void theClockIsStoredWithItsTimeline() throws SQLException {
+    var row = new ClockRow("boot", 7, -8, Timeline.STEADY.with(new Timeline.Period(5, -6, 4)));
+    write(commit -> commit.clock = row);
+    try (var snapshot = storage().snapshot()) {
+      assertEquals(row, snapshot.time().clock());
+    }
   }
 
   @Test
@@ -193,20 +199,16 @@ abstract class StorageContract extends StorageFixture {
   }
 
   @Test
-  void aLoggedCursorIsRestoredWithWhatIsLeftOfItsLeaseUnlessItsRowHasChangedSince()
-      throws SQLException {
+  void aLoggedCursorIsRestoredWithItsLeaseUnlessItsRowHasChangedSince() throws SQLException {
     write(commit -> commit.cursor(cursor(1, 4, 0)));
     write(commit -> commit.logCursor(7, cursor(1, 5, 0)));
-    write(commit -> commit.logCursor(9, cursor(1, 6, 3_600_000)));
+    write(commit -> commit.logCursor(9, cursor(1, 6, 3_600_009)));
     assertEquals(cursor(1, 4, 0), storedCursor());
-    setClockForward(1_800);
 
     var logged = new ArrayList<CursorRow>();
     assertEquals(7, readCursorLog(logged));
 
-    long leftMs = logged.getLast().leaseMs();
-    assertTrue(leftMs > 1_200_000 && leftMs <= 1_800_000, logged.toString());
-    assertEquals(List.of(cursor(2, 5, 0), cursor(2, 6, leftMs)), logged);
+    assertEquals(List.of(cursor(2, 5, 0), cursor(2, 6, 3_600_009)), logged);
     write(commit -> commit.restoredCursors.add(logged.getLast()));
     write(
         commit -> commit.restoredCursors.add(logged.getFirst()),
@@ -343,7 +345,7 @@ abstract class StorageContract extends StorageFixture {
     write(commit -> commit.cursor(cursor(2, 0, 0)));
     var logs = new ArrayList<RateRow>();
     try (var stored = reader.queues()) {
-      stored.cursors(new long[] {id}, LEASE_MS_MAX, _ -> {}, logs::add);
+      stored.cursors(new long[] {id}, _ -> {}, logs::add);
     }
     assertEquals(1, logs.size());
     assertArrayEquals(keys(5), logs.getFirst().log());

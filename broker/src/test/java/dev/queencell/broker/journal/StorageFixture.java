@@ -31,7 +31,6 @@ import org.junit.jupiter.api.BeforeEach;
 abstract class StorageFixture {
   static final short SLOT = 1;
   static final int FRAME_BYTES = Long.BYTES;
-  static final long LEASE_MS_MAX = 7_200_000;
 
   private static final AtomicLong IDS = new AtomicLong();
 
@@ -54,9 +53,6 @@ abstract class StorageFixture {
 
   /** Begins the next epoch and clears the fence. */
   abstract long takeOver() throws Exception;
-
-  /** Moves the database's wall clock, also back. */
-  abstract void setClockForward(long seconds) throws SQLException;
 
   @BeforeEach
   void begin() throws Exception {
@@ -153,15 +149,14 @@ abstract class StorageFixture {
     return new SegmentRow(id, base, count, SegmentCodec.RAW, SLOT, start + afterMicros, frames);
   }
 
-  CursorRow cursor(int revision, long committed, long leaseMs) {
-    return new CursorRow(id, id, revision, committed, 11, 12, 13, leaseMs, 2, 3, 1);
+  CursorRow cursor(int revision, long committed, long leaseUntilMicros) {
+    return new CursorRow(id, id, revision, committed, 11, 12, 13, leaseUntilMicros, 2, 3, 1);
   }
 
   CursorRow storedCursor() throws SQLException {
     var all = new HashMap<Long, CursorRow>();
     try (var queues = reader.queues()) {
-      queues.cursors(
-          new long[] {id}, LEASE_MS_MAX, row -> all.put(row.partitionId(), row), _ -> {});
+      queues.cursors(new long[] {id}, row -> all.put(row.partitionId(), row), _ -> {});
     }
     return all.get(id);
   }

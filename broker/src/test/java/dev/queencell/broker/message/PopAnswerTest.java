@@ -14,6 +14,7 @@ import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.message.PopAnswer.Chosen;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.store.Timeline;
 import dev.queencell.platform.Json;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -42,7 +43,8 @@ class PopAnswerTest {
     }
     var run = new Run(0, 0, frames.toBytes(), 0, messages, 1, 0);
     var result = new PopResult(LEASE, List.of(claim("p", 1, run)));
-    var answer = PopAnswer.write(result, "q", "g", new Chosen(0, 0), PayloadCipher.NONE);
+    var answer =
+        PopAnswer.write(result, "q", "g", new Chosen(0, 0), PayloadCipher.NONE, Timeline.STEADY);
     var text = new String(answer.toBytes(), StandardCharsets.US_ASCII);
     int at = 0;
     for (int i = 0; i < messages; i++) {
@@ -136,7 +138,8 @@ class PopAnswerTest {
     frames.add(ID, Slice.utf8(transaction), null, null, Slice.utf8(payload), 0, null);
     var result =
         new PopResult(LEASE, List.of(claim("p", 1, new Run(0, 0, frames.toBytes(), 0, 1, 1, 0))));
-    var out = PopAnswer.write(result, "q", "g", new Chosen(0, 0), PayloadCipher.NONE);
+    var out =
+        PopAnswer.write(result, "q", "g", new Chosen(0, 0), PayloadCipher.NONE, Timeline.STEADY);
     var text = new String(out.toBytes(), UTF_8);
     int at = text.indexOf(",\"data\":") + 8;
     assertEquals(
@@ -173,6 +176,8 @@ class PopAnswerTest {
   private static JsonNode read(PopResult result, String queue, String group) {
     return Json.mapper()
         .readTree(
-            PopAnswer.write(result, queue, group, new Chosen(0, 0), PayloadCipher.NONE).toBytes());
+            PopAnswer.write(
+                    result, queue, group, new Chosen(0, 0), PayloadCipher.NONE, Timeline.STEADY)
+                .toBytes());
   }
 }

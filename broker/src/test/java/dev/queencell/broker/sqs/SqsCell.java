@@ -75,6 +75,11 @@ final class SqsCell implements AutoCloseable {
     }
 
     @Override
+    public String bootId() {
+      return toString();
+    }
+
+    @Override
     public Instant instant() {
       return Instant.now().plusNanos(aheadNanos.get());
     }

@@ -11,6 +11,7 @@ import dev.queencell.broker.writer.Simulation;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
@@ -22,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Schedules through a change of summer time, while commits fail, the broker restarts or dies, the
  * database stays away, the clock jumps, and deployments set the schedules again. Each planned
- * instant must have one message, or be stated as missed by the next message.
+ * instant must have one message, or be stated as missed by a later message; none may have two.
  */
 class ScheduleSimulationTest {
   private static final int STEPS = 250;
@@ -125,15 +126,22 @@ class ScheduleSimulationTest {
 
   private static void check(SimulatedSchedules cell, Watched one) {
     int next = 0;
+    int missed = 0;
+    var seen = new HashSet<Instant>();
     for (var run : one.runs) {
-      next += run.missed();
-      assertEquals(one.name + ":" + one.planned.get(next), run.txn());
-      assertEquals(one.planned.get(next++), run.planned());
+      assertTrue(seen.add(run.planned()), () -> run + " is repeated");
+      assertEquals(one.name + ":" + run.planned(), run.txn());
+      // A clock that was set back reaches missed instants once more.
+      if (!run.planned().isBefore(one.planned.get(next))) {
+        missed += run.missed();
+        next += run.missed();
+        assertEquals(one.planned.get(next++), run.planned());
+      }
     }
     var shown = cell.read(one.name);
     assertEquals(one.planned.get(next), Instant.parse(shown.at("/nextRuns/0").stringValue()));
     assertTrue(Instant.parse(shown.get("deliverAt").stringValue()).isAfter(cell.now()));
     assertEquals(one.runs.size(), shown.get("runs").intValue());
-    assertEquals(next - one.runs.size(), shown.at("/skipped/missed").intValue());
+    assertEquals(missed, shown.at("/skipped/missed").intValue());
   }
 }

@@ -10,6 +10,7 @@ import dev.queencell.broker.http.Times;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Frames;
+import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.Simulation;
 import dev.queencell.broker.writer.TransactionCalls;
 import dev.queencell.platform.Json;
@@ -48,11 +49,16 @@ record SimulatedSchedules(Simulation simulation, UUID tenant) {
   void restartAt(String instant) {
     var by = Duration.between(simulation.clock().instant(), Instant.parse(instant));
     simulation.jumpWallClock(by, true);
+    simulation.clock().reboot();
     simulation.restart();
   }
 
   Instant now() {
-    return Times.instant(simulation.engine().calls().term().nowMicros());
+    return Times.instant(store().nowMicros() - timeline().offsetMicros());
+  }
+
+  private Timeline timeline() {
+    return simulation.engine().calls().term().timeline();
   }
 
   /** An operation that sets a timer; later fields replace earlier ones. */
@@ -97,18 +103,26 @@ record SimulatedSchedules(Simulation simulation, UUID tenant) {
 
   ObjectNode read(String name) {
     var entry = stored().stream().filter(one -> one.key().key().equals(name)).findFirst();
-    return PendingTimer.document(entry.orElseThrow());
+    return PendingTimer.document(entry.orElseThrow(), timeline());
   }
 
   List<Entry> due() {
-    return stored().stream().filter(entry -> entry.isDue(Times.micros(now()))).toList();
+    long steppedAt = timeline().steppedAtMicros();
+    long now = store().nowMicros();
+    return stored().stream()
+        .filter(
+            entry ->
+                entry.isDue(now)
+                    || (PendingTimer.scheduleOf(entry) != null
+                        && entry.updatedAtMicros() < steppedAt))
+        .toList();
   }
 
   /** Gives timers that were read to the writer. A broker that dies meanwhile never answers. */
   void fire(List<Entry> read) {
     if (!read.isEmpty()) {
       var term = simulation.engine().calls().term();
-      var firing = new Firing(read, term.nowMicros(), PayloadCipher.NONE, COUNTS);
+      var firing = new Firing(read, Times.micros(now()), PayloadCipher.NONE, COUNTS);
       var _ = TransactionCalls.start(term, tenant, firing);
     }
   }

@@ -20,7 +20,6 @@ import dev.queencell.broker.engine.Transactions;
 import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.state.Seek;
-import dev.queencell.broker.writer.state.WriterClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -65,7 +64,7 @@ class DeferredMessagesTest {
   }
 
   private Instant now() {
-    return WriterClock.instantOf(simulation.engine().calls().term().nowMicros());
+    return simulation.engine().timeline().instant(simulation.engine().calls().term().nowMicros());
   }
 
   private CursorKey place(String partition) {

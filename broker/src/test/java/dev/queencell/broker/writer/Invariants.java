@@ -42,7 +42,6 @@ final class Invariants {
     storage.view().rolledForward(storedPartitions::put);
     durable.cursors(
         partitionIds,
-        Long.MAX_VALUE,
         row -> storedCursors.put(List.of(row.partitionId(), row.groupId()), row),
         _ -> {});
     storage
@@ -92,7 +91,6 @@ final class Invariants {
     durable.partitions(queueIds, one -> partitions.add(one.row().id()));
     durable.cursors(
         partitions.stream().mapToLong(Long::longValue).toArray(),
-        Long.MAX_VALUE,
         row ->
             require(
                 !lags(row) || !groups.contains(row.groupId()),
@@ -241,10 +239,13 @@ final class Invariants {
   }
 
   private void check(GroupCursor cursor, Partition partition) {
-    var row = cursor.toRow(writer.clock.nanoTime());
+    var row = cursor.toRow();
     require(row.committed() < partition.nextOffset, "a cursor is below the next offset", row);
     require(row.leaseEnd() < partition.nextOffset, "a lease ends below the next offset", row);
-    require(row.leaseMs() == 0 || row.leaseEnd() > row.committed(), "a lease holds something", row);
+    require(
+        row.leaseUntilMicros() == 0 || row.leaseEnd() > row.committed(),
+        "a lease holds something",
+        row);
     require(
         Collections.frequency(cursor.group.ready, cursor) == (cursor.inReady ? 1 : 0),
         "a partition is listed as ready at most once",
@@ -257,7 +258,7 @@ final class Invariants {
       stored = loggedCursors.get(List.of(partition.id, cursor.group.id));
     }
     require(stored == null || stored.committed() == row.committed(), "a cursor is durable", row);
-    if (row.leaseMs() > 0 && !partition.queue.options.relaxesLeases()) {
+    if (row.leaseUntilMicros() > 0 && !partition.queue.options.relaxesLeases()) {
       require(
           stored != null
               && stored.leaseHigh() == row.leaseHigh()

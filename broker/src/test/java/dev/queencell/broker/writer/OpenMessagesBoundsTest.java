@@ -13,6 +13,7 @@ import dev.queencell.broker.engine.MessageTerms;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.share.Shares;
+import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.admin.QueueViews;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -87,7 +88,7 @@ class OpenMessagesBoundsTest {
 
     int step =
         largestStep(
-            () -> (int) QueueViews.of(stored).processing(),
+            () -> (int) QueueViews.of(stored, Timeline.STEADY).processing(),
             () -> {
               simulation.hold();
               simulation.clock().advance(11_000_000_000L);

@@ -17,6 +17,7 @@ import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.store.Timeline;
 import dev.queencell.platform.Json;
 import java.util.List;
 import java.util.UUID;
@@ -64,7 +65,11 @@ record SimulatedQueue(Simulation simulation, UUID tenant, String name) {
       int batch, long waitMs, UUID leaseId, MessageTerms terms) {
     var request =
         PopRequest.ofMessages(tenant, name, batch, waitMs, leaseId, Caller.UNKNOWN, terms);
-    return simulation.engine().pop(request).result().thenApply(SimulatedQueue::messages);
+    return simulation
+        .engine()
+        .pop(request)
+        .result()
+        .thenApply(result -> Received.of(result, stored -> stored, simulation.engine().timeline()));
   }
 
   /** Starts a pop for one message of one partition. */
@@ -94,7 +99,7 @@ record SimulatedQueue(Simulation simulation, UUID tenant, String name) {
   }
 
   static List<Received> messages(PopResult result) {
-    return Received.of(result, stored -> stored);
+    return Received.of(result, stored -> stored, Timeline.STEADY);
   }
 
   static List<String> texts(List<Received> messages) {

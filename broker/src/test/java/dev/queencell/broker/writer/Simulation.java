@@ -407,6 +407,16 @@ public final class Simulation implements AutoCloseable {
     skewNanos += ofDatabaseToo ? 0 : by.toNanos();
   }
 
+  /** Kills the broker with its machine, which starts again after a time with both clocks moved. */
+  public synchronized void reboot(Duration down, Duration clockError) {
+    hold();
+    kill();
+    clock.advance(down.toNanos());
+    clock.reboot();
+    jumpWallClock(clockError, true);
+    release();
+  }
+
   @Override
   public synchronized void close() {
     stopWriter();

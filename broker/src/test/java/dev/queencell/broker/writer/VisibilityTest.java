@@ -8,6 +8,7 @@ import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.store.Timeline;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -23,7 +24,7 @@ class VisibilityTest {
   }
 
   private static Visibility at(long now) {
-    return new Visibility(now, 0, 0, 0);
+    return new Visibility(Timeline.STEADY, now, 0, 0, 0);
   }
 
   @Test
@@ -68,7 +69,7 @@ class VisibilityTest {
   @Test
   void optionsCountFromTheTimeOfTheSegment() {
     var segment = segment(10 * SECOND, 0);
-    var visible = new Visibility(12 * SECOND, 0, 5 * SECOND, 4 * SECOND);
+    var visible = new Visibility(Timeline.STEADY, 12 * SECOND, 0, 5 * SECOND, 4 * SECOND);
     assertEquals(3 * SECOND, visible.untilVisibleMicros(segment));
     assertEquals(2 * SECOND, visible.untilGatheredMicros(segment));
     assertEquals(0, at(12 * SECOND).untilGatheredMicros(segment));
@@ -77,15 +78,15 @@ class VisibilityTest {
   @Test
   void aMessageGetsTooOldFromWhenItIsDue() {
     var segment = segment(10 * SECOND, 0, 0, 20, 3, 0);
-    var later = new Visibility(20 * SECOND, 4 * SECOND, 5 * SECOND, 0);
+    var later = new Visibility(Timeline.STEADY, 20 * SECOND, 4 * SECOND, 5 * SECOND, 0);
     assertEquals(2, later.expiredCount(segment, 0));
     assertEquals(0, later.expiredCount(segment, 2));
     assertTrue(later.isExpired(segment, 3));
-    var atOnce = new Visibility(19 * SECOND, 4 * SECOND, 5 * SECOND, 0);
+    var atOnce = new Visibility(Timeline.STEADY, 19 * SECOND, 4 * SECOND, 5 * SECOND, 0);
     assertEquals(0, atOnce.expiredCount(segment, 0));
     assertEquals(10 * SECOND, atOnce.aliveFromMicros());
     assertEquals(0, atOnce.expiredCount(segment(10 * SECOND, 0, 0), 0));
     assertEquals(1, later.expiredCount(segment(10 * SECOND, 0, 0), 1));
-    assertFalse(new Visibility(99 * SECOND, 0, 0, 0).isExpired(segment, 0));
+    assertFalse(new Visibility(Timeline.STEADY, 99 * SECOND, 0, 0, 0).isExpired(segment, 0));
   }
 }

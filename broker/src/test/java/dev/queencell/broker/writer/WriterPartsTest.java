@@ -15,6 +15,7 @@ import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.engine.VirtualClock;
 import dev.queencell.broker.host.Host;
+import dev.queencell.broker.journal.Snapshot.StoredTime;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.ack.AckWork;
@@ -43,20 +44,11 @@ import org.junit.jupiter.api.Test;
 
 /** The small parts that a writer is made of, without a database. */
 class WriterPartsTest {
-  @Test
-  void messageTimeNeverGoesBackWhateverTheWallClockSays() {
-    var clock = new WriterClock(new VirtualClock(0, 1_000), 5_000);
-    long first = clock.stamp(0);
-    assertEquals(5_001, first);
-    assertEquals(5_002, clock.stamp(0));
-    assertEquals(8_001, clock.stamp(3_000_000));
-    assertEquals(8_002, clock.stamp(2_000_000));
-  }
 
   @Test
   void formerPartitionIdsLeaveMemorySevenDaysAfterTheirLastLoad() {
     var time = new VirtualClock(0, 1_000);
-    var clock = new WriterClock(time, 0);
+    var clock = new WriterClock(time, StoredTime.NONE);
     var ledger = new Ledger(1 << 20, _ -> false);
     var ids = new FormerIds(clock, ledger);
     var tenant = new UUID(1, 1);

@@ -1,6 +1,8 @@
 package dev.queencell.cell.status;
 
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.StringJoiner;
 
 /**
@@ -55,6 +57,14 @@ record CellStatus(
         .findFirst()
         .map(one -> one.health().ages())
         .orElse(null);
+  }
+
+  /** The broker's clocks; empty while it does not respond. */
+  Optional<Clocks> clocks() {
+    return processes.stream()
+        .map(one -> one.health().clocks())
+        .filter(Objects::nonNull)
+        .findFirst();
   }
 
   int exitCode() {

@@ -5,17 +5,18 @@ package dev.queencell.cell.status;
  *
  * @param detail what it said beyond yes, or why not; may be empty
  * @param ages in the service's database; null when it told none
+ * @param clocks of the broker; null for another process
  */
-record Health(boolean isHealthy, String detail, Ages ages) {
+record Health(boolean isHealthy, String detail, Ages ages, Clocks clocks) {
   static Health well(String detail) {
-    return new Health(true, detail, null);
+    return new Health(true, detail, null, null);
   }
 
   static Health unwell(String detail) {
-    return new Health(false, detail, null);
+    return new Health(false, detail, null, null);
   }
 
-  Health with(Ages told) {
-    return new Health(isHealthy, detail, told);
+  Health with(Ages told, Clocks read) {
+    return new Health(isHealthy, detail, told, read);
   }
 }

@@ -42,7 +42,7 @@ final class HttpHealth implements AutoCloseable {
               ? answered(json)
               : Health.unwell(
                   "answered %d %s".formatted(answer.statusCode(), shortened(answer.body())));
-      return health.with(Ages.of(json));
+      return health.with(Ages.of(json), Clocks.of(json, Clocks.SYSTEM_RULES));
     } catch (IOException e) {
       return Health.unwell("no answer (%s)".formatted(e.getClass().getSimpleName()));
     } catch (InterruptedException e) {

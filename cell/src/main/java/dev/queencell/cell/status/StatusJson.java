@@ -32,6 +32,7 @@ final class StatusJson {
     var postgres = json.putObject("postgres");
     postgres.set("pg", postgres(status.pg(), status.ages("broker")).put("mode", status.pgMode()));
     postgres.set("statepg", postgres(status.statePg(), status.ages("state")));
+    json.set("clock", Json.mapper().valueToTree(status.clocks().orElse(null)));
     var ports = json.putObject("ports");
     status.processes().forEach(one -> ports.put(one.name(), one.port()));
     ports.put("proxyAdmin", status.proxyAdminPort());

@@ -26,6 +26,7 @@ final class StatusText {
     text.append("disk   %s%n".formatted(disk(status.disk())));
     text.append(overPromise(status.disk()));
     text.append(retentionAdvice(status.disk().plansWithoutRetention()));
+    status.clocks().map(Clocks::text).ifPresent(text::append);
     text.append(postgres("pg", status.pgMode(), status.pg()));
     text.append(ages(status.ages("broker")));
     text.append(postgres("statepg", "", status.statePg()));
@@ -129,8 +130,8 @@ final class StatusText {
       return "";
     }
     return ("  queues keep completed messages for ever under the plans %s; to give new queues a"
-                + " default retention:%n    tools/tenant.sh define-plan PLAN"
-                + " default_retention_seconds=86400%n")
+            + " default retention:%n    tools/tenant.sh define-plan PLAN"
+            + " default_retention_seconds=86400%n")
         .formatted(String.join(", ", plans));
   }
 

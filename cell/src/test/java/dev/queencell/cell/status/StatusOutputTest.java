@@ -125,7 +125,7 @@ class StatusOutputTest {
   @Test
   void everyKeyForMachinesIsInTheReferenceAndNoOther() throws IOException {
     var keys = new TreeSet<String>();
-    var health = Health.well("").with(new Ages(0, 0, "", 0, 0, "", 1, 0, ""));
+    var health = Health.well("").with(new Ages(0, 0, "", 0, 0, "", 1, 0, ""), null);
     collect(StatusJson.of(cell(caps(CAPPED), broker(RUNNING, health))), "", keys);
     var reference = Files.readString(Path.of("../docs/reference.md"));
     var section = reference.split("\n## The status for machines\n", -1)[1].split("\n## ", 2)[0];
@@ -192,7 +192,7 @@ class StatusOutputTest {
   void theAgesInADatabaseAreToldAndOldOnesAreMarked() {
     var ages =
         new Ages(3_725, 144_000, "process 7 of ann (psql)", 60, 5 << 20, "copy", 900, 75, "");
-    var status = cell(caps(CAPPED), broker(RUNNING, Health.well("").with(ages)));
+    var status = cell(caps(CAPPED), broker(RUNNING, Health.well("").with(ages, null)));
     var text = StatusText.of(status);
     var told =
         """

@@ -45,6 +45,7 @@ public final class Primary {
   private final String schema;
   private final Map<String, String> driverSettings;
   private final AgeWatch ageWatch = new AgeWatch();
+  private volatile long clockOffsetMs;
 
   // All below is guarded by this.
   private final List<HostSession> sessions = new ArrayList<>();
@@ -257,8 +258,15 @@ public final class Primary {
    * @throws SQLException also when the server takes no writes any more
    */
   public void inspect(Connection session) throws SQLException {
+    long askedMs = System.currentTimeMillis();
     Tx.Row<Replication> reader =
-        row -> new Replication(row.getBoolean(1), row.getBoolean(2), row.getInt(3));
+        row -> {
+          // The server has read its clock at some moment of the round trip.
+          long serverMs = row.getLong(4);
+          clockOffsetMs =
+              serverMs - Math.min(Math.max(serverMs, askedMs), System.currentTimeMillis());
+          return new Replication(row.getBoolean(1), row.getBoolean(2), row.getInt(3));
+        };
     var tx = new Tx(session, SQL);
     var now = tx.one("primary/replication", reader).orElseThrow();
     if (now.readOnly()) {
@@ -312,6 +320,7 @@ public final class Primary {
         replication.synchronous(),
         replication.replicas(),
         ageWatch.ages(),
+        clockOffsetMs,
         unreachable,
         unwritable);
   }

@@ -12,6 +12,7 @@ import tools.jackson.databind.node.ObjectNode;
  * @param lastSwitchAt null before the first switch
  * @param synchronous whether commits wait for a standby
  * @param replicas how many standbys and other receivers stream from the primary
+ * @param clockOffsetMs how far the server's clock is ahead of this machine's
  * @param unreachable why the last search found no primary; null when it found one
  * @param unwritable why the last commit was not confirmed; null when it was
  */
@@ -23,11 +24,12 @@ public record PrimaryStatus(
     boolean synchronous,
     int replicas,
     DatabaseAges ages,
+    long clockOffsetMs,
     String unreachable,
     String unwritable) {
   /** Before the first session. */
   public static final PrimaryStatus NONE =
-      new PrimaryStatus(null, 0, 0, null, false, 0, DatabaseAges.NONE, null, null);
+      new PrimaryStatus(null, 0, 0, null, false, 0, DatabaseAges.NONE, 0, null, null);
 
   static final String NOT_SYNCHRONOUS =
       "the primary has replicas and none is synchronous: a failover loses the last commits";

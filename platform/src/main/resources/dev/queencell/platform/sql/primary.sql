@@ -21,7 +21,8 @@ SELECT ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::bigint
 -- An ordinary role sees the rows of pg_stat_replication, but not their sync_state.
 SELECT current_setting('transaction_read_only')::boolean,
        current_setting('synchronous_standby_names') <> '',
-       (SELECT count(*) FROM pg_stat_replication WHERE application_name <> 'pg_basebackup')
+       (SELECT count(*) FROM pg_stat_replication WHERE application_name <> 'pg_basebackup'),
+  (extract(epoch FROM clock_timestamp()) * 1000)::bigint
 
 -- name: allow_idling
 -- For work without a time limit. A migration, for one, holds its lock in an idle transaction of a second session.

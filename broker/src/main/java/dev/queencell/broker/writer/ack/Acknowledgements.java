@@ -59,7 +59,8 @@ public record Acknowledgements(
     if (step != Step.SEARCH) {
       return step;
     }
-    long sinceMicros = commit.nowMicros() - partition.queue.retention.hashSeconds() * 1_000_000L;
+    long keptMicros = partition.queue.retention.hashSeconds() * 1_000_000L;
+    long sinceMicros = commit.timeline().storedSince(commit.nowMicros() - keptMicros);
     search(batch, new AckLookup(cursor, Arrays.asList(batch.keys)), sinceMicros, waiter);
     return Step.READING;
   }

@@ -12,7 +12,6 @@ import dev.queencell.broker.writer.state.Presence;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.TenantPlans;
-import dev.queencell.broker.writer.state.WriterClock;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -290,7 +289,7 @@ public final class BacklogRanking {
     var group =
         count.group == null ? null : states.of(count.group, longest(count.group, cursorsMax));
     if (count.copy != null) {
-      group = count.copy.later(WriterClock.instantOf(commit.nowMicros()), cursorsMax);
+      group = count.copy.later(commit.timeline().instant(commit.nowMicros()), cursorsMax);
     }
     var plan = plans.code(key.tenant());
     return new GroupBacklog(key.tenant(), plan, key.name(), count.messages, group);

@@ -56,7 +56,8 @@ public final class ExpiryForecast {
         ifShorter(RetentionPolicy.of(changed).allSeconds(), queue.retention.allSeconds());
     long ttlMicros = ifShorter(changed.ttlInForceSeconds(), queue.options.ttlInForceSeconds());
     this.visibility =
-        new Visibility(commit.nowMicros(), ttlMicros, Visibility.delayMicros(changed), 0);
+        new Visibility(
+            commit.timeline(), commit.nowMicros(), ttlMicros, Visibility.delayMicros(changed), 0);
   }
 
   /** A new limit in microseconds; 0, which is no limit, unless it is shorter than before. */
@@ -114,13 +115,16 @@ public final class ExpiryForecast {
   /** Of the messages without a delay of their own, those written since then stay. */
   private long keptFromMicros() {
     return Math.max(
-        ageMicros == 0 ? 0 : visibility.nowMicros() - ageMicros + 1,
+        ageMicros == 0
+            ? 0
+            : visibility.timeline().storedSince(visibility.nowMicros() - ageMicros + 1),
         visibility.ttlMicros() == 0 ? 0 : visibility.aliveFromMicros());
   }
 
   private boolean isTooOld(long createdAtMicros, long dueMicros) {
     return ageMicros > 0
-        && createdAtMicros + ageMicros <= Math.max(dueMicros, visibility.nowMicros());
+        && visibility.timeline().ageFrom(createdAtMicros) + ageMicros
+            <= Math.max(dueMicros, visibility.nowMicros());
   }
 
   private void countSegments(Storage.Reader stored, Source source, long from, long end)

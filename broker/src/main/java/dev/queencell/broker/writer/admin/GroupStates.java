@@ -1,7 +1,5 @@
 package dev.queencell.broker.writer.admin;
 
-import static dev.queencell.broker.writer.state.WriterClock.instantOf;
-
 import dev.queencell.broker.engine.GroupCommands.QueueBacklog;
 import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.engine.PartitionId;
@@ -78,6 +76,11 @@ public record GroupStates(
     return states;
   }
 
+  /** A broker time by the wall clock; 0 stands for the beginning of time. */
+  private Instant instantOf(long micros) {
+    return micros == 0 ? Instant.EPOCH : commit.timeline().instant(micros);
+  }
+
   /** A group with some of its cursors. */
   GroupState of(Group group, Collection<GroupCursor> cursors) {
     var subscription =
@@ -129,7 +132,7 @@ public record GroupStates(
             delivery(cursor, lag.head(message)));
   }
 
-  private static Instant dueAt(GroupCursor cursor, GroupCursor.Head head) {
+  private Instant dueAt(GroupCursor cursor, GroupCursor.Head head) {
     if (head.dueMicros() != 0) {
       return instantOf(head.dueMicros());
     }
@@ -141,7 +144,7 @@ public record GroupStates(
   }
 
   /** When the next message that no consumer has is due, as far as memory knows. */
-  private static Instant nextDueAt(GroupCursor cursor) {
+  private Instant nextDueAt(GroupCursor cursor) {
     var ofNew = cachedDueAt(cursor, cursor.nextWanted());
     if (cursor instanceof MessageCursor messages && messages.dueDeferredCount() > 0) {
       var ofDeferred = instantOf(messages.deferred().first().dueAtMicros());
@@ -150,7 +153,7 @@ public record GroupStates(
     return ofNew;
   }
 
-  private static Instant cachedDueAt(GroupCursor cursor, long offset) {
+  private Instant cachedDueAt(GroupCursor cursor, long offset) {
     var partition = cursor.partition;
     var cached =
         cursor.hasPending() && offset < partition.nextOffset ? partition.cachedAt(offset) : null;
@@ -174,7 +177,10 @@ public record GroupStates(
         head.limited(),
         failure == null
             ? null
-            : new GroupState.Failure(failure.offset(), failure.text(), failure.atMicros()));
+            : new GroupState.Failure(
+                failure.offset(),
+                failure.text(),
+                commit.timeline().wallMicros(failure.atMicros())));
   }
 
   /** The backlogs of the first queues of a list, one for each; a deleted queue has none. */
@@ -191,7 +197,7 @@ public record GroupStates(
   }
 
   private QueueBacklog backlog(Queue queue) {
-    var view = QueueViews.of(queue);
+    var view = QueueViews.of(queue, commit.timeline());
     List<GroupState> groups =
         view.pending() == 0
             ? List.of()

@@ -48,7 +48,7 @@ public record QueueAdmin(
       requireRoom(tenant, name, newNamespace, newTask, options);
       change(queue, newNamespace, newTask, options);
     }
-    return QueueViews.of(queue);
+    return QueueViews.of(queue, directory.timeline());
   }
 
   public Queue create(

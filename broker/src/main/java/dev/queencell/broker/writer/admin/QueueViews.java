@@ -1,9 +1,8 @@
 package dev.queencell.broker.writer.admin;
 
-import static dev.queencell.broker.writer.state.WriterClock.instantOf;
-
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.engine.QueueView.PartitionView;
+import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import java.util.ArrayList;
@@ -18,11 +17,12 @@ public final class QueueViews {
   private QueueViews() {}
 
   /** A queue for all its groups, without its partitions. */
-  public static QueueView of(Queue queue) {
-    return of(queue, null, false);
+  public static QueueView of(Queue queue, Timeline timeline) {
+    return of(queue, null, false, timeline);
   }
 
-  public static QueueView of(Queue queue, String groupName, boolean withPartitions) {
+  public static QueueView of(
+      Queue queue, String groupName, boolean withPartitions, Timeline timeline) {
     long retained = 0;
     long pending = 0;
     long processing = 0;
@@ -31,7 +31,7 @@ public final class QueueViews {
     long deadLetters = 0;
     var partitions = new ArrayList<PartitionView>();
     for (var partition : queue.partitions.values()) {
-      var view = of(partition, groupName);
+      var view = of(partition, groupName, timeline);
       retained += view.retained();
       pending += view.pending();
       processing += view.processing();
@@ -49,7 +49,7 @@ public final class QueueViews {
         queue.key.name(),
         queue.namespace,
         queue.task,
-        instantOf(queue.createdAtMicros),
+        timeline.instant(queue.createdAtMicros),
         queue.options,
         queue.partitions.size(),
         retained,
@@ -62,7 +62,7 @@ public final class QueueViews {
         partitions);
   }
 
-  private static PartitionView of(Partition partition, String groupName) {
+  private static PartitionView of(Partition partition, String groupName, Timeline timeline) {
     long retained = partition.retained();
     var group = groupName == null ? null : partition.queue.groups.get(groupName);
     boolean read =
@@ -86,15 +86,15 @@ public final class QueueViews {
     return new PartitionView(
         partition.uuid(),
         partition.name,
-        instantOf(partition.createdAtMicros),
+        timeline.instant(partition.createdAtMicros),
         retained,
         pending,
         Math.min(processing, pending),
         read ? pending - notWaiting : 0,
         partition.segmentCount,
         partition.storedBytes(),
-        partition.segmentCount == 0 ? null : instantOf(partition.oldestAtMicros),
-        partition.newestAtMicros == 0 ? null : instantOf(partition.newestAtMicros),
+        partition.segmentCount == 0 ? null : timeline.instant(partition.oldestAtMicros),
+        partition.newestAtMicros == 0 ? null : timeline.instant(partition.newestAtMicros),
         partition.deadLetters);
   }
 }

@@ -247,6 +247,7 @@ public final class DedupWindows {
   }
 
   private long since(Partition partition) {
-    return commit.nowMicros() - partition.queue.options.dedupWindowSeconds() * 1_000_000L;
+    long windowMicros = partition.queue.options.dedupWindowSeconds() * 1_000_000L;
+    return commit.timeline().storedSince(commit.nowMicros() - windowMicros);
   }
 }

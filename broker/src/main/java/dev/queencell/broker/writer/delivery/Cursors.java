@@ -2,6 +2,7 @@ package dev.queencell.broker.writer.delivery;
 
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
@@ -197,7 +198,7 @@ public record Cursors(
       group.subscribedFromMicros = commit.nowMicros();
     } else {
       group.mode = TIMESTAMP;
-      group.subscribedFromMicros = micros(request.from());
+      group.subscribedFromMicros = micros(request.from(), commit.timeline());
     }
   }
 
@@ -351,7 +352,7 @@ public record Cursors(
     if (group.registered) {
       sinceMicros = group.subscribedFromMicros;
     } else if (!group.isQueueMode() && from != null) {
-      sinceMicros = micros(from);
+      sinceMicros = micros(from, commit.timeline());
     } else if (!group.isQueueMode() && request.fromNew()) {
       write(add(group, partition, partition.nextOffset - 1));
       return;
@@ -397,13 +398,13 @@ public record Cursors(
   /** Changes the instant from which a group subscribes; moves no cursor. */
   public void resubscribe(Group group, Instant from) {
     group.mode = TIMESTAMP;
-    group.subscribedFromMicros = micros(from);
+    group.subscribedFromMicros = micros(from, commit.timeline());
     commit.rows().groups.add(group.toRow());
   }
 
-  /** The first microsecond at or after an instant, within what PostgreSQL and the wire can hold. */
-  public static long micros(Instant instant) {
+  /** The first broker time at or after an instant, within what PostgreSQL and the wire can hold. */
+  public static long micros(Instant instant, Timeline timeline) {
     long seconds = Math.clamp(instant.getEpochSecond(), 0, SECONDS_MAX);
-    return seconds * 1_000_000L + (instant.getNano() + 999) / 1_000;
+    return timeline.firstAt(seconds * 1_000_000L + (instant.getNano() + 999) / 1_000);
   }
 }

@@ -189,6 +189,7 @@ public record DeadLetterFiling(
         0,
         frame,
         encryption.opened(frame.payload()),
-        encryption.opened(frame.headers()));
+        encryption.opened(frame.headers()),
+        commit.timeline());
   }
 }

@@ -405,7 +405,7 @@ public final class DeferredMessages {
     int seconds = cursor.partition.queue.retention.allSeconds();
     return seconds == 0 || count == 0
         ? Long.MAX_VALUE
-        : oldestMicros + seconds * MessageCursor.MICROS;
+        : cursor.ageFrom(oldestMicros) + seconds * MessageCursor.MICROS;
   }
 
   /** Starts a read that expires old messages or counts the due ones, if it is time for one. */
@@ -430,7 +430,8 @@ public final class DeferredMessages {
   private void expire(List<OpenRow> oldest, Runnable then) {
     long keptMicros = cursor.partition.queue.retention.allSeconds() * MessageCursor.MICROS;
     for (var row : oldest) {
-      if (keptMicros == 0 || row.createdAtMicros() + keptMicros > commit.nowMicros()) {
+      if (keptMicros == 0
+          || cursor.ageFrom(row.createdAtMicros()) + keptMicros > commit.nowMicros()) {
         // An older message may have been deferred during the read.
         oldestMicros = countBelow(row.offset()) == 0 ? row.createdAtMicros() : oldestMicros;
         then.run();

@@ -64,6 +64,16 @@ public final class Leases {
     return clock.nanoTime();
   }
 
+  /** The broker time under which a lease's deadline is stored. */
+  long microsAt(long deadlineNanos) {
+    return clock.time.microsAt(deadlineNanos);
+  }
+
+  /** What is left of a stored lease, and no more than a lease may be given. */
+  long leftNanos(long untilMicros) {
+    return Math.clamp(untilMicros - clock.now(), 0, Limits.LEASE_SECONDS_MAX * 1_000_000L) * 1_000;
+  }
+
   /** The wall time after so many nanoseconds. */
   Instant instantIn(long nanos) {
     return clock.instant().plusNanos(nanos);

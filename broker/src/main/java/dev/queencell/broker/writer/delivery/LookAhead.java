@@ -92,7 +92,8 @@ final class LookAhead {
     for (long next = cursor.nextWanted(); next < segment.end(); next++) {
       var frame = walk.frameAt(segment, next);
       long delayMicros = frame.delaySeconds() * MessageCursor.MICROS;
-      long due = segment.createdAtMicros() + Math.max(delayMicros, queueDelayMicros);
+      long due =
+          cursor.ageFrom(segment.createdAtMicros()) + Math.max(delayMicros, queueDelayMicros);
       if (delayMicros <= queueDelayMicros || due <= now + DeferredMessages.WAIT_MICROS_MIN) {
         stopAt(next, due);
         return;

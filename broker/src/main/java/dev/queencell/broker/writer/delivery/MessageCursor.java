@@ -12,6 +12,7 @@ import dev.queencell.broker.store.Rows.OpenKey;
 import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.delivery.OpenMessage.State;
 import dev.queencell.broker.writer.state.Alarms;
 import dev.queencell.broker.writer.state.ColdReader;
@@ -119,6 +120,11 @@ public final class MessageCursor extends GroupCursor {
   /** The time of the open commit, by which open messages fall due. */
   public long nowMicros() {
     return commit.nowMicros();
+  }
+
+  /** The time from which the age of a message counts; see {@link Timeline#ageFrom}. */
+  long ageFrom(long createdAtMicros) {
+    return commit.timeline().ageFrom(createdAtMicros);
   }
 
   /** The messages in memory that a pop may take now, in the order of their delivery. */
@@ -842,11 +848,12 @@ public final class MessageCursor extends GroupCursor {
   public ReadPosition position() {
     var inRowsAlone = new Roaring64NavigableMap(false, false);
     addOffsetsInRowsAlone(inRowsAlone);
-    return open.position(group.name, passed(), inRowsAlone::contains, nowMicros());
+    return open.position(
+        group.name, passed(), inRowsAlone::contains, nowMicros(), commit.timeline());
   }
 
   @Override
-  public CursorRow toRow(long nanoTime) {
+  public CursorRow toRow() {
     return new CursorRow(partition.id, group.id, revision, committed, 0, 0, passed(), 0, 0, -1, 0);
   }
 

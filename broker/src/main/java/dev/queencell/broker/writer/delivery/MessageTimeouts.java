@@ -92,7 +92,7 @@ public final class MessageTimeouts {
     var oldest = seconds == 0 ? null : cursor.open.after(-1);
     return oldest == null || oldest.copyBytes == 0
         ? Long.MAX_VALUE
-        : oldest.createdAtMicros + seconds * MessageCursor.MICROS;
+        : cursor.ageFrom(oldest.createdAtMicros) + seconds * MessageCursor.MICROS;
   }
 
   private void passDeadlines(MessageCursor cursor, long now) {

@@ -2,6 +2,7 @@ package dev.queencell.broker.writer.delivery;
 
 import dev.queencell.broker.engine.ReadPosition;
 import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.state.QueueCharge;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -224,13 +225,15 @@ public final class OpenMessages {
   }
 
   /** An immutable snapshot from which browsing derives the status of each message. */
-  ReadPosition position(String group, long handedOut, LongPredicate deferred, long nowMicros) {
+  ReadPosition position(
+      String group, long handedOut, LongPredicate deferred, long nowMicros, Timeline timeline) {
     var offsets = new long[size()];
     var heldUntilMicros = new long[offsets.length];
     int at = 0;
     for (var message : all()) {
       offsets[at] = message.offset;
-      heldUntilMicros[at++] = message.isHeld(nowMicros) ? message.dueMicros : 0;
+      heldUntilMicros[at++] =
+          message.isHeld(nowMicros) ? timeline.wallMicros(message.dueMicros) : 0;
     }
     return new ReadPosition.Open(group, handedOut, offsets, heldUntilMicros, deferred);
   }

@@ -144,7 +144,7 @@ public final class Requeue {
   private void save(List<Copy> copies) {
     var cursor = walk.cursor;
     var others = otherReaders();
-    var visibility = Visibility.of(cursor.options(), commit.nowMicros());
+    var visibility = Visibility.of(cursor.options(), commit.timeline(), commit.nowMicros());
     var lost =
         copies.stream()
             .filter(copy -> cursor.isOpen(copy.offset()) && !visibility.isExpired(copy.alone(), 0))

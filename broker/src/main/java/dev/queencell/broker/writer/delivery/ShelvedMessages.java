@@ -311,7 +311,7 @@ public final class ShelvedMessages {
     int seconds = cursor.partition.queue.retention.allSeconds();
     return seconds == 0 || row.offset() > cursor.committed
         ? Long.MAX_VALUE
-        : row.createdAtMicros() + seconds * MessageCursor.MICROS;
+        : cursor.ageFrom(row.createdAtMicros()) + seconds * MessageCursor.MICROS;
   }
 
   /** When the message that holds the committed offset back becomes a straggler. */

@@ -200,7 +200,7 @@ public final class SpanCursor extends GroupCursor {
   }
 
   @Override
-  public CursorRow toRow(long nanoTime) {
+  public CursorRow toRow() {
     boolean leased = lease != null;
     return new CursorRow(
         partition.id,
@@ -210,7 +210,7 @@ public final class SpanCursor extends GroupCursor {
         leased ? lease.id.getMostSignificantBits() : 0,
         leased ? lease.id.getLeastSignificantBits() : 0,
         leaseEnd(),
-        leased ? Math.max(1, (lease.deadlineNanos - nanoTime) / 1_000_000) : 0,
+        leased ? leases.microsAt(lease.deadlineNanos) : 0,
         attempts,
         attemptBase,
         retries);
@@ -221,9 +221,10 @@ public final class SpanCursor extends GroupCursor {
     attempts = row.attempts();
     attemptBase = row.attemptBase();
     retries = row.retries();
-    if (row.leaseMs() > 0) {
+    long leftNanos = leases.leftNanos(row.leaseUntilMicros());
+    if (leftNanos > 0) {
       var id = new UUID(row.leaseHigh(), row.leaseLow());
-      lease = new Lease(id, row.leaseEnd(), leases.nanoTime() + row.leaseMs() * 1_000_000);
+      lease = new Lease(id, row.leaseEnd(), leases.nanoTime() + leftNanos);
       leases.watch(this);
     }
   }

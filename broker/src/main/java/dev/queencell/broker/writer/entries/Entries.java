@@ -40,11 +40,16 @@ public final class Entries {
 
   private long version;
 
+  /** How far versions are ahead of broker time. */
+  private long versionLead;
+
   /** A tenant's entries of a kind; without a tenant, everybody's. */
   private record Holder(UUID tenant, EntryKey.Kind kind) {}
 
-  public Entries(long epoch, OpenCommit commit, WriterClock clock, EntryCache cache) {
+  public Entries(
+      long epoch, long versionLead, OpenCommit commit, WriterClock clock, EntryCache cache) {
     this.epoch = epoch;
+    this.versionLead = versionLead;
     this.commit = commit;
     this.clock = clock;
     this.cache = cache;
@@ -109,12 +114,13 @@ public final class Entries {
 
   /** The entry of a key, or null. Only an entry of the key-value state comes with its value. */
   public Entry get(EntryKey key) {
-    return cache.get(key);
+    var stored = cache.get(key);
+    return stored == null ? null : stored.on(commit.timeline());
   }
 
   /** Whether an entry that was read beside the writer is unchanged since. */
   public boolean isCurrent(Entry read) {
-    var now = get(read.key());
+    var now = cache.get(read.key());
     return now != null
         && now.version() == read.version()
         && now.dueAtMicros() == read.dueAtMicros();
@@ -172,9 +178,20 @@ public final class Entries {
     }
   }
 
+  /** A number that no version so far exceeds. */
+  public long highestVersion() {
+    return Math.max(version, commit.nowMicros() + versionLead);
+  }
+
+  /** Keeps all further versions above one of another cell; returns the lead to store. */
+  public long keepVersionsAbove(long foreign) {
+    versionLead = Math.max(versionLead, foreign + 1 - commit.nowMicros());
+    return versionLead;
+  }
+
   /** Versions follow the time, so that they also rise after a restore and in another cell. */
   private long nextVersion() {
-    version = Math.max(version + 1, commit.nowMicros());
+    version = Math.max(version + 1, commit.nowMicros() + versionLead);
     commit.rows().entries.mark(epoch, version);
     return version;
   }
@@ -225,6 +242,17 @@ public final class Entries {
   private static EntrySum plus(EntrySum sum, EntrySum more) {
     long entries = sum.entries() + more.entries();
     return entries == 0 ? null : new EntrySum(entries, sum.bytes() + more.bytes());
+  }
+
+  /** Makes all tenants with timers due, and returns them. For any thread. */
+  public List<UUID> wakeTimers() {
+    var woken =
+        tenants()
+            .distinct()
+            .filter(tenant -> sum(tenant, EntryKey.Kind.TIMER).entries() > 0)
+            .toList();
+    woken.forEach(tenant -> schedule(EntryKey.Kind.TIMER).notAfter(tenant, clock.now()));
+    return woken;
   }
 
   /** The tenants that have entries, some of them more than once. For any thread. */

@@ -14,7 +14,9 @@ import dev.queencell.broker.writer.delivery.OpenMessage.State;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.GroupCursor;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BiConsumer;
 
 /**
@@ -56,6 +58,9 @@ public final class MessageOffer implements PopClaims.Offer {
 
   /** The offset of the first new message that the offer does not cover. */
   private long next;
+
+  /** Delayed messages that fell due only by an outage that was estimated too long. */
+  private final Map<OpenMessage, Long> tooEarly = new LinkedHashMap<>();
 
   private long headDueMicros;
   private boolean starved;
@@ -99,6 +104,7 @@ public final class MessageOffer implements PopClaims.Offer {
     }
     var end = addReturned();
     tooOld.forEach(cursor::close);
+    tooEarly.forEach((message, dueMicros) -> cursor.place(message, State.WAITING, null, dueMicros));
     if (end == End.EXHAUSTED && cursor.shelvedCount() > 0) {
       end = pieces.isEmpty() && loadsShelved() ? End.READING : End.COMPLETE;
     }
@@ -144,6 +150,12 @@ public final class MessageOffer implements PopClaims.Offer {
       var frame = walk.frameAt(segment, message.offset);
       if (visible.isExpired(segment.createdAtMicros(), frame.delaySeconds())) {
         tooOld.add(message);
+        continue;
+      }
+      if (visible.ageFrom(segment) > segment.createdAtMicros()
+          && message.deliveries == 0
+          && visible.delayEndMicros(segment, frame) > visible.nowMicros()) {
+        tooEarly.put(message, visible.delayEndMicros(segment, frame));
         continue;
       }
       claims.count(frame.sizeBytes());
@@ -300,7 +312,7 @@ public final class MessageOffer implements PopClaims.Offer {
     frame.skip((int) (next - segment.base()));
     for (; wantsMore() && frame.next(); next++) {
       var message = new OpenMessage(next, TransactionKey.of(frame), segment.createdAtMicros());
-      message.dueMicros = segment.createdAtMicros() + frame.delaySeconds() * MessageCursor.MICROS;
+      message.dueMicros = visible.delayEndMicros(segment, frame);
       if (message.dueMicros > visible.nowMicros()) {
         if (!setsAside(message, segment, frame)) {
           return;

@@ -9,8 +9,10 @@ import dev.queencell.broker.engine.PopResult.Run;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.state.OpenCommit;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -32,6 +34,7 @@ public final class PopClaims {
 
   private final Offers source;
   private final long nowMicros;
+  private final Timeline timeline;
   final PopWork pop;
   final long nanoTime;
   final UUID leaseId;
@@ -74,11 +77,12 @@ public final class PopClaims {
   }
 
   PopClaims(
-      Offers source, PopWork pop, UUID leaseId, long allowance, long nowMicros, long nanoTime) {
+      Offers source, PopWork pop, UUID leaseId, long allowance, OpenCommit commit, long nanoTime) {
     this.source = source;
     this.pop = pop;
     this.leaseId = leaseId;
-    this.nowMicros = nowMicros;
+    this.nowMicros = commit.nowMicros();
+    this.timeline = commit.timeline();
     this.nanoTime = nanoTime;
     this.wanted = pop.request.batch();
     this.patient = pop.reads.mayGoOn();
@@ -158,7 +162,7 @@ public final class PopClaims {
   }
 
   Visibility visibility(GroupCursor cursor) {
-    return Visibility.of(cursor.options(), nowMicros);
+    return Visibility.of(cursor.options(), timeline, nowMicros);
   }
 
   /** The messages that the pop still wants, beside those that its reads will bring. */

@@ -27,8 +27,7 @@ public record PopServer(
   PopClaims claims(PopWork pop, long nanoTime) {
     var chosen = pop.request.leaseId();
     var leaseId = pop.request.autoAck() ? null : chosen == null ? commit.mint() : chosen;
-    return new PopClaims(
-        offers, pop, leaseId, answers.allowance(pop.tenant), commit.nowMicros(), nanoTime);
+    return new PopClaims(offers, pop, leaseId, answers.allowance(pop.tenant), commit, nanoTime);
   }
 
   /** Serves the pop with its offers. False when there are none, or the pop waits for its reads. */

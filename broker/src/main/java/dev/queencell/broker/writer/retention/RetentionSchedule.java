@@ -68,7 +68,7 @@ public final class RetentionSchedule {
     this.cleanupMicros = cleanupDays * SECONDS_PER_DAY * MICROS;
   }
 
-  /** When the next partition is due, by the message clock; read from anywhere. */
+  /** When the next partition is due, in broker time; read from anywhere. */
   public long nextMicros() {
     return nextMicros;
   }
@@ -137,7 +137,7 @@ public final class RetentionSchedule {
       return usedMicros(partition) + cleanupMicros(partition);
     }
     int seconds = partition.queue.retention.firstSeconds();
-    return seconds == 0 ? Long.MAX_VALUE : partition.oldestAtMicros + seconds * MICROS;
+    return seconds == 0 ? Long.MAX_VALUE : expiryMicros(partition.oldestAtMicros, seconds);
   }
 
   private long cleanupMicros(Partition partition) {
@@ -149,10 +149,13 @@ public final class RetentionSchedule {
     return partition.queue.isCrowded() ? Math.min(usual, crowdedSeconds * MICROS) : usual;
   }
 
-  private static long usedMicros(Partition partition) {
-    return Math.max(
-        Math.max(partition.createdAtMicros, partition.newestAtMicros),
-        partition.usedAtSeconds * MICROS);
+  private long usedMicros(Partition partition) {
+    return commit
+        .timeline()
+        .ageFrom(
+            Math.max(
+                Math.max(partition.createdAtMicros, partition.newestAtMicros),
+                partition.usedAtSeconds * MICROS));
   }
 
   /** Takes due partitions off the schedule, until {@link #expire} or {@link #leave} gets them. */
@@ -190,7 +193,7 @@ public final class RetentionSchedule {
     partition.waitsForGroup = true;
     int seconds = partition.queue.retention.allSeconds();
     if (seconds > 0) {
-      add(partition, partition.oldestAtMicros + seconds * MICROS);
+      add(partition, expiryMicros(partition.oldestAtMicros, seconds));
     }
   }
 
@@ -214,7 +217,7 @@ public final class RetentionSchedule {
     return partition.waitsForGroup ? Long.MAX_VALUE : dueMicros(partition);
   }
 
-  private static boolean mayExpire(Partition partition, long now) {
+  private boolean mayExpire(Partition partition, long now) {
     var policy = partition.queue.retention;
     return partition.segmentCount > 0
         && (isOlder(partition.oldestAtMicros, policy.allSeconds(), now)
@@ -222,8 +225,12 @@ public final class RetentionSchedule {
                 && completedBelow(partition) > partition.firstOffset));
   }
 
-  private static boolean isOlder(long createdAtMicros, int seconds, long now) {
-    return seconds > 0 && createdAtMicros + seconds * MICROS <= now;
+  private long expiryMicros(long createdAtMicros, int seconds) {
+    return commit.timeline().ageFrom(createdAtMicros) + seconds * MICROS;
+  }
+
+  private boolean isOlder(long createdAtMicros, int seconds, long now) {
+    return seconds > 0 && expiryMicros(createdAtMicros, seconds) <= now;
   }
 
   /** The offset below which every group has completed every message; 0 without a group. */
@@ -278,7 +285,7 @@ public final class RetentionSchedule {
   }
 
   /** The rule by which a segment goes, or null. */
-  private static QueueCount rule(RetentionPolicy policy, Head head, long completedBelow, long now) {
+  private QueueCount rule(RetentionPolicy policy, Head head, long completedBelow, long now) {
     long createdAt = head.createdAtMicros();
     if (isOlder(createdAt, policy.ageSeconds(), now)) {
       return QueueCount.RETENTION_MESSAGES;

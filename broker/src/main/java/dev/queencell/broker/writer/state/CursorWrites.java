@@ -28,7 +28,6 @@ public final class CursorWrites {
   /** A new term reads the whole log into its heap: 7 MiB, and about as much for the cursors. */
   private static final int LOG_CURSORS_MAX = 100_000;
 
-  private final WriterClock clock;
   private final MovingTenants moving;
   private final int loggedMin;
   private final List<GroupCursor> dirty = new ArrayList<>();
@@ -52,8 +51,8 @@ public final class CursorWrites {
   /**
    * @param loggedMin a commit with so many changed cursors logs them
    */
-  public CursorWrites(WriterClock clock, MovingTenants moving, int loggedMin) {
-    this.clock = clock;
+  public CursorWrites(MovingTenants moving, int loggedMin) {
+
     this.moving = moving;
     this.loggedMin = loggedMin;
   }
@@ -92,19 +91,19 @@ public final class CursorWrites {
    *
    * @param logStamp a time that no other commit has; 0 when the commit must not log
    */
-  public void close(Commit rows, long logStamp, long nanoTime, Consumer<Partition> changed) {
+  public void close(Commit rows, long logStamp, Consumer<Partition> changed) {
     boolean logs = logStamp != 0 && dirty.size() >= loggedMin;
     for (var cursor : dirty) {
       cursor.dirty = false;
       if (logs && cursor.revision > 0 && moving.refusal(cursor.tenant()) == null) {
-        rows.logCursor(logStamp, cursor.toRow(nanoTime));
+        rows.logCursor(logStamp, cursor.toRow());
         cursor.written(rows);
         lagging.add(cursor);
         logged++;
         firstStamp = firstStamp == 0 ? logStamp : firstStamp;
       } else {
         lagging.remove(cursor);
-        writeRow(rows, cursor, nanoTime);
+        writeRow(rows, cursor);
       }
       changed.accept(cursor.partition);
     }
@@ -112,9 +111,9 @@ public final class CursorWrites {
     loggedAtClose = logged;
   }
 
-  private static void writeRow(Commit rows, GroupCursor cursor, long nanoTime) {
+  private static void writeRow(Commit rows, GroupCursor cursor) {
     cursor.revision = CursorRow.revisionAfter(cursor.revision);
-    rows.cursor(cursor.toRow(nanoTime));
+    rows.cursor(cursor.toRow());
     cursor.written(rows);
   }
 
@@ -168,7 +167,7 @@ public final class CursorWrites {
   /** Writes a lagging cursor's row, unless the cursor is deleted: its row may be gone already. */
   private void catchUp(Commit rows, GroupCursor cursor) {
     if (!cursor.gone) {
-      writeRow(rows, cursor, clock.nanoTime());
+      writeRow(rows, cursor);
     }
   }
 

@@ -331,7 +331,7 @@ public abstract class GroupCursor {
 
   // Rows.
 
-  public abstract CursorRow toRow(long nanoTime);
+  public abstract CursorRow toRow();
 
   /** Notes that a commit has the cursor, and adds the rows of what else has changed with it. */
   public abstract void written(Commit rows);

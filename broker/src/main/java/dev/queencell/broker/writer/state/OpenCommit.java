@@ -3,6 +3,7 @@ package dev.queencell.broker.writer.state;
 import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.journal.Commit;
+import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.inbox.Work;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
@@ -43,6 +44,7 @@ public final class OpenCommit {
   private final List<Partition> contentsChanged = new ArrayList<>();
   private Commit rows = new Commit();
   private long nowMicros;
+  private Timeline timeline = Timeline.STEADY;
 
   public OpenCommit(Executor later, IdMint mint, CursorWrites cursors) {
     this.mint = mint;
@@ -69,7 +71,18 @@ public final class OpenCommit {
     later.execute(task);
   }
 
-  public void stamp(long micros) {
+  /** How broker time relates to the wall clock, as of {@link #nowMicros}. */
+  public Timeline timeline() {
+    return timeline;
+  }
+
+  /** The commit's time by the wall clock. */
+  public long wallMicros() {
+    return timeline.wallMicros(nowMicros);
+  }
+
+  void stamp(long micros, Timeline current) {
+    timeline = current;
     nowMicros = micros;
   }
 

@@ -7,7 +7,7 @@ import java.util.function.IntSupplier;
 
 /**
  * Samples the process's CPU, memory and sessions, once in each minute in which the writer stores
- * counts. So an idle cell writes nothing. Any thread may call {@link #minute()}.
+ * counts. So an idle cell writes nothing.
  */
 public final class ProcessSampler {
   private static final double MICROS_PER_SECOND = 1e6;
@@ -15,7 +15,7 @@ public final class ProcessSampler {
 
   private final Clock clock;
   private final IntSupplier openSessions;
-  private volatile int minute;
+  private int minute;
   private long cpuMicros = cpuMicros();
   private long atNanos;
 
@@ -27,7 +27,7 @@ public final class ProcessSampler {
 
   /** The sample of a minute; null when it was taken before. */
   CellMinuteRow take(int newMinute) {
-    if (newMinute <= minute) {
+    if (newMinute == minute) {
       return null;
     }
     minute = newMinute;
@@ -44,11 +44,6 @@ public final class ProcessSampler {
         ProcessUse.heapBytes(),
         openSessions.getAsInt(),
         ProcessUse.uptimeMs() / 1_000);
-  }
-
-  /** The newest minute in which the writer has written its counts; 0 for none. */
-  public int minute() {
-    return minute;
   }
 
   private static long cpuMicros() {

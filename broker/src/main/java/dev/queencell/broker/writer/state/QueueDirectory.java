@@ -15,6 +15,7 @@ import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Rows.HighestIds;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
+import dev.queencell.broker.store.Timeline;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -95,7 +96,7 @@ public final class QueueDirectory {
    * @return the numbers before the free ones
    */
   public HighestIds reserve(long queues, long partitions, long groups, long partitionFloor) {
-    var before = new HighestIds(queueId, Math.max(partitionId, partitionFloor), groupId, 0);
+    var before = new HighestIds(queueId, Math.max(partitionId, partitionFloor), groupId);
     queueId += queues;
     partitionId = before.partitionId() + partitions;
     groupId += groups;
@@ -555,5 +556,10 @@ public final class QueueDirectory {
     var parts = name.split("\\.", 3);
     // Without a dot there is neither namespace nor task in a name.
     return parts.length == 1 ? "" : parts[index];
+  }
+
+  /** How the times of queues and partitions relate to the wall clock. */
+  public Timeline timeline() {
+    return commit.timeline();
   }
 }

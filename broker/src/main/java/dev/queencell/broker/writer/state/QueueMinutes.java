@@ -115,8 +115,8 @@ public final class QueueMinutes {
     if (queue.minuteCounts == null) {
       queue.minuteCounts = new QueueCounts();
       if (touched.isEmpty()) {
-        minute = (int) (commit.nowMicros() / MICROS_PER_MINUTE);
-        long leftMicros = MICROS_PER_MINUTE - commit.nowMicros() % MICROS_PER_MINUTE;
+        minute = (int) (commit.wallMicros() / MICROS_PER_MINUTE);
+        long leftMicros = MICROS_PER_MINUTE - commit.wallMicros() % MICROS_PER_MINUTE;
         clock.at(clock.nanoTime() + leftMicros * 1_000, this::closeAndWriteSome);
       }
       touched.add(queue);

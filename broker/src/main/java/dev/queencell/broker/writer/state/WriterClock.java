@@ -1,39 +1,43 @@
 package dev.queencell.broker.writer.state;
 
 import dev.queencell.broker.host.Clock;
+import dev.queencell.broker.journal.Commit;
+import dev.queencell.broker.journal.Snapshot.StoredTime;
+import dev.queencell.broker.store.Rows.ClockRow;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 
-/**
- * The writer's time and its alarms. <em>Message time</em> is microseconds since the epoch that
- * never go back and never repeat. It starts at the wall clock, or behind the newest time ever given
- * out, and advances with the monotonic clock: a jump of the wall clock changes nothing. Used by the
- * writer's thread; any thread may read the time.
- */
+/** The writer's time and its alarms. Used by the writer's thread; any thread may read the time. */
 public final class WriterClock {
+  public final BrokerTime time;
   private final Alarms<Runnable> alarms = new Alarms<>();
   private final Clock clock;
-  private final long baseMicros;
-  private final long baseNanos;
-  private long last;
+  private BrokerTime.Stamp last;
+  private ClockRow stored;
 
-  /** Starts now, or after the newest time that was given out. */
-  public WriterClock(Clock clock, long newestMicros) {
+  public WriterClock(Clock clock, StoredTime start) {
     this.clock = clock;
-    baseMicros = Math.max(clock.wallMicros(), newestMicros + 1);
-    baseNanos = clock.nanoTime();
-    last = baseMicros - 1;
+    time = new BrokerTime(clock, start);
+    stored = start.clock();
+    last = new BrokerTime.Stamp(start.newestMicros(), stored);
   }
 
-  /** A timestamp that is greater than all earlier timestamps. */
-  public long stamp(long nanoTime) {
-    last = Math.max(last + 1, baseMicros + (nanoTime - baseNanos) / 1_000);
-    return last;
+  /** Gives the open commit a timestamp that is greater than all earlier timestamps. */
+  public void stamp(OpenCommit commit, long nanoTime) {
+    last = time.stamp(nanoTime);
+    commit.stamp(last.micros(), last.clock().timeline());
   }
 
-  /** The current time; no later timestamp is below it. Any thread may call this. */
+  /** Adds the clock's row to a commit that has other rows, if the row has changed. */
+  public void addRow(Commit rows) {
+    if (!last.clock().equals(stored)) {
+      stored = last.clock();
+      rows.clock = stored;
+    }
+  }
+
+  /** The current broker time; no later timestamp is below it. */
   public long now() {
-    return baseMicros + (clock.nanoTime() - baseNanos) / 1_000;
+    return time.now();
   }
 
   public long nanoTime() {
@@ -45,19 +49,15 @@ public final class WriterClock {
     return clock.instant();
   }
 
-  public static Instant instantOf(long micros) {
-    return Instant.EPOCH.plus(micros, ChronoUnit.MICROS);
-  }
-
   /** Runs a task with the first pass at or after a monotonic instant. */
   public Alarms.Alarm<Runnable> at(long nanoTime, Runnable task) {
     return alarms.at(nanoTime, task);
   }
 
-  /** The same for a message time; with the next pass if the open commit has reached that time. */
+  /** The same for a broker time; with the next pass if the open commit has reached that time. */
   public Alarms.Alarm<Runnable> atMicros(long micros, Runnable task) {
     long now = clock.nanoTime();
-    long leftNanos = micros <= last ? 0 : baseNanos + (micros - baseMicros) * 1_000 - now;
+    long leftNanos = micros <= last.micros() ? 0 : time.nanosAt(micros) - now;
     return at(now + Math.max(0, leftNanos), task);
   }
 

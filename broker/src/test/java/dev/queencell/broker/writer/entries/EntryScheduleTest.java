@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.VirtualClock;
+import dev.queencell.broker.journal.Snapshot.StoredTime;
 import dev.queencell.broker.writer.state.WriterClock;
 import java.util.HashSet;
 import java.util.List;
@@ -17,7 +18,7 @@ class EntryScheduleTest {
       IntStream.range(0, 400).mapToObj(n -> new UUID(1, n)).toList();
 
   private final VirtualClock time = new VirtualClock(0, 1_000_000_000);
-  private final WriterClock clock = new WriterClock(time, 0);
+  private final WriterClock clock = new WriterClock(time, StoredTime.NONE);
   private final EntrySchedule schedule = new EntrySchedule(clock);
 
   /** A step of 10 ms, after which the crowd's tenants have due entries left. */

@@ -5,6 +5,7 @@ import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.store.Timeline;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.UUID;
@@ -67,6 +68,11 @@ public class BodiesBench {
   @Benchmark
   public Object writePop() {
     return PopAnswer.write(
-        popped, "orders", "workers", new PopAnswer.Chosen(0, 0), PayloadCipher.NONE);
+        popped,
+        "orders",
+        "workers",
+        new PopAnswer.Chosen(0, 0),
+        PayloadCipher.NONE,
+        Timeline.STEADY);
   }
 }

@@ -1,0 +1,47 @@
+package dev.queencell.broker.move;
+
+import static dev.queencell.broker.move.TenantTable.SQL;
+
+/**
+ * Knows where a tenant's rows hold broker time. Each cell has a broker time of its own, so a move
+ * shifts these values, and every age and deadline stays as it was. A column whose name ends in
+ * {@code _micros} needs no entry here.
+ */
+final class TimeColumns {
+  private TimeColumns() {}
+
+  /** The SQL value of a column, moved by the session's shifts if it holds broker time. */
+  static String shifted(String table, String column) {
+    return switch (table + "." + column) {
+      case "queues.created_at",
+          "groups.created_at",
+          "groups.subscribed_from",
+          "cursors.lease_until" ->
+          timestamp(column);
+      case "queues.options" -> inJson(column, "purgedAtMicros", "jsonb");
+      case "entries.attributes" -> inJson(column, "atMicros", "text");
+      // The end of a stream's window is the client's time.
+      case "entries.due_at_micros" -> micros(column, "updated_at_micros", "kind <> 'stream'");
+      // Billing knows a tenant's count of runs by its time of creation.
+      case "entries.created_at_micros" -> micros(column, column, "kind <> 'schedules'");
+      default -> column.endsWith("_micros") ? micros(column, column, "true") : column;
+    };
+  }
+
+  private static String micros(String column, String storedAt, String condition) {
+    return SQL.named("tables/shifted_micros").formatted(column, shift(storedAt), condition);
+  }
+
+  private static String timestamp(String column) {
+    var micros = "(extract(epoch FROM %s) * 1000000)::bigint".formatted(column);
+    return SQL.named("tables/shifted_timestamp").formatted(column, shift(micros));
+  }
+
+  private static String inJson(String column, String field, String type) {
+    return SQL.named("tables/shifted_json").formatted(column, shift("micros"), field, type);
+  }
+
+  private static String shift(String storedAt) {
+    return SQL.named("tables/shift").formatted(storedAt);
+  }
+}
