@@ -25,7 +25,7 @@ install_missing() {
     download) ;;
     *) wrong_use "QUEENCELL_INSTALL is '$QUEENCELL_INSTALL'; it takes 1 (install a missing JDK or Maven), download (the same without conda) or 0" ;;
   esac
-  if ! (find_jdk "$1") 2>/dev/null; then jdk="JDK $JDK_RELEASE_MIN (up to 180 MB)"; fi
+  if ! (find_jdk "$1") 2>/dev/null; then jdk="JDK $JDK_RELEASE_MIN (a download of up to 180 MB)"; fi
   if [[ $1 == javac && -z $(maven_path) ]]; then maven='Maven (10 MB)'; fi
   if [[ -n $jdk$maven ]]; then
     cache=$(tool_cache) wanted=$jdk${jdk:+${maven:+ and }}$maven
@@ -51,7 +51,7 @@ install_tool() {
   if [[ -x $cache/$1/bin/$2 ]]; then return 0; fi
   rm -rf -- "${cache:?}/$1" "$TOOL_FOLDER" "$TOOL_LOG" "$DOWNLOADS"
   mkdir -- "$DOWNLOADS"
-  tell_progress size_text "$DOWNLOADS"
+  tell_progress download_progress
   case $2:${3:+conda} in
     javac:conda) inside=/lib/jvm && conda_create "$3" "openjdk=$JDK_RELEASE_MIN" ;;
     mvn:conda) conda_create "$3" --no-deps 'maven=3' ;;
@@ -62,6 +62,8 @@ install_tool() {
   sync -f -- "$TOOL_FOLDER"
   ln -sT -- "toolchain/$1$inside" "$cache/$1"
 }
+
+download_progress() { printf '%s on disk' "$(size_text "$DOWNLOADS")"; }
 
 # conda_create CLIENT ARGUMENT…: with the caller's environment, which has the proxies and mirrors.
 conda_create() {
