@@ -37,6 +37,7 @@ record DocumentedClient(ApiFixture api, OpenApi openApi, URI broker, UUID tenant
     var route =
         uri.getRawPath()
             .replaceFirst("(/queues?)/[^/]+", "$1/{queue}")
+            .replaceFirst("/lease/[^/]+", "/lease/{leaseId}")
             .replaceFirst("v1/kv/.+", "v1/kv/{ns}/{key}")
             .replaceFirst("/timers/[^/]+", "/timers/{queue}")
             .replaceFirst("(/timers/[^/]+)/.+", "$1/{timerKey}")

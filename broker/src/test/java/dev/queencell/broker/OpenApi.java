@@ -75,6 +75,8 @@ final class OpenApi {
   private static JsonNode closed(JsonNode schema) {
     if (schema instanceof ObjectNode object && object.has("properties")) {
       object.put("additionalProperties", false);
+      // The document describes this key once, for all routes.
+      object.withObjectProperty("properties").putObject("ignoredFields").put("type", "array");
     }
     return schema;
   }

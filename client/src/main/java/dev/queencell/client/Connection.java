@@ -17,6 +17,7 @@ import org.apache.hc.client5.http.ConnectTimeoutException;
 import org.apache.hc.client5.http.protocol.HttpClientContext;
 import org.apache.hc.client5.http.ssl.TlsSocketStrategy;
 import org.apache.hc.core5.http.ContentLengthStrategy;
+import org.apache.hc.core5.http.Header;
 import org.apache.hc.core5.http.HttpException;
 import org.apache.hc.core5.http.HttpResponse;
 import org.apache.hc.core5.http.HttpVersion;
@@ -80,7 +81,7 @@ final class Connection {
    * A server's answer. The body is handed over, not shared: copying it would cost every message.
    */
   @SuppressWarnings("ArrayRecordComponent")
-  record Answer(int status, byte[] body, int retryAfterSeconds) {}
+  record Answer(int status, byte[] body, int retryAfterSeconds, Header ignored) {}
 
   Connection(boolean throughSocks) throws IOException {
     channel = throughSocks ? null : SocketChannel.open();
@@ -159,7 +160,11 @@ final class Connection {
       var body = length == 0 ? EMPTY : readBody(length);
       reusable = whole && length != ContentLengthStrategy.UNDEFINED && staysOpen(head);
       allowSilence(IDLE_MAX_NANOS);
-      return new Answer(head.getCode(), body, head.getCode() < 300 ? -1 : retryAfter(head));
+      return new Answer(
+          head.getCode(),
+          body,
+          head.getCode() < 300 ? -1 : retryAfter(head),
+          head.getFirstHeader(IgnoredLog.HEADER));
     } catch (HttpException e) {
       throw new ProtocolException(e.getMessage());
     } catch (IOException e) {

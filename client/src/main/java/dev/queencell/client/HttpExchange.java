@@ -49,6 +49,7 @@ final class HttpExchange implements AutoCloseable {
   private final String prefix;
 
   private final ConnectionPool pool;
+  final IgnoredLog ignored = new IgnoredLog();
 
   /** Whether this server takes acks in the body of a pop. */
   final OptionalRoute ackAndPop = new OptionalRoute();
@@ -176,6 +177,9 @@ final class HttpExchange implements AutoCloseable {
     }
     if (answer.status() >= 300) {
       throw refusal(method + " " + path, answer);
+    }
+    if (answer.ignored() != null) {
+      ignored.fields(method, path, answer.ignored().getValue());
     }
     return answer;
   }

@@ -265,7 +265,7 @@ public final class QueenClient {
     }
     var ignored = response.path("ignoredOptions");
     if (!ignored.isEmpty()) {
-      LOG.warn("the server ignored these options of queue {}: {}", queue, ignored);
+      exchange.ignored.options(queue, ignored.toString());
     }
   }
 

@@ -67,7 +67,7 @@ class OptionValuesTest {
   }
 
   @Test
-  void ignoredOptionsAreNamedInTheLog() {
+  void ignoredOptionsAreNamedInTheLogOnce() {
     var log = (Logger) LoggerFactory.getLogger(QueenClient.class);
     var lines = new ListAppender<ILoggingEvent>();
     lines.start();
@@ -84,9 +84,32 @@ class OptionValuesTest {
       var client = transport.client(Caller.ANONYMOUS);
       client.configure("mails", QueueOptions.UNCHANGED.retryLimit(9));
       client.configure("jobs", QueueOptions.UNCHANGED.with("retry_limit", 9));
+      client.configure("jobs", QueueOptions.UNCHANGED.with("retry_limit", 9));
       assertEquals(
           "[[WARN] the server ignored these options of queue jobs: [\"retry_limit\"]]",
           lines.list.toString());
+    } finally {
+      log.detachAppender(lines);
+    }
+  }
+
+  @Test
+  void eachIgnoredFieldIsLoggedOnceForATransport() {
+    var log = (Logger) LoggerFactory.getLogger(QueenClient.class);
+    var lines = new ListAppender<ILoggingEvent>();
+    lines.start();
+    log.addAppender(lines);
+    var reply = new Reply(200, "{}", Map.of("x-queen-ignored", "seconds, ?x"));
+    try (var server = new ScriptedServer(request -> reply);
+        var transport = new QueenTransport(server.url())) {
+      transport.client(Caller.ANONYMOUS).extendLease("a", 1);
+      transport.client(Caller.ANONYMOUS).extendLease("b", 1);
+
+      assertEquals(
+          List.of(
+              "the server ignored seconds in POST /api/v1/lease/a/extend",
+              "the server ignored ?x in POST /api/v1/lease/a/extend"),
+          lines.list.stream().map(ILoggingEvent::getFormattedMessage).toList());
     } finally {
       log.detachAppender(lines);
     }

@@ -36,6 +36,9 @@ public class JsonScan {
   /** True between the opening of a container and its first member. */
   private boolean first;
 
+  /** Where the last name begins that {@link #nextField} did not know. */
+  private int unknownAt;
+
   /** Stands at the start of a body. Whether its strings are well-formed UTF-8 is not checked. */
   public JsonScan(byte[] body) {
     this(body, startsWithMark(body) ? MARK.length : 0);
@@ -91,6 +94,7 @@ public class JsonScan {
         return name;
       }
     }
+    unknownAt = start;
     if (!grammar.hadEscape()) {
       return UNKNOWN;
     }
@@ -101,6 +105,15 @@ public class JsonScan {
       }
     }
     return UNKNOWN;
+  }
+
+  /** The name for which {@link #nextField} has just returned {@link #UNKNOWN}. */
+  public String unknownName() {
+    int valueAt = at;
+    at = unknownAt;
+    var name = text(null);
+    at = valueAt;
+    return name;
   }
 
   /** Moves to the next field, whatever its name; null at the end of the object. */

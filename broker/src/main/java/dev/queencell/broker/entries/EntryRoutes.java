@@ -3,7 +3,6 @@ package dev.queencell.broker.entries;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
-import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.store.EntryKey;
@@ -74,7 +73,7 @@ public record EntryRoutes(
 
   private ObjectNode setSwitches(ApiRequest request) {
     var pauses = new EnumMap<Switches.Kind, Boolean>(Switches.Kind.class);
-    var fields = request.body(Fields::of);
+    var fields = request.fields();
     SWITCHES.keySet().stream()
         .filter(fields::has)
         .forEach(name -> pauses.put(SWITCHES.get(name), !fields.flagOr(true, name)));

@@ -24,8 +24,8 @@ final class EphemeralBody {
 
   private final Fields fields;
 
-  EphemeralBody(byte[] body) {
-    fields = Fields.of(body);
+  EphemeralBody(Fields body) {
+    fields = body;
     MissingFeatures.refuse(fields);
     queue = nameOr(null, "queue");
     partition = nameOr(PushItem.DEFAULT_PARTITION, "partition");

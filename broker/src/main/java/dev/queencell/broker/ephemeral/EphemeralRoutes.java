@@ -5,7 +5,7 @@ import dev.queencell.broker.http.ApiConfig;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
-import dev.queencell.broker.http.IgnoredOptions;
+import dev.queencell.broker.http.IgnoredFields;
 import dev.queencell.broker.http.Meters;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.maintenance.Maintenance;
@@ -84,7 +84,7 @@ public final class EphemeralRoutes implements AutoCloseable {
 
   private static Function<ApiRequest, ?> posted(BiFunction<UUID, EphemeralBody, ?> route) {
     return request -> {
-      var body = request.body();
+      var body = request.fields();
       return route.apply(request.tenant(), new EphemeralBody(body));
     };
   }
@@ -171,7 +171,7 @@ public final class EphemeralRoutes implements AutoCloseable {
     declarations.declare(tenant, body.queue, body.options());
     var answer =
         Document.of("queue", body.queue).put("options", new RawValue(body.optionsAsSent()));
-    return IgnoredOptions.addTo(answer, body.namesBesideOptions()).withStatus(201);
+    return IgnoredFields.addOptions(answer, body.namesBesideOptions()).withStatus(201);
   }
 
   private Document reset(UUID tenant, EphemeralBody body) {

@@ -4,6 +4,7 @@ import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.LogView.Entry;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.http.Fields;
+import dev.queencell.broker.http.IgnoredFields;
 import dev.queencell.broker.http.MissingFeatures;
 import java.util.List;
 
@@ -39,7 +40,7 @@ record FetchRequest(List<Entry> entries, int waitMs, int bytesMax, int bodyBytes
     return name.isEmpty() ? PushItem.DEFAULT_PARTITION : name;
   }
 
-  static FetchRequest read(byte[] bytes) {
+  static FetchRequest read(byte[] bytes, IgnoredFields ignored) {
     var body = Fields.of(bytes);
     MissingFeatures.refuse(body);
     var entries =
@@ -49,6 +50,7 @@ record FetchRequest(List<Entry> entries, int waitMs, int bytesMax, int bodyBytes
     int waitMs = (int) body.countOr(0, "maxWaitMs", 0, WAIT_MS_MAX);
     boolean waits = body.countOr(1, "minBytes", 0, 1) > 0 && !entries.isEmpty();
     int bytesMax = (int) body.countOr(BYTES_MAX, "maxBytes", 1, BYTES_MAX);
+    body.reportUnread(ignored);
     return new FetchRequest(entries, waits ? waitMs : 0, bytesMax, bytes.length);
   }
 }

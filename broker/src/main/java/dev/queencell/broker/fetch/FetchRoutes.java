@@ -4,7 +4,6 @@ import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.LogView;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
-import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.LongPoll;
 import dev.queencell.broker.http.Meters;
 import dev.queencell.broker.json.JsonOut;
@@ -66,7 +65,7 @@ public final class FetchRoutes {
 
   private JsonOut fetch(ApiRequest request) {
     var tenant = request.tenant();
-    var fetch = request.body(FetchRequest::read);
+    var fetch = request.body(body -> FetchRequest.read(body, request.exchange.ignored));
     var views = awaitViews(request, tenant, fetch);
     return views.stream().allMatch(LogView::isAtEnd)
         ? write(request, fetch, views)
@@ -133,8 +132,8 @@ public final class FetchRoutes {
   private ObjectNode changed(ApiRequest request) {
     refuseWhilePaused();
     var tenant = request.tenant();
-    var body = request.body();
+    var _ = request.body();
     var share = request.reserve(ANSWER_BYTES_MIN, LIST_BYTES_MAX);
-    return changed.answer(tenant, Fields.of(body), (int) (share.bytes() / LIST_ROW_BYTES));
+    return changed.answer(tenant, request.fields(), (int) (share.bytes() / LIST_ROW_BYTES));
   }
 }

@@ -41,6 +41,7 @@ public final class ApiRequest {
   private UUID tenant;
   private Query query;
   private byte[] heldBody;
+  private Fields fields;
 
   ApiRequest(Context ctx, ApiRoutes api) {
     this.ctx = ctx;
@@ -184,6 +185,33 @@ public final class ApiRequest {
     }
     try (var body = api.bodies().read(ctx)) {
       return reader.apply(body.bytes());
+    }
+  }
+
+  /** The body's fields. The response names those that the handler never asks for. */
+  public Fields fields() {
+    fields = Fields.of(body());
+    return fields;
+  }
+
+  /** The same for a body with {@code operations}, for which a bare array may stand. */
+  public Fields batchFields() {
+    fields = Fields.ofBatch(body());
+    return fields;
+  }
+
+  /** Notes the inputs that the handler has not asked for. A destructive call has refused those. */
+  void collectIgnored() {
+    if (Routing.of(ctx).takes() != null) {
+      return;
+    }
+    if (query == null) {
+      exchange.ignored.addQuery(exchange.query());
+    } else {
+      query.reportUnread(exchange.ignored);
+    }
+    if (fields != null) {
+      fields.reportUnread(exchange.ignored);
     }
   }
 

@@ -43,6 +43,9 @@ public record ApiRoutes(
   /** The CPU that a byte of an answer takes in broker, kernel and proxy, roughly. */
   private static final long ANSWER_BYTE_NANOS = 5;
 
+  /** Room for the names of ignored fields, so that adding them does not double a large buffer. */
+  private static final int IGNORED_BYTES = 8 * 1024;
+
   public ApiRoutes(RoutesConfig server, Engine engine, Tenancy tenancy, BodyBudget bodies) {
     this(server, engine, tenancy, bodies, UnaryOperator.identity());
   }
@@ -93,9 +96,10 @@ public record ApiRoutes(
   }
 
   /** An answer, or a piece of a page; {@code rest} is the page while more pieces follow. */
-  private record Written(int status, String contentType, byte[] body, int length, StoredPage rest) {
-    Written(int status, byte[] json, int length, StoredPage rest) {
-      this(status, Answer.JSON, json, length, rest);
+  private record Written(
+      int status, String contentType, byte[] body, int length, StoredPage rest, boolean isPage) {
+    Written(int status, byte[] json, int length, StoredPage rest, boolean isPage) {
+      this(status, Answer.JSON, json, length, rest, isPage);
     }
   }
 
@@ -122,12 +126,31 @@ public record ApiRoutes(
                 return work.get();
               });
     }
+    written = withIgnored(request, written);
     if (written.rest == null) {
       Answer.send(request.ctx, written.status, written.contentType, written.body, written.length);
     } else {
       Answer.inPieces(request.ctx).write(written.body, 0, written.length);
     }
     return written.rest;
+  }
+
+  /**
+   * Names what a successful call has ignored. Pages and arrays hold rows, so only their header
+   * does.
+   */
+  private static Written withIgnored(ApiRequest request, Written written) {
+    request.collectIgnored();
+    if (written.status >= 300
+        || !request.exchange.nameIgnored()
+        || written.isPage
+        || !written.contentType.equals(Answer.JSON)
+        || written.body[0] != '{') {
+      return written;
+    }
+    var json = new JsonOut(written.length + IGNORED_BYTES).raw(written.body, 0, written.length);
+    json = request.exchange.ignored.addTo(json);
+    return new Written(written.status, json.buffer(), json.size(), null, false);
   }
 
   /**
@@ -169,19 +192,20 @@ public record ApiRoutes(
   private static Written write(ApiRequest request, Object answer, Share share) {
     var written =
         switch (answer) {
-          case JsonOut json -> new Written(200, json.buffer(), json.size(), null);
+          case JsonOut json -> new Written(200, json.buffer(), json.size(), null, false);
           case Text text -> {
             var bytes = text.text.getBytes(StandardCharsets.UTF_8);
-            yield new Written(200, text.contentType, bytes, bytes.length, null);
+            yield new Written(200, text.contentType, bytes, bytes.length, null, false);
           }
           case StoredPage page -> {
             var piece = page.nextPiece(request.pieceBytes());
-            yield new Written(200, piece.buffer(), piece.size(), page.hasMore() ? page : null);
+            yield new Written(
+                200, piece.buffer(), piece.size(), page.hasMore() ? page : null, true);
           }
           default -> {
             var json = Document.bytes(answer);
             int status = answer instanceof Document document ? document.status() : 200;
-            yield new Written(status, json, json.length, null);
+            yield new Written(status, json, json.length, null, false);
           }
         };
     if (written.rest == null) {

@@ -31,6 +31,9 @@ public abstract sealed class Exchange implements Executor permits SelectorExchan
 
   private Runnable onEnd;
 
+  /** What the request's parsers have skipped. */
+  public final IgnoredFields ignored = new IgnoredFields();
+
   /** The value of a header field; null for none. */
   public abstract String header(String name);
 
@@ -137,7 +140,22 @@ public abstract sealed class Exchange implements Executor permits SelectorExchan
   public void answerCount(MessageCount count) {}
 
   public final void send(int status, JsonOut json) {
-    send(status, json.buffer(), json.size());
+    var named = nameIgnored(json);
+    send(status, named.buffer(), named.size());
+  }
+
+  /** Names the {@link #ignored} fields in the response's header; false when there are none. */
+  public final boolean nameIgnored() {
+    if (ignored.isEmpty()) {
+      return false;
+    }
+    answerHeader(IgnoredFields.HEADER, ignored.headerValue());
+    return true;
+  }
+
+  /** Names them in the header and in a finished body; returns the body to send. */
+  public final JsonOut nameIgnored(JsonOut json) {
+    return nameIgnored() ? ignored.addTo(json) : json;
   }
 
   /** Answers with JSON, or in the {@code Content-Type} that was set. */

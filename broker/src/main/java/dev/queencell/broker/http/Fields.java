@@ -29,8 +29,24 @@ public final class Fields {
   /** Digits of a number before and behind its point: room for every double. */
   private static final int DIGITS_MAX = 350;
 
-  private final Map<String, Slice> values = new LinkedHashMap<>();
+  private final Map<String, Value> values = new LinkedHashMap<>();
   private final String prefix;
+
+  /** A field's JSON, whether it was asked for, and the objects that were read from it. */
+  private static final class Value {
+    final Slice json;
+    boolean read;
+    List<Fields> objects = List.of();
+
+    Value(Slice json, boolean read) {
+      this.json = json;
+      this.read = read;
+    }
+
+    boolean isNull() {
+      return json.array()[json.offset()] == 'n';
+    }
+  }
 
   private Fields(Slice object, String place) {
     this.prefix = place.isEmpty() ? "" : place + ".";
@@ -41,7 +57,7 @@ public final class Fields {
     }
     scan.open();
     for (var name = scan.nextName(); name != null; name = scan.nextName()) {
-      values.put(name, scan.raw());
+      values.put(name, new Value(scan.raw(), false));
       if (values.size() > FIELDS_MAX) {
         throw HttpProblem.badRequest(what + " has more than " + FIELDS_MAX + " fields");
       }
@@ -65,13 +81,13 @@ public final class Fields {
   /** An object of one field. */
   public static Fields of(String name, Slice value) {
     var fields = of(new byte[0]);
-    fields.values.put(name, value);
+    fields.values.put(name, new Value(value, true));
     return fields;
   }
 
   /** Adds a text that the path or the query gave; null is absent. */
   public Fields with(String name, String text) {
-    values.put(name, Slice.of(Json.bytes(text)));
+    values.put(name, new Value(Slice.of(Json.bytes(text)), true));
     return this;
   }
 
@@ -118,7 +134,38 @@ public final class Fields {
 
   /** The JSON text of a field; null when there is no such field. */
   public Slice raw(String name) {
-    return values.get(name);
+    var value = values.get(name);
+    if (value == null) {
+      return null;
+    }
+    value.read = true;
+    return value.json;
+  }
+
+  /** The names of the fields that nobody has asked for, except those that are null. */
+  public Stream<String> unread() {
+    return values.entrySet().stream()
+        .filter(field -> !field.getValue().read && !field.getValue().isNull())
+        .map(Map.Entry::getKey);
+  }
+
+  /** Reports the {@link #unread} fields, also of nested objects, and releases those objects. */
+  public void reportUnread(IgnoredFields ignored) {
+    values.forEach(
+        (name, value) -> {
+          if (!value.read && !value.isNull()) {
+            ignored.add(prefix, name);
+          }
+          value.objects.forEach(object -> object.reportUnread(ignored));
+          value.objects = List.of();
+        });
+  }
+
+  private List<Fields> nested(String name, List<Fields> objects) {
+    if (!objects.isEmpty()) {
+      values.get(name).objects = objects;
+    }
+    return objects;
   }
 
   /** The headers of the message that these fields describe, as they are stored; null for none. */
@@ -206,12 +253,13 @@ public final class Fields {
 
   /** An object; null when the field is absent. */
   public Fields object(String name) {
-    return has(name) ? new Fields(raw(name), place(name)) : null;
+    return has(name) ? nested(name, List.of(new Fields(raw(name), place(name)))).getFirst() : null;
   }
 
   /** An array of objects; empty when the field is absent. */
   public List<Fields> objects(String name, int countMax) {
-    return list(name, countMax, (value, element) -> new Fields(value, place(element)));
+    return nested(
+        name, list(name, countMax, (value, element) -> new Fields(value, place(element))));
   }
 
   /** An array of texts; empty when the field is absent. */

@@ -82,6 +82,7 @@ public record OwnerForward(
           "Content-Length",
           "Cache-Control",
           "Retry-After",
+          IgnoredFields.HEADER,
           "WWW-Authenticate",
           "ETag",
           HttpProblem.DONE_HEADER,

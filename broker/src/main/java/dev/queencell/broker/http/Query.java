@@ -6,7 +6,7 @@ import dev.queencell.platform.HttpProblem;
 import io.javalin.http.Context;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.UUID;
 
@@ -15,7 +15,18 @@ import java.util.UUID;
  * value counts as absent; of a repeated name the last one counts.
  */
 public final class Query {
-  private final Map<String, String> values = new HashMap<>();
+  private final Map<String, Parameter> values = new LinkedHashMap<>();
+
+  private static final class Parameter {
+    /** Null for a name without {@code =}, which has no effect. */
+    final String value;
+
+    boolean read;
+
+    Parameter(String value) {
+      this.value = value;
+    }
+  }
 
   private Query() {}
 
@@ -40,7 +51,10 @@ public final class Query {
       int equals = raw.indexOf('=', from);
       if (equals > from && equals < end) {
         query.values.put(
-            decode(raw.substring(from, equals)), decode(raw.substring(equals + 1, end)));
+            decode(raw.substring(from, equals)),
+            new Parameter(decode(raw.substring(equals + 1, end))));
+      } else if (end > from && equals != from) {
+        query.values.putIfAbsent(raw.substring(from, end), new Parameter(null));
       }
       from = end + 1;
     }
@@ -49,7 +63,7 @@ public final class Query {
 
   /** A text; null when it is absent or empty. */
   public String text(String name) {
-    var value = values.get(name);
+    var value = textOrEmpty(name);
     return value == null || value.isEmpty() ? null : value;
   }
 
@@ -63,7 +77,7 @@ public final class Query {
    * variable, is refused: it must not mean everything.
    */
   public String narrowing(String name) {
-    if ("".equals(values.get(name))) {
+    if ("".equals(textOrEmpty(name))) {
       throw HttpProblem.badRequest(
           "bad query: " + name + " is empty; give a value or leave it out");
     }
@@ -72,7 +86,22 @@ public final class Query {
 
   /** A text that may be empty; null when it is absent. */
   public String textOrEmpty(String name) {
-    return values.get(name);
+    var parameter = values.get(name);
+    if (parameter == null || parameter.value == null) {
+      return null;
+    }
+    parameter.read = true;
+    return parameter.value;
+  }
+
+  /** Reports the parameters that nobody has asked for. A proxy adds {@code again} to a retry. */
+  public void reportUnread(IgnoredFields ignored) {
+    values.forEach(
+        (name, parameter) -> {
+          if (!parameter.read && !"".equals(parameter.value) && !name.equals("again")) {
+            ignored.add("?", name);
+          }
+        });
   }
 
   /** A whole number, clamped into an int. */

@@ -64,12 +64,12 @@ public final class KvRoutes {
   }
 
   private ObjectNode batch(ApiRequest request) {
-    var asked = operationsOf(request.body());
+    var asked = operationsOf(request);
     return answer(request, asked, results -> Json.object().putPOJO("results", results));
   }
 
   private Document locks(ApiRequest request) {
-    var asked = operationsOf(request.body());
+    var asked = operationsOf(request);
     var batch = new LockBatch(store, request.tenant(), asked);
     var share = request.hold(store.share(request.tenant(), batch.readsHolders()));
     while (!store.ride(request.tenant(), batch)) {
@@ -81,14 +81,14 @@ public final class KvRoutes {
     return Document.of("results", EntryStore.afterChanges(() -> batch.results(share.bytes())));
   }
 
-  private static List<Fields> operationsOf(byte[] body) {
-    var fields = Fields.ofBatch(body).require("operations");
+  private static List<Fields> operationsOf(ApiRequest request) {
+    var fields = request.batchFields().require("operations");
     KvReader.refuseTenant(fields);
     return fields.objects("operations", KvBatch.OPERATIONS_MAX);
   }
 
   private ObjectNode single(ApiRequest request, String op) {
-    var fields = Fields.of(request.body());
+    var fields = request.fields();
     for (var name : IN_PATH) {
       if (fields.raw(name) != null) {
         throw fields.wrong(name, "comes from method and path, and has no place in the body");
@@ -118,9 +118,9 @@ public final class KvRoutes {
   }
 
   private ObjectNode list(ApiRequest request) {
-    var body = request.body();
+    var fields = request.fields();
     var share = request.hold(store.share(request.tenant(), true));
-    var fields = Fields.of(body);
+
     KvReader.refuseTenant(fields);
     var scan = new KvReader(request.tenant(), false).page(fields, "namespace");
     long now = store.nowMicros();

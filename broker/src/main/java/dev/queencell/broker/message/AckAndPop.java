@@ -50,6 +50,7 @@ final class AckAndPop {
     this.query = popQuery;
     this.refusedByProxy = parameters.text(Route.POP_REFUSED);
     this.repeated = parameters.flag("again");
+    parameters.reportUnread(exchange.ignored);
   }
 
   /**
@@ -58,7 +59,7 @@ final class AckAndPop {
    * @throws HttpProblem 400 when the body or the query is wrong; then nothing is started
    */
   void start(Engine engine, byte[] body) {
-    var acks = AckBody.parseBatch(body);
+    var acks = AckBody.parseBatch(body, exchange.ignored);
     check(acks.items());
     var endBurst = engine.burst();
     CompletableFuture<List<AckOutcome>> outcomes;

@@ -3,8 +3,11 @@ package dev.queencell.broker.message;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.Transactions.Ack;
+import dev.queencell.broker.http.IgnoredFields;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.platform.HttpProblem;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -21,8 +24,8 @@ public record AckBody(String group, List<AckItem> items) {
    *
    * @throws HttpProblem 400 naming the field that is wrong
    */
-  static AckBody parseSingle(byte[] body) {
-    var reader = new ItemReader(body, "transactionId", null);
+  static AckBody parseSingle(byte[] body, IgnoredFields ignored) {
+    var reader = new ItemReader(body, "transactionId", null, ignored);
     var ack = reader.ack();
     reader.scan.end();
     return new AckBody(ack.group(), List.of(ack.item()));
@@ -33,24 +36,31 @@ public record AckBody(String group, List<AckItem> items) {
    *
    * @throws HttpProblem 400 naming the field that is missing or wrong
    */
-  static AckBody parseBatch(byte[] body) {
-    var reader = new ItemReader(body, ITEMS, null);
+  static AckBody parseBatch(byte[] body, IgnoredFields ignored) {
+    var reader = new ItemReader(body, ITEMS, null, ignored);
     var scan = reader.scan;
     scan.open();
     var group = PopRequest.QUEUE_MODE;
-    List<AckItem> items = null;
+    List<Ack> acks = null;
     for (var field = scan.nextField(GROUP, ITEMS);
         field != null;
         field = scan.nextField(GROUP, ITEMS)) {
       switch (field) {
         case GROUP -> group = reader.group(GROUP);
-        case ITEMS -> items = reader.list(ITEMS, Limits.ACK_ITEMS_MAX, () -> reader.ack().item());
-        default -> scan.skip();
+        case ITEMS -> acks = reader.list(ITEMS, Limits.ACK_ITEMS_MAX, reader::ack);
+        default -> reader.skipUnknown();
       }
     }
     scan.end();
-    if (items == null) {
+    if (acks == null) {
       throw BodyScan.bad("acknowledgments is missing");
+    }
+    var items = new ArrayList<AckItem>(acks.size());
+    for (var ack : acks) {
+      if (!ack.group().equals(PopRequest.QUEUE_MODE) && !ack.group().equals(group)) {
+        ignored.add(ITEMS + "[].", GROUP);
+      }
+      items.add(ack.item());
     }
     return new AckBody(group, items);
   }

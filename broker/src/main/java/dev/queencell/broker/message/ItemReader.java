@@ -8,6 +8,7 @@ import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.Transactions.Ack;
 import dev.queencell.broker.engine.Transactions.Push;
+import dev.queencell.broker.http.IgnoredFields;
 import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.Uuids;
 import dev.queencell.broker.json.BodyScan;
@@ -66,6 +67,10 @@ final class ItemReader {
 
   final BodyScan scan;
   private final Slice producer;
+  private final IgnoredFields ignored;
+
+  /** The list whose items have the field {@code type}, which the caller has read; or null. */
+  private final String typedList;
 
   /** The trace context of pushed items that have none of their own; null for none. */
   private TraceContext requestTrace;
@@ -100,7 +105,9 @@ final class ItemReader {
    * @param mainField is named when the body is no object
    * @param producer who pushes, as UTF-8; null for nobody. A body that names one is not believed.
    */
-  ItemReader(byte[] body, String mainField, Slice producer) {
+  ItemReader(byte[] body, String mainField, Slice producer, IgnoredFields ignored) {
+    this.ignored = ignored;
+    this.typedList = mainField.equals("operations") ? mainField : null;
     this.scan = new BodyScan(body);
     this.producer = producer;
     if (scan.kind() != Kind.OBJECT) {
@@ -136,6 +143,15 @@ final class ItemReader {
     list = outerList;
     index = outerIndex;
     return items;
+  }
+
+  /** Skips a field that nobody asked for, and has the response name it. */
+  void skipUnknown() {
+    if (list != null && list.equals(typedList) && scan.unknownName().equals("type")) {
+      scan.skip();
+    } else {
+      ignored.skip(list == null ? "" : list + "[].", scan);
+    }
   }
 
   /** Reads an item of a push. */
@@ -183,7 +199,7 @@ final class ItemReader {
         case "headers" -> headers = scan.raw();
         case "traceparent" -> traceparent = scan.raw();
         case "tracestate" -> tracestate = scan.raw();
-        default -> scan.skip();
+        default -> skipUnknown();
       }
       if (field.equals("queue") || field.equals("partition")) {
         namesTo = onlyNames ? scan.mark() : 0;
@@ -269,7 +285,7 @@ final class ItemReader {
         case "giveBack" -> givenBack = scan.raw().text().equals("true");
         case "offset" -> offset = offset();
         case "consumerGroup" -> group = group(field);
-        default -> scan.skip();
+        default -> skipUnknown();
       }
     }
     status = givenBack ? status.givenBack() : status;

@@ -9,6 +9,7 @@ import dev.queencell.broker.http.Answer;
 import dev.queencell.broker.http.BodyBudget;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Exchange;
+import dev.queencell.broker.http.IgnoredFields;
 import dev.queencell.broker.http.MissingFeatures;
 import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.Query;
@@ -19,6 +20,7 @@ import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.http.ThreadExchange;
 import dev.queencell.broker.http.Uuids;
 import dev.queencell.broker.json.BodyScan;
+import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.share.PushAdmission.Ticket;
 import dev.queencell.broker.spool.OwnerClient;
 import dev.queencell.http.selector.AsyncExchange;
@@ -218,7 +220,11 @@ public record MessageRoutes(
     var tenant = tenancy.of(exchange);
     exchange.readBody(
         body -> {
-          var ack = batch ? AckBody.parseBatch(body) : AckBody.parseSingle(body);
+          exchange.ignored.addQuery(exchange.query());
+          var ack =
+              batch
+                  ? AckBody.parseBatch(body, exchange.ignored)
+                  : AckBody.parseSingle(body, exchange.ignored);
           exchange.then(
               engine.startAck(tenant, ack.group(), ack.items()),
               outcomes -> exchange.send(200, AckAnswer.write(ack.items(), outcomes)));
@@ -227,17 +233,20 @@ public record MessageRoutes(
 
   private void renew(Exchange exchange, String leaseId) {
     MissingFeatures.refuse(RENEWAL, exchange.query());
+    exchange.ignored.addQuery(exchange.query());
     var tenant = tenancy.of(exchange);
     exchange.readBody(
         body ->
             exchange.then(
-                engine.startExtend(tenant, leaseId, extendSeconds(body)),
+                engine.startExtend(tenant, leaseId, extendSeconds(body, exchange.ignored)),
                 outcome -> answerRenewal(exchange, leaseId, outcome)));
   }
 
   /** The seconds of a lease renewal. An unreadable body is not refused: it means the default. */
-  private static int extendSeconds(byte[] body) {
-    var seconds = Json.readObjectOrEmpty(body).path("seconds");
+  private static int extendSeconds(byte[] body, IgnoredFields ignored) {
+    var fields = Json.readObjectOrEmpty(body);
+    var seconds = fields.path("seconds");
+    ignored.addAll(seconds.isIntegralNumber() ? fields.without("seconds") : fields);
     return seconds.isIntegralNumber()
         ? (int) Math.clamp(seconds.asDouble(), 1, Limits.LEASE_SECONDS_MAX)
         : EXTEND_SECONDS_DEFAULT;
@@ -252,7 +261,7 @@ public record MessageRoutes(
                 .put("newExpiresAt", outcome.expiresAt())
                 .put("expiresAt", outcome.expiresAt())
                 .put("lease_expires_at", outcome.expiresAt()));
-    exchange.send(200, json, json.length);
+    exchange.send(200, JsonOut.of(json));
   }
 
   /** Takes the pushes from a standby's spool into the engine, never into this spool. */

@@ -69,7 +69,7 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopAnswer.
     int leaseSeconds = Math.min(query.integer("leaseSeconds", 0), Limits.LEASE_SECONDS_MAX);
     var groupName = queueMode ? PopRequest.QUEUE_MODE : Names.checked(group, "consumerGroup");
     boolean fromNew =
-        !queueMode && fromNew(query.text("subscriptionMode"), from, config.subscribeFromNew());
+        fromNew(query.text("subscriptionMode"), from, config.subscribeFromNew()) && !queueMode;
     var fromInstant = queueMode || from == null ? null : Times.parse(from);
     boolean piloted = query.flag("autopilot") && group != null && !conflation;
     var namespace = checkedOrNull(query, "namespace");

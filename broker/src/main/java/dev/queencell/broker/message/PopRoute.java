@@ -23,8 +23,9 @@ public record PopRoute(Pops pops, PayloadCipher cipher, ApiConfig config, HttpCo
    * @param partition null for any
    */
   void serve(Exchange exchange, UUID tenant, String queue, String partition) {
-    var query =
-        PopQuery.of(exchange, tenant, queue, partition, Query.parse(exchange.query()), config);
+    var parameters = Query.parse(exchange.query());
+    var query = PopQuery.of(exchange, tenant, queue, partition, parameters, config);
+    parameters.reportUnread(exchange.ignored);
     var request = query.request();
     if (queue == null && request.namespace() == null && request.task() == null) {
       refuseDiscovery(exchange);
@@ -58,6 +59,7 @@ public record PopRoute(Pops pops, PayloadCipher cipher, ApiConfig config, HttpCo
 
   private void answer(Exchange exchange, PopQuery query, Pop pop, PopResult result) {
     if (result == null) {
+      exchange.nameIgnored();
       exchange.sendNothing();
     } else if (result.claims().isEmpty()) {
       answerEmpty(exchange, query, result.policy());
@@ -82,11 +84,13 @@ public record PopRoute(Pops pops, PayloadCipher cipher, ApiConfig config, HttpCo
 
   static void send(Exchange exchange, Pop pop, JsonOut json) {
     exchange.answerCount(json.marked());
-    pop.send(json.buffer(), json.size());
+    var named = exchange.nameIgnored(json);
+    pop.send(named.buffer(), named.size());
   }
 
   /** Answers 204. Only conflating consumers get a body, which tells of a pause or their policy. */
   private void answerEmpty(Exchange exchange, PopQuery query, PopResult.Policy policy) {
+    exchange.nameIgnored();
     byte[] json = null;
     if (pops.arePaused()) {
       json = query.request().conflation() ? PopAnswer.paused() : null;

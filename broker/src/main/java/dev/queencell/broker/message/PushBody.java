@@ -3,6 +3,7 @@ package dev.queencell.broker.message;
 import dev.queencell.api.json.BinaryPush;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.http.IgnoredFields;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.http.TraceContext;
 import dev.queencell.platform.HttpProblem;
@@ -21,9 +22,10 @@ final class PushBody {
    * @param trace the request's trace context; null for none
    * @throws HttpProblem 400 naming the field that is missing or wrong
    */
-  static List<PushItem> parse(byte[] body, Slice producer, TraceContext trace) {
+  static List<PushItem> parse(
+      byte[] body, Slice producer, TraceContext trace, IgnoredFields ignored) {
     BinaryPush.refuse(body);
-    var reader = new ItemReader(body, ITEMS, producer).tracedBy(trace);
+    var reader = new ItemReader(body, ITEMS, producer, ignored).tracedBy(trace);
     var scan = reader.scan;
     List<PushItem> items = null;
     scan.open();
@@ -31,7 +33,7 @@ final class PushBody {
       if (field.equals(ITEMS)) {
         items = reader.list(ITEMS, Limits.PUSH_ITEMS_MAX, reader::pushItem);
       } else {
-        scan.skip();
+        reader.skipUnknown();
       }
     }
     scan.end();

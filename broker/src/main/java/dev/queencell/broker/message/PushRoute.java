@@ -31,10 +31,14 @@ public record PushRoute(Engine engine, Pushes pushes) {
   /** Stores a push. Blocks only for one that may have been stored before ({@code again=true}). */
   void serve(Exchange exchange, UUID tenant, byte[] body) {
     boolean again = exchange.query() != null && Query.parse(exchange.query()).flag("again");
+    exchange.ignored.addQuery(exchange.query());
     var items =
         tagged(
             PushBody.parse(
-                body, exchange.producer(), TraceContext.ofRequest(exchange::headerValues)),
+                body,
+                exchange.producer(),
+                TraceContext.ofRequest(exchange::headerValues),
+                exchange.ignored),
             OwnerForward.tagOf(exchange.header(OwnerForward.LEASE_HEADER), again));
     var uncovered = again ? notDeduplicated(tenant, items) : List.<PushItem>of();
     if (uncovered.isEmpty()) {

@@ -6,6 +6,7 @@ import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.engine.Transactions.Operation;
 import dev.queencell.broker.engine.Transactions.Push;
 import dev.queencell.broker.http.Fields;
+import dev.queencell.broker.http.IgnoredFields;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.kv.KvBatch;
 import dev.queencell.broker.store.Slice;
@@ -30,8 +31,9 @@ record TransactionBody(
    * @param trace the request's trace context; null for none
    * @throws HttpProblem 400 naming the field that is missing or wrong
    */
-  static TransactionBody parse(byte[] body, Slice producer, TraceContext trace) {
-    return new Parser(new ItemReader(body, "operations", producer).tracedBy(trace)).read();
+  static TransactionBody parse(
+      byte[] body, Slice producer, TraceContext trace, IgnoredFields ignored) {
+    return new Parser(new ItemReader(body, "operations", producer, ignored).tracedBy(trace)).read();
   }
 
   /** The operations, with tags on their messages from this one on; for null, as they are. */
@@ -74,7 +76,7 @@ record TransactionBody(
               kv = Fields.of(field, scan.raw()).objects(field, KvBatch.RIDER_OPERATIONS_MAX);
           case "timers" ->
               timers = Fields.of(field, scan.raw()).objects(field, TimerBatch.OPERATIONS_MAX);
-          default -> scan.skip();
+          default -> reader.skipUnknown();
         }
       }
       scan.end();
@@ -147,7 +149,7 @@ record TransactionBody(
           count -= pushes.size();
           pushes = reader.list(field, Integer.MAX_VALUE, () -> counted(reader.transactionPush()));
         } else {
-          scan.skip();
+          reader.skipUnknown();
         }
       }
       return List.copyOf(pushes);

@@ -55,7 +55,11 @@ public record TransactionRoutes(
     try (var body = bodies.read(ctx)) {
       var parsed =
           TransactionBody.parse(
-              body.bytes(), producer, TraceContext.ofRequest(exchange::headerValues));
+              body.bytes(),
+              producer,
+              TraceContext.ofRequest(exchange::headerValues),
+              exchange.ignored);
+      exchange.ignored.addQuery(exchange.query());
 
       var tag = OwnerForward.tagOf(ctx.header(OwnerForward.LEASE_HEADER), false);
       var request = new Transactions.Request(tenant, parsed.tagged(tag), parsed.requiredLeases());
@@ -65,16 +69,22 @@ public record TransactionRoutes(
         if (!parsed.kv().isEmpty() || !parsed.timers().isEmpty()) {
           throw PushTag.inDoubt();
         }
-        Answer.send(ctx, 200, document(parsed, earlier, List.of()));
+        Answer.send(ctx, 200, exchange.nameIgnored(document(parsed, earlier, List.of())));
         return;
       }
       int schedulesMax = PlanHeaders.limit(ctx::header, PlanHeaders.SCHEDULES_MAX);
       try (var riders = new Riders(store, maintenance, tenant, producer, schedulesMax, parsed)) {
+        parsed.kv().forEach(fields -> fields.reportUnread(exchange.ignored));
+        parsed.timers().forEach(fields -> fields.reportUnread(exchange.ignored));
         var outcome = transactions.execute(request, riders.all());
         if (outcome.reason() == null) {
-          Answer.send(ctx, 200, document(parsed, outcome, Payer.as(tenant, riders::results)));
+          Answer.send(
+              ctx,
+              200,
+              exchange.nameIgnored(document(parsed, outcome, Payer.as(tenant, riders::results))));
         } else {
-          Answer.send(ctx, 200, undone(outcome, riders));
+          Answer.send(
+              ctx, 200, exchange.nameIgnored(JsonOut.of(Json.bytes(undone(outcome, riders)))));
         }
       }
     } catch (Refusal e) {

@@ -5,7 +5,7 @@ import dev.queencell.broker.engine.ExpiringMessages;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
-import dev.queencell.broker.http.IgnoredOptions;
+import dev.queencell.broker.http.IgnoredFields;
 import dev.queencell.broker.http.MissingFeatures;
 import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.Times;
@@ -57,7 +57,7 @@ public record ConfigureRoute(Engine engine) {
     try {
       var expiring = engine.expiringUnder(tenant, queue, options, replace);
       var view = engine.configure(tenant, queue, namespace, task, options, replace);
-      return IgnoredOptions.addTo(
+      return IgnoredFields.addOptions(
           withWarning(new QueueDocuments(view).configured(), expiring), ignored.stream());
     } catch (IllegalArgumentException e) {
       throw HttpProblem.badRequest(e.getMessage());

@@ -113,6 +113,8 @@ record CycleBody(
   private static StreamAck ack(StateAddress address, Fields cycle) {
     var ack = cycle.object("ack");
     int all = Integer.MAX_VALUE;
+    // Clients send the count also where the whole lease is released.
+    var _ = ack.raw("count");
     return new StreamAck(
         address.partitionId(),
         isGiven(cycle, "consumer_group")

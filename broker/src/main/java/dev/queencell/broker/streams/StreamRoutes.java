@@ -61,9 +61,9 @@ public final class StreamRoutes {
   }
 
   private Fields fields(ApiRequest request) {
-    var body = request.body();
+    var _ = request.body();
     maintenance.refuseIfPaused(Switches.Kind.STREAMS, "streams");
-    return Fields.of(body).withoutTenant();
+    return request.fields().withoutTenant();
   }
 
   /** Adds {@code success:false} to the refusals of a route. */
@@ -82,6 +82,7 @@ public final class StreamRoutes {
   private Document cycle(ApiRequest request, Fields fields) {
     var address = StateAddress.read(request.tenant(), fields, calls);
     var cycle = new Cycle(CycleBody.read(address, request.exchange.producer(), fields));
+    fields.reportUnread(request.exchange.ignored);
     (store.ride(address.tenant(), cycle) ? committed : undone).increment();
     return cycle.document();
   }

@@ -108,7 +108,9 @@ public record SystemRoutes(
   }
 
   private static boolean enabled(ApiRequest request) {
-    var enabled = request.json().path("enabled");
+    var body = request.json();
+    var enabled = body.path("enabled");
+    request.exchange.ignored.addAll(body.without("enabled"));
     if (!enabled.isBoolean()) {
       throw HttpProblem.badRequest("enabled (boolean) is required");
     }

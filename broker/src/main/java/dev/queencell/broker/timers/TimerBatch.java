@@ -2,6 +2,7 @@ package dev.queencell.broker.timers;
 
 import dev.queencell.broker.entries.Refusal;
 import dev.queencell.broker.http.Fields;
+import dev.queencell.broker.http.IgnoredFields;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.store.Timeline;
@@ -30,6 +31,9 @@ public final class TimerBatch implements Rider {
   private final int schedulesMax;
   private final List<TimerOperation> operations = new ArrayList<>();
 
+  /** For each operation: its fields that have no effect. */
+  private final List<List<String>> ignored = new ArrayList<>();
+
   /** For each operation: the timer that was pending before; null for none. */
   private final PendingTimer[] before;
 
@@ -57,6 +61,7 @@ public final class TimerBatch implements Rider {
     var named = new HashSet<EntryKey>();
     for (var fields : asked) {
       operations.add(TimerOperation.read(tenant, fields));
+      ignored.add(IgnoredFields.shown(fields.unread()));
       if (!named.add(operations.getLast().key())) {
         throw fields.wrong("timerKey", "is named a second time; a call names a timer once");
       }
@@ -214,6 +219,7 @@ public final class TimerBatch implements Rider {
     boolean wasPending = before[index] != null;
     var result =
         Json.object().put("queue", operation.key().space()).put("timerKey", operation.key().key());
+    ignored.get(index).forEach(name -> result.withArrayProperty(IgnoredFields.FIELD).add(name));
     return switch (operation) {
       case Cancel cancel when !wasPending ->
           result.put("ok", false).put("status", "absent").put("txn", cancel.txn());

@@ -41,7 +41,7 @@ public record TimerRoutes(EntryStore store, Maintenance maintenance) {
   }
 
   private Document batch(ApiRequest request) {
-    var fields = Fields.ofBatch(request.body()).require("operations");
+    var fields = request.batchFields().require("operations");
     TimerOperation.refuseOwnFields(fields);
     var operations = fields.objects("operations", TimerBatch.OPERATIONS_MAX);
     return Document.of("results", run(request, operations));

@@ -4,6 +4,7 @@ import dev.queencell.api.json.JsonScan.Kind;
 import dev.queencell.broker.engine.History;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.http.IgnoredFields;
 import dev.queencell.broker.http.Names;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.store.Slice;
@@ -26,7 +27,7 @@ final class TraceBody {
    *
    * @throws HttpProblem 400 naming the field that is missing or wrong
    */
-  static History.Trace parse(byte[] body) {
+  static History.Trace parse(byte[] body, IgnoredFields ignored) {
     var scan = new BodyScan(body);
     if (scan.kind() != Kind.OBJECT) {
       throw BodyScan.bad("expected an object");
@@ -46,7 +47,7 @@ final class TraceBody {
         case "eventType" -> eventType = text(scan, field);
         case "data" -> data = scan.skipNull() ? null : scan.raw();
         case "traceNames" -> names = names(scan);
-        default -> scan.skip();
+        default -> ignored.skip("", scan);
       }
     }
     scan.end();

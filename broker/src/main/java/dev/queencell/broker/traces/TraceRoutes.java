@@ -55,7 +55,7 @@ public record TraceRoutes(WriterCalls calls, Tenancy tenancy) {
 
   private Document record(ApiRequest request) {
     var tenant = request.tenant();
-    var trace = TraceBody.parse(request.body());
+    var trace = TraceBody.parse(request.body(), request.exchange.ignored);
     boolean isUuid = PartitionId.parse(trace.partitionId()) != null;
     if (!isUuid && !tenancy.isEnabled()) {
       throw new HttpProblem(500, "trace failed: " + AckOutcome.noUuid(trace.partitionId()), null);

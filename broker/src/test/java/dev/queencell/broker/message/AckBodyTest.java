@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckStatus;
+import dev.queencell.broker.http.IgnoredFields;
 import dev.queencell.platform.HttpProblem;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -79,7 +80,8 @@ class AckBodyTest {
   void aReasonThatIsNoTextIsTakenAsItIsWrittenAndRefusesNothing() {
     var ack =
         batch(
-            "{\"acknowledgments\":[{\"error\":{\"code\": 7}},{\"error\":[\"\u00e9\"]},{\"error\":1.50},"
+            "{\"acknowledgments\":[{\"error\":{\"code\":"
+                + " 7}},{\"error\":[\"\u00e9\"]},{\"error\":1.50},"
                 + "{\"error\":false},{\"error\":null},{\"error\":[\""
                 + "\u20ac".repeat(5000)
                 + "\"]}]}");
@@ -117,11 +119,11 @@ class AckBodyTest {
   }
 
   private static AckBody single(String body) {
-    return AckBody.parseSingle(body.getBytes(UTF_8));
+    return AckBody.parseSingle(body.getBytes(UTF_8), new IgnoredFields());
   }
 
   private static AckBody batch(String body) {
-    return AckBody.parseBatch(body.getBytes(UTF_8));
+    return AckBody.parseBatch(body.getBytes(UTF_8), new IgnoredFields());
   }
 
   private static String refusal(String body) {
@@ -145,8 +147,14 @@ class AckBodyTest {
         var item = form.formatted("b").replace('\'', '"');
         var batch =
             "{'acknowledgments':[%s,%s]}".formatted(before.formatted("a"), item).replace('\'', '"');
-        var alone = AckBody.parseSingle(item.getBytes(StandardCharsets.UTF_8)).items().getFirst();
-        var second = AckBody.parseBatch(batch.getBytes(StandardCharsets.UTF_8)).items().getLast();
+        var alone =
+            AckBody.parseSingle(item.getBytes(StandardCharsets.UTF_8), new IgnoredFields())
+                .items()
+                .getFirst();
+        var second =
+            AckBody.parseBatch(batch.getBytes(StandardCharsets.UTF_8), new IgnoredFields())
+                .items()
+                .getLast();
         assertEquals(fieldsOf(alone), fieldsOf(second), batch);
       }
     }

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.api.json.JsonGrammar;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.http.IgnoredFields;
 import dev.queencell.broker.json.JsonTexts;
 import dev.queencell.platform.HttpProblem;
 import java.util.Arrays;
@@ -166,16 +167,21 @@ class PushBodyTest {
     byte[] bytes = body.getBytes(UTF_8);
     for (int length = 0; length < bytes.length; length++) {
       var part = Arrays.copyOf(bytes, length);
-      assertThrows(HttpProblem.class, () -> PushBody.parse(part, null, null), "cut at " + length);
+      assertThrows(
+          HttpProblem.class,
+          () -> PushBody.parse(part, null, null, new IgnoredFields()),
+          "cut at " + length);
     }
-    assertEquals(1, PushBody.parse(bytes, null, null).size());
+    assertEquals(1, PushBody.parse(bytes, null, null, new IgnoredFields()).size());
   }
 
   @Test
   void malformedUtf8IsRefusedAlsoInsideAPayload() {
     byte[] bytes = "{\"items\":[{\"queue\":\"q\",\"payload\":\"ab\"}]}".getBytes(UTF_8);
     bytes[new String(bytes, UTF_8).indexOf("ab")] = (byte) 0xc3;
-    var problem = assertThrows(HttpProblem.class, () -> PushBody.parse(bytes, null, null));
+    var problem =
+        assertThrows(
+            HttpProblem.class, () -> PushBody.parse(bytes, null, null, new IgnoredFields()));
     assertTrue(problem.getMessage().startsWith("bad body: invalid UTF-8 at byte "));
   }
 
@@ -359,7 +365,7 @@ class PushBodyTest {
   @Test
   void payloadsAreSlicesOfTheBody() {
     byte[] body = items(ok()).getBytes(UTF_8);
-    var payload = PushBody.parse(body, null, null).getFirst().payload();
+    var payload = PushBody.parse(body, null, null, new IgnoredFields()).getFirst().payload();
     assertSame(body, payload.array());
     assertArrayEquals("1".getBytes(UTF_8), payload.toBytes());
   }
@@ -399,7 +405,7 @@ class PushBodyTest {
   }
 
   private static List<PushItem> parse(String body) {
-    return PushBody.parse(body.getBytes(UTF_8), null, null);
+    return PushBody.parse(body.getBytes(UTF_8), null, null, new IgnoredFields());
   }
 
   private static String refusal(String body) {

@@ -1,6 +1,7 @@
 package dev.queencell.broker.ephemeral;
 
 import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.store.Slice;
 import java.util.List;
 
@@ -9,7 +10,7 @@ public final class ParsedEphemeral {
   private ParsedEphemeral() {}
 
   public static List<PushItem> messages(byte[] body) {
-    var push = new EphemeralBody(body);
+    var push = new EphemeralBody(Fields.of(body));
     return push.payloads().stream()
         .map(
             bytes ->

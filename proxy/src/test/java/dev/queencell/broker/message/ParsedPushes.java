@@ -2,6 +2,7 @@ package dev.queencell.broker.message;
 
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.Transactions.Push;
+import dev.queencell.broker.http.IgnoredFields;
 import dev.queencell.broker.kv.ParsedKeys;
 import dev.queencell.broker.timers.ParsedTimers;
 import java.util.List;
@@ -12,16 +13,16 @@ public final class ParsedPushes {
   private ParsedPushes() {}
 
   public static List<PushItem> ofPush(byte[] body) {
-    return PushBody.parse(body, null, null);
+    return PushBody.parse(body, null, null, new IgnoredFields());
   }
 
   public static ParsedKeys keysOfTransaction(byte[] body) {
-    return ParsedKeys.of(TransactionBody.parse(body, null, null).kv());
+    return ParsedKeys.of(TransactionBody.parse(body, null, null, new IgnoredFields()).kv());
   }
 
   /** The pushes of a transaction, and then the timers that it schedules. */
   public static List<PushItem> ofTransaction(byte[] body) {
-    var transaction = TransactionBody.parse(body, null, null);
+    var transaction = TransactionBody.parse(body, null, null, new IgnoredFields());
     var pushes =
         transaction.operations().stream()
             .flatMap(one -> one instanceof Push push ? Stream.of(push.item()) : Stream.empty());

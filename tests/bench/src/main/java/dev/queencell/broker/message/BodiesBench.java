@@ -3,6 +3,7 @@ package dev.queencell.broker.message;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.http.IgnoredFields;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.store.Timeline;
@@ -62,7 +63,7 @@ public class BodiesBench {
 
   @Benchmark
   public List<PushItem> readPush() {
-    return PushBody.parse(push, null, null);
+    return PushBody.parse(push, null, null, new IgnoredFields());
   }
 
   @Benchmark

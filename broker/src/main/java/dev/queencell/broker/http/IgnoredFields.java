@@ -1,0 +1,114 @@
+package dev.queencell.broker.http;
+
+import dev.queencell.broker.json.BodyScan;
+import dev.queencell.broker.json.JsonOut;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Json;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * The fields and query parameters of one request that had no effect, which its response names. The
+ * parsers report what they skip or were never asked for, so no list of known names can go stale. A
+ * field is named by its path without indexes, {@code items[].delayMs}, and a parameter as {@code
+ * ?group}. Not thread-safe.
+ */
+public final class IgnoredFields {
+  public static final String HEADER = "x-queen-ignored";
+  public static final String FIELD = "ignoredFields";
+
+  private static final int NAMES_MAX = 20;
+  private static final int NAME_CHARS_MAX = 64;
+  private static final Pattern INDEX = Pattern.compile("\\[\\d+]");
+  private static final Pattern NOT_FOR_HEADER = Pattern.compile("[^!-~]|,");
+
+  private List<String> names = List.of();
+
+  /** Adds {@code ignoredOptions} to the response of a configure call, unless there are none. */
+  public static Document addOptions(Document response, Stream<String> options) {
+    var shown = shown(options);
+    return shown.isEmpty() ? response : response.put("ignoredOptions", shown);
+  }
+
+  /** Some names as a response shows them: bounded in number and length. */
+  public static List<String> shown(Stream<String> names) {
+    return names.limit(NAMES_MAX).map(IgnoredFields::shortened).toList();
+  }
+
+  private static String shortened(String name) {
+    var kept =
+        name.codePoints()
+            .limit(NAME_CHARS_MAX)
+            .map(point -> Character.getType(point) == Character.SURROGATE ? '?' : point)
+            .toArray();
+    return new String(kept, 0, kept.length);
+  }
+
+  /**
+   * Notes a name.
+   *
+   * @param prefix the path in front of the name, such as {@code items[3].}
+   */
+  public void add(String prefix, String name) {
+    if (names.size() == NAMES_MAX || names.contains(prefix + name)) {
+      return;
+    }
+    var path = shortened(INDEX.matcher(prefix).replaceAll("[]") + name);
+    if (!names.contains(path)) {
+      names = new ArrayList<>(names);
+      names.add(path);
+    }
+  }
+
+  /** Notes the fields of an object that are not null. */
+  public void addAll(ObjectNode unused) {
+    unused.propertyNames().stream().filter(unused::hasNonNull).forEach(name -> add("", name));
+  }
+
+  /** Skips the value of an unknown field, and notes the field unless the value is null. */
+  public void skip(String prefix, BodyScan scan) {
+    if (!scan.skipNull()) {
+      add(prefix, scan.unknownName());
+      scan.skip();
+    }
+  }
+
+  /** Notes all parameters of a route that reads none; null is no query. */
+  public void addQuery(String rawQuery) {
+    if (rawQuery == null) {
+      return;
+    }
+    try {
+      Query.parse(rawQuery).reportUnread(this);
+    } catch (HttpProblem badEncoding) {
+      add("?", "");
+    }
+  }
+
+  boolean isEmpty() {
+    return names.isEmpty();
+  }
+
+  String headerValue() {
+    return names.stream()
+        .map(name -> NOT_FOR_HEADER.matcher(name).replaceAll("_"))
+        .collect(Collectors.joining(", "));
+  }
+
+  /** Adds the names to a finished response: to an object, or to an array's first object. */
+  JsonOut addTo(JsonOut json) {
+    var bytes = json.buffer();
+    if (bytes[0] == '{') {
+      return json.reopen().field(FIELD).raw(Json.bytes(names)).raw('}');
+    } else if (bytes[1] != '{') {
+      return json;
+    }
+    var list = Json.bytes(names);
+    var out = new JsonOut(json.size() + list.length + NAME_CHARS_MAX).raw(bytes, 0, 2);
+    return out.field(FIELD).raw(list).raw(',').raw(bytes, 2, json.size() - 2);
+  }
+}

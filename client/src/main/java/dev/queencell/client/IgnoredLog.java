@@ -1,0 +1,35 @@
+package dev.queencell.client;
+
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Warns once for each transport of a field or an option that the server ignores. Thread-safe. */
+final class IgnoredLog {
+  static final String HEADER = "x-queen-ignored";
+
+  private static final Logger LOG = LoggerFactory.getLogger(QueenClient.class);
+  private static final int WARNINGS_MAX = 1_000;
+
+  private final Set<String> logged = ConcurrentHashMap.newKeySet();
+
+  /** Logs the new names in a value of {@link #HEADER}. */
+  void fields(String method, String path, String header) {
+    for (var name : header.split(", ", -1)) {
+      if (isNew(name)) {
+        LOG.warn("the server ignored {} in {} {}", name, method, path);
+      }
+    }
+  }
+
+  void options(String queue, String names) {
+    if (isNew(queue + " " + names)) {
+      LOG.warn("the server ignored these options of queue {}: {}", queue, names);
+    }
+  }
+
+  private boolean isNew(String key) {
+    return logged.size() < WARNINGS_MAX && logged.add(key);
+  }
+}
