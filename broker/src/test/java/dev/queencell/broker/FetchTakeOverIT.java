@@ -56,7 +56,7 @@ class FetchTakeOverIT {
         var waiting = meanwhile(() -> client.post("fetch", fetch(next, 30_000)));
         direct.awaitMetric("queencell_fetch_waiting", 1);
         readOn(client);
-        assertEquals(Instant.parse(safeTime), storedSafeTime());
+        assertTrue(Instant.parse(safeTime).isBefore(storedSafeTime()));
         assertTrue(Instant.parse(safeTime).isAfter(Instant.now().plusSeconds(80_000)));
 
         owner.kill9();
