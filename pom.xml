@@ -78,6 +78,8 @@
     <hikaricp.version>7.1.0</hikaricp.version>
     <!-- ConsolePage names this version in the path of its toolkit. -->
     <htm.version>3.1.1</htm.version>
+    <!-- ConsolePage names this version too. -->
+    <marked.version>16.4.1</marked.version>
     <httpclient5.version>5.6.5</httpclient5.version>
     <jackson.version>3.3.0</jackson.version>
     <!-- For the client library alone, which has to run under Spring Boot 3. -->
@@ -264,6 +266,11 @@
         <groupId>org.mvnpm</groupId>
         <artifactId>htm</artifactId>
         <version>${htm.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.mvnpm</groupId>
+        <artifactId>marked</artifactId>
+        <version>${marked.version}</version>
       </dependency>
       <dependency>
         <groupId>io.javalin</groupId>

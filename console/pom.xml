@@ -21,6 +21,11 @@
       <groupId>org.mvnpm</groupId>
       <artifactId>htm</artifactId>
     </dependency>
+    <!-- Renders the developers' pages in the browser. -->
+    <dependency>
+      <groupId>org.mvnpm</groupId>
+      <artifactId>marked</artifactId>
+    </dependency>
     <dependency>
       <groupId>org.apache.commons</groupId>
       <artifactId>commons-compress</artifactId>
@@ -42,6 +47,10 @@
           <include>typescript/package.json</include>
           <include>typescript/src/*</include>
         </includes>
+      </resource>
+      <resource>
+        <directory>../docs/developers</directory>
+        <targetPath>dev/queencell/console/page/docs</targetPath>
       </resource>
     </resources>
   </build>

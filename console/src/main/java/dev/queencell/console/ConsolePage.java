@@ -20,9 +20,12 @@ import tools.jackson.databind.node.ObjectNode;
 public final class ConsolePage {
   private static final String PATH = "/console";
   private static final Pattern SCREEN = Pattern.compile("(/[a-z-]{0,40})?");
-  private static final Pattern FILE = Pattern.compile("(/[a-z-]{1,40}){1,2}\\.(js|css|svg)");
+  private static final Pattern FILE =
+      Pattern.compile("(/[a-z-]{1,40}){1,2}\\.(js|css|svg|md)|/docs/README\\.md");
   private static final String TOOLKIT =
       "/META-INF/resources/_static/htm/3.1.1/preact/standalone.module.js";
+  private static final String MARKDOWN =
+      "/META-INF/resources/_static/marked/16.4.1/lib/marked.esm.js";
 
   private static final String POLICY =
       "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self';"
@@ -75,6 +78,10 @@ public final class ConsolePage {
     if (!FILE.matcher(path).matches()) {
       throw PageFile.missing();
     }
-    return path.equals("/preact.js") ? TOOLKIT : "page" + path;
+    return switch (path) {
+      case "/preact.js" -> TOOLKIT;
+      case "/marked.js" -> MARKDOWN;
+      default -> "page" + path;
+    };
   }
 }

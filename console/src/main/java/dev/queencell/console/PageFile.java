@@ -16,7 +16,16 @@ import org.eclipse.jetty.http.QuotedQualityCSV;
 record PageFile(String type, String tag, byte[] plain, byte[] compressed) {
   private static final Map<String, String> TYPES =
       Map.of(
-          "html", "text/html", "js", "text/javascript", "css", "text/css", "svg", "image/svg+xml");
+          "html",
+          "text/html",
+          "js",
+          "text/javascript",
+          "css",
+          "text/css",
+          "svg",
+          "image/svg+xml",
+          "md",
+          "text/markdown");
 
   static PageFile read(String resource) {
     try (var in = PageFile.class.getResourceAsStream(resource)) {

@@ -31,6 +31,7 @@ import { Leave } from "./parts/leave.js";
 import { ChangePassword } from "./parts/password.js";
 import { Security } from "./parts/security.js";
 import { SCREENS } from "./screens.js";
+import { Docs } from "./screens/docs.js";
 import { Forgot, SignUp, UseLink } from "./screens/link.js";
 import SignIn from "./screens/sign-in.js";
 
@@ -53,6 +54,7 @@ function Menu({ screens, current }) {
       <nav aria-label="Screens" onClick=${() => setOpen(false)}>
         ${entries.map(entry)}
         <small class="quiet">Help</small>
+        <a href="/console/docs" target="_blank">Tutorial</a>
         <a href="/docs" target="_blank">API reference</a>
       </nav>
       <footer>
@@ -120,6 +122,7 @@ async function enter() {
   const { path, query } = address();
   if (path === "link") return show(html`<${UseLink} key=${location.hash} />`);
   if (path === "sign-up") return show(html`<${SignUp} />`);
+  if (path === "docs") return show(html`<${Docs} page=${query.page} />`);
   if (path === "forgot") return show(html`<${Forgot} />`);
   // No screen of the cluster before may poll or act while the session changes.
   show(html`<p class="loading" aria-busy="true">Loading…</p>`);

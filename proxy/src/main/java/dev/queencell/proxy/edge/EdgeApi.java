@@ -17,6 +17,9 @@ import io.javalin.http.Context;
 import java.io.IOException;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -92,7 +95,7 @@ public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
 
   @Override
   public boolean serve(HttpExchange http) {
-    if (isOwn(http.path())) {
+    if (isOwn(http.path()) || isBrowserAtRoot(http)) {
       if (!PROBES.contains(http.path())) {
         pace(http);
       }
@@ -131,6 +134,15 @@ public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
     }
   }
 
+  /** A call of SQS at the same path has an action in its query or body. */
+  private static boolean isBrowserAtRoot(HttpExchange http) {
+    return http.path().equals("/")
+        && http.method().equals("GET")
+        && Objects.toString(http.header("Accept"), "").contains("text/html")
+        && http.header("Authorization") == null
+        && !Objects.toString(http.query(), "").contains("Action=");
+  }
+
   /** True for the paths that no broker answers. */
   private boolean isOwn(String path) {
     return PROBES.contains(path)
@@ -142,6 +154,8 @@ public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
   private void serveOwn(Context ctx) throws IOException {
     ctx.skipRemainingHandlers();
     switch (ctx.req().getRequestURI()) {
+      case "/" ->
+          HttpServer.relay(ctx, 302, List.of(Map.entry("Location", "/console/")), new byte[0]);
       case "/healthz" -> health(ctx);
       case "/live" -> probed(ctx, 200, "live");
       case "/ready" -> ready(ctx);
