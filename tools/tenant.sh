@@ -14,18 +14,21 @@ Usage: tools/tenant.sh [--home DIR] COMMAND … [--json]
                                     all tenants by slug; with --rows, one page
   top [--search TEXT] [--sort COLUMN] [--troubled] [--idle-days N] [--rows N] [--offset N]
                                     clusters with backlog, rate, dead letters and refusals, worst first
+  find EMAIL | SLUG                 tenants, deleted ones too, with billing contacts and accepted terms
   show SLUG                         a tenant and its clusters
   plans [CODE]                      the plans, and the single messages a second that each carries;
                                     with CODE, every limit of that plan
   define-plan CODE [LIMIT=VALUE …] [FEATURE=on|off …] [--like CODE] [--class shared|dedicated]
                                     make a plan, or change it for all its clusters; a new plan
                                     starts from --like, else without limits
+  delete-plan CODE                  a plan that no cluster uses
   plan CLUSTER CODE                 move a cluster to another plan
   override CLUSTER LIMIT=VALUE …    VALUE is a number, 'unlimited', or 'plan' for the plan's own;
                                     --clear drops all overrides first
   override CLUSTER FEATURE=on|off|plan …
                                     grant or withhold kv, timers, ephemeral, streams, traces, sqs
   grace | suspend | resume SLUG     a tenant's status: no pushes, nothing, everything
+  reopen SLUG                       undo a closing, by an admin or by dormancy, within its seven days
   block | unblock CLUSTER           pushes of one cluster
          [--reason TEXT]            with grace, suspend and block: what the tenant is told
   key CLUSTER [--name TEXT] [--scopes produce,consume,admin,read]
@@ -45,8 +48,11 @@ Usage: tools/tenant.sh [--home DIR] COMMAND … [--json]
                                     a one-time link that resets a password, or invites; it is
                                     printed where the cell has no mail, and with --copy
   sign-up [off|code|open] [--plan CODE] [--per-day N] [--contact TEXT] [--terms-file FILE]
-          [--new-code]              show or change how strangers sign up; a code is shown this once
+          [--service-name TEXT] [--new-code]
+                                    show or change how strangers sign up; a code is shown this once
   sign-up-link REQUEST-ID           the link of a request that waits because the cell has no mail
+  mail                              sent and failed mails, and the last error
+  incidents CLUSTER [--mail on|off] stalled groups, new dead letters and skipping schedules
   usage SLUG [--month 2026-11]      the numbers of an invoice
   export [--month 2026-11]          a month of all tenants, deleted ones too, as CSV
   audit SLUG [--rows N]             what was done, newest first
@@ -80,7 +86,7 @@ while (($# > 0)); do
   esac
   shift
 done
-take_help 'name= cluster= plan= cell= email= password-file= scopes= overlap= month= rows= capacity= class= secret-file= max-seconds= search= after= sort= offset= like= invite= copy reason= idle-days= per-day= contact= terms-file= new-code troubled drop-ephemeral clear yes force json' "${words[@]}"
+take_help 'name= cluster= plan= cell= email= password-file= scopes= overlap= month= rows= capacity= class= secret-file= max-seconds= search= after= sort= offset= like= invite= copy reason= idle-days= per-day= contact= service-name= mail= terms-file= new-code troubled drop-ephemeral clear yes force json' "${words[@]}"
 if ((${#words[@]} == 0)); then
   usage >&2
   exit 2

@@ -124,7 +124,7 @@ class BillingIT {
             + client.get("/api/cp/usage?after=" + first.text("next_after")).text("csv");
     assertEquals(3, csv.lines().count(), csv);
     assertTrue(csv.contains(",gone,\"'=1+1;'@a,\"\"b\",gone," + gone + ",pro,2"), csv);
-    assertTrue(csv.contains("Z,7,1,70,5,0,0,0,0\r\n"), csv);
+    assertTrue(csv.contains("Z,7,1,70,5,0,0,0,0,\r\n"), csv);
     assertEquals(1, client.get("/api/cp/usage?month=2020-01").text("csv").lines().count());
   }
 
@@ -141,7 +141,8 @@ class BillingIT {
     assertEquals(
         "cluster_storage_quota_warning 80,cluster_storage_quota_blocked 101",
         state.text(
-            "SELECT string_agg(kind || ' ' || (payload ->> 'retained_bytes'), ',' ORDER BY created_at) FROM queen_proxy.outbox"));
+            "SELECT string_agg(kind || ' ' || (payload ->> 'retained_bytes'), ',' ORDER BY"
+                + " created_at) FROM queen_proxy.outbox"));
   }
 
   @Test

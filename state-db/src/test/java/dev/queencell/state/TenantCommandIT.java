@@ -291,6 +291,55 @@ class TenantCommandIT {
     assertFalse(run("users", "acme").out().contains("bob@"));
   }
 
+  @Test
+  void aMistypedPlanIsCalledNewAndOnlyAnUnusedPlanIsDeleted() {
+    assertTrue(run("define-plan", "fre", "max_queues=2").out().contains("this is a new plan"));
+    assertEquals("plan fre deleted\n", run("delete-plan", "fre").out());
+    assertEquals("there is no plan 'fre'\n", run("delete-plan", "fre").out());
+    run("create", "acme", "--plan", "dev");
+    run("sign-up", "--plan", "pro");
+    assertTrue(run("delete-plan", "dev").err().contains("is in use"));
+    assertTrue(run("delete-plan", "pro").err().contains("the sign-up uses"));
+    assertTrue(run("delete-plan", "free").err().contains("is a default"));
+  }
+
+  @Test
+  void aTenantIsFoundByAnAddressAndKeepsItsContactAndTermsWhenDeleted() throws Exception {
+    state.takeBrokerAway();
+    state.restartWith("QUEEN_PROXY_JWT_SECRET", FrontFixture.SECRET);
+    state.restartWith("QUEEN_PROXY_PUBLIC_URL", "https://queues.example.test");
+    assertTrue(
+        run("create", "other", "--email", "eve@other.test")
+            .out()
+            .contains("'https://queues.example.test/api/v1/push'"));
+    state.client().put("/api/cp/sign-up", "{\"mode\": \"open\", \"terms\": \"first terms\"}");
+    state.edge("POST", "/api/edge/front/auth/sign-up", Json.object().put("email", "ann@acme.test"));
+    var rules =
+        state.client().put("/api/cp/sign-up", "{\"mode\": \"open\", \"terms\": \"later terms\"}");
+    var link = run("sign-up-link", rules.body().at("/waiting/0/id").stringValue()).out().strip();
+    var body =
+        Json.object()
+            .put("token", link.split("#", -1)[1])
+            .put("name", "Acme")
+            .put("password", "tulip harbour ladder");
+    var slug = state.edge("POST", "/api/edge/front/auth/link", body).text("cluster");
+    assertEquals(
+        List.of(slug),
+        run("list", "--search", "Ann@acme.test", "--json").json().findValuesAsString("slug"));
+    assertEquals(
+        List.of(slug),
+        run("top", "--search", "ann@acme.test", "--json").json().findValuesAsString("tenant"));
+
+    run("delete", slug, "--yes", "--force");
+    var found = run("find", "ann@acme.test", "--json").json();
+    assertEquals(List.of("deleted"), found.findValuesAsString("status"));
+    assertEquals("first terms", found.at("/records/0/accepted_terms/text").stringValue());
+    assertTrue(run("find", slug).out().contains("ann@acme.test"));
+    var csv = run("export").out();
+    assertTrue(
+        csv.contains(",\"ann@acme.test\"\r\n") && csv.contains(",\"eve@other.test\"\r\n"), csv);
+  }
+
   private String status() {
     return state.client().edge("/api/edge/clusters/by-slug/acme").text("status");
   }

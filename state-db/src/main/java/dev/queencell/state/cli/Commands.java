@@ -29,6 +29,9 @@ import tools.jackson.databind.node.ObjectNode;
       LinkCommand.class,
       ListCommands.Tenants.class,
       ListCommands.Top.class,
+      ListCommands.Find.class,
+      NoticeCommands.Mail.class,
+      NoticeCommands.OpenIncidents.class,
       PeopleCommands.SignUp.class,
       PeopleCommands.SignUpLink.class,
       PeopleCommands.Users.class,
@@ -36,7 +39,8 @@ import tools.jackson.databind.node.ObjectNode;
       PeopleCommands.ResetSecondFactor.class,
       UsageExport.class,
       PlanCommands.Plans.class,
-      PlanCommands.Define.class
+      PlanCommands.Define.class,
+      PlanCommands.Delete.class
     })
 final class Commands {
   final PrintStream out;
@@ -87,8 +91,10 @@ final class Commands {
                     text(answer, "cluster_id"),
                     text(answer, "key_id"),
                     keyText(answer))
-            + sqs.firstPush(answer)
-            + sqs.text(answer));
+            + "\nurl      "
+            + sqs.url(plane)
+            + sqs.firstPush(plane, answer)
+            + sqs.text(plane, answer));
   }
 
   @Command
@@ -97,10 +103,12 @@ final class Commands {
     var clusters =
         Table.of(answer.get("clusters"), "slug", "status", "plan_code", "cell", "overrides", "id");
     var dormant = answer.hasNonNull("dormant") ? "\ndormant " + answer.get("dormant") : "";
+    var closing = answer.hasNonNull("closing") ? "\nclosing " + answer.get("closing") : "";
     print(
         answer,
         "%s  %s  (%s)%s\n\n%s"
-            .formatted(slug, text(answer, "status"), text(answer, "name"), dormant, clusters));
+            .formatted(
+                slug, text(answer, "status"), text(answer, "name"), dormant + closing, clusters));
   }
 
   @Command
@@ -172,6 +180,13 @@ final class Commands {
     setTenantStatus(slug, "active", null);
   }
 
+  @Command
+  void reopen(@Parameters(paramLabel = "SLUG") String slug) {
+    var answer = plane.post("/tenants/" + part(slug) + "/reopen", Json.object());
+    var done = answer.get("reopened").asBoolean() ? "is reopened" : "was not closed";
+    print(answer, "%s %s; its status is %s".formatted(slug, done, text(answer, "status")));
+  }
+
   private void setTenantStatus(String slug, String status, String reason) {
     var answer =
         plane.put(
@@ -220,7 +235,8 @@ final class Commands {
     var answer = plane.post("/keys", body);
     print(
         answer,
-        "key id  %s\nkey     %s".formatted(text(answer, "id"), keyText(answer)) + sqs.text(answer));
+        "key id  %s\nkey     %s".formatted(text(answer, "id"), keyText(answer))
+            + sqs.text(plane, answer));
   }
 
   @Command
@@ -247,7 +263,7 @@ final class Commands {
         answer,
         "key id  %s\nkey     %s\nthe old one works until %s"
                 .formatted(text(answer, "id"), keyText(answer), text(answer, "old_expires_at"))
-            + sqs.text(answer));
+            + sqs.text(plane, answer));
   }
 
   @Command

@@ -5,7 +5,9 @@ import static dev.queencell.state.cli.ControlPlane.part;
 import dev.queencell.platform.Json;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
+import tools.jackson.databind.node.ObjectNode;
 
 /** The commands of {@code tools/tenant.sh} that search and page through all tenants. */
 final class ListCommands {
@@ -117,6 +119,36 @@ final class ListCommands {
             "%s in all; the next page: --offset %s"
                 .formatted(page.get("total"), page.get("next_offset")));
       }
+    }
+  }
+
+  /** Finds tenants, deleted ones too, with their billing contacts and accepted terms. */
+  @Command(name = "find")
+  static final class Find implements Runnable {
+    @ParentCommand private Commands commands;
+
+    @Parameters(paramLabel = "EMAIL | SLUG")
+    private String wanted;
+
+    @Override
+    public void run() {
+      var answer = commands.plane.get("/records?of=" + part(wanted));
+      var rows = answer.get("records").deepCopy();
+      rows.forEach(
+          row ->
+              ((ObjectNode) row)
+                  .put("terms_accepted_at", row.at("/accepted_terms/at").asString(null)));
+      commands.print(
+          answer,
+          Table.of(
+              rows,
+              "slug",
+              "status",
+              "name",
+              "billing_contacts",
+              "terms_accepted_at",
+              "closed_by",
+              "deleted_at"));
     }
   }
 }

@@ -63,6 +63,9 @@ final class PeopleCommands {
     @Option(names = "--per-day")
     private Long perDay;
 
+    @Option(names = "--service-name")
+    private String serviceName;
+
     @Option(names = "--contact")
     private String contact;
 
@@ -112,6 +115,7 @@ final class PeopleCommands {
             .put("mode", mode)
             .put("plan", plan)
             .put("per_day", perDay)
+            .put("service_name", serviceName)
             .put("contact", contact)
             .put("terms", termsFile == null ? null : TextFile.read(termsFile).strip());
       } catch (IOException e) {
@@ -121,7 +125,7 @@ final class PeopleCommands {
 
     private static String describe(JsonNode answer) {
       var rules =
-          Stream.of("mode", "code", "plan", "per_day", "contact", "terms")
+          Stream.of("mode", "code", "plan", "per_day", "contact", "service_name", "terms")
               .filter(answer::hasNonNull)
               .map(name -> "%-8s %s".formatted(name, answer.get(name).asString()))
               .collect(Collectors.joining("\n"));

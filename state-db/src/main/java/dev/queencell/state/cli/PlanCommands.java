@@ -9,7 +9,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 
-/** The commands of {@code tools/tenant.sh} that list, make and change plans. */
+/** The commands of {@code tools/tenant.sh} that list, make, change and delete plans. */
 final class PlanCommands {
   private PlanCommands() {}
 
@@ -94,7 +94,29 @@ final class PlanCommands {
       var done =
           answer.get("created").asBoolean() ? "made" : changed.isEmpty() ? "unchanged" : "changed";
       var table = changed.isEmpty() ? "" : "\n" + Table.of(changed, "term", "before", "now");
-      commands.print(answer, "plan %s %s%s".formatted(code, done, table));
+      var hint = answer.get("created").asBoolean() ? newPlanHint() : "";
+      commands.print(answer, "plan %s %s%s%s".formatted(code, done, table, hint));
+    }
+
+    private String newPlanHint() {
+      return "\nThere was no plan '%s', so this is a new plan%s.\nIf the code was mistyped: tools/tenant.sh delete-plan %1$s"
+          .formatted(code, like == null ? ", with no other limits" : "");
+    }
+  }
+
+  /** Deletes a plan that nothing uses. */
+  @Command(name = "delete-plan")
+  static final class Delete implements Runnable {
+    @ParentCommand private Commands commands;
+
+    @Parameters(paramLabel = "CODE")
+    private String code;
+
+    @Override
+    public void run() {
+      var answer = commands.plane.delete("/plans/" + part(code), null);
+      var text = answer.get("existed").asBoolean() ? "plan %s deleted" : "there is no plan '%s'";
+      commands.print(answer, text.formatted(code));
     }
   }
 }

@@ -5,40 +5,57 @@ import tools.jackson.databind.JsonNode;
 
 /** What is printed behind a new key: its SQS pair, and calls that work as printed. */
 final class SqsHint {
-  @Option(names = "--proxy-url", defaultValue = "${env:QUEENCELL_PROXY_URL:-http://127.0.0.1:6711}")
-  private String proxyUrl;
+  @Option(names = "--proxy-url")
+  private String givenUrl;
+
+  /** The given URL, else the cell's public URL, else the proxy's own address. */
+  String url(ControlPlane plane) {
+    if (givenUrl != null) {
+      return givenUrl;
+    }
+    var proxyUrl = System.getenv().getOrDefault("QUEENCELL_PROXY_URL", "http://127.0.0.1:6711");
+    try {
+      var url = plane.get("/sign-up").path("public_url").asString("");
+      return url.isEmpty() ? proxyUrl : url;
+    } catch (CommandException e) {
+      // The new key is shown only this once, so its output must not fail.
+      return proxyUrl;
+    }
+  }
 
   /**
    * Empty for an answer without a key. Scripts search the output for the key, so the push does not
    * repeat it.
    */
-  String firstPush(JsonNode answer) {
+  String firstPush(ControlPlane plane, JsonNode answer) {
     return !answer.hasNonNull("api_key")
         ? ""
         : """
 
 
-      A first push, with that key in KEY:
-        curl -sS '%s/api/v1/push' -H "Authorization: Bearer $KEY" \\
-          -H 'Content-Type: application/json' -d '{"items":[{"queue":"hello","payload":"world"}]}'"""
-            .formatted(proxyUrl);
+        A first push, with that key in KEY:
+          curl -sS '%s/api/v1/push' -H "Authorization: Bearer $KEY" \\
+            -H 'Content-Type: application/json' -d '{"items":[{"queue":"hello","payload":"world"}]}'\
+        """
+            .formatted(url(plane));
   }
 
   /** Empty for an answer without a pair. */
-  String text(JsonNode answer) {
+  String text(ControlPlane plane, JsonNode answer) {
     var pair = answer.get("sqs");
     return pair == null
         ? ""
         : """
 
 
-      The same key for programs that speak Amazon SQS:
-        export AWS_ACCESS_KEY_ID=%s
-        export AWS_SECRET_ACCESS_KEY=%s
-        aws sqs list-queues --region us-east-1 --endpoint-url '%s'"""
+        The same key for programs that speak Amazon SQS:
+          export AWS_ACCESS_KEY_ID=%s
+          export AWS_SECRET_ACCESS_KEY=%s
+          aws sqs list-queues --region us-east-1 --endpoint-url '%s'\
+        """
             .formatted(
                 pair.get("access_key_id").stringValue(),
                 pair.get("secret_access_key").stringValue(),
-                proxyUrl);
+                url(plane));
   }
 }

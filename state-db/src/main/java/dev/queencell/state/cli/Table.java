@@ -45,6 +45,7 @@ final class Table {
     if (value.isArray()) {
       return value.valueStream().map(Table::text).collect(Collectors.joining(","));
     }
-    return value.isValueNode() ? value.asString() : value.toString();
+    // A tenant's names must not control the operator's terminal.
+    return value.isValueNode() ? value.asString().replaceAll("\\p{Cc}", "?") : value.toString();
   }
 }

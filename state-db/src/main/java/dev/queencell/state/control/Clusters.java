@@ -58,7 +58,7 @@ public final class Clusters {
   /** The broker's namespace for requests that name no tenant. */
   public static final UUID DEFAULT_NAMESPACE = new UUID(0, 1);
 
-  private static final String PLAN_DEFAULT = "free";
+  static final String PLAN_DEFAULT = "free";
 
   private Clusters() {}
 

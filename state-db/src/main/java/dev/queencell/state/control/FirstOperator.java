@@ -15,7 +15,7 @@ public final class FirstOperator {
   private static final String CLUSTER = "broker-default";
 
   /** The plan without limits: nothing limits those clients at the broker either. */
-  private static final String PLAN = "bench";
+  static final String PLAN = "bench";
 
   private FirstOperator() {}
 

@@ -126,7 +126,10 @@ public record Links(String address, boolean mails) {
   public void forgot(Mutation tx, String client, String email) throws SQLException {
     if (!mails) {
       throw new HttpProblem(
-          409, "this cell sends no mail; ask an admin or the operator for a link", "no_mail");
+          409,
+          "this cell sends no mail; ask an admin or %s for a link"
+              .formatted(SignUp.rules(tx).describeOperator()),
+          "no_mail");
     }
     ofStranger(tx, RESET, client, email);
   }

@@ -5,6 +5,8 @@ import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import dev.queencell.state.policy.Features;
 import java.sql.SQLException;
+import java.util.List;
+import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
 /** Makes and changes plans. A change applies to all clusters of the plan at once. */
@@ -61,6 +63,34 @@ public final class Plans {
       tx.everythingChanged();
     }
     return new Defined(plan, created, changes);
+  }
+
+  /**
+   * Deletes a plan that nothing uses; false where there is no such plan.
+   *
+   * @throws HttpProblem 409 for a plan that is in use
+   */
+  public static boolean delete(Mutation tx, String code) throws SQLException {
+    var id = tx.one("plans/lock_for_deletion", UUID.class, code).orElse(null);
+    if (id == null) {
+      return false;
+    }
+    if (List.of(Clusters.PLAN_DEFAULT, FirstOperator.PLAN).contains(code)) {
+      throw Refusal.conflict(
+          "plan %s is a default of the cell, and can't be deleted".formatted(code));
+    }
+    if (SignUp.rules(tx).plan().equals(code)) {
+      throw Refusal.conflict(
+          "the sign-up uses plan %s; give it another plan first".formatted(code));
+    }
+    long clusters = tx.number("plans/clusters", id);
+    if (clusters > 0) {
+      throw Refusal.conflict(
+          "plan %s is in use; give its clusters (%d) another plan first".formatted(code, clusters));
+    }
+    tx.audit(Target.inCell(code), "plan_deleted", lock(tx, code));
+    tx.change("plans/delete", id);
+    return true;
   }
 
   private static ObjectNode lock(Mutation tx, String code) throws SQLException {

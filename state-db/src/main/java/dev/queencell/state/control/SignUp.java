@@ -7,6 +7,7 @@ import dev.queencell.platform.token.Sha256;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -16,7 +17,15 @@ import java.util.UUID;
  */
 public final class SignUp {
   /** The operator's choices; in a change, null keeps a value. */
-  public record Rules(String mode, String plan, Long perDay, String contact, String terms) {}
+  public record Rules(
+      String mode, String plan, Long perDay, String contact, String terms, String serviceName) {
+    /** The operator, with the contact if there is one, for a text that says whom to ask. */
+    public String describeOperator() {
+      return contact == null || contact.isEmpty()
+          ? "the operator"
+          : "the operator (%s)".formatted(contact);
+    }
+  }
 
   /** A new tenant, and the account of its admin. */
   public record Confirmed(Provisioning.Provisioned tenant, Account admin) {}
@@ -46,8 +55,12 @@ public final class SignUp {
         wanted.perDay(),
         wanted.contact(),
         wanted.terms(),
+        wanted.serviceName(),
         mints ? Sha256.hex(code) : null);
     var after = rules(tx);
+    if (!Objects.equals(after.terms(), before.terms())) {
+      tx.change("sign_up/add_terms", after.terms());
+    }
     if (mints || !after.equals(before)) {
       tx.audit(Target.inCell("sign-up"), "sign_up_set", Json.snakeCase().valueToTree(after));
     }
@@ -81,6 +94,7 @@ public final class SignUp {
     var admin = use.open(tx, made.cluster().tenantId(), hash);
     tx.change("tenants/grant_role", admin.id(), made.cluster().id(), "admin");
     tx.change("keys/set_creator", admin.id(), made.key().id());
+    tx.change("sign_up/accept_terms", link.id(), made.cluster().tenantId());
     tx.change("sign_up/made", made.cluster().id(), link.id());
     tx.auditUser(admin.id(), Target.of(made.cluster()), "signed_up", Json.object());
     return new Confirmed(made, admin);

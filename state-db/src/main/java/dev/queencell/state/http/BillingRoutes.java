@@ -3,6 +3,7 @@ package dev.queencell.state.http;
 import static dev.queencell.state.http.Answers.json;
 
 import dev.queencell.platform.sql.Tx;
+import dev.queencell.state.control.EmailAddress;
 import dev.queencell.state.control.Ledger;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
@@ -14,11 +15,13 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
  * {@code /api/cp/usage}: a month of all clusters, deleted ones too, as pages of one CSV file. The
- * numbers are those of each cluster's invoice.
+ * numbers are those of each cluster's invoice. {@code /api/cp/records} tells whom to bill, and
+ * which terms they accepted.
  */
 record BillingRoutes(Ledger ledger) {
   private static final int PAGE_ROWS = 200;
@@ -40,7 +43,8 @@ record BillingRoutes(Ledger ledger) {
           "bytes_read",
           "refusals",
           "stored_byte_hours",
-          "stored_bytes_peak");
+          "stored_bytes_peak",
+          "billing_contacts");
 
   /**
    * The start of what a spreadsheet runs as a formula. Where the list separator is a semicolon, a
@@ -51,6 +55,7 @@ record BillingRoutes(Ledger ledger) {
 
   void addTo(RoutesConfig routes) {
     routes.get("/api/cp/usage", json(this::page));
+    routes.get("/api/cp/records", json(this::records));
   }
 
   private Object page(Context ctx) {
@@ -81,7 +86,30 @@ record BillingRoutes(Ledger ledger) {
     for (var name : SUMS) {
       row.put(name, classes.valueStream().mapToLong(counts -> counts.get(name).longValue()).sum());
     }
-    return row.setAll(cluster);
+    return row.setAll(cluster).put("billing_contacts", String.join(" ", contacts(tx, cluster)));
+  }
+
+  private Object records(Context ctx) {
+    var wanted = Field.query(ctx, "of").require("an email address or a tenant's slug");
+    var names =
+        wanted.anyText().contains("@")
+            ? EmailAddress.spellings(wanted.email())
+            : List.of(wanted.slug());
+    var records =
+        ledger.rows(
+            "billing/records",
+            names,
+            Reports.tenantsOfAddress(ledger, names.getFirst()),
+            PAGE_ROWS);
+    records.forEach(row -> row.putPOJO("billing_contacts", ledger.read(tx -> contacts(tx, row))));
+    return Answers.of("records", records);
+  }
+
+  /** The present admins of a row's tenant, or those at its deletion. */
+  private static List<String> contacts(Tx tx, ObjectNode row) throws SQLException {
+    return row.hasNonNull("tenant_id")
+        ? tx.list("contacts/of_tenant", String.class, row.get("tenant_id").stringValue(), null)
+        : row.get("billing_contacts").valueStream().map(JsonNode::stringValue).toList();
   }
 
   private static String line(Stream<String> cells) {

@@ -11,7 +11,7 @@ import io.javalin.http.Context;
 import java.util.List;
 import tools.jackson.databind.node.ObjectNode;
 
-/** {@code /api/cp/plans}: lists, makes and changes plans. */
+/** {@code /api/cp/plans}: lists, makes, changes and deletes plans. */
 record PlanRoutes(Ledger ledger, MonthlyQuotas quotas) {
   /** A push, a pop and an acknowledgement. */
   private static final double REQUESTS_PER_SINGLE_MESSAGE = 3;
@@ -22,6 +22,7 @@ record PlanRoutes(Ledger ledger, MonthlyQuotas quotas) {
   void addTo(RoutesConfig routes) {
     routes.get("/api/cp/plans", json(ctx -> list()));
     routes.put("/api/cp/plans/{code}", json(this::define));
+    routes.delete("/api/cp/plans/{code}", json(this::delete));
   }
 
   private Object list() {
@@ -45,6 +46,11 @@ record PlanRoutes(Ledger ledger, MonthlyQuotas quotas) {
     return shown(defined.plan())
         .put("created", defined.created())
         .set("changes", defined.changes());
+  }
+
+  private Object delete(Context ctx) {
+    var code = Field.path(ctx, "code", "plan code").slug();
+    return Answers.of("existed", ledger.write(tx -> Plans.delete(tx, code)));
   }
 
   /** Adds how many messages a second the plan carries when each is sent by itself. */

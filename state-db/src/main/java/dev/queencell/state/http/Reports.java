@@ -2,6 +2,7 @@ package dev.queencell.state.http;
 
 import dev.queencell.platform.Json;
 import dev.queencell.platform.sql.Tx;
+import dev.queencell.state.control.EmailAddress;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.usage.Metering;
 import dev.queencell.state.usage.Tallies;
@@ -9,6 +10,7 @@ import io.javalin.http.Context;
 import java.sql.SQLException;
 import java.time.YearMonth;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
@@ -69,5 +71,15 @@ final class Reports {
     boolean more = found.size() > rows;
     return Answers.of("operations", more ? found.subList(0, rows) : found)
         .set("next_before", more ? found.get(rows - 1).get("id") : null);
+  }
+
+  /** The tenants in which a searched text is the address of an account; none for null. */
+  static List<UUID> tenantsOfAddress(Ledger ledger, String search) {
+    return search == null || !search.contains("@")
+        ? List.of()
+        : ledger.list(
+            "contacts/tenants_of_address",
+            UUID.class,
+            EmailAddress.spellings(Field.lowerCase(search)));
   }
 }

@@ -35,7 +35,11 @@ record SignUpRoutes(Ledger ledger, Sessions sessions, Links links, LinkRoutes li
 
   private Object offer() {
     var rules = Answers.tree(ledger.read(SignUp::rules));
-    return rules.retain("mode", "contact", "terms").put("mail", links.mails());
+    var plan = ledger.read(tx -> tx.one("sign_up/plan", ObjectNode.class)).orElse(null);
+    return rules
+        .retain("mode", "contact", "terms", "service_name")
+        .set("plan", plan)
+        .put("mail", links.mails());
   }
 
   private Object request(Context ctx) {
@@ -50,22 +54,27 @@ record SignUpRoutes(Ledger ledger, Sessions sessions, Links links, LinkRoutes li
 
   private ObjectNode rules() {
     return Answers.tree(ledger.read(SignUp::rules))
+        .put("public_url", links.address())
         .putPOJO("waiting", ledger.rows("sign_up/waiting", Ledger.ROWS_MAX));
   }
 
   private Object setRules(Context ctx) {
     var body = Field.body(ctx);
-    var contact = body.optional("contact");
     var wanted =
         new SignUp.Rules(
             body.required("mode").choice(SignUp.MODES),
             body.optional("plan").label(),
             body.optional("per_day").number(1, PER_DAY_MAX),
-            "".equals(contact.anyText()) ? "" : contact.label(),
-            body.optional("terms").anyText());
+            labelOrEmpty(body.optional("contact")),
+            body.optional("terms").anyText(),
+            labelOrEmpty(body.optional("service_name")));
     boolean newCode = body.optional("new_code").or(false).flag();
     var code = ledger.write(tx -> SignUp.set(tx, wanted, newCode));
     return rules().put("code", code);
+  }
+
+  private static String labelOrEmpty(Field field) {
+    return "".equals(field.anyText()) ? "" : field.label();
   }
 
   private Object copyLink(Context ctx) {

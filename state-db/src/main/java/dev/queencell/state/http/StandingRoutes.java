@@ -51,6 +51,7 @@ record StandingRoutes(Ledger ledger, Backlogs backlogs) {
 
   private Object page(Context ctx) throws InterruptedException {
     var search = Answers.search(ctx);
+    var ofAddress = Reports.tenantsOfAddress(ledger, search);
     var order = order(ctx);
     boolean troubled = "true".equals(Field.query(ctx, "troubled").choice(List.of("true", "false")));
     int rows = Field.query(ctx, "rows").count(ROWS_DEFAULT, ROWS_MAX);
@@ -77,7 +78,8 @@ record StandingRoutes(Ledger ledger, Backlogs backlogs) {
                       troubled,
                       rows,
                       offset,
-                      idleDays);
+                      idleDays,
+                      ofAddress);
             });
     long total = found.isEmpty() ? 0 : found.getFirst().get("total").longValue();
     found.forEach(row -> row.remove("total"));

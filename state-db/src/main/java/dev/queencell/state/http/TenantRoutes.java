@@ -138,7 +138,15 @@ record TenantRoutes(Ledger ledger, SqsPairs sqsPairs) {
   private Object listTenants(Context ctx) {
     int rows = Field.query(ctx, "rows").count(Ledger.ROWS_MAX, Ledger.ROWS_MAX);
     long idleDays = StandingRoutes.whole(Field.query(ctx, "idle_days"));
-    var page = ledger.rows("tenants/page", Answers.after(ctx), rows, Answers.search(ctx), idleDays);
+    var search = Answers.search(ctx);
+    var page =
+        ledger.rows(
+            "tenants/page",
+            Answers.after(ctx),
+            rows,
+            search,
+            idleDays,
+            Reports.tenantsOfAddress(ledger, search));
     return Answers.page("tenants", page, rows, row -> row.get("slug").stringValue());
   }
 

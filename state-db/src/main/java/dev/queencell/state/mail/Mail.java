@@ -1,10 +1,24 @@
 package dev.queencell.state.mail;
 
+import dev.queencell.state.control.SignUp;
+import java.util.stream.Stream;
+
 /**
  * The subject and the plain text of a mail. A subject holds no text of a user, except for a slug.
  */
 record Mail(String subject, String text) {
   Mail withConsole(String address) {
     return new Mail(subject, "%s\n\nThe console: %s/console/".formatted(text, address));
+  }
+
+  /** Signs the mail with the service's name and the operator's contact, where they are set. */
+  Mail signed(SignUp.Rules service) {
+    var lines =
+        Stream.of(service.serviceName(), service.contact())
+            .filter(line -> line != null && !line.isEmpty())
+            .toList();
+    return lines.isEmpty()
+        ? this
+        : new Mail(subject, text + "\n\n-- \n" + String.join("\n", lines));
   }
 }

@@ -5,6 +5,7 @@ import dev.queencell.state.control.Closings;
 import dev.queencell.state.control.EmailAddress;
 import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Links;
+import dev.queencell.state.control.SignUp;
 import jakarta.mail.MessagingException;
 import java.sql.SQLException;
 import java.util.List;
@@ -159,7 +160,8 @@ public final class Mailer {
       return;
     }
     try {
-      smtp.get().send(EmailAddress.ascii(row.recipient()), mail.get());
+      smtp.get()
+          .send(EmailAddress.ascii(row.recipient()), mail.get().signed(ledger.read(SignUp::rules)));
       ledger.change(tx -> noteSent(tx, row));
     } catch (MessagingException e) {
       var failure = Failure.of(e);

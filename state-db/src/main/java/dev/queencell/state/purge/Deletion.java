@@ -98,7 +98,8 @@ public final class Deletion {
       tx.keyChanged(key.clusterId(), key.keyHash());
     }
     clusters.forEach(cluster -> tx.clusterChanged(cluster.id(), cluster.slug()));
-    tx.change("billing/remember_clusters", tenantId);
+    var contacts = tx.list("contacts/of_tenant", String.class, tenantId, null);
+    tx.change("billing/remember_clusters", contacts, tenantId);
     tx.change("purges/delete_clusters", tenantId);
     tx.change("purges/hand_over_users", tenantId);
     tx.change("purges/delete_users", tenantId);

@@ -9,6 +9,7 @@ import dev.queencell.state.control.Closings;
 import dev.queencell.state.control.Members;
 import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Refusal;
+import dev.queencell.state.control.SignUp;
 import dev.queencell.state.control.Tenants;
 import java.sql.SQLException;
 import java.util.UUID;
@@ -56,7 +57,8 @@ public final class Leaving {
 
   private static void requireClosable(Mutation tx, Tenants.Tenant tenant) throws SQLException {
     if (tenant.status().equals("suspended")) {
-      throw Refusal.forbidden("a suspended tenant is closed by the operator");
+      throw Refusal.forbidden(
+          "a suspended tenant is closed by " + SignUp.rules(tx).describeOperator());
     }
     if (tenant.status().equals("deleting")) {
       throw Refusal.deleting("tenant %s is being deleted".formatted(tenant.slug()));

@@ -1,7 +1,8 @@
 -- name: remember_clusters
 -- clusters_tenant. Runs before a tenant's rows are deleted.
-INSERT INTO queen_proxy.deleted_clusters (id, slug, tenant_slug, tenant_name, plan_code, created_at)
-SELECT c.id, c.slug, t.slug, t.name, p.code, c.created_at
+INSERT INTO queen_proxy.deleted_clusters (id, slug, tenant_slug, tenant_name, plan_code, created_at,
+                                          billing_contacts, closed_by, terms_accepted_at, terms_accepted_by)
+SELECT c.id, c.slug, t.slug, t.name, p.code, c.created_at, ?::text[], t.closed_by, t.terms_accepted_at, t.terms_accepted_by
 FROM queen_proxy.clusters c
 JOIN queen_proxy.tenants t ON t.id = c.tenant_id
 JOIN queen_proxy.plans p ON p.id = c.plan_id
@@ -17,7 +18,8 @@ WITH m AS (
 ), page AS (
   (SELECT id, (SELECT slug FROM queen_proxy.tenants WHERE id = c.tenant_id) AS tenant,
           (SELECT name FROM queen_proxy.tenants WHERE id = c.tenant_id) AS tenant_name, slug AS cluster,
-          (SELECT code FROM queen_proxy.plans WHERE id = c.plan_id) AS plan, NULL::timestamptz AS deleted_at
+          (SELECT code FROM queen_proxy.plans WHERE id = c.plan_id) AS plan, NULL::timestamptz AS deleted_at,
+          tenant_id, NULL::text[] AS billing_contacts
    FROM queen_proxy.clusters c
    WHERE id > ?2::uuid
      AND (created_at < (SELECT ends_at FROM m)
@@ -25,7 +27,7 @@ WITH m AS (
    ORDER BY id
    LIMIT ?3)
   UNION ALL
-  (SELECT id, tenant_slug, tenant_name, slug, plan_code, deleted_at
+  (SELECT id, tenant_slug, tenant_name, slug, plan_code, deleted_at, NULL, billing_contacts
    FROM queen_proxy.deleted_clusters c
    WHERE id > ?2::uuid
      AND ((coalesce(created_at < (SELECT ends_at FROM m), true) AND deleted_at >= (SELECT begins_at FROM m))
@@ -35,7 +37,7 @@ WITH m AS (
   ORDER BY id
   LIMIT ?3
 )
-SELECT c.id AS cluster_id, c.tenant, c.tenant_name, c.cluster,
+SELECT c.id AS cluster_id, c.tenant, c.tenant_name, c.cluster, c.tenant_id, c.billing_contacts,
        coalesce((SELECT meta ->> 'from' FROM queen_proxy.operations
                  WHERE cluster_id = c.id AND at >= m.ends_at AND action = 'plan_assigned'
                  ORDER BY at LIMIT 1), c.plan) AS plan,
@@ -62,3 +64,25 @@ CROSS JOIN LATERAL (
   FROM queen_proxy.queues WHERE cluster_id = c.id AND deleted_at IS NULL
 ) AS q
 WHERE c.id = ?;
+
+-- name: records
+-- Takes a tenant's slug or the spellings of an address, and the tenants of that address's accounts. Reads all tenants
+-- and deleted clusters. A tenant that still exists has a tenant_id, and a deleted one has billing_contacts.
+SELECT tenant_id, slug, name, status, billing_contacts, closed_by,
+       to_char(deleted_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS deleted_at,
+       (SELECT CASE WHEN text <> '' THEN jsonb_build_object(
+                 'text', text, 'by', terms_accepted_by,
+                 'at', to_char(terms_accepted_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"')) END
+        FROM queen_proxy.terms_versions WHERE since <= terms_accepted_at ORDER BY since DESC LIMIT 1) AS accepted_terms
+FROM (
+  SELECT id AS tenant_id, slug, name, status, NULL::text[] AS billing_contacts, closed_by, NULL::timestamptz AS deleted_at,
+         terms_accepted_at, terms_accepted_by
+  FROM queen_proxy.tenants
+  WHERE ARRAY[slug, terms_accepted_by] && ?1::text[] OR id = ANY (?2::uuid[])
+  UNION
+  SELECT NULL, tenant_slug, tenant_name, 'deleted', billing_contacts, closed_by, deleted_at, terms_accepted_at, terms_accepted_by
+  FROM queen_proxy.deleted_clusters
+  WHERE (billing_contacts || ARRAY[tenant_slug, closed_by, terms_accepted_by]) && ?1::text[]
+) AS found
+ORDER BY found.deleted_at DESC, slug
+LIMIT ?3;

@@ -17,3 +17,11 @@ ORDER BY email;
 SELECT email FROM queen_proxy.users WHERE is_operator AND email NOT LIKE '%@localhost'
 UNION
 SELECT lower(contact) FROM queen_proxy.sign_up WHERE contact ~ '^[^@:/[:space:]]+@[^@/[:space:]]+$';
+
+-- name: tenants_of_address
+-- Takes the spellings of an address. users_email, then primary keys. An account without a role counts for the tenant
+-- that it belongs to.
+SELECT DISTINCT coalesce((SELECT tenant_id FROM queen_proxy.clusters WHERE id = r.cluster_id), u.tenant_id)
+FROM queen_proxy.users u
+LEFT JOIN LATERAL (SELECT cluster_id FROM queen_proxy.cluster_roles WHERE user_id = u.id OFFSET 0) AS r ON true
+WHERE u.email = ANY (?::text[]);

@@ -27,3 +27,13 @@ SELECT * FROM queen_proxy.plans WHERE code = ? FOR NO KEY UPDATE;
 UPDATE queen_proxy.plans p
 SET (%1$s) = (SELECT %1$s FROM jsonb_populate_record(p, ?::jsonb))
 WHERE code = ?;
+
+-- name: lock_for_deletion
+-- plans_code_key. Waits for the clusters that are being given this plan.
+SELECT id FROM queen_proxy.plans WHERE code = ? FOR UPDATE;
+
+-- name: clusters
+SELECT count(*) FROM queen_proxy.clusters WHERE plan_id = ?;
+
+-- name: delete
+DELETE FROM queen_proxy.plans WHERE id = ?;

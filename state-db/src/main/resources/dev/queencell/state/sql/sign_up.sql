@@ -1,11 +1,11 @@
 -- name: settings
-SELECT mode, plan, per_day, contact, terms FROM queen_proxy.sign_up;
+SELECT mode, plan, per_day, contact, terms, service_name FROM queen_proxy.sign_up;
 
 -- name: set
 -- NULL keeps a value.
 UPDATE queen_proxy.sign_up
 SET mode = ?, plan = coalesce(?, plan), per_day = coalesce(?::integer, per_day), contact = coalesce(?, contact),
-    terms = coalesce(?, terms), code_hash = coalesce(?, code_hash);
+    terms = coalesce(?, terms), service_name = coalesce(?, service_name), code_hash = coalesce(?, code_hash);
 
 -- name: has_code
 SELECT code_hash IS NOT NULL FROM queen_proxy.sign_up;
@@ -28,3 +28,20 @@ WHERE client IS NOT NULL AND kind = 'sign_up' AND NOT ended AND expires_at > now
   AND (token_hash IS NULL OR mail_status <> 'sent')
 ORDER BY created_at
 LIMIT ?;
+
+-- name: plan
+-- plans_code_key. The plan of new tenants with its main limits; no row while sign-up is closed.
+SELECT code, jsonb_strip_nulls(jsonb_build_object(
+         'max_queues', max_queues, 'max_req_per_sec', max_req_per_sec, 'max_msgs_per_sec', max_msgs_per_sec,
+         'max_retained_bytes', max_retained_bytes, 'monthly_msgs_quota', monthly_msgs_quota)) AS limits
+FROM queen_proxy.plans
+WHERE code = (SELECT plan FROM queen_proxy.sign_up WHERE mode <> 'off');
+
+-- name: add_terms
+INSERT INTO queen_proxy.terms_versions (since, text) VALUES (clock_timestamp(), ?);
+
+-- name: accept_terms
+-- Primary keys. The person accepted the terms when asking for the link.
+UPDATE queen_proxy.tenants
+SET (terms_accepted_at, terms_accepted_by) = (SELECT created_at, email FROM queen_proxy.links WHERE id = ?)
+WHERE id = ?;

@@ -42,7 +42,7 @@ WITH recent AS (
   LEFT JOIN refused f ON f.cluster_id = c.id
   LEFT JOIN unnest(?1::uuid[], ?2::bigint[], ?3::bigint[], ?4::bigint[])
     AS b (namespace, backlog, dead_letters, troubled_groups) ON b.namespace = c.broker_tenant_uuid
-  WHERE ?6::text IS NULL OR strpos(lower(concat_ws(' ', t.slug, t.name, c.slug)), lower(?6)) > 0
+  WHERE ?6::text IS NULL OR strpos(lower(concat_ws(' ', t.slug, t.name, c.slug)), lower(?6)) > 0 OR t.id = ANY (?11::uuid[])
 )
 SELECT *, count(*) OVER () AS total
 FROM standings

@@ -41,7 +41,7 @@ CROSS JOIN LATERAL (
   FROM queen_proxy.clusters c
   WHERE c.tenant_id = t.id
 ) AS active
-WHERE slug > ?1 AND (?3::text IS NULL OR strpos(lower(slug || ' ' || name), lower(?3)) > 0)
+WHERE slug > ?1 AND (?3::text IS NULL OR strpos(lower(slug || ' ' || name), lower(?3)) > 0 OR id = ANY (?5::uuid[]))
   AND (?4 = 0 OR extract(day FROM now() - coalesce(active.at, t.created_at)) >= ?4)
 ORDER BY slug
 LIMIT ?2;

@@ -103,6 +103,7 @@ BEGIN
   SELECT id, '7', NULL FROM t UNION ALL SELECT id, '8', now() FROM t WHERE n = 7;
   INSERT INTO queen_proxy.storage_states (cluster_id, retained_bytes) SELECT id, 7 FROM t;
   INSERT INTO queen_proxy.incident_watches (cluster_id, check_at) SELECT id, CASE n WHEN 7 THEN now() END FROM t;
+  INSERT INTO queen_proxy.terms_versions SELECT now(), 'terms' WHERE first = 1;
   INSERT INTO queen_proxy.billed_runs SELECT id, 1, 1 FROM t;
   INSERT INTO queen_proxy.quota_buckets SELECT id, '7', 7, 7, 7, now(), 0, 0 FROM t;
   INSERT INTO queen_proxy.purges (cluster_id, finished_at) SELECT id, CASE WHEN n <> 7 THEN now() END FROM t;

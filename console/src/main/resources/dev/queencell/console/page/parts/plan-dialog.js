@@ -1,5 +1,5 @@
-// An operator makes a plan, or changes one for all its clusters.
-import { Dialog, Field, html, put, route, useState } from "../kit.js";
+// An operator makes or deletes a plan, or changes one for all its clusters.
+import { Dialog, Field, Opens, del, html, put, route, useState } from "../kit.js";
 import { FEATURES, LIMITS, termText } from "./plan.js";
 
 /** @typedef {{ code: string, cell_class: string, features: Record<string, boolean>, [limit: string]: unknown }} Plan */
@@ -40,6 +40,13 @@ const Terms = ({ plan }) => html`
     )}
   </div>`;
 
+/** @param {{ code: string }} dialog */
+const DeletePlan = ({ code }) => html`
+  <${Dialog} title="Delete the plan ${code}" action="Delete" danger
+    onSubmit=${() => del(route`/api/cp/plans/${code}`).then(() => `Deleted the plan ${code}.`)}>
+    <p>Only a plan that no cluster and no sign-up uses can be deleted. Past invoices keep its code.</p>
+  <//>`;
+
 /** @param {{ plan: Plan }} dialog */
 export function ChangePlan({ plan }) {
   /** @param {Record<string, string>} values */
@@ -50,6 +57,7 @@ export function ChangePlan({ plan }) {
   return html`
     <${Dialog} title="Plan ${plan.code}" wide action="Save" onSubmit=${save}>
       <p>A change applies to every cluster of this plan at once. Their overrides stay.</p>
+      <p><${Opens} class="destroys" dialog=${DeletePlan} of=${{ code: plan.code }}>Delete the plan<//></p>
       <${Terms} plan=${plan} />
     <//>`;
 }

@@ -1,4 +1,4 @@
-// What the operator publishes about the service: its name, contact, terms and documentation.
+// What the operator publishes about the service: its name, contact, terms and first plan.
 import { get, html, useLoad } from "../kit.js";
 
 /**
@@ -7,6 +7,8 @@ import { get, html, useLoad } from "../kit.js";
  * @property {string | null} contact
  * @property {string | null} terms
  * @property {boolean} mail
+ * @property {string | null} service_name
+ * @property {{ code: string, limits: Record<string, number> } | null} plan
  */
 
 /** @returns {{ data?: Offer }} */

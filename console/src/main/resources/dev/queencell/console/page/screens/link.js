@@ -1,7 +1,8 @@
 // The page of a one-time link, and the requests for such a link. None needs a session.
-import { Code, Field, Form, Loaded, Strip, html, post, useLoad, useState } from "../kit.js";
+import { Code, Facts, Field, Form, Loaded, Strip, html, post, useLoad, useState } from "../kit.js";
 import { CodeField } from "../parts/code-field.js";
 import { CurrentPassword } from "../parts/password.js";
+import { termText, termTitle } from "../parts/plan.js";
 import { Contact, useOffer } from "../parts/service.js";
 
 /** @typedef {{ kind: string, email: string, tenant_name: string, needs_sign_in: boolean, needs_code: boolean }} Link */
@@ -95,12 +96,22 @@ export function UseLink() {
   return html`<${Page} title=${title}><${Loaded} from=${load}>${form}<//><//>`;
 }
 
+/** @param {{ of: NonNullable<Offer["plan"]> }} properties */
+function FirstPlan({ of: { code, limits } }) {
+  const facts = Object.entries(limits).map(([name, value]) => [
+    termTitle(name),
+    termText(name, value),
+  ]);
+  return html`<p>Message queues over HTTP. You start on the plan <b>${code}</b>.</p><${Facts} of=${Object.fromEntries(facts)} />`;
+}
+
 export function SignUp() {
+  const load = useOffer();
   const [asked, setAsked] = useState(false);
   /** @param {{ email: string, code?: string }} body */
   const ask = (body) => post("/auth/sign-up", body).then(() => setAsked(true));
   /** @param {Offer} offer */
-  function step({ mode, terms, mail }) {
+  function step({ mode, terms, mail, plan }) {
     if (mode === "off") return html`<p>Sign-up is closed.</p>`;
     const next = mail
       ? "A link is on its way to your address."
@@ -109,6 +120,7 @@ export function SignUp() {
       return html`<p role="status"><b>Confirm your address.</b> ${next} It works for a day.</p>`;
     return html`
       <${Form} action="Sign up" onSubmit=${ask}>
+        ${plan && html`<${FirstPlan} of=${plan} />`}
         <${Field} label="Email" name="email" type="email" autocomplete="email" required />
         ${mode === "code" && html`<${Field} label="Invitation code" name="code" required />`}
         ${terms && html`<p class="terms">${terms}</p><${Field} label="I accept these terms" type="checkbox" required />`}
@@ -116,7 +128,8 @@ export function SignUp() {
   }
   /** @param {Offer} offer */
   const show = (offer) => html`${step(offer)}<${Contact} />`;
-  return html`<${Page} title="Sign up"><${Loaded} from=${useOffer()}>${show}<//><//>`;
+  const service = load.data?.service_name || `Queen Cell at ${location.hostname}`;
+  return html`<${Page} title="Sign up for ${service}"><${Loaded} from=${load}>${show}<//><//>`;
 }
 
 /** @param {{ apiKey: string }} properties */
@@ -129,5 +142,6 @@ function Welcome({ apiKey }) {
     <${Strip} tone="warn" title="Copy the key now">It is shown this once. The console makes further keys, also for SQS.<//>
     <${Code} text=${apiKey} />
     <p>A first push:</p>
-    <${Code} text=${push} />`;
+    <${Code} text=${push} />
+    <p>Next, <a href="/console/docs" target="_blank">the tutorial</a> consumes a message and runs a worker.</p>`;
 }

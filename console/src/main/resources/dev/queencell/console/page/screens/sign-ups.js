@@ -23,7 +23,7 @@ import { FailingMail } from "../parts/failing-mail.js";
 import { showLink } from "../parts/links.js";
 
 /** @typedef {{ id: string, email: string }} Waiting */
-/** @typedef {{ mode: string, plan: string, per_day: number, contact: string, terms: string, waiting: Waiting[] }} Rules */
+/** @typedef {{ mode: string, plan: string, per_day: number, service_name: string, contact: string, terms: string, waiting: Waiting[] }} Rules */
 
 const MODES = [
   ["off", "Closed"],
@@ -80,7 +80,11 @@ const Unbounded = () => html`
   <//>`;
 
 /** @param {[Rules, { plans: { code: string }[] }, { cells: { capacity: number | null }[] }]} answers */
-const show = ([{ mode, plan, per_day, contact, terms, waiting }, { plans }, { cells }]) => html`
+const show = ([
+  { mode, plan, per_day, service_name, contact, terms, waiting },
+  { plans },
+  { cells },
+]) => html`
   ${mode !== "off" && cells.some(({ capacity }) => capacity === null) && html`<${Unbounded} />`}
   <${FailingMail} />
   ${waiting.length > 0 && html`<${Requests} waiting=${waiting} />`}
@@ -92,7 +96,8 @@ const show = ([{ mode, plan, per_day, contact, terms, waiting }, { plans }, { ce
         <${Field} label="Plan" name="plan" options=${plans.map(({ code }) => code)} value=${plan} />
         <${Field} label="Tenants in 24 hours" name="per_day" type="number" min="1" max="10000" value=${per_day} required />
       </div>
-      <${Field} label="Contact" name="contact" maxlength="200" value=${contact} hint="Shown on the page, such as a mail address." />
+      <${Field} label="Name of the service" name="service_name" maxlength="200" value=${service_name} hint="Shown at sign-up, and below every mail." />
+      <${Field} label="Contact" name="contact" maxlength="200" value=${contact} hint="Shown wherever a tenant is told to ask the operator. A mail address is also notified of closed tenants." />
       <${Field} label="Terms" name="terms" rows="5" maxlength="4096" value=${terms} hint="Plain text, which a stranger must accept." />
     <//>
   </div>`;

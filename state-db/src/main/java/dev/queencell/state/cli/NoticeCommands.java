@@ -1,0 +1,64 @@
+package dev.queencell.state.cli;
+
+import static dev.queencell.state.cli.ControlPlane.part;
+
+import dev.queencell.platform.Json;
+import java.util.List;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParentCommand;
+
+/** The commands of {@code tools/tenant.sh} for mail and for a cluster's incidents. */
+final class NoticeCommands {
+  private NoticeCommands() {}
+
+  /** Shows the counts of sent and failed mails, and the last error. */
+  @Command(name = "mail")
+  static final class Mail implements Runnable {
+    @ParentCommand private Commands commands;
+
+    @Override
+    public void run() {
+      var answer = commands.plane.get("/mail");
+      commands.print(
+          answer,
+          answer
+              .propertyStream()
+              .filter(field -> !field.getValue().isNull())
+              .map(field -> "%-21s %s".formatted(field.getKey(), field.getValue().asString()))
+              .collect(Collectors.joining("\n")));
+    }
+  }
+
+  /** Lists a cluster's open incidents, after switching their mails if asked. */
+  @Command(name = "incidents")
+  static final class OpenIncidents implements Runnable {
+    @ParentCommand private Commands commands;
+
+    @Parameters(paramLabel = "CLUSTER")
+    private String cluster;
+
+    @Option(names = "--mail")
+    private String mail;
+
+    @Override
+    public void run() {
+      if (mail != null && !List.of("on", "off").contains(mail)) {
+        throw commands.wrongUse("--mail takes on or off");
+      }
+      var path = "/clusters/" + part(cluster) + "/incidents";
+      var answer =
+          mail == null
+              ? commands.plane.get(path)
+              : commands.plane.put(path, Json.object().put("mail_enabled", mail.equals("on")));
+      var table =
+          Table.of(answer.get("incidents"), "kind", "queue", "name", "count", "since", "reason");
+      commands.print(
+          answer,
+          "mails are %s\n\n%s"
+              .formatted(answer.get("mail_enabled").asBoolean() ? "on" : "off", table));
+    }
+  }
+}
