@@ -79,7 +79,7 @@ record FrontDoor(StateClient state, Gatekeeper gatekeeper, TrustedProxies truste
       throw Refusals.routeBlocked();
     }
     refuseForeignSignIn(ctx);
-    gatekeeper.noteUse(Credential.of(HttpServer.headers(ctx), "/", true, false));
+    gatekeeper.noteUse(Credential.of(HttpServer.headers(ctx), "/", true, false), true);
     var body = HttpServer.body(ctx, BODY_BYTES_MAX);
     var prefix = isControlPlane(request.getRequestURI()) ? "" : PREFIX;
     var query = request.getQueryString() == null ? "" : "?" + request.getQueryString();

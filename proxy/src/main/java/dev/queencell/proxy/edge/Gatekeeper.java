@@ -48,7 +48,7 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, E
     try {
       return exchange.wire.authorize(this, exchange, mayAsk);
     } catch (HttpProblem e) {
-      noteUse(exchange.credential);
+      noteUse(exchange.credential, false);
       throw e;
     } catch (StateAwayException e) {
       throw Refusals.stateAway();
@@ -82,14 +82,17 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, E
 
   /**
    * Counts a key as used although its request is refused or goes to the tenant state, so that its
-   * tenant is not taken for dormant. Never waits.
+   * tenant is not taken for dormant.
    */
-  void noteUse(Credential credential) {
+  void noteUse(Credential credential, boolean mayAsk) {
     if (credential.keyHash() != null) {
       try {
-        directory.keyByHash(credential.keyHash(), false).map(KeyView::id).ifPresent(usedKeys::note);
+        directory
+            .keyByHash(credential.keyHash(), mayAsk)
+            .map(KeyView::id)
+            .ifPresent(usedKeys::note);
       } catch (NotRememberedException | StateAwayException e) {
-        // A request with a key that the proxy does not know must not cost a lookup.
+        // The response does not depend on this note.
       }
     }
   }
