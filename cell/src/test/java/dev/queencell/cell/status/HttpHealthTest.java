@@ -51,6 +51,15 @@ class HttpHealthTest {
   }
 
   @Test
+  void failingMailIsShownBesideAServiceThatIsWell() throws IOException {
+    var body = "{\"mail\":{\"consecutive_failures\":%d}}";
+    assertEquals(Health.well(""), answered(200, body.formatted(0)));
+    assertEquals(
+        Health.well("MAIL FAILS (5 in a row, see tools/tenant.sh mail)"),
+        answered(200, body.formatted(5)));
+  }
+
+  @Test
   void theAgesInTheDatabaseAreKeptAlsoFromAServiceThatIsNotWell() throws IOException {
     var body = "{\"primary\":{\"ages\":{\"snapshotSeconds\":5,\"transactionIds\":9}}}";
     assertEquals(new Ages(5, 0, "", 0, 0, "", 9, 0, ""), answered(200, body).ages());

@@ -282,7 +282,7 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
   }
 
   /** Waits for a mail, and answers its text. */
-  private static String mail(GreenMail smtp, String to, String subject) throws Exception {
+  static String mail(GreenMail smtp, String to, String subject) throws Exception {
     var mails =
         Await.value(
             "the mail '%s' reaches %s".formatted(subject, to),
