@@ -129,6 +129,8 @@ guest_script() {
 #!/bin/bash
 checks() { bats --tap --timing ${OPT_ONLY:+--filter ${OPT_ONLY@Q}} "\$@"; }
 cd /kit/repository/tests/scripts
+# The checks share one CPU with the cell, whose internal time-outs don't grow with QUEENCELL_PATIENCE.
+systemctl set-property --runtime system.slice CPUWeight=30
 if [[ \$MACHINE == kit ]]; then
   checks ${OPT_SHORT:+--filter-tags short} on-systemd.bats
 elif [[ -e /rebooted || -n '$OPT_SHORT' ]]; then
