@@ -8,6 +8,15 @@ const TIMEOUT_MS = 45_000;
 /** The headers of every call; the session sets them. */
 export const identity = {};
 
+/** When a call last replaced the session's cookie; infinite while such a call is under way. */
+let renewedAt = 0;
+
+/** Awaits a call that replaces the cookie. A poll with the old cookie must not sign the person out. */
+export function renewingSession(pending) {
+  renewedAt = Infinity;
+  return pending.finally(() => (renewedAt = performance.now()));
+}
+
 /** A template tag that escapes the names in a path. */
 export const route = (texts, ...names) => String.raw(texts, ...names.map(encodeURIComponent));
 
@@ -24,6 +33,7 @@ export const parseExact = (text) =>
  * @param {{ query?: object, body?: object | string, exact?: boolean, headers?: object }} options
  */
 export async function call(method, path, { query, body, exact, headers } = {}) {
+  const began = performance.now();
   const response = await fetch(path + search(query), {
     method,
     headers: { ...identity, ...(body && { "Content-Type": "application/json" }), ...headers },
@@ -37,7 +47,8 @@ export async function call(method, path, { query, body, exact, headers } = {}) {
   const isJson = text && response.headers.get("Content-Type")?.includes("json");
   const answer = isJson ? (exact ? parseExact : JSON.parse)(text) : text;
   if (response.ok) return answer;
-  if (response.status === 401 && path.startsWith("/api/")) dispatchEvent(new Event("signed-out"));
+  if (response.status === 401 && path.startsWith("/api/") && began > renewedAt)
+    dispatchEvent(new Event("signed-out"));
   const reason =
     answer.detail ?? answer.error ?? answer.message ?? `The cell answers ${response.status}.`;
   throw Object.assign(new Error(reason), { status: response.status, code: answer.code });

@@ -1,10 +1,10 @@
 // The dialog in which people change their own password.
-import { Dialog, Field, html, post, session } from "../kit.js";
+import { Dialog, Field, html, post, renewingSession, session } from "../kit.js";
 
 /** @param {{ password: string, new_password: string, repeated: string }} values */
 async function change({ password, new_password, repeated }) {
   if (new_password !== repeated) throw new Error("The two new passwords differ.");
-  await post("/auth/password", { password, new_password });
+  await renewingSession(post("/auth/password", { password, new_password }));
   return "The password is changed. Your other sessions have ended.";
 }
 

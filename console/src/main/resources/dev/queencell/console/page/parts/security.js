@@ -15,6 +15,7 @@ import {
   html,
   openDialog,
   post,
+  renewingSession,
   useLoad,
 } from "../kit.js";
 import { CodeField } from "./code-field.js";
@@ -43,7 +44,7 @@ function QrCode({ rows }) {
 
 /** @param {{ code: string }} body */
 async function confirmSetup(body) {
-  const { recovery_codes } = await post("/auth/second-factor/confirm", body);
+  const { recovery_codes } = await renewingSession(post("/auth/second-factor/confirm", body));
   openDialog(html`
     <${Dialog} title="Your second factor is on">
       <${Strip} tone="warn" title="Save these recovery codes now">
@@ -74,7 +75,7 @@ const AddFactor = () => html`
 
 /** @param {{ password: string, code: string }} body */
 const turnOff = (body) =>
-  del("/auth/second-factor", {}, body).then(() => "Your second factor is off.");
+  renewingSession(del("/auth/second-factor", {}, body)).then(() => "Your second factor is off.");
 
 const RemoveFactor = () => html`
   <${Dialog} title="Turn the second factor off" action="Turn off" danger onSubmit=${turnOff}>
