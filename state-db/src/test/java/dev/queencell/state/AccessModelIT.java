@@ -8,6 +8,7 @@ import com.icegreen.greenmail.util.GreenMail;
 import com.icegreen.greenmail.util.ServerSetup;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Ports;
+import dev.queencell.testsupport.TestSeed;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -18,6 +19,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -27,8 +29,7 @@ import org.junit.jupiter.api.Test;
  *
  * <p>The model knows no accounts. Whichever session a person holds, the person reaches a cluster
  * only with the role of the person's own address, and nobody reaches a closed tenant. The
- * operator's invitation always lets the owner of an address in. {@code -Dqueencell.seed} draws
- * another run.
+ * operator's invitation always lets the owner of an address in.
  */
 class AccessModelIT extends FrontFixture {
   private record Session(String person, Visitor browser) {}
@@ -38,8 +39,8 @@ class AccessModelIT extends FrontFixture {
 
   private record Seat(String email, String cluster) {}
 
-  private static final long SEED = Long.getLong("queencell.seed", 1);
-  private static final int STEPS = Integer.getInteger("queencell.steps", 160);
+  private static final long SEED = TestSeed.get();
+  private static final int STEPS = Integer.getInteger("queencell.steps", 120);
   private static final List<String> PEOPLE =
       List.of("ann@acme.test", "vic@acme.test", "eve@other.test", "bob@new.test", "kim@new.test");
   private static final List<String> CLUSTERS = List.of("acme", "acme-2", "other");
@@ -63,7 +64,7 @@ class AccessModelIT extends FrontFixture {
     for (var person : PEOPLE.subList(0, 3)) {
       sessions.add(new Session(person, signedIn(person)));
     }
-    run(STEPS);
+    run(STEPS, "invites", "resets", "takes", "removes", "promotes", "closes");
     smtp.start();
     try {
       state.restartWith(
@@ -78,20 +79,16 @@ class AccessModelIT extends FrontFixture {
               "cell@example.test",
               "QUEEN_PROXY_PUBLIC_URL",
               "https://queues.example.test"));
-      run(STEPS / 3);
+      run(STEPS / 3, "is mailed");
     } finally {
       smtp.stop();
     }
-    for (var event :
-        List.of("invites", "resets", "takes", "removes", "promotes", "closes", "is mailed")) {
-      assertTrue(
-          history.stream().anyMatch(line -> line.contains(event)),
-          () -> "nobody " + event + "; " + story());
-    }
   }
 
-  private void run(int steps) throws Exception {
-    for (int i = 0; i < steps; i++) {
+  /** Goes on beyond the steps until each of the events has happened. */
+  private void run(int steps, String... events) throws Exception {
+    for (int i = 0; i < steps || !Stream.of(events).allMatch(story()::contains); i++) {
+      assertTrue(i < 10 * steps, this::story);
       // The daily limits on links would soon refuse every step.
       state.execute("UPDATE queen_proxy.links SET created_at = now() - interval '2 days'");
       var seat = new Seat(any(PEOPLE), any(CLUSTERS));

@@ -304,7 +304,7 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
     }
   }
 
-  private static String linkIn(String mail) {
+  static String linkIn(String mail) {
     return LINK.matcher(mail).results().findFirst().orElseThrow().group();
   }
 }
