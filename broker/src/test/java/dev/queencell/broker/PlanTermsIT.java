@@ -154,7 +154,7 @@ class PlanTermsIT {
     assertEquals(
         0,
         DATABASE.number(
-            "SELECT count(*) FROM queen.default_retentions WHERE tenant = '" + tenant + "'"));
+            "SELECT count(*) FROM queen.tenant_limits WHERE tenant = '" + tenant + "'"));
   }
 
   @Test

@@ -1,6 +1,6 @@
 package dev.queencell.broker.http;
 
-import dev.queencell.broker.engine.PlanTerms;
+import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.platform.HttpProblem;
 import io.javalin.http.Context;
@@ -20,13 +20,13 @@ public final class Tenancy {
   public static final UUID DEFAULT_TENANT = new UUID(0, 1);
 
   private final boolean enabled;
-  private final BiConsumer<UUID, PlanTerms> admit;
+  private final BiConsumer<UUID, TenantLimits> admit;
 
   /**
    * @param admit is given the tenant of each request, and the terms that the request names or null;
    *     throws for a tenant that this cell does not serve now
    */
-  public Tenancy(boolean enabled, BiConsumer<UUID, PlanTerms> admit) {
+  public Tenancy(boolean enabled, BiConsumer<UUID, TenantLimits> admit) {
     this.admit = admit;
     this.enabled = enabled;
   }
@@ -75,7 +75,7 @@ public final class Tenancy {
     if (tenant == null) {
       throw invalid();
     }
-    admit.accept(tenant, PlanTerms.of(headers));
+    admit.accept(tenant, TenantLimits.of(headers));
     return tenant;
   }
 

@@ -8,6 +8,7 @@ import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.DeadLetterRow;
 import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Rows.HashRow;
+import dev.queencell.broker.store.Rows.LimitsRow;
 import dev.queencell.broker.store.Rows.MinuteRow;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
@@ -39,6 +40,7 @@ public final class Commit {
   public final List<QueueRow> queues = new ArrayList<>();
   public final List<GroupRow> groups = new ArrayList<>();
   public final List<ReplayJob> replayJobs = new ArrayList<>();
+  public final List<LimitsRow> limits = new ArrayList<>();
 
   // Rows to remove, which were there before this commit. The partitions are empty; retention later
   // deletes the rows under a queue or a group.
@@ -143,6 +145,7 @@ public final class Commit {
         && deadLetters.isEmpty()
         && deadLettersGone.isEmpty()
         && replayJobs.isEmpty()
+        && limits.isEmpty()
         && traces.isEmpty()
         && minutes.isEmpty()
         && summaries.isEmpty()

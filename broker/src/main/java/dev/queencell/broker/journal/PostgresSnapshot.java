@@ -1,10 +1,12 @@
 package dev.queencell.broker.journal;
 
+import dev.queencell.broker.engine.EntrySum;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Rows.ClockRow;
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.HighestIds;
+import dev.queencell.broker.store.Rows.LimitsRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
 import dev.queencell.broker.store.TenantSummary;
 import dev.queencell.broker.store.Timeline;
@@ -137,10 +139,9 @@ final class PostgresSnapshot implements Snapshot {
   }
 
   @Override
-  public List<DefaultRetention> defaultRetentions() throws SQLException {
+  public List<LimitsRow> limits() throws SQLException {
     return tx.list(
-        "load/default_retentions",
-        row -> new DefaultRetention(row.getObject(1, UUID.class), row.getInt(2)));
+        "load/limits", row -> new LimitsRow(row.getObject(1, UUID.class), row.getString(2)));
   }
 
   @Override

@@ -5,6 +5,7 @@ import dev.queencell.broker.store.ReplayJob;
 import dev.queencell.broker.store.Rows.CellMinuteRow;
 import dev.queencell.broker.store.Rows.DeadLetterRow;
 import dev.queencell.broker.store.Rows.GroupRow;
+import dev.queencell.broker.store.Rows.LimitsRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Rows.TraceRow;
 import dev.queencell.platform.sql.Tx;
@@ -19,6 +20,9 @@ final class RareRows {
 
   static void write(Tx tx, Commit commit) throws SQLException {
     for (var row : commit.queues) {
+      write(tx, row);
+    }
+    for (var row : commit.limits) {
       write(tx, row);
     }
     for (var row : commit.groups) {
@@ -71,6 +75,14 @@ final class RareRows {
         row.hashSlotMax(),
         row.createdAtMicros(),
         row.awaited());
+  }
+
+  private static void write(Tx tx, LimitsRow row) throws SQLException {
+    if (row.json() == null) {
+      tx.change("limits/delete", row.tenant());
+    } else {
+      tx.change("limits/put", row.tenant(), row.json());
+    }
   }
 
   private static void write(Tx tx, GroupRow row) throws SQLException {

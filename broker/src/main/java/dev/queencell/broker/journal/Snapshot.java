@@ -4,6 +4,7 @@ import dev.queencell.broker.store.Rows.ClockRow;
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.HighestIds;
+import dev.queencell.broker.store.Rows.LimitsRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
 import dev.queencell.broker.store.TenantSummary;
 import java.sql.SQLException;
@@ -22,9 +23,6 @@ public interface Snapshot extends AutoCloseable {
 
   /** A tenant's entries of one kind. */
   record EntrySum(UUID tenant, String kind, long entries, long bytes) {}
-
-  /** How long a tenant's new queues keep completed messages; 0 for ever. */
-  record DefaultRetention(UUID tenant, int seconds) {}
 
   /** A tenant that moves to another cell, or is {@code gone} there. */
   record MovingTenant(UUID tenant, boolean gone) {}
@@ -65,7 +63,7 @@ public interface Snapshot extends AutoCloseable {
   /** The highest version that a commit of entries was marked with; 0 for none. */
   long lastEntryVersion() throws SQLException;
 
-  List<DefaultRetention> defaultRetentions() throws SQLException;
+  List<LimitsRow> limits() throws SQLException;
 
   List<MovingTenant> movingTenants() throws SQLException;
 

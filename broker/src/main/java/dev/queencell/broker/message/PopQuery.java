@@ -3,8 +3,8 @@ package dev.queencell.broker.message;
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.MessageTerms;
-import dev.queencell.broker.engine.PlanTerms;
 import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.broker.http.ApiConfig;
 import dev.queencell.broker.http.ApiConfig.Autopilot.Mode;
 import dev.queencell.broker.http.Exchange;
@@ -108,7 +108,7 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopAnswer.
 
   private static MessageTerms terms(UnaryOperator<String> header) {
     return MessageTerms.ordinary(PlanHeaders.limit(header, PlanHeaders.OPEN_MESSAGES_MAX))
-        .deferring(PlanTerms.retainedBytesMax(header));
+        .deferring(TenantLimits.retainedBytesMax(header));
   }
 
   /** How long the engine may park a pop whose client waits for {@code timeoutMs}. */

@@ -30,6 +30,9 @@ public final class Rows {
       short hashSlotMax,
       boolean awaited) {}
 
+  /** A tenant's limits as JSON; null deletes them. */
+  public record LimitsRow(UUID tenant, String json) {}
+
   /** A new partition. */
   public record PartitionRow(long id, long queueId, String name, long createdAtMicros) {}
 

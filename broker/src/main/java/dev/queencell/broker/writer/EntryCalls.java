@@ -39,14 +39,14 @@ public record EntryCalls(Term term) {
 
   /** Has the absent ones of some tenants loaded; returns those that are not there after a time. */
   public Set<UUID> stillAbsent(List<UUID> tenants, long waitMs) {
-    var presence = term.queues.presence;
+
     var loads =
         tenants.stream()
-            .filter(presence::isAbsent)
+            .filter(term.tenants::isUnloaded)
             .map(tenant -> term.tell(tenant, _ -> {}).exceptionally(_ -> null))
             .toArray(CompletableFuture[]::new);
     CompletableFuture.allOf(loads).completeOnTimeout(null, waitMs, TimeUnit.MILLISECONDS).join();
-    return tenants.stream().filter(presence::isAbsent).collect(Collectors.toSet());
+    return tenants.stream().filter(term.tenants::isUnloaded).collect(Collectors.toSet());
   }
 
   /** Notes when a tenant that has had its turn may have a due entry again. */

@@ -5,10 +5,10 @@ import dev.queencell.broker.store.TenantSummary;
 import dev.queencell.broker.writer.admin.Inventories.Size;
 import dev.queencell.broker.writer.state.Ledger;
 import dev.queencell.broker.writer.state.OpenCommit;
-import dev.queencell.broker.writer.state.Presence;
-import dev.queencell.broker.writer.state.Presence.Resident;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.WriterClock;
+import dev.queencell.broker.writer.tenant.Tenant;
+import dev.queencell.broker.writer.tenant.Tenants;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.process.BudgetUse;
 import java.util.ArrayList;
@@ -62,7 +62,7 @@ final class Eviction {
 
   private final WriterClock clock;
   private final OpenCommit commit;
-  private final Presence presence;
+  private final Tenants tenants;
   private final Ledger ledger;
   private final TenantUnloader unloader;
   private final Residency residency;
@@ -76,13 +76,13 @@ final class Eviction {
   Eviction(
       WriterClock clock,
       OpenCommit commit,
-      Presence presence,
+      Tenants tenants,
       Ledger ledger,
       TenantUnloader unloader,
       Residency residency) {
     this.clock = clock;
     this.commit = commit;
-    this.presence = presence;
+    this.tenants = tenants;
     this.ledger = ledger;
     this.unloader = unloader;
     this.residency = residency;
@@ -128,7 +128,7 @@ final class Eviction {
     var use = before;
     long seenBytes = 0;
     int seen = 0;
-    for (var resident : presence.residents()) {
+    for (var resident : tenants.loaded()) {
       long silence = now - resident.usedMicros;
       boolean isSilent = silence >= silenceMicros(use);
       boolean wantsRoom = lacked && isShort(use) && leaving.isEmpty();
@@ -138,7 +138,7 @@ final class Eviction {
       if (!isSilent && !resident.isUnasked) {
         continue;
       }
-      var tenant = resident.tenant;
+      var tenant = resident.id;
       long bytes = ledger.bytes(tenant);
       boolean isInTheWay = wantsRoom || (use.used() >= use.capacity() && residency.isAwaited());
       if ((silence < bytes * SILENCE_MICROS_PER_BYTE && !isInTheWay)
@@ -154,7 +154,7 @@ final class Eviction {
         use = new BudgetUse(use.used() - bytes, use.capacity());
       }
     }
-    busy.forEach(tenant -> presence.use(tenant, now));
+    busy.forEach(tenant -> tenants.use(tenant, now));
     return seenBytes >= STEP_BYTES || seen == STEP_TENANTS_MAX;
   }
 
@@ -170,10 +170,10 @@ final class Eviction {
   }
 
   /** Whether a silent tenant stays although memory is not short; notes until when. */
-  private boolean stays(Resident resident, long now) {
-    resident.staysUntilMicros = unloader.dormantMicros(resident.tenant);
+  private boolean stays(Tenant resident, long now) {
+    resident.staysUntilMicros = unloader.dormantMicros(resident.id);
     if (now >= resident.staysUntilMicros
-        && unloader.wakeMicros(resident.tenant) < now + ABSENCE_MICROS_MIN) {
+        && unloader.wakeMicros(resident.id) < now + ABSENCE_MICROS_MIN) {
       resident.staysUntilMicros = now + ABSENCE_MICROS_MIN;
     }
     return now < resident.staysUntilMicros;
@@ -193,7 +193,7 @@ final class Eviction {
     leaving.forEach(
         (tenant, sizes) -> {
           var next = unloader.nextQueues(tenant, STEP_BYTES);
-          var before = presence.summary(tenant);
+          var before = tenants.summary(tenant);
           // Since the last step, retention or an alarm may have begun some work.
           if (before == null || !unloader.isAtWork(tenant, next)) {
             var summary = unloader.summarize(tenant, next, wakeAtMicrosMin);

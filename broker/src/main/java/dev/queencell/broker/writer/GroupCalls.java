@@ -71,7 +71,7 @@ public record GroupCalls(WriterCalls calls) {
   /** Notes the codes of some tenants' plans, which label their backlogs. */
   public void notePlans(Map<UUID, String> codes) {
     if (!codes.isEmpty()) {
-      calls.tell(null, writer -> codes.forEach(writer.plans::noteCode));
+      calls.tell(null, writer -> codes.forEach(writer.tenants::namePlan));
     }
   }
 
@@ -91,7 +91,7 @@ public record GroupCalls(WriterCalls calls) {
 
   /** The summaries of the tenants whose queues are not in memory. Does not wait for the writer. */
   public static Map<UUID, TenantSummary> summaries(Term term) {
-    return Map.copyOf(term.queues.presence.absent());
+    return term.tenants.summariesById();
   }
 
   /**

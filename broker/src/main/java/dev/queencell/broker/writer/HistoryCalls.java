@@ -16,7 +16,7 @@ import dev.queencell.broker.store.TenantSummary;
 import dev.queencell.broker.writer.admin.QueueViews;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Queue;
-import dev.queencell.broker.writer.state.TenantSums;
+import dev.queencell.broker.writer.tenant.Tenants;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -125,7 +125,7 @@ public record HistoryCalls(WriterCalls calls) {
     return calls.onWriter(
         tenant,
         writer -> {
-          var resident = writer.queues.presence.use(tenant, writer.commit.nowMicros());
+          var resident = writer.tenants.use(tenant, writer.commit.nowMicros());
           return resident == null || resident.returnedMicros == 0
               ? 0
               : writer.commit.timeline().wallMicros(resident.returnedMicros);
@@ -165,12 +165,12 @@ public record HistoryCalls(WriterCalls calls) {
           }
           var queue = writer.directory.find(tenant, place.queue());
           long queueId = queue == null ? 0 : queue.id;
-          return Optional.of(write(writer.commit, term.queues.sums, tenant, trace, queueId));
+          return Optional.of(write(writer.commit, term.tenants, tenant, trace, queueId));
         });
   }
 
   private static UUID write(
-      OpenCommit commit, TenantSums sums, UUID tenant, Trace trace, long queueId) {
+      OpenCommit commit, Tenants tenants, UUID tenant, Trace trace, long queueId) {
     var key = TransactionKey.of(trace.transactionId());
     var row =
         new TraceRow(
@@ -186,7 +186,7 @@ public record HistoryCalls(WriterCalls calls) {
             trace.names(),
             commit.nowMicros());
     commit.rows().traces.add(row);
-    sums.addTraceBytes(tenant, row.storedBytes());
+    tenants.addTraceBytes(tenant, row.storedBytes());
     return row.id();
   }
 }

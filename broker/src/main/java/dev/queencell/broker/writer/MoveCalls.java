@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.broker.journal.Snapshot;
 import dev.queencell.broker.store.Rows.HighestIds;
 import dev.queencell.platform.Interrupts;
@@ -29,13 +30,13 @@ public record MoveCalls(Term term) {
 
   /** Serves a tenant again. */
   public void open(UUID tenant) {
-    term.moving.open(tenant);
+    term.tenants.open(tenant);
     var _ = term.tell(null, writer -> writer.residency.wakeAt(tenant, 0));
   }
 
   /** The refusal of a tenant's work; null for a tenant that is served. Does not wait. */
   public EngineUnavailableException refusal(UUID tenant) {
-    return term.moving.refusal(tenant);
+    return term.tenants.moveRefusal(tenant);
   }
 
   /**
@@ -52,12 +53,12 @@ public record MoveCalls(Term term) {
   public void refresh(UUID tenant, Connection session) throws SQLException {
     var tx = new Tx(session, QueueCalls.SQL);
     var sums = tx.list("moved/entry_sums", Snapshot.EntrySum.class, tenant);
-    var seconds = tx.one("moved/default_retention", Integer.class, tenant);
+    var limits = tx.one("moved/limits", String.class, tenant).map(TenantLimits::parse);
     long traceBytes = tx.one("moved/trace_bytes", Long.class, tenant).orElse(0L);
-    term.queues.sums.addTraceBytes(tenant, traceBytes - term.totals(tenant).traceBytes());
+    term.tenants.addTraceBytes(tenant, traceBytes - term.totals(tenant).traceBytes());
     repeat(
         writer -> {
-          writer.plans.replace(tenant, seconds.orElse(null));
+          writer.tenants.replaceLimits(tenant, limits.orElse(TenantLimits.UNKNOWN));
           return writer.entries.replace(tenant, sums);
         });
   }

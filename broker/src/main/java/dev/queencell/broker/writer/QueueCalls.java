@@ -8,7 +8,6 @@ import dev.queencell.broker.writer.state.Seek;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,7 +33,7 @@ public record QueueCalls(WriterCalls calls) {
 
   /** Removes what the broker knows of a deleted tenant's plan. */
   public void forgetPlan(UUID tenant) {
-    calls.tell(tenant, writer -> writer.plans.forget(tenant, writer.commit));
+    calls.tell(tenant, writer -> writer.tenants.deleteLimits(tenant, writer.commit.rows()));
   }
 
   /**
@@ -100,7 +99,8 @@ public record QueueCalls(WriterCalls calls) {
               term.call(null, writer -> writer.inventories.list(tenants, namesMax, rowsMax));
           var absent =
               listed.stream()
-                  .filter(one -> one.queues() == null && term.moving.refusal(one.tenant()) == null)
+                  .filter(
+                      one -> one.queues() == null && term.tenants.moveRefusal(one.tenant()) == null)
                   .map(Inventory::tenant)
                   .toList();
           var stored = absent.isEmpty() ? Map.<UUID, Inventory>of() : stored(term, absent);
@@ -112,7 +112,7 @@ public record QueueCalls(WriterCalls calls) {
   private static void load(Term term, List<UUID> tenants, boolean all) {
     var absent = new ArrayList<UUID>();
     for (var tenant : tenants) {
-      var summary = term.queues.presence.summary(tenant);
+      var summary = term.tenants.summary(tenant);
       if (summary != null && (all || !summary.isKnown())) {
         absent.add(tenant);
       }
@@ -148,9 +148,9 @@ public record QueueCalls(WriterCalls calls) {
 
   /** The tenants that store anything, as a new set. Does not wait for the writer. */
   public static Set<UUID> tenants(Term term) {
-    var tenants = new HashSet<>(term.queues.sums.tenants());
+    var tenants = term.tenants.withFigures();
     term.queues.all().forEach(queue -> tenants.add(queue.key.tenant()));
-    tenants.addAll(term.queues.presence.absent().keySet());
+
     term.writer.entries.tenants().forEach(tenants::add);
     return tenants;
   }

@@ -7,19 +7,17 @@ import dev.queencell.broker.share.Payer;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.TenantSummary;
 import dev.queencell.broker.writer.inbox.Inbox;
-import dev.queencell.broker.writer.state.Alarms;
 import dev.queencell.broker.writer.state.ColdReader;
-import dev.queencell.broker.writer.state.MovingTenants;
 import dev.queencell.broker.writer.state.OpenCommit;
-import dev.queencell.broker.writer.state.Presence;
 import dev.queencell.broker.writer.state.WriterClock;
+import dev.queencell.broker.writer.tenant.Tenant;
+import dev.queencell.broker.writer.tenant.Tenant.State;
+import dev.queencell.broker.writer.tenant.Tenants;
 import dev.queencell.platform.process.BudgetUse;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -27,7 +25,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -96,36 +93,22 @@ final class Residency {
   private final WriterClock clock;
   private final OpenCommit commit;
   private final Inbox inbox;
-  private final Presence presence;
-  private final MovingTenants moving;
+  private final Tenants tenants;
+
   private final Supplier<BudgetUse> ledger;
   private final Function<TenantRows, TenantLoader> newLoader;
   private final TenantUnloader unloader;
   private final Lane sharedLane;
   private final Lane largeLane;
 
-  /** The absent tenants whose works wait, and since when; oldest first. */
-  private final Map<UUID, Long> wanted = new LinkedHashMap<>();
-
-  /** The callers of {@link #loadIfQuick} that wait for wanted tenants. */
-  private final Map<UUID, CompletableFuture<Void>> quickLoads = new HashMap<>();
+  /** The unloaded tenants whose works wait; oldest first. */
+  private final Set<UUID> wanted = new LinkedHashSet<>();
 
   /** The absent tenants that the background is to load. */
   private final Set<UUID> due = new LinkedHashSet<>();
 
-  private final Map<UUID, Alarms.Alarm<Runnable>> wakes = new HashMap<>();
-
-  /** The tenants of failed loads, which share no load any more. */
-  private final Set<UUID> suspects = new HashSet<>();
-
   /** The large tenants that are wanted or due; oldest first. */
   private final Set<UUID> large = new LinkedHashSet<>();
-
-  /** Read from anywhere. */
-  private final Map<UUID, Refusal> refusals = new ConcurrentHashMap<>();
-
-  /** The absent tenants of which some queues have yet to leave memory. */
-  private final Set<UUID> leaving = new HashSet<>();
 
   /** The heap of the largest tenant that waits for room in the ledger; else 0. */
   private long lackingBytes;
@@ -137,7 +120,7 @@ final class Residency {
     final ColdReader reader;
 
     /** The tenants of the load under way, with the summaries that they had before it. */
-    Map<UUID, TenantSummary> tenants = Map.of();
+    Map<UUID, TenantSummary> batch = Map.of();
 
     /** Null unless the rows have been read. */
     TenantLoader loader;
@@ -153,8 +136,6 @@ final class Residency {
     }
   }
 
-  private record Refusal(EngineUnavailableException why, long untilMicros) {}
-
   /** The rows of a load, or else why it has failed. */
   private record Read(TenantRows rows, Exception failure) {}
 
@@ -162,8 +143,7 @@ final class Residency {
       WriterClock clock,
       OpenCommit commit,
       Inbox inbox,
-      Presence presence,
-      MovingTenants moving,
+      Tenants tenants,
       Supplier<ColdReader> newReader,
       Supplier<BudgetUse> ledger,
       Function<TenantRows, TenantLoader> newLoader,
@@ -171,8 +151,8 @@ final class Residency {
     this.clock = clock;
     this.commit = commit;
     this.inbox = inbox;
-    this.presence = presence;
-    this.moving = moving;
+    this.tenants = tenants;
+
     this.ledger = ledger;
     this.newLoader = newLoader;
     this.unloader = unloader;
@@ -190,54 +170,58 @@ final class Residency {
         (tenant, summary) -> {
           var lag = summary.lag();
           boolean isTroubled = lag.troubledGroups() > 0 && now < lag.dormantAtMicros();
-          presence.leave(tenant, summary);
+          tenants.become(tenant, State.UNLOADED, summary);
           wakeAt(tenant, isTroubled ? 0 : summary.wakeAtMicros());
         });
   }
 
   /** Takes a tenant as absent while its queues leave; the summary is of those that have left. */
   void leaveInPart(UUID tenant, TenantSummary summary) {
-    leaving.add(tenant);
-    presence.leave(tenant, summary);
+    tenants.become(tenant, State.UNLOADING, summary);
   }
 
   /** Notes a tenant that has no queue in memory; a null summary for one without queues. */
   void leave(UUID tenant, TenantSummary summary) {
-    leaving.remove(tenant);
     forget(tenant);
-    presence.leave(tenant, summary);
+    tenants.become(tenant, summary == null ? State.EMPTY : State.UNLOADED, summary);
     if (summary != null) {
       wakeAt(tenant, summary.wakeAtMicros());
     }
   }
 
   /** Has the background load a tenant at some time, if it is absent. */
-  void wakeAt(UUID tenant, long micros) {
-    cancelWake(tenant);
-    if (micros != Long.MAX_VALUE && presence.isAbsent(tenant)) {
-      wakes.put(tenant, clock.atMicros(micros, () -> due.add(tenant)));
+  void wakeAt(UUID id, long micros) {
+    if (tenants.isUnloaded(id)) {
+      var tenant = tenants.find(id);
+      cancelWake(tenant);
+      if (micros != Long.MAX_VALUE) {
+        tenant.cancelWake = clock.atMicros(micros, () -> enqueue(due, tenant.id))::cancel;
+      }
     }
   }
 
-  private void cancelWake(UUID tenant) {
-    due.remove(tenant);
-    var alarm = wakes.remove(tenant);
-    if (alarm != null) {
-      alarm.cancel();
+  private void cancelWake(Tenant tenant) {
+    due.remove(tenant.id);
+    if (tenant.cancelWake != null) {
+      tenant.cancelWake.run();
+      tenant.cancelWake = null;
     }
   }
 
-  /** Ends all that is noted of a tenant's absence, and gives its works their turn. */
-  private void forget(UUID tenant) {
-    cancelWake(tenant);
-    suspects.remove(tenant);
-    large.remove(tenant);
-    refusals.remove(tenant);
-    release(tenant);
+  /** Ends all that is noted about a tenant's next load, and gives its works their turn. */
+  private void forget(UUID id) {
+    var tenant = tenants.find(id);
+    if (tenant != null) {
+      cancelWake(tenant);
+      tenant.loadsAlone = false;
+      tenant.refusal = null;
+      large.remove(id);
+      release(id);
+    }
   }
 
   private void release(UUID tenant) {
-    if (wanted.remove(tenant) != null) {
+    if (wanted.remove(tenant)) {
       inbox.resume(tenant);
     }
     endQuickLoad(tenant);
@@ -247,59 +231,67 @@ final class Residency {
    * Has a tenant loaded, for a caller that serves other tenants too. The result comes once the
    * tenant is loaded or refused, or as soon as it is known not to be small or to wait for room.
    */
-  CompletableFuture<Void> loadIfQuick(UUID tenant) {
-    return admits(tenant) || isSetAside(tenant) || !isSmall(tenant)
-        ? CompletableFuture.completedFuture(null)
-        : quickLoads.computeIfAbsent(tenant, _ -> new CompletableFuture<>());
+  CompletableFuture<Void> loadIfQuick(UUID id) {
+    if (request(id) || isLarge(id) || !isSmall(id)) {
+      return CompletableFuture.completedFuture(null);
+    }
+    var tenant = tenants.find(id);
+    if (tenant.quickLoad == null) {
+      tenant.quickLoad = new CompletableFuture<>();
+    }
+    return tenant.quickLoad;
   }
 
-  private void endQuickLoad(UUID tenant) {
-    var load = quickLoads.remove(tenant);
+  private void endQuickLoad(UUID id) {
+    var tenant = tenants.find(id);
+    var load = tenant.quickLoad;
     if (load != null) {
+      tenant.quickLoad = null;
       load.complete(null);
     }
   }
 
-  /** Whether a tenant's works can be decided or refused now; if not, the tenant will be loaded. */
-  boolean admits(UUID tenant) {
+  /**
+   * Notes a request of a tenant, and has the tenant loaded if necessary.
+   *
+   * @return whether its works can be decided or refused now
+   */
+  boolean request(UUID tenant) {
     long now = clock.now();
-    if (!presence.isAbsent(tenant)) {
-      presence.use(tenant, now);
+    if (!tenants.isUnloaded(tenant)) {
+      tenants.use(tenant, now);
       return true;
     }
-    var refusal = refusals.get(tenant);
-    if (moving.refusal(tenant) != null || (refusal != null && now < refusal.untilMicros)) {
+    var refusal = tenants.find(tenant).refusal;
+    if (tenants.moveRefusal(tenant) != null || (refusal != null && now < refusal.untilMicros())) {
       return true;
     }
-    news |= wanted.putIfAbsent(tenant, now) == null;
+    if (enqueue(wanted, tenant)) {
+      tenants.find(tenant).wantedMicros = now;
+      news = true;
+    }
     return false;
   }
 
   /** The refusal of an admitted work; null unless its tenant is absent. */
   EngineUnavailableException refusal(UUID tenant) {
-    if (!presence.isAbsent(tenant)) {
+    if (!tenants.isUnloaded(tenant)) {
       return null;
     }
-    var refusal = refusals.get(tenant);
+    var refusal = tenants.find(tenant).refusal;
     // Without a refusal, the work was admitted because of a move that has ended since.
-    return refusal == null ? EngineUnavailableException.moving(false) : refusal.why;
+    return refusal == null ? EngineUnavailableException.moving(false) : refusal.why();
   }
 
   /** Whether the last load of a tenant has failed. */
   boolean hasFailed(UUID tenant) {
-    return refusals.containsKey(tenant) && refusals.get(tenant).why.isForFailedLoad();
-  }
-
-  /** The number of such tenants; for any thread. */
-  long failedCount() {
-    return refusals.values().stream().filter(refusal -> refusal.why.isForFailedLoad()).count();
+    return tenants.isUnloaded(tenant) && tenants.find(tenant).hasFailedToLoad();
   }
 
   /** Whether a tenant is being loaded or unloaded. */
   boolean isInTransit(UUID tenant) {
-    return leaving.contains(tenant)
-        || sharedLane.tenants.containsKey(tenant)
-        || largeLane.tenants.containsKey(tenant);
+    var state = tenants.state(tenant);
+    return state == State.LOADING || state == State.UNLOADING;
   }
 
   /** Whether a load has built a part of some tenant. */
@@ -310,6 +302,10 @@ final class Residency {
   /** Whether works wait for their tenant to be loaded. */
   boolean isAwaited() {
     return !wanted.isEmpty();
+  }
+
+  boolean isAwaited(UUID tenant) {
+    return wanted.contains(tenant);
   }
 
   /** The ledger's use, as if the largest tenant that waits for room were in memory. */
@@ -343,34 +339,34 @@ final class Residency {
     var use = ledger.get();
     long now = commit.nowMicros();
     if (use.used() >= use.capacity()) {
-      List.copyOf(wanted.keySet()).forEach(this::refuseIfOverdue);
+      List.copyOf(wanted).forEach(this::refuseIfOverdue);
       return;
     }
-    if (sharedLane.tenants.isEmpty()) {
-      Collection<UUID> next = wanted.keySet();
+    if (sharedLane.batch.isEmpty()) {
+      Collection<UUID> next = wanted;
       boolean rests = now < sharedLane.smallOnlyUntilMicros;
       if (rests) {
-        // Large tenants must still reach their own lane.
-        next = next.stream().filter(tenant -> isSetAside(tenant) || isSmall(tenant)).toList();
+
+        next = next.stream().filter(this::isSmall).toList();
       }
-      var tenants = batch(next, BATCH_TENANTS_MAX, use);
-      boolean isSlow = tenants.isEmpty() && Eviction.isShort(use);
-      if (tenants.isEmpty() && !rests && now >= sharedLane.backgroundAtMicros) {
-        tenants = batch(due, BACKGROUND_TENANTS_MAX, use);
+      var ids = batch(next, BATCH_TENANTS_MAX, use);
+      boolean isSlow = ids.isEmpty() && Eviction.isShort(use);
+      if (ids.isEmpty() && !rests && now >= sharedLane.backgroundAtMicros) {
+        ids = batch(due, BACKGROUND_TENANTS_MAX, use);
       }
       long bytesMax = Math.min(LARGE_BYTES, roomBytes(use));
-      load(sharedLane, tenants, bytesMax, isSlow ? SECOND_MICROS / 2 : 0);
+      load(sharedLane, ids, bytesMax, isSlow ? SECOND_MICROS / 2 : 0);
     }
-    if (largeLane.tenants.isEmpty() && !large.isEmpty()) {
+    if (largeLane.batch.isEmpty() && !large.isEmpty()) {
       loadLarge(use, now >= largeLane.backgroundAtMicros);
     }
   }
 
   private void loadLarge(BudgetUse use, boolean ofBackgroundToo) {
     var waiting = new ArrayList<>(large);
-    waiting.sort(Comparator.comparing(tenant -> !wanted.containsKey(tenant)));
+    waiting.sort(Comparator.comparing(tenant -> !wanted.contains(tenant)));
     for (var tenant : waiting) {
-      if ((ofBackgroundToo || wanted.containsKey(tenant)) && mayLoad(tenant, use)) {
+      if ((ofBackgroundToo || wanted.contains(tenant)) && checkRoom(tenant, use)) {
         load(largeLane, List.of(tenant), roomBytes(use), 0);
         return;
       }
@@ -382,18 +378,18 @@ final class Residency {
   }
 
   /**
-   * Whether a tenant is to be read now. One that moves is not loaded. One that fits only when
-   * others have left waits for that.
+   * Returns whether a tenant is to be read now. One that moves is not loaded. One that fits only
+   * when others have left waits for that.
    */
-  private boolean mayLoad(UUID tenant, BudgetUse use) {
-    if (leaving.contains(tenant)) {
+  private boolean checkRoom(UUID tenant, BudgetUse use) {
+    if (isInTransit(tenant)) {
       return false;
     }
-    if (moving.refusal(tenant) != null) {
+    if (tenants.moveRefusal(tenant) != null) {
       forget(tenant);
       return false;
     }
-    long bytes = presence.summary(tenant).heapBytes();
+    long bytes = tenants.summary(tenant).heapBytes();
     if (bytes <= roomBytes(use) || bytes > roomBytes(use) + use.used()) {
       return true;
     }
@@ -405,30 +401,32 @@ final class Residency {
   private void refuseIfOverdue(UUID tenant) {
     endQuickLoad(tenant);
     long now = commit.nowMicros();
-    if (now - wanted.getOrDefault(tenant, now) >= ROOM_WAIT_MICROS_MAX && !isInTransit(tenant)) {
+    if (wanted.contains(tenant)
+        && now - tenants.find(tenant).wantedMicros >= ROOM_WAIT_MICROS_MAX
+        && !isInTransit(tenant)) {
       refuse(tenant, EngineUnavailableException.noRoomToLoad(), now + SECOND_MICROS);
     }
   }
 
   private void refuse(UUID tenant, EngineUnavailableException why, long untilMicros) {
-    refusals.put(tenant, new Refusal(why, untilMicros));
+    tenants.find(tenant).refusal = new Tenant.Refusal(why, untilMicros);
     large.remove(tenant);
     release(tenant);
   }
 
   /** The first of some tenants, as many as a shared load takes. */
-  private List<UUID> batch(Collection<UUID> tenants, int tenantsMax, BudgetUse use) {
+  private List<UUID> batch(Collection<UUID> ids, int tenantsMax, BudgetUse use) {
     var batch = new ArrayList<UUID>();
     long bytes = 0;
-    var first = tenants.stream().filter(tenant -> !isSetAside(tenant)).limit(tenantsMax).toList();
+    var first = ids.stream().filter(tenant -> !isLarge(tenant)).limit(tenantsMax).toList();
     for (var tenant : first) {
-      if (!mayLoad(tenant, use)) {
+      if (!checkRoom(tenant, use)) {
         // Tenants behind the first ones may be next now.
-        news |= !tenants.contains(tenant);
+        news |= !ids.contains(tenant);
         continue;
       }
-      long heapBytes = presence.summary(tenant).heapBytes();
-      bytes += suspects.contains(tenant) ? BATCH_BYTES_MAX + 1 : heapBytes;
+      long heapBytes = tenants.summary(tenant).heapBytes();
+      bytes += tenants.find(tenant).loadsAlone ? BATCH_BYTES_MAX + 1 : heapBytes;
       if (!batch.isEmpty() && bytes > Math.min(BATCH_BYTES_MAX, roomBytes(use))) {
         break;
       }
@@ -438,29 +436,34 @@ final class Residency {
   }
 
   private boolean isSmall(UUID tenant) {
-    return presence.summary(tenant).heapBytes() <= SMALL_BYTES_MAX;
+    return tenants.summary(tenant).heapBytes() <= SMALL_BYTES_MAX;
   }
 
-  /** Whether a tenant is large; it then waits for the lane of such tenants. */
-  private boolean isSetAside(UUID tenant) {
-    if (presence.summary(tenant).heapBytes() > LARGE_BYTES) {
-      large.add(tenant);
-    }
+  private boolean isLarge(UUID tenant) {
     return large.contains(tenant);
   }
 
-  private void load(Lane lane, List<UUID> tenants, long bytesMax, long restMicrosMin) {
-    if (tenants.isEmpty()) {
+  /** Adds a tenant to the wanted or the due ones; a large one waits for its own lane. */
+  private boolean enqueue(Set<UUID> line, UUID tenant) {
+    if (tenants.summary(tenant).heapBytes() > LARGE_BYTES) {
+      large.add(tenant);
+    }
+    return line.add(tenant);
+  }
+
+  private void load(Lane lane, List<UUID> ids, long bytesMax, long restMicrosMin) {
+    if (ids.isEmpty()) {
       return;
     }
-    lane.tenants = new LinkedHashMap<>();
-    tenants.forEach(tenant -> lane.tenants.put(tenant, presence.summary(tenant)));
-    lane.isBackground = tenants.stream().noneMatch(wanted::containsKey);
+    lane.batch = new LinkedHashMap<>();
+    ids.forEach(tenant -> lane.batch.put(tenant, tenants.summary(tenant)));
+    lane.batch.forEach((id, summary) -> tenants.become(id, State.LOADING, summary));
+    lane.isBackground = ids.stream().noneMatch(wanted::contains);
     lane.beginMicros = clock.now();
     lane.restMicrosMin = restMicrosMin;
     lane.reader.ask(
         Payer.HOUSE,
-        session -> read(session, tenants, bytesMax),
+        session -> read(session, ids, bytesMax),
         read -> {
           if (read.failure == null) {
             lane.loader = newLoader.apply(read.rows);
@@ -471,10 +474,10 @@ final class Residency {
   }
 
   /** Runs on the loader's thread. A lost session is no tenant's fault, and ends the term. */
-  private static Read read(Storage.Reader session, List<UUID> tenants, long bytesMax)
+  private static Read read(Storage.Reader session, List<UUID> ids, long bytesMax)
       throws SQLException {
     try (var stored = session.queues()) {
-      return new Read(new TenantRows(stored, tenants, bytesMax), null);
+      return new Read(new TenantRows(stored, ids, bytesMax), null);
     } catch (SQLException | RuntimeException e) {
       if (e instanceof SQLException failure && Database.sessionLost(failure)) {
         throw failure;
@@ -496,40 +499,44 @@ final class Residency {
     try {
       if (!lane.loader.step(rowsMax)) {
         // From here on the queues count in the sums, and alarms may change them.
-        lane.tenants.keySet().forEach(tenant -> replaceSummary(tenant, TenantSummary.UNKNOWN));
+        lane.batch
+            .keySet()
+            .forEach(tenant -> replaceSummary(tenant, State.LOADING, TenantSummary.UNKNOWN));
         return;
       }
     } catch (RuntimeException e) {
-      unloader.unload(lane.tenants.keySet());
-      lane.tenants.keySet().forEach(tenant -> presence.leave(tenant, presence.summary(tenant)));
+      unloader.unload(lane.batch.keySet());
+
       failed(lane, e);
       return;
     }
     long now = commit.nowMicros();
-    lane.tenants.forEach(
+    lane.batch.forEach(
         (tenant, summary) -> {
-          var resident = presence.use(tenant, now);
+          boolean isAsked = wanted.contains(tenant);
+          forget(tenant);
+          replaceSummary(tenant, unloader.hasQueues(tenant) ? State.LOADED : State.EMPTY, null);
+          var resident = tenants.use(tenant, now);
           if (resident != null) {
             resident.returnedMicros = summary.pending() > 0 ? now : 0;
-            resident.isUnasked = !wanted.containsKey(tenant);
+            resident.isUnasked = !isAsked;
           }
-          replaceSummary(tenant, null);
-          forget(tenant);
         });
     end(lane);
   }
 
-  private void replaceSummary(UUID tenant, TenantSummary summary) {
-    if (presence.summary(tenant).isKnown()) {
+  private void replaceSummary(UUID tenant, State state, TenantSummary summary) {
+    if (tenants.summary(tenant).isKnown()) {
       commit.rows().summariesGone.add(tenant);
     }
-    presence.replace(tenant, summary);
+    tenants.become(tenant, state, summary);
   }
 
   private void failed(Lane lane, Exception cause) {
-    var tenant = lane.tenants.keySet().iterator().next();
-    if (lane.tenants.size() > 1) {
-      suspects.addAll(lane.tenants.keySet());
+    lane.batch.keySet().forEach(id -> tenants.become(id, State.UNLOADED, tenants.summary(id)));
+    var tenant = lane.batch.keySet().iterator().next();
+    if (lane.batch.size() > 1) {
+      lane.batch.keySet().forEach(id -> tenants.find(id).loadsAlone = true);
     } else if (lane == sharedLane && cause instanceof TenantRows.TooLargeException) {
       large.add(tenant);
       endQuickLoad(tenant);
@@ -542,7 +549,7 @@ final class Residency {
       boolean mayBeTemporary = cause instanceof SQLException && !hasFailed(tenant);
       long restMicros = mayBeTemporary ? 0 : FAILURE_REST_FACTOR * (now - lane.beginMicros);
       long until = now + Math.max(FAILURE_REST_MICROS_MIN, restMicros);
-      suspects.add(tenant);
+      tenants.find(tenant).loadsAlone = true;
       refuse(tenant, EngineUnavailableException.notLoaded(), until);
       wakeAt(tenant, until + FAILURE_WAKE_MICROS);
     }
@@ -552,12 +559,12 @@ final class Residency {
   /** Frees a lane and begins its rests; the pass that ends a rest starts the next load. */
   private void end(Lane lane) {
     long tookMicros = clock.now() - lane.beginMicros;
-    if (lane.tenants.values().stream().anyMatch(one -> one.heapBytes() > SMALL_BYTES_MAX)) {
+    if (lane.batch.values().stream().anyMatch(one -> one.heapBytes() > SMALL_BYTES_MAX)) {
       lane.smallOnlyUntilMicros =
           commit.nowMicros() + Math.min(SECOND_MICROS, REST_FACTOR * tookMicros);
       clock.atMicros(lane.smallOnlyUntilMicros, () -> {});
     }
-    lane.tenants = Map.of();
+    lane.batch = Map.of();
     lane.loader = null;
     long restMicros = Math.max(lane.restMicrosMin, REST_FACTOR * tookMicros);
     if (lane.isBackground) {
@@ -577,7 +584,9 @@ final class Residency {
 
   /** Closes the sessions, after the writer's thread has ended. */
   void close() {
-    List.copyOf(quickLoads.keySet()).forEach(this::endQuickLoad);
+    List.copyOf(wanted).forEach(this::endQuickLoad);
+    // The tenants outlive the term, and their alarms would keep its memory.
+    tenants.all().forEach(this::cancelWake);
     sharedLane.reader.close();
     largeLane.reader.close();
   }

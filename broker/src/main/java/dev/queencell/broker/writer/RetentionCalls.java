@@ -125,7 +125,7 @@ public final class RetentionCalls {
 
   /** Takes deleted traces out of their tenant's stored bytes. */
   public void tracesDeleted(UUID tenant, long bytes) {
-    term.queues.sums.addTraceBytes(tenant, -bytes);
+    term.tenants.addTraceBytes(tenant, -bytes);
   }
 
   /**

@@ -17,10 +17,10 @@ import dev.queencell.broker.writer.inbox.WriterWork;
 import dev.queencell.broker.writer.intake.Appends;
 import dev.queencell.broker.writer.state.Encryption;
 import dev.queencell.broker.writer.state.Group;
-import dev.queencell.broker.writer.state.MovingTenants;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
+import dev.queencell.broker.writer.tenant.Tenants;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -41,7 +41,7 @@ public final class RiderContext {
   private final Entries entries;
   private final Appends appends;
   private final AckByCount streamAcks;
-  private final MovingTenants moving;
+  private final Tenants tenants;
   private final WriterWork<?> work;
   private final UUID tenant;
 
@@ -56,7 +56,7 @@ public final class RiderContext {
       Entries entries,
       Appends appends,
       AckByCount streamAcks,
-      MovingTenants moving) {
+      Tenants tenants) {
     this.work = work;
     this.tenant = work.tenant;
     this.commit = commit;
@@ -65,7 +65,7 @@ public final class RiderContext {
     this.entries = entries;
     this.appends = appends;
     this.streamAcks = streamAcks;
-    this.moving = moving;
+    this.tenants = tenants;
   }
 
   /** The time of the transaction's commit, in broker time. */
@@ -228,7 +228,7 @@ public final class RiderContext {
 
   /** Whether a tenant moves or has moved; a rider in the broker's own turn leaves its entries. */
   public boolean isMoving(UUID other) {
-    return moving.refusal(other) != null;
+    return tenants.moveRefusal(other) != null;
   }
 
   /**

@@ -70,7 +70,7 @@ public record SqsCalls(WriterCalls calls) {
     return term == null
         ? List.of()
         : term.queues.sqsWithRunningMove().stream()
-            .filter(queue -> term.moving.refusal(queue.tenant()) == null)
+            .filter(queue -> term.tenants.moveRefusal(queue.tenant()) == null)
             .toList();
   }
 

@@ -21,14 +21,13 @@ import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.inbox.Work;
 import dev.queencell.broker.writer.inbox.WriterWork;
 import dev.queencell.broker.writer.state.EngineCounters;
-import dev.queencell.broker.writer.state.MovingTenants;
 import dev.queencell.broker.writer.state.ProcessSampler;
 import dev.queencell.broker.writer.state.QueueIndex;
-import dev.queencell.broker.writer.state.TenantPlans;
+import dev.queencell.broker.writer.tenant.Tenant;
+import dev.queencell.broker.writer.tenant.Tenants;
 import dev.queencell.platform.process.BudgetUse;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.HashMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -50,9 +49,8 @@ public final class Term {
   final Disk disk;
   final EngineCounters counters;
   final QueueIndex queues;
-  final TenantPlans plans;
+  final Tenants tenants = new Tenants();
   final Writer writer;
-  final MovingTenants moving;
 
   /** Lets one caller at a time remove a tenant's dead letters. */
   final Turns deadLetterTurns = Turns.oneForEachTenant();
@@ -70,17 +68,9 @@ public final class Term {
   static Term scratch(EngineCounters counters, EngineConfig config) throws SQLException {
     var storage = new PostgresStorage(config.database(), CommitWatch.NONE);
     var journal = storage.scratchJournal();
-    var plans = new TenantPlans(new HashMap<>());
+
     var term =
-        new Term(
-            -1,
-            counters,
-            plans,
-            new HighestIds(0, 0, 0),
-            StoredTime.NONE,
-            config,
-            storage,
-            journal);
+        new Term(-1, counters, new HighestIds(0, 0, 0), StoredTime.NONE, config, storage, journal);
     for (var ring : Ring.values()) {
       term.writer.slots.moveOn(ring, Ring.KEPT);
     }
@@ -91,7 +81,6 @@ public final class Term {
   Term(
       long epoch,
       EngineCounters counters,
-      TenantPlans plans,
       HighestIds ids,
       StoredTime time,
       EngineConfig config,
@@ -105,10 +94,8 @@ public final class Term {
     this.host = config.host();
     this.counters = counters;
 
-    this.plans = plans;
     this.writer = new Writer(this, storage, journal, ids, time, config);
     this.queues = writer.queues;
-    this.moving = writer.moving;
   }
 
   /** Gives the writer work; refused at once when the term is over. */
@@ -160,7 +147,7 @@ public final class Term {
    */
   PartitionId present(UUID tenant, PartitionId named) {
     var former = writer.directory.formerIds;
-    var table = queues.presence.isAbsent(tenant) ? null : former.of(tenant);
+    var table = tenants.isUnloaded(tenant) ? null : former.of(tenant);
     return table != null ? table.present(named) : call(tenant, _ -> former.present(tenant, named));
   }
 
@@ -218,7 +205,7 @@ public final class Term {
 
   /** The groups, dead letters and traces of a tenant; of all tenants for null. */
   public TenantTotals totals(UUID tenant) {
-    return tenant == null ? queues.sums.total() : queues.sums.of(tenant);
+    return tenant == null ? tenants.total() : tenants.sums(tenant);
   }
 
   /** Identifies the commit that the writer waits for now; 0 for none. */
@@ -273,16 +260,16 @@ public final class Term {
 
   /** The number of tenants whose queues are not in memory. */
   public int absentTenants() {
-    return queues.presence.absent().size();
+    return (int) tenants.summaries().count();
   }
 
   /** The number of tenants whose last load has failed. */
   public long unloadableTenants() {
-    return writer.residency.failedCount();
+    return tenants.all().stream().filter(Tenant::hasFailedToLoad).count();
   }
 
   /** The sum of a figure over the absent tenants. */
   long ofAbsent(ToLongFunction<TenantSummary> figure) {
-    return queues.presence.absent().values().stream().mapToLong(figure).sum();
+    return tenants.summaries().mapToLong(figure).sum();
   }
 }

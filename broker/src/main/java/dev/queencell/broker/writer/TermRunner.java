@@ -8,7 +8,6 @@ import dev.queencell.broker.journal.Storage;
 import dev.queencell.broker.writer.WriterThread.Doubt;
 import dev.queencell.broker.writer.inbox.Work;
 import dev.queencell.broker.writer.intake.PushWork;
-import dev.queencell.broker.writer.state.TenantPlans;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,15 +44,15 @@ public final class TermRunner {
    * {@link #serve} or {@link #abandon} follows.
    */
   public Term load(long epoch, Storage storage) throws SQLException {
-    var plans = new TenantPlans(terms.plans);
+
     try (var snapshot = storage.snapshot()) {
       var ids = snapshot.ids();
       var time = snapshot.time();
       var term =
-          new Term(
-              epoch, terms.counters, plans, ids, time, config, storage, storage.journal(epoch));
+          new Term(epoch, terms.counters, ids, time, config, storage, storage.journal(epoch));
       try {
         term.writer.load(snapshot);
+        term.tenants.inheritLimits(terms.tenants());
         settleDoubts(snapshot);
       } catch (SQLException | RuntimeException e) {
         term.writer.journal.close();

@@ -3,22 +3,20 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.Engine.Role;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.Limits;
-import dev.queencell.broker.engine.PlanTerms;
+import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.share.HeapPlan;
 import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.state.BrokerTime;
 import dev.queencell.broker.writer.state.EngineCounters;
-import dev.queencell.broker.writer.state.MovingTenants;
+import dev.queencell.broker.writer.tenant.Tenants;
 import dev.queencell.platform.process.BudgetUse;
 import dev.queencell.platform.share.Budget;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * The role of this broker, and the requests that wait until it serves: those that come while it
@@ -39,9 +37,6 @@ public final class Terms {
 
   final EngineCounters counters = new EngineCounters();
 
-  /** Each tenant's plan, as its last request named it. A spooled push names it between terms. */
-  final Map<UUID, PlanTerms> plans = new ConcurrentHashMap<>();
-
   final RepeatedPushes repeatedPushes = new RepeatedPushes();
 
   /** Guarded by this; oldest first. */
@@ -55,8 +50,11 @@ public final class Terms {
 
   private volatile State state = new State(Role.LOADING, null, null);
 
-  /** The last term's moving tenants, whose pushes must not be spooled while the next one loads. */
-  private volatile MovingTenants moving = new MovingTenants();
+  /**
+   * The last term's tenants. While the next term loads, a moving tenant's pushes must not be
+   * spooled, and a spooled push names limits. Written under this.
+   */
+  private volatile Tenants tenants = new Tenants();
 
   /**
    * The last term's time, for responses that outlast it; null on a standby and before the first.
@@ -85,7 +83,9 @@ public final class Terms {
     List<Request> leaving;
     synchronized (this) {
       if (role != Role.LOADING) {
-        moving = term == null ? new MovingTenants() : term.moving;
+        var next = term == null ? new Tenants() : term.tenants;
+        next.inheritLimits(tenants);
+        tenants = next;
         time = term == null ? null : term.writer.clock.time;
       }
       state = now;
@@ -103,8 +103,17 @@ public final class Terms {
     return state.role();
   }
 
-  MovingTenants moving() {
-    return moving;
+  Tenants tenants() {
+    return tenants;
+  }
+
+  /** Puts the limits that a request names in force, in this term and the next. */
+  void nameLimits(UUID tenant, TenantLimits limits) {
+    if (!limits.equals(tenants.limits(tenant))) {
+      synchronized (this) {
+        tenants.nameLimits(tenant, limits);
+      }
+    }
   }
 
   public String ownerUrl() {

@@ -73,7 +73,6 @@ import dev.queencell.broker.writer.state.EngineCounters;
 import dev.queencell.broker.writer.state.FormerIds;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.Ledger;
-import dev.queencell.broker.writer.state.MovingTenants;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.QueueDirectory;
@@ -81,8 +80,9 @@ import dev.queencell.broker.writer.state.QueueIndex;
 import dev.queencell.broker.writer.state.QueueMinutes;
 import dev.queencell.broker.writer.state.StorageQuota;
 import dev.queencell.broker.writer.state.TailCache;
-import dev.queencell.broker.writer.state.TenantPlans;
 import dev.queencell.broker.writer.state.WriterClock;
+import dev.queencell.broker.writer.tenant.Tenant;
+import dev.queencell.broker.writer.tenant.Tenants;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -97,6 +97,7 @@ import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -138,10 +139,10 @@ final class Writer implements WriterWork.Processor {
   final OpenCommit commit;
   final CursorWrites cursorWrites;
   final Encryption encryption;
-  final TenantPlans plans;
+  final Tenants tenants;
   final Ledger ledger;
   final QueueIndex queues = new QueueIndex();
-  final MovingTenants moving = new MovingTenants();
+
   final QueueMinutes history;
   final QueueDirectory directory;
   final ColdReader reader;
@@ -211,8 +212,8 @@ final class Writer implements WriterWork.Processor {
     var host = config.host();
 
     counters = term.counters;
-    plans = term.plans;
-    ledger = new Ledger(shares.heap.ledgerBytes(), plans::capsPartitions);
+    tenants = term.tenants;
+    ledger = new Ledger(shares.heap.ledgerBytes(), id -> tenants.limits(id).capsPartitions());
     disk = term.disk;
     loadStepRows = host.loadStepRows();
     answers = shares.answers;
@@ -222,7 +223,7 @@ final class Writer implements WriterWork.Processor {
     pace = new CommitPace(config.pace(), clock.nanoTime());
     inbox = new Inbox(term.clock, counters.works, tenant -> admits(tenant, shares));
     stage = new JournalStage(journal, host, inbox::commitEnded, this::committed);
-    cursorWrites = new CursorWrites(moving, host.loggedCursorsMin());
+    cursorWrites = new CursorWrites(tenants, host.loggedCursorsMin());
     commit = new OpenCommit(term::later, new IdMint(host.randomSeed()), cursorWrites);
     encryption = new Encryption(config.cipher());
     history = new QueueMinutes(clock, commit, counters, term.sampler);
@@ -231,7 +232,7 @@ final class Writer implements WriterWork.Processor {
     var former = new FormerIds(clock, ledger);
     directory =
         new QueueDirectory(
-            queues, ids, plans, ledger, former, commit, history, counters.tenants, consumers);
+            queues, ids, tenants, ledger, former, commit, history, counters.tenants, consumers);
     var tailBudget = shares.budget(Part.TAIL_CACHE, config.tailCacheBytes());
     cache = new TailCache(config.tailCacheBytes(), tailBudget, shares.pushHolds.unread::waiting);
     reader = newReader(term, storage, config, counters);
@@ -242,8 +243,8 @@ final class Writer implements WriterWork.Processor {
     entries =
         new Entries(
             term.epoch, time.versionLead(), commit, clock, new EntryCache(reader, entryBudget));
-    inventories = new Inventories(directory, queues.presence, queues.sums, entries, moving);
-    var quota = new StorageQuota(commit, plans, inventories::bytesOf);
+    inventories = new Inventories(directory, tenants, entries);
+    var quota = new StorageQuota(commit, tenants, inventories::bytesOf);
     appends = new Appends(clock, commit, encryption, directory, dedup, history, disk, quota);
     var load = new CellLoad(host.newCpuGauge(), counters.works);
     overload = new Overload(term.clock, clock, shares.pushHolds, load, answering, config.pace());
@@ -271,10 +272,10 @@ final class Writer implements WriterWork.Processor {
     groupAdmin = new GroupAdmin(directory, cursors, parked, errors, deadLetters, retention);
     sqsQueues = new SqsQueues(commit, directory, entries, queueAdmin);
     groupStates = new GroupStates(clock, commit, directory, cursors, discovery, errors);
-    backlogs = new BacklogRanking(commit, directory, queues.presence, plans, groupStates);
+    backlogs = new BacklogRanking(commit, directory, tenants, groupStates);
     unloader = newUnloader();
     residency = newResidency(() -> newReader(term, storage, config, new EngineCounters()));
-    eviction = new Eviction(clock, commit, queues.presence, ledger, unloader, residency);
+    eviction = new Eviction(clock, commit, tenants, ledger, unloader, residency);
   }
 
   Requeue newRequeue(Consumer<Boolean> then) {
@@ -313,13 +314,12 @@ final class Writer implements WriterWork.Processor {
   private Residency newResidency(Supplier<ColdReader> newReader) {
     Function<TenantRows, TenantLoader> build =
         rows -> new TenantLoader(directory, cursors, retention, clock, rows);
-    return new Residency(
-        clock, commit, inbox, queues.presence, moving, newReader, ledger::use, build, unloader);
+    return new Residency(clock, commit, inbox, tenants, newReader, ledger::use, build, unloader);
   }
 
   private boolean admits(UUID tenant, Shares shares) {
     shares.pace.active(tenant);
-    return residency.admits(tenant);
+    return residency.request(tenant);
   }
 
   private boolean isWaitedFor(UUID tenant) {
@@ -334,10 +334,10 @@ final class Writer implements WriterWork.Processor {
     snapshot.rolledForward(rolledForward::put);
     cursorWrites.load(snapshot);
     nextCheckpointNanos = clock.nanoTime();
-    snapshot.traceSums().forEach(sum -> queues.sums.addTraceBytes(sum.tenant(), sum.bytes()));
+
     entries.load(snapshot);
-    moving.load(snapshot);
-    plans.load(snapshot);
+
+    tenants.load(snapshot);
   }
 
   /** Runs passes until {@link #stop}. An exception ends the term; see {@link #unfinished()}. */
@@ -401,14 +401,11 @@ final class Writer implements WriterWork.Processor {
     flush(now, false);
   }
 
-  /** The first work to repeat whose tenant need not be loaded first; null for none. */
-  private Work nextRepeated() {
-    for (var work : repeated) {
-      if (residency.admits(work.tenant)) {
-        return work;
-      }
-    }
-    return null;
+  /** The first work to repeat whose tenant passes a test; null for none. */
+  private Work nextRepeated(Predicate<UUID> isServed) {
+    return repeated.isEmpty()
+        ? null
+        : repeated.stream().filter(work -> isServed.test(work.tenant)).findFirst().orElse(null);
   }
 
   private void gather(boolean waits) throws SQLException, InterruptedException {
@@ -418,7 +415,7 @@ final class Writer implements WriterWork.Processor {
     if (stage.isWritten()) {
       stage.await();
     }
-    var again = repeated.isEmpty() ? null : nextRepeated();
+    var again = nextRepeated(residency::request);
     if (again != null) {
       repeated.remove(again);
       gathered.add(again);
@@ -432,7 +429,10 @@ final class Writer implements WriterWork.Processor {
 
   /** How long the writer has nothing to do, unless work arrives; between two steps. */
   long idleNanos() {
-    return !rollsForward() && nextRepeated() == null && inbox.isEmpty() && !stage.isWritten()
+    return !rollsForward()
+            && nextRepeated(tenant -> !residency.isAwaited(tenant)) == null
+            && inbox.isEmpty()
+            && !stage.isWritten()
         ? untilAlarmNanos()
         : 0;
   }
@@ -488,7 +488,7 @@ final class Writer implements WriterWork.Processor {
   }
 
   private void process(Work work) throws SQLException {
-    var refusal = moving.refusal(work.tenant);
+    var refusal = tenants.moveRefusal(work.tenant);
     refusal = refusal == null ? residency.refusal(work.tenant) : refusal;
     if (refusal != null || work.lacksRoom(disk)) {
       dedup.release(work);
@@ -503,6 +503,9 @@ final class Writer implements WriterWork.Processor {
         match.arrive(pop);
       } else {
         decide((WriterWork<?>) work);
+      }
+      if (tenants.state(work.tenant) == Tenant.State.LOADED) {
+        tenants.storeLimits(work.tenant, commit.rows());
       }
     } catch (EngineUnavailableException e) {
       if (!e.isForMemory()) {
@@ -557,7 +560,7 @@ final class Writer implements WriterWork.Processor {
       case TransactionWork transaction -> {
         var context =
             new RiderContext(
-                work, commit, encryption, directory, entries, appends, streamAcks, moving);
+                work, commit, encryption, directory, entries, appends, streamAcks, tenants);
         transaction.process(context, appends, directory, acks, history, answers);
       }
       case PopRepeat repeat -> repeat.process(commit, leases, reader, answers);
@@ -720,7 +723,7 @@ final class Writer implements WriterWork.Processor {
    * Refuses a moving tenant's work from here on, and commits all that memory knows of the tenant.
    */
   void shut(UUID tenant, boolean gone) throws SQLException {
-    moving.shut(tenant, gone);
+    tenants.shut(tenant, gone);
     appendWatch.wakeAll(tenant);
     history.flush();
     leases.writeAll();

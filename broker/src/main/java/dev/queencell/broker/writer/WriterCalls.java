@@ -8,7 +8,7 @@ import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.Metering;
 import dev.queencell.broker.engine.PartitionId;
-import dev.queencell.broker.engine.PlanTerms;
+import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.broker.engine.TenantTotals;
 import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.share.Shares;
@@ -127,7 +127,7 @@ public final class WriterCalls {
 
   /** Refuses a tenant that moves or has moved. Does not block. */
   public void requireHere(UUID tenant) {
-    var refusal = terms.moving().refusal(tenant);
+    var refusal = terms.tenants().moveRefusal(tenant);
     if (refusal != null) {
       throw refusal;
     }
@@ -149,14 +149,14 @@ public final class WriterCalls {
   }
 
   /**
-   * Lets a tenant's request in like {@link #requireHere}, and notes the terms of its plan.
+   * Lets a tenant's request in like {@link #requireHere}, and notes its limits.
    *
-   * @param plan null when the request names none
+   * @param limits null when the request names none
    */
-  public void admit(UUID tenant, PlanTerms plan) {
+  public void admit(UUID tenant, TenantLimits limits) {
     requireHere(tenant);
-    if (plan != null && !plan.equals(terms.plans.get(tenant))) {
-      terms.plans.put(tenant, plan);
+    if (limits != null) {
+      terms.nameLimits(tenant, limits);
     }
   }
 
@@ -170,7 +170,7 @@ public final class WriterCalls {
   /** The groups, dead letters and traces of a tenant; none between terms. Does not wait. */
   public TenantTotals sumsOf(UUID tenant) {
     var term = terms.now();
-    return term == null ? TenantTotals.NONE : term.queues.sums.of(tenant);
+    return term == null ? TenantTotals.NONE : term.tenants.sums(tenant);
   }
 
   /** The deadline for the answer to a request that arrives now. */

@@ -39,7 +39,7 @@ final class WriterMetering implements Metering {
     var term = calls.termNow();
     var depths = new ArrayList<QueueDepth>();
     if (term != null) {
-      var absent = Map.copyOf(term.queues.presence.absent());
+      var absent = term.tenants.summariesById();
       for (var queue : term.queues.all()) {
         // A tenant that is being loaded or unloaded has both queues and a summary.
         if (queue.deadLetters.get() > 0 && !absent.containsKey(queue.key.tenant())) {

@@ -50,6 +50,6 @@ HAVING EXISTS (SELECT FROM queen.queues WHERE id = p.queue_id);
 -- name: trace_sums
 SELECT tenant, bytes FROM queen.trace_sums;
 
--- name: default_retentions
+-- name: limits
 -- At most one row for each tenant.
-SELECT tenant, seconds FROM queen.default_retentions;
+SELECT tenant, limits::text FROM queen.tenant_limits;

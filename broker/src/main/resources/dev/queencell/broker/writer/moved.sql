@@ -7,6 +7,6 @@ FROM queen.entry_spaces WHERE tenant = ? GROUP BY tenant, kind;
 -- Primary key.
 SELECT bytes FROM queen.trace_sums WHERE tenant = ?;
 
--- name: default_retention
+-- name: limits
 -- Primary key.
-SELECT seconds FROM queen.default_retentions WHERE tenant = ?;
+SELECT limits::text FROM queen.tenant_limits WHERE tenant = ?;

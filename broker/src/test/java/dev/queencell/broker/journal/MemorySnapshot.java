@@ -1,10 +1,12 @@
 package dev.queencell.broker.journal;
 
+import dev.queencell.broker.engine.EntrySum;
 import dev.queencell.broker.journal.MemoryTables.CursorKey;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.HighestIds;
+import dev.queencell.broker.store.Rows.LimitsRow;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
@@ -119,8 +121,8 @@ record MemorySnapshot(MemoryTables tables, long wallMicros) implements Snapshot 
   }
 
   @Override
-  public List<DefaultRetention> defaultRetentions() {
-    return List.of();
+  public List<LimitsRow> limits() {
+    return List.copyOf(tables.limits.values());
   }
 
   @Override

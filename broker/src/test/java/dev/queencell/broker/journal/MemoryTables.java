@@ -8,6 +8,7 @@ import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.DeadLetterRow;
 import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Rows.HashRow;
+import dev.queencell.broker.store.Rows.LimitsRow;
 import dev.queencell.broker.store.Rows.OpenKey;
 import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Rows.PartitionRow;
@@ -53,6 +54,7 @@ final class MemoryTables {
   final Map<EntryKey, EntryRows.Growth> entrySpaces = new TreeMap<>();
   final Map<Long, Long> entryMarks = new HashMap<>();
   final Map<UUID, TenantSummary> summaries = new HashMap<>();
+  final Map<UUID, LimitsRow> limits = new HashMap<>();
 
   /** By partition, then by first offset. */
   final Map<Long, NavigableMap<Long, SegmentRow>> segments = new TreeMap<>();
@@ -135,6 +137,8 @@ final class MemoryTables {
     commit.deadLetters.forEach(row -> deadLetters.put(row.id(), row));
     commit.deadLettersGone.forEach(deadLetters::remove);
     commit.traces.forEach(row -> traces.put(row.id(), row));
+    commit.limits.forEach(
+        row -> limits.compute(row.tenant(), (_, _) -> row.json() == null ? null : row));
     commit.summariesGone.forEach(summaries::remove);
     commit.summaries.forEach(row -> summaries.put(row.tenant(), row.summary()));
     clock = commit.clock == null ? clock : commit.clock;
@@ -272,6 +276,7 @@ final class MemoryTables {
     copy.cursors.putAll(cursors);
     copy.cursorLog.putAll(cursorLog);
     copy.summaries.putAll(summaries);
+    copy.limits.putAll(limits);
     copy.traces.putAll(traces);
     copy.entrySpaces.putAll(entrySpaces);
     copy.entryMarks.putAll(entryMarks);

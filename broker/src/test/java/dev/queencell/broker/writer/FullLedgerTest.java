@@ -12,7 +12,6 @@ import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.MessageTerms;
-import dev.queencell.broker.engine.PlanTerms;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopRequests;
 import dev.queencell.broker.engine.PopResult;
@@ -20,6 +19,7 @@ import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.engine.SqsCommands;
+import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.broker.engine.Transactions;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.store.SqsOptions;
@@ -71,7 +71,7 @@ class FullLedgerTest {
 
   private UUID capped(int number) {
     var owner = new UUID(2, number);
-    calls().admit(owner, new PlanTerms(0, NO_LIMIT, 1_000_000, NO_LIMIT, Long.MAX_VALUE, ""));
+    calls().admit(owner, TenantLimits.parse("{\"max_partitions_per_queue\":1000000}"));
     return owner;
   }
 

@@ -81,8 +81,7 @@ final class Invariants {
     }
     var durable = storage.queues();
     var queues = new ArrayList<Long>();
-    durable.queues(
-        List.copyOf(term.queues.presence.absent().keySet()), row -> queues.add(row.id()));
+    durable.queues(List.copyOf(term.tenants.summariesById().keySet()), row -> queues.add(row.id()));
     queues.removeIf(id -> term.queues.find(id) != null);
     var queueIds = queues.stream().mapToLong(Long::longValue).toArray();
     var groups = new HashSet<Long>();
@@ -100,7 +99,7 @@ final class Invariants {
   }
 
   private void checkPresence(UUID tenant, TenantSummary stored) {
-    var summary = term.queues.presence.summary(tenant);
+    var summary = term.tenants.summary(tenant);
     if (summary != null
         && writer.residency.isInTransit(tenant)
         && writer.unloader.hasQueues(tenant)) {

@@ -395,7 +395,7 @@ class ResidencyTest {
     stepUntil(served::isDone);
     simulation.pass(Duration.ofSeconds(1));
 
-    assertEquals(chargedBytes, term().queues.presence.summary(tenant).heapBytes());
+    assertEquals(chargedBytes, term().tenants.summary(tenant).heapBytes());
     assertEquals(before.subList(0, 3), figures(tenant).subList(0, 3));
     assertEquals(before.subList(4, 7), figures(tenant).subList(4, 7));
     last.view();

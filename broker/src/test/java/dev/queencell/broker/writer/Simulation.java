@@ -265,7 +265,7 @@ public final class Simulation implements AutoCloseable {
   synchronized void stepWriter() {
     try {
       try {
-        var absent = Set.copyOf(term.queues.presence.absent().keySet());
+        var absent = Set.copyOf(term.tenants.summariesById().keySet());
         if (term.writer.step(false)) {
           var pending = term.writer.stage.pending();
           if (pending != null) {
@@ -297,7 +297,7 @@ public final class Simulation implements AutoCloseable {
   /** Whether a term serves, and has a tenant's queues in memory. */
   public synchronized boolean isResident(UUID tenant) {
     return term != null
-        && !term.queues.presence.isAbsent(tenant)
+        && !term.tenants.isUnloaded(tenant)
         && !term.writer.directory.poppedOf(tenant).isEmpty();
   }
 
@@ -318,7 +318,7 @@ public final class Simulation implements AutoCloseable {
               writer -> {
                 writer.shut(tenant, false);
                 boolean unloaded = writer.unload(tenant);
-                writer.moving.open(tenant);
+                writer.tenants.open(tenant);
                 return unloaded;
               });
     }

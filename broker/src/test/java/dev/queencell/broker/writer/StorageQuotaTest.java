@@ -12,10 +12,10 @@ import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.GroupCommands.Outcome;
 import dev.queencell.broker.engine.MessageTerms;
-import dev.queencell.broker.engine.PlanTerms;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.Received;
+import dev.queencell.broker.engine.TenantLimits;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -40,8 +40,8 @@ class StorageQuotaTest {
   }
 
   private void limit(long bytesMax) {
-    int none = PlanHeaders.NO_LIMIT;
-    var plan = new PlanTerms(0, none, none, none, bytesMax, "");
+
+    var plan = TenantLimits.parse("{\"max_retained_bytes\":%d}".formatted(bytesMax));
     simulation.engine().calls().admit(queue.tenant(), plan);
   }
 
@@ -53,7 +53,7 @@ class StorageQuotaTest {
   /** Changes what the tenant stores beside its queues, and lets the broker measure again. */
   private void store(long moreBytes) {
     var tenant = queue.tenant();
-    simulation.engine().calls().tell(tenant, w -> w.queues.sums.addTraceBytes(tenant, moreBytes));
+    simulation.engine().calls().tell(tenant, w -> w.tenants.addTraceBytes(tenant, moreBytes));
     simulation.pass(Duration.ofSeconds(1));
   }
 

@@ -36,7 +36,7 @@ public final class WriterMemory {
 
   /** The same between two commits; the next commit stores the summary. */
   static boolean unload(Writer writer, UUID tenant) {
-    if (writer.queues.presence.isAbsent(tenant) || writer.unloader.isInUse(tenant)) {
+    if (writer.tenants.isUnloaded(tenant) || writer.unloader.isInUse(tenant)) {
       return false;
     }
     writer.eviction.unload(tenant);

@@ -82,7 +82,7 @@ BEGIN
   INSERT INTO queen.former_partitions SELECT id, id, id, now() + CASE n WHEN 7 THEN interval '0' ELSE '7 days' END FROM t;
   INSERT INTO queen.deleted_queue_names (tenant, name) SELECT id, '7' FROM t;
   INSERT INTO queen.dead_letter_sums SELECT n, n, 1, 7 FROM t;
-  INSERT INTO queen.default_retentions SELECT id, 7 FROM t;
+  INSERT INTO queen.tenant_limits SELECT id, '{}' FROM t;
   INSERT INTO queen.absent_tenants SELECT id, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7, '7', 7, '[]' FROM t;
   INSERT INTO queen.trace_sums SELECT id, 7 FROM t;
 

@@ -8,10 +8,9 @@ import dev.queencell.broker.store.TenantSummary.Lag;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.OpenCommit;
-import dev.queencell.broker.writer.state.Presence;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
-import dev.queencell.broker.writer.state.TenantPlans;
+import dev.queencell.broker.writer.tenant.Tenants;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -58,8 +57,8 @@ public final class BacklogRanking {
 
   private final OpenCommit commit;
   private final QueueDirectory directory;
-  private final Presence presence;
-  private final TenantPlans plans;
+  private final Tenants tenants;
+
   private final GroupStates states;
 
   /**
@@ -69,15 +68,12 @@ public final class BacklogRanking {
   private final SequencedMap<UUID, Count> ofAbsent = new LinkedHashMap<>();
 
   public BacklogRanking(
-      OpenCommit commit,
-      QueueDirectory directory,
-      Presence presence,
-      TenantPlans plans,
-      GroupStates states) {
+      OpenCommit commit, QueueDirectory directory, Tenants tenants, GroupStates states) {
+
     this.commit = commit;
     this.directory = directory;
-    this.presence = presence;
-    this.plans = plans;
+    this.tenants = tenants;
+
     this.states = states;
   }
 
@@ -156,16 +152,12 @@ public final class BacklogRanking {
   }
 
   private boolean isShown(Count ofAbsentTenant, long nowMicros) {
-    var summary = presence.summary(ofAbsentTenant.queue.tenant());
+    var summary = tenants.summary(ofAbsentTenant.queue.tenant());
     return summary != null && summary.isKnown() && nowMicros < ofAbsentTenant.dormantAtMicros();
   }
 
   private long sumOfAbsent(Predicate<Lag> counts) {
-    return presence.absent().values().stream()
-        .map(TenantSummary::lag)
-        .filter(counts)
-        .mapToLong(Lag::backlog)
-        .sum();
+    return tenants.summaries().map(TenantSummary::lag).filter(counts).mapToLong(Lag::backlog).sum();
   }
 
   private List<Count> lagging(Collection<Queue> queues) {
@@ -182,7 +174,7 @@ public final class BacklogRanking {
    */
   public Lag leave(UUID tenant, Collection<Queue> queues) {
     long nowMicros = commit.nowMicros();
-    if (!presence.isAbsent(tenant)) {
+    if (!tenants.isUnloaded(tenant)) {
       ofAbsent.remove(tenant);
     }
     while (!ofAbsent.isEmpty() && nowMicros >= ofAbsent.firstEntry().getValue().dormantAtMicros()) {
@@ -260,7 +252,7 @@ public final class BacklogRanking {
   }
 
   private Lane lane(Count count) {
-    return new Lane(plans.code(count.queue.tenant()), count.consumer);
+    return new Lane(tenants.limits(count.queue.tenant()).plan(), count.consumer);
   }
 
   /**
@@ -291,7 +283,7 @@ public final class BacklogRanking {
     if (count.copy != null) {
       group = count.copy.later(commit.timeline().instant(commit.nowMicros()), cursorsMax);
     }
-    var plan = plans.code(key.tenant());
+    var plan = tenants.limits(key.tenant()).plan();
     return new GroupBacklog(key.tenant(), plan, key.name(), count.messages, group);
   }
 

@@ -5,12 +5,10 @@ import dev.queencell.api.plan.Holdings;
 import dev.queencell.broker.engine.Inventory;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.writer.entries.Entries;
-import dev.queencell.broker.writer.state.MovingTenants;
 import dev.queencell.broker.writer.state.Partition;
-import dev.queencell.broker.writer.state.Presence;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
-import dev.queencell.broker.writer.state.TenantSums;
+import dev.queencell.broker.writer.tenant.Tenants;
 import dev.queencell.platform.Json;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -19,12 +17,8 @@ import java.util.UUID;
 import java.util.function.Function;
 
 /** Sums up what tenants store, for their quotas and bills. */
-public record Inventories(
-    QueueDirectory directory,
-    Presence presence,
-    TenantSums sums,
-    Entries entries,
-    MovingTenants moving) {
+public record Inventories(QueueDirectory directory, Tenants tenants, Entries entries) {
+
   /** An odd number with well mixed bits, so that two changes hardly cancel each other. */
   private static final long MIX = 0x9E3779B97F4A7C15L;
 
@@ -58,13 +52,13 @@ public record Inventories(
    * The inventories of the first tenants of a list, until they hold so many queues and names. The
    * inventory of an absent tenant has no queues; see {@link #ofAbsent}.
    */
-  public List<Inventory> list(List<UUID> tenants, int namesMax, int rowsMax) {
+  public List<Inventory> list(List<UUID> ids, int namesMax, int rowsMax) {
     var listed = new ArrayList<Inventory>();
     long rows = 0;
-    while (listed.size() < tenants.size() && rows < rowsMax) {
-      var tenant = tenants.get(listed.size());
-      var summary = presence.summary(tenant);
-      if (summary != null || moving.refusal(tenant) != null) {
+    while (listed.size() < ids.size() && rows < rowsMax) {
+      var tenant = ids.get(listed.size());
+      var summary = tenants.summary(tenant);
+      if (summary != null || tenants.moveRefusal(tenant) != null) {
         listed.add(new Inventory(tenant, null, 0, null));
         rows += summary == null ? 0 : summary.queues();
       } else {
@@ -115,7 +109,7 @@ public record Inventories(
   }
 
   private Holdings holdings(UUID tenant, List<Holdings.Queue> queues) {
-    var sum = sums.of(tenant);
+    var sum = tenants.sums(tenant);
     long timerBytes = entryBytes(tenant, EntryKey.Kind.TIMER, EntryKey.Kind.SCHEDULES);
     return new Holdings(
         queues.stream().mapToLong(Holdings.Queue::completedBytes).sum(),
@@ -129,7 +123,7 @@ public record Inventories(
 
   /** What a tenant stores beside the messages of its queues. */
   private long bytesBesideQueues(UUID tenant) {
-    var sum = sums.of(tenant);
+    var sum = tenants.sums(tenant);
     return sum.deadLetterBytes() + sum.traceBytes() + entryBytes(tenant, EntryKey.Kind.values());
   }
 
@@ -142,14 +136,14 @@ public record Inventories(
   }
 
   public long bytesOf(UUID tenant) {
-    var summary = presence.summary(tenant);
+    var summary = tenants.summary(tenant);
     return bytesBesideQueues(tenant)
         + (summary == null ? 0 : summary.storedBytes())
         + directory.queuesOf(tenant).stream().mapToLong(Queue::retainedBytes).sum();
   }
 
   public long fingerprint(UUID tenant) {
-    var summary = presence.summary(tenant);
+    var summary = tenants.summary(tenant);
     long ofQueues =
         (summary == null ? 0 : summary.fingerprint()) + fingerprintOf(directory.queuesOf(tenant));
     return (bytesBesideQueues(tenant) * MIX + entries.schedulesVersion(tenant)) * MIX + ofQueues;

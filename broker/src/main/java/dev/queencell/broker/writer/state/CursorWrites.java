@@ -3,6 +3,7 @@ package dev.queencell.broker.writer.state;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.journal.Snapshot;
 import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.broker.writer.tenant.Tenants;
 import dev.queencell.platform.process.BudgetUse;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -28,7 +29,7 @@ public final class CursorWrites {
   /** A new term reads the whole log into its heap: 7 MiB, and about as much for the cursors. */
   private static final int LOG_CURSORS_MAX = 100_000;
 
-  private final MovingTenants moving;
+  private final Tenants tenants;
   private final int loggedMin;
   private final List<GroupCursor> dirty = new ArrayList<>();
 
@@ -51,9 +52,9 @@ public final class CursorWrites {
   /**
    * @param loggedMin a commit with so many changed cursors logs them
    */
-  public CursorWrites(MovingTenants moving, int loggedMin) {
+  public CursorWrites(Tenants tenants, int loggedMin) {
 
-    this.moving = moving;
+    this.tenants = tenants;
     this.loggedMin = loggedMin;
   }
 
@@ -95,7 +96,7 @@ public final class CursorWrites {
     boolean logs = logStamp != 0 && dirty.size() >= loggedMin;
     for (var cursor : dirty) {
       cursor.dirty = false;
-      if (logs && cursor.revision > 0 && moving.refusal(cursor.tenant()) == null) {
+      if (logs && cursor.revision > 0 && tenants.moveRefusal(cursor.tenant()) == null) {
         rows.logCursor(logStamp, cursor.toRow());
         cursor.written(rows);
         lagging.add(cursor);

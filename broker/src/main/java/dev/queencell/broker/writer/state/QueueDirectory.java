@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer.state;
 
+import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.broker.engine.DeadLetterCommands;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PartitionId;
@@ -16,6 +17,8 @@ import dev.queencell.broker.store.Rows.HighestIds;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Timeline;
+import dev.queencell.broker.writer.tenant.Tenant;
+import dev.queencell.broker.writer.tenant.Tenants;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -49,8 +52,8 @@ public final class QueueDirectory {
   private final QueueIndex all;
   private final OpenCommit commit;
   private final QueueMinutes history;
-  private final TenantMeters tenants;
-  private final TenantPlans plans;
+  private final TenantMeters meters;
+  private final Tenants tenants;
   private final Function<Group, Group.Consumers> newConsumers;
   private final TenantQueues queues = new TenantQueues();
 
@@ -69,20 +72,20 @@ public final class QueueDirectory {
   public QueueDirectory(
       QueueIndex all,
       HighestIds ids,
-      TenantPlans plans,
+      Tenants tenants,
       Ledger ledger,
       FormerIds formerIds,
       OpenCommit commit,
       QueueMinutes history,
-      TenantMeters tenants,
+      TenantMeters meters,
       Function<Group, Group.Consumers> newConsumers) {
     this.all = all;
-    this.plans = plans;
+    this.tenants = tenants;
     this.ledger = ledger;
     this.formerIds = formerIds;
     this.commit = commit;
     this.history = history;
-    this.tenants = tenants;
+    this.meters = meters;
     this.newConsumers = newConsumers;
     this.queueId = ids.queueId();
     this.partitionId = ids.partitionId();
@@ -244,9 +247,10 @@ public final class QueueDirectory {
     return OptionsJson.retaining(options, defaultRetentionSeconds(tenant));
   }
 
-  /** The default retention of a tenant's plan; the open commit stores a changed one. */
+  /** The default retention of a tenant's plan; the open commit stores changed limits. */
   public int defaultRetentionSeconds(UUID tenant) {
-    return plans.retentionSeconds(tenant, commit);
+    tenants.storeLimits(tenant, commit.rows());
+    return tenants.limits(tenant).countOrZero(PlanLimit.DEFAULT_RETENTION_SECONDS);
   }
 
   /** A queue that exists or is awaited; else null. */
@@ -260,7 +264,10 @@ public final class QueueDirectory {
     var queue = findPopped(tenant, name);
     if (queue == null) {
       // The plan's limit on groups counts an awaited queue that has a named group.
-      forgetOldest(tenant, plans.of(tenant).queuesMax(), old -> old.namedGroups() == 0);
+      forgetOldest(
+          tenant,
+          tenants.limits(tenant).count(PlanLimit.MAX_QUEUES),
+          old -> old.namedGroups() == 0);
       forgetOldest(tenant, Limits.AWAITED_QUEUES_MAX, _ -> true);
       queue = newQueue(++queueId, tenant, name);
       queue.awaited = true;
@@ -311,8 +318,11 @@ public final class QueueDirectory {
   }
 
   private Queue newQueue(long id, UUID tenant, String name) {
-    all.presence.enter(tenant, commit.nowMicros());
-    return new Queue(id, new Queue.Key(tenant, name), tenants.of(tenant), ledger);
+    if (tenants.state(tenant) == Tenant.State.EMPTY) {
+      tenants.become(tenant, Tenant.State.LOADED, null);
+      tenants.use(tenant, commit.nowMicros());
+    }
+    return new Queue(id, new Queue.Key(tenant, name), meters.of(tenant), ledger);
   }
 
   /** Puts a queue's row, as it is now, into the open commit. */
@@ -396,7 +406,7 @@ public final class QueueDirectory {
 
   /** Records the plan's cap in a queue that outgrows it, and follows the cap's later changes. */
   private void noteCap(Queue queue) {
-    int cap = plans.partitionsMax(queue.key.tenant());
+    int cap = tenants.limits(queue.key.tenant()).countOrZero(PlanLimit.MAX_PARTITIONS_PER_QUEUE);
     int noted = queue.options.partitionsMax();
     boolean matters = noted != 0 || queue.partitions.size() > cap;
     // The message groups of SQS have a limit and a cleanup of their own.
@@ -441,7 +451,7 @@ public final class QueueDirectory {
   public boolean admitsGroup(UUID tenant, Queue queue, String name, int groupsMax) {
     return name.equals(PopRequest.QUEUE_MODE)
         || (queue != null && queue.groups.containsKey(name))
-        || all.sums.of(tenant).groups() < groupsMax;
+        || tenants.sums(tenant).groups() < groupsMax;
   }
 
   /** Whether a queue has this partition, or its tenant's FIFO queues may have one more. */
@@ -461,17 +471,19 @@ public final class QueueDirectory {
    * proxy sees no partition that a redrive, a move task or a replay makes.
    */
   public boolean admitsCopy(Queue queue, String partition) {
-    var plan = plans.of(queue.key.tenant());
+    var plan = tenants.limits(queue.key.tenant());
     // A tenant at its limit still has room for each message group in a dead-letter queue.
     return queue.isFifo()
-        ? admitsMessageGroup(queue, partition, 2L * plan.messageGroupsMax())
+        ? admitsMessageGroup(queue, partition, 2L * plan.count(PlanLimit.MAX_MESSAGE_GROUPS))
         : queue.partitions.containsKey(partition)
-            || queue.partitions.size() < (long) PARTITIONS_FACTOR * plan.partitionsMax();
+            || queue.partitions.size()
+                < (long) PARTITIONS_FACTOR * plan.count(PlanLimit.MAX_PARTITIONS_PER_QUEUE);
   }
 
   /** How many partitions a queue lacks to reach its plan's cap. */
   public int partitionsLeft(Queue queue) {
-    return plans.of(queue.key.tenant()).partitionsMax() - queue.partitions.size();
+    return tenants.limits(queue.key.tenant()).count(PlanLimit.MAX_PARTITIONS_PER_QUEUE)
+        - queue.partitions.size();
   }
 
   /** Takes a new or a stored group into memory. */
@@ -482,7 +494,7 @@ public final class QueueDirectory {
     if (group.subscribes()) {
       queue.filled.subscribe(group);
     }
-    all.sums.addGroups(queue.key.tenant(), group.isQueueMode() ? 0 : 1);
+    tenants.addGroups(queue.key.tenant(), group.isQueueMode() ? 0 : 1);
     return group;
   }
 
@@ -493,7 +505,7 @@ public final class QueueDirectory {
     if (group.subscribes()) {
       group.queue.filled.unsubscribe(group);
     }
-    all.sums.addGroups(group.queue.key.tenant(), group.isQueueMode() ? 0 : -1);
+    tenants.addGroups(group.queue.key.tenant(), group.isQueueMode() ? 0 : -1);
     commit.rows().deletedGroups.add(group.id);
   }
 
@@ -519,11 +531,11 @@ public final class QueueDirectory {
   /** Changes the bytes of a queue's dead letters, and its tenant's sum. */
   public void addDeadLetterBytes(Queue queue, long more) {
     queue.deadLetterBytes += more;
-    all.sums.addDeadLetterBytes(queue.key.tenant(), more);
+    tenants.addDeadLetterBytes(queue.key.tenant(), more);
   }
 
   private void uncount(Queue queue) {
-    all.sums.addGroups(queue.key.tenant(), -queue.namedGroups());
+    tenants.addGroups(queue.key.tenant(), -queue.namedGroups());
     addDeadLetterBytes(queue, -queue.deadLetterBytes);
   }
 

@@ -15,9 +15,6 @@ public final class QueueIndex {
   /** A queue, a group or a partition is gone, and its rows are left. */
   public final AtomicBoolean rowsLeft = new AtomicBoolean(true);
 
-  public final TenantSums sums = new TenantSums();
-  public final Presence presence = new Presence(sums);
-
   private final Map<Long, Queue> byId = new ConcurrentHashMap<>();
   private final Map<Queue.Key, SqsQueue> sqs = new ConcurrentHashMap<>();
   private final Map<Queue.Key, SqsQueue> sqsWithRunningMove = new ConcurrentHashMap<>();

@@ -1,5 +1,8 @@
 package dev.queencell.broker.writer.state;
 
+import dev.queencell.api.plan.PlanLimit;
+import dev.queencell.broker.engine.TenantLimits;
+import dev.queencell.broker.writer.tenant.Tenants;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
@@ -20,27 +23,27 @@ public final class StorageQuota {
   private static final long MEASURED_MICROS = 1_000_000;
 
   private final OpenCommit commit;
-  private final TenantPlans plans;
+  private final Tenants tenants;
   private final ToLongFunction<UUID> storedBytes;
   private final Map<UUID, Long> measured = new HashMap<>();
   private long measuredSinceMicros;
 
-  public StorageQuota(OpenCommit commit, TenantPlans plans, ToLongFunction<UUID> storedBytes) {
+  public StorageQuota(OpenCommit commit, Tenants tenants, ToLongFunction<UUID> storedBytes) {
     this.commit = commit;
-    this.plans = plans;
+    this.tenants = tenants;
     this.storedBytes = storedBytes;
   }
 
   /** Whether a tenant stores more than its plan allows, so that its move tasks fail. */
   public boolean isOver(UUID tenant) {
-    long bytesMax = plans.of(tenant).retainedBytesMax();
-    return bytesMax != Long.MAX_VALUE && bytesOf(tenant) > bytesMax;
+    long bytesMax = tenants.limits(tenant).get(PlanLimit.MAX_RETAINED_BYTES);
+    return bytesMax != TenantLimits.UNLIMITED && bytesOf(tenant) > bytesMax;
   }
 
   /** Whether a tenant stores so much that no more of its messages may be given up. */
   public boolean isFarOver(UUID tenant) {
-    long bytesMax = plans.of(tenant).retainedBytesMax();
-    return bytesMax != Long.MAX_VALUE
+    long bytesMax = tenants.limits(tenant).get(PlanLimit.MAX_RETAINED_BYTES);
+    return bytesMax != TenantLimits.UNLIMITED
         && bytesOf(tenant) - Math.clamp(bytesMax, MARGIN_BYTES_MIN, MARGIN_BYTES_MAX) > bytesMax;
   }
 

@@ -1,0 +1,146 @@
+package dev.queencell.broker.writer.tenant;
+
+import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.engine.TenantLimits;
+import dev.queencell.broker.engine.TenantTotals;
+import dev.queencell.broker.store.TenantSummary;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * One tenant in one term: where its queues are, its limits, and its sums. The object stays in
+ * memory while the queues are unloaded, so it must stay small. {@link Tenants} creates and changes
+ * it. Any thread may call its methods; the public fields are for the writer's thread.
+ */
+public final class Tenant {
+  /** Where a tenant's queues are. */
+  public enum State {
+    /** The tenant has no queues. */
+    EMPTY,
+    /** The queues are in PostgreSQL only, and memory has their summary. */
+    UNLOADED,
+    /** The queues are being read or built. */
+    LOADING,
+    LOADED,
+    /** Some queues have left memory, and the summary is of those. */
+    UNLOADING;
+
+    private boolean hasSummary() {
+      return this == UNLOADED || this == LOADING || this == UNLOADING;
+    }
+
+    private boolean leadsTo(State next) {
+      return switch (next) {
+        case EMPTY, UNLOADED -> true;
+        case LOADING -> this == UNLOADED || this == LOADING;
+        case LOADED -> this == EMPTY || this == LOADING;
+        case UNLOADING -> this == LOADED || this == UNLOADING;
+      };
+    }
+  }
+
+  /** How far a tenant's move to or from another cell has come. */
+  public enum Move {
+    NONE,
+    UNDER_WAY,
+    GONE
+  }
+
+  /** Why an unloaded tenant's requests are refused, and when the next load may be tried. */
+  public record Refusal(EngineUnavailableException why, long untilMicros) {}
+
+  public final UUID id;
+
+  /** When the loaded tenant last had a request. */
+  public long usedMicros;
+
+  /** The background has loaded the tenant, and no request has come since. */
+  public boolean isUnasked;
+
+  /** Silence alone does not unload the tenant before this time. */
+  public long staysUntilMicros;
+
+  /** When the tenant came back with a backlog that no sample has seen meanwhile; else 0. */
+  public long returnedMicros;
+
+  /** Since when requests wait for the tenant's load. */
+  public long wantedMicros;
+
+  /** Cancels the alarm for a load in the background; null without one. */
+  public Runnable cancelWake;
+
+  /** Completes when a caller that serves other tenants too may stop waiting; or null. */
+  public CompletableFuture<Void> quickLoad;
+
+  /** A load with this tenant has failed, so it shares none with other tenants. */
+  public boolean loadsAlone;
+
+  /** Null unless the last load has failed or found no room. */
+  public volatile Refusal refusal;
+
+  volatile Move move = Move.NONE;
+  volatile TenantTotals sums = TenantTotals.NONE;
+
+  /** The limits that the last request named; null before the first. */
+  volatile TenantLimits namedLimits;
+
+  volatile TenantLimits storedLimits = TenantLimits.UNKNOWN;
+
+  private volatile State state = State.EMPTY;
+  private volatile TenantSummary summary;
+
+  Tenant(UUID id) {
+    this.id = id;
+  }
+
+  public State state() {
+    return state;
+  }
+
+  /** The figures of the queues that are not in memory; null for an empty or loaded tenant. */
+  public TenantSummary summary() {
+    return summary;
+  }
+
+  /** The limits in force. */
+  public TenantLimits limits() {
+    var named = namedLimits;
+    return named == null ? storedLimits : named;
+  }
+
+  public boolean hasFailedToLoad() {
+    var last = refusal;
+    return last != null && last.why.isForFailedLoad();
+  }
+
+  /**
+   * Changes the state. The summary counts in the sums in place of the queues that it describes.
+   *
+   * @throws IllegalStateException for a change that no rule makes; that ends the term
+   */
+  void become(State next, TenantSummary nextSummary) {
+    if (!state.leadsTo(next) || next.hasSummary() != (nextSummary != null)) {
+      throw new IllegalStateException(
+          "tenant %s can't go from %s to %s with the summary %s"
+              .formatted(id, state, next, nextSummary));
+    }
+    sums = sums.plus(sumsOf(nextSummary, 1)).plus(sumsOf(summary, -1));
+    summary = nextSummary;
+    state = next;
+  }
+
+  private static TenantTotals sumsOf(TenantSummary summary, int sign) {
+    return summary == null
+        ? TenantTotals.NONE
+        : new TenantTotals(sign * summary.groups(), sign * summary.deadLetters().bytes(), 0);
+  }
+
+  /** Whether the object says no more than its absence would. */
+  boolean isBlank() {
+    return state == State.EMPTY
+        && move == Move.NONE
+        && sums.equals(TenantTotals.NONE)
+        && namedLimits == null
+        && storedLimits.equals(TenantLimits.UNKNOWN);
+  }
+}

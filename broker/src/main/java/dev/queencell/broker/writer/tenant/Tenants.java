@@ -1,0 +1,243 @@
+package dev.queencell.broker.writer.tenant;
+
+import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.engine.TenantLimits;
+import dev.queencell.broker.engine.TenantTotals;
+import dev.queencell.broker.journal.Commit;
+import dev.queencell.broker.journal.Snapshot;
+import dev.queencell.broker.store.Rows.LimitsRow;
+import dev.queencell.broker.store.TenantSummary;
+import dev.queencell.broker.writer.tenant.Tenant.Move;
+import dev.queencell.broker.writer.tenant.Tenant.State;
+import java.sql.SQLException;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SequencedSet;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The {@link Tenant}s of a term. An id without an object stands for an empty tenant without limits.
+ * Only the writer's thread changes states and stores limits; all else is thread-safe.
+ */
+public final class Tenants {
+  private final Map<UUID, Tenant> byId = new ConcurrentHashMap<>();
+
+  /** Least recently used first. */
+  private final SequencedSet<Tenant> loaded = new LinkedHashSet<>();
+
+  /** Reads limits, sums and moves, before the term serves. */
+  public void load(Snapshot snapshot) throws SQLException {
+    snapshot.traceSums().forEach(sum -> addTraceBytes(sum.tenant(), sum.bytes()));
+    snapshot.movingTenants().forEach(row -> shut(row.tenant(), row.gone()));
+    // Most tenants have the limits of one of a few plans, and share one object.
+    var parsed = new HashMap<String, TenantLimits>();
+    for (var row : snapshot.limits()) {
+      replaceLimits(row.tenant(), parsed.computeIfAbsent(row.json(), TenantLimits::parse));
+    }
+  }
+
+  /** Null for a tenant of which nothing is known. */
+  public Tenant find(UUID id) {
+    return byId.get(id);
+  }
+
+  public Collection<Tenant> all() {
+    return Collections.unmodifiableCollection(byId.values());
+  }
+
+  private void change(UUID id, Consumer<Tenant> change) {
+    byId.compute(
+        id,
+        (_, known) -> {
+          var tenant = known == null ? new Tenant(id) : known;
+          change.accept(tenant);
+          return tenant.isBlank() ? null : tenant;
+        });
+  }
+
+  // State.
+
+  public State state(UUID id) {
+    var tenant = find(id);
+    return tenant == null ? State.EMPTY : tenant.state();
+  }
+
+  /** See {@link Tenant#become}. */
+  public void become(UUID id, State next, TenantSummary summary) {
+    change(
+        id,
+        tenant -> {
+          tenant.become(next, summary);
+          if (next == State.LOADED) {
+            loaded.add(tenant);
+          } else {
+            loaded.remove(tenant);
+            tenant.staysUntilMicros = 0;
+            tenant.returnedMicros = 0;
+          }
+        });
+  }
+
+  /** See {@link Tenant#summary}. */
+  public TenantSummary summary(UUID id) {
+    var tenant = find(id);
+    return tenant == null ? null : tenant.summary();
+  }
+
+  /** Whether some of a tenant's queues are not in memory. */
+  public boolean isUnloaded(UUID id) {
+    return summary(id) != null;
+  }
+
+  /** The summaries of those tenants. */
+  public Stream<TenantSummary> summaries() {
+    return all().stream().map(Tenant::summary).filter(Objects::nonNull);
+  }
+
+  /** The same by tenant; a copy. */
+  public Map<UUID, TenantSummary> summariesById() {
+    var summaries = new HashMap<UUID, TenantSummary>();
+    byId.forEach((id, tenant) -> summaries.compute(id, (_, _) -> tenant.summary()));
+    return summaries;
+  }
+
+  /** The loaded tenants, least recently used first. */
+  public SequencedSet<Tenant> loaded() {
+    return Collections.unmodifiableSequencedSet(loaded);
+  }
+
+  /** Notes that a tenant is in use; returns null for one that is not loaded. */
+  public Tenant use(UUID id, long nowMicros) {
+    var tenant = find(id);
+    if (tenant == null || tenant.state() != State.LOADED) {
+      return null;
+    }
+    loaded.addLast(tenant);
+    tenant.usedMicros = nowMicros;
+    tenant.isUnasked = false;
+    return tenant;
+  }
+
+  // Moves.
+
+  /** Refuses a tenant's requests: it moves, or is {@code gone} for good. */
+  public void shut(UUID id, boolean gone) {
+    change(id, tenant -> tenant.move = gone ? Move.GONE : Move.UNDER_WAY);
+  }
+
+  public void open(UUID id) {
+    change(id, tenant -> tenant.move = Move.NONE);
+  }
+
+  /** The refusal of a shut tenant's requests; null for a tenant that is served. */
+  public EngineUnavailableException moveRefusal(UUID id) {
+    var tenant = find(id);
+    var move = tenant == null ? Move.NONE : tenant.move;
+    return move == Move.NONE ? null : EngineUnavailableException.moving(move == Move.GONE);
+  }
+
+  // Sums.
+
+  public TenantTotals sums(UUID id) {
+    var tenant = find(id);
+    return tenant == null ? TenantTotals.NONE : tenant.sums;
+  }
+
+  /** The sums of all tenants together. */
+  public TenantTotals total() {
+    return all().stream().map(one -> one.sums).reduce(TenantTotals.NONE, TenantTotals::plus);
+  }
+
+  /** The tenants with sums or a summary, as a new set. */
+  public Set<UUID> withFigures() {
+    return all().stream()
+        .filter(tenant -> tenant.summary() != null || !tenant.sums.equals(TenantTotals.NONE))
+        .map(tenant -> tenant.id)
+        .collect(Collectors.toCollection(HashSet::new));
+  }
+
+  public void addGroups(UUID id, long more) {
+    add(id, new TenantTotals(more, 0, 0));
+  }
+
+  public void addDeadLetterBytes(UUID id, long more) {
+    add(id, new TenantTotals(0, more, 0));
+  }
+
+  public void addTraceBytes(UUID id, long more) {
+    add(id, new TenantTotals(0, 0, more));
+  }
+
+  private void add(UUID id, TenantTotals more) {
+    change(id, tenant -> tenant.sums = tenant.sums.plus(more));
+  }
+
+  // Limits.
+
+  public TenantLimits limits(UUID id) {
+    var tenant = find(id);
+    return tenant == null ? TenantLimits.UNKNOWN : tenant.limits();
+  }
+
+  /** Puts the limits that a request names in force. */
+  public void nameLimits(UUID id, TenantLimits limits) {
+    change(id, tenant -> tenant.namedLimits = limits);
+  }
+
+  /** Notes the code of a tenant's plan, which a proxy also tells for tenants without requests. */
+  public void namePlan(UUID id, String code) {
+    change(
+        id,
+        tenant -> {
+          if (!tenant.limits().plan().equals(code)) {
+            tenant.namedLimits = tenant.limits().withPlan(code);
+          }
+        });
+  }
+
+  /** Takes over the limits that requests named before this term; they may not be stored yet. */
+  public void inheritLimits(Tenants earlier) {
+    for (var tenant : earlier.all()) {
+      var named = tenant.namedLimits;
+      if (named != null) {
+        nameLimits(tenant.id, named);
+      }
+    }
+  }
+
+  /** Adds a tenant's limits to a commit, if they have changed. */
+  public void storeLimits(UUID id, Commit rows) {
+    var tenant = find(id);
+    var named = tenant == null ? null : tenant.namedLimits;
+    if (named != null && !named.equals(tenant.storedLimits)) {
+      tenant.storedLimits = named;
+      rows.limits.add(new LimitsRow(id, named.toJson()));
+    }
+  }
+
+  /** Forgets the limits that requests named, in favour of those that are stored now. */
+  public void replaceLimits(UUID id, TenantLimits stored) {
+    change(
+        id,
+        tenant -> {
+          tenant.namedLimits = null;
+          tenant.storedLimits = stored;
+        });
+  }
+
+  /** Removes the limits of a tenant that is deleted. */
+  public void deleteLimits(UUID id, Commit rows) {
+    replaceLimits(id, TenantLimits.UNKNOWN);
+    rows.limits.add(new LimitsRow(id, null));
+  }
+}
