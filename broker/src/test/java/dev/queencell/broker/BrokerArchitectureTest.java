@@ -16,6 +16,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import dev.queencell.broker.host.Clock;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -125,12 +126,17 @@ class BrokerArchitectureTest {
               Map.entry("auth", List.of())));
 
   /**
-   * Each room of the writer with the rooms that it may use. No room knows the writer's own package.
+   * Each room of the writer with the rooms that it may use, beside "tenant". No room knows the
+   * writer's own package.
    */
   private static final Map<String, List<String>> ROOM_MAY_USE =
       Map.ofEntries(
           Map.entry("inbox", List.of()),
+          Map.entry("tenant", List.of()),
           Map.entry("state", List.of("inbox")),
+          Map.entry(
+              "residency",
+              List.of("admin", "retention", "pop", "delivery", "dedup", "state", "inbox")),
           Map.entry("dedup", List.of("state", "inbox")),
           Map.entry("entries", List.of("state", "inbox")),
           Map.entry("intake", List.of("dedup", "state", "inbox")),
@@ -181,6 +187,7 @@ class BrokerArchitectureTest {
       var own = roomOf(type);
       used(type).stream()
           .filter(BrokerArchitectureTest::isInWriter)
+          .filter(used -> !roomOf(used).equals("tenant"))
           .filter(
               used -> !roomOf(used).equals(own) && !ROOM_MAY_USE.get(own).contains(roomOf(used)))
           .forEach(used -> against.add(own + ": " + type.getName() + " uses " + used.getName()));
@@ -201,6 +208,12 @@ class BrokerArchitectureTest {
             .filter(BrokerArchitectureTest::isInRoom)
             .flatMap(type -> type.getAccessesFromSelf().stream())
             .filter(access -> !access.getOriginOwner().equals(access.getTargetOwner()))
+            .filter(
+                access ->
+                    !access
+                        .getTargetOwner()
+                        .getEnclosingClass()
+                        .equals(Optional.of(access.getOriginOwner())))
             .filter(
                 access ->
                     switch (access.getTarget()) {

@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer.state;
 
 import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.writer.tenant.Ledger;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.UUID;

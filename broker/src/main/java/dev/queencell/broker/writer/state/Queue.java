@@ -9,6 +9,7 @@ import dev.queencell.broker.store.QueueCounts;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Ring;
 import dev.queencell.broker.store.Rows.QueueRow;
+import dev.queencell.broker.writer.tenant.Ledger;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;

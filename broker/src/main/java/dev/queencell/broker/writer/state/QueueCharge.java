@@ -2,6 +2,7 @@ package dev.queencell.broker.writer.state;
 
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.SqsOptions;
+import dev.queencell.broker.writer.tenant.Ledger;
 import java.util.Map;
 
 /**

@@ -17,6 +17,7 @@ import dev.queencell.broker.store.Rows.HighestIds;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Timeline;
+import dev.queencell.broker.writer.tenant.Ledger;
 import dev.queencell.broker.writer.tenant.Tenant;
 import dev.queencell.broker.writer.tenant.Tenants;
 import java.util.Collection;

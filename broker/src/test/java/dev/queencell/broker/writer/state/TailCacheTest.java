@@ -10,6 +10,7 @@ import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.delivery.SpanCursor;
+import dev.queencell.broker.writer.tenant.Ledger;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;

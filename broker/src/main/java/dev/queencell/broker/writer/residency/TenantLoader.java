@@ -1,4 +1,4 @@
-package dev.queencell.broker.writer;
+package dev.queencell.broker.writer.residency;
 
 import dev.queencell.broker.journal.StoredQueues;
 import dev.queencell.broker.store.Rows.CursorRow;
@@ -23,7 +23,7 @@ import java.util.function.Consumer;
  * ready and due for retention. Leases that are still alive stay with their holders, for what is
  * left of them.
  */
-final class TenantLoader {
+public final class TenantLoader {
   private final QueueDirectory directory;
   private final Cursors cursors;
   private final RetentionSchedule retention;
@@ -41,7 +41,7 @@ final class TenantLoader {
 
   private int stepRowsLeft;
 
-  TenantLoader(
+  public TenantLoader(
       QueueDirectory directory,
       Cursors cursors,
       RetentionSchedule retention,

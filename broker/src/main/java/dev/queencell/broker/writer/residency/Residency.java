@@ -1,4 +1,4 @@
-package dev.queencell.broker.writer;
+package dev.queencell.broker.writer.residency;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.journal.Snapshot;
@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
  * several tenants fails, each is tried alone. The works of a tenant that fails alone are refused
  * until its next try.
  */
-final class Residency {
+public final class Residency {
   private static final Logger LOG = LoggerFactory.getLogger(Residency.class);
 
   private static final long SECOND_MICROS = 1_000_000;
@@ -139,7 +139,7 @@ final class Residency {
   /** The rows of a load, or else why it has failed. */
   private record Read(TenantRows rows, Exception failure) {}
 
-  Residency(
+  public Residency(
       WriterClock clock,
       OpenCommit commit,
       Inbox inbox,
@@ -164,7 +164,7 @@ final class Residency {
    * Takes all stored tenants as absent, before the writer starts. The background loads those with a
    * group that an alert may be about, since a summary has no series of groups.
    */
-  void begin(Snapshot snapshot) throws SQLException {
+  public void begin(Snapshot snapshot) throws SQLException {
     long now = clock.now();
     snapshot.tenants(
         (tenant, summary) -> {
@@ -181,7 +181,7 @@ final class Residency {
   }
 
   /** Notes a tenant that has no queue in memory; a null summary for one without queues. */
-  void leave(UUID tenant, TenantSummary summary) {
+  public void leave(UUID tenant, TenantSummary summary) {
     forget(tenant);
     tenants.become(tenant, summary == null ? State.EMPTY : State.UNLOADED, summary);
     if (summary != null) {
@@ -190,7 +190,7 @@ final class Residency {
   }
 
   /** Has the background load a tenant at some time, if it is absent. */
-  void wakeAt(UUID id, long micros) {
+  public void wakeAt(UUID id, long micros) {
     if (tenants.isUnloaded(id)) {
       var tenant = tenants.find(id);
       cancelWake(tenant);
@@ -231,7 +231,7 @@ final class Residency {
    * Has a tenant loaded, for a caller that serves other tenants too. The result comes once the
    * tenant is loaded or refused, or as soon as it is known not to be small or to wait for room.
    */
-  CompletableFuture<Void> loadIfQuick(UUID id) {
+  public CompletableFuture<Void> loadIfQuick(UUID id) {
     if (request(id) || isLarge(id) || !isSmall(id)) {
       return CompletableFuture.completedFuture(null);
     }
@@ -256,7 +256,7 @@ final class Residency {
    *
    * @return whether its works can be decided or refused now
    */
-  boolean request(UUID tenant) {
+  public boolean request(UUID tenant) {
     long now = clock.now();
     if (!tenants.isUnloaded(tenant)) {
       tenants.use(tenant, now);
@@ -274,7 +274,7 @@ final class Residency {
   }
 
   /** The refusal of an admitted work; null unless its tenant is absent. */
-  EngineUnavailableException refusal(UUID tenant) {
+  public EngineUnavailableException refusal(UUID tenant) {
     if (!tenants.isUnloaded(tenant)) {
       return null;
     }
@@ -284,27 +284,27 @@ final class Residency {
   }
 
   /** Whether the last load of a tenant has failed. */
-  boolean hasFailed(UUID tenant) {
+  public boolean hasFailed(UUID tenant) {
     return tenants.isUnloaded(tenant) && tenants.find(tenant).hasFailedToLoad();
   }
 
   /** Whether a tenant is being loaded or unloaded. */
-  boolean isInTransit(UUID tenant) {
+  public boolean isInTransit(UUID tenant) {
     var state = tenants.state(tenant);
     return state == State.LOADING || state == State.UNLOADING;
   }
 
   /** Whether a load has built a part of some tenant. */
-  boolean isBuilding() {
+  public boolean isBuilding() {
     return sharedLane.loader != null || largeLane.loader != null;
   }
 
   /** Whether works wait for their tenant to be loaded. */
-  boolean isAwaited() {
+  public boolean isAwaited() {
     return !wanted.isEmpty();
   }
 
-  boolean isAwaited(UUID tenant) {
+  public boolean isAwaited(UUID tenant) {
     return wanted.contains(tenant);
   }
 
@@ -315,7 +315,7 @@ final class Residency {
   }
 
   /** Whether {@link #build} or {@link #loadNext} has something to do now. */
-  boolean hasNews() {
+  public boolean hasNews() {
     return news || isBuilding();
   }
 
@@ -324,7 +324,7 @@ final class Residency {
    *
    * @param whenDurable runs a task once all that was decided so far is durable
    */
-  void loadNext(Executor whenDurable) {
+  public void loadNext(Executor whenDurable) {
     askNext();
     sharedLane.reader.start(whenDurable);
     largeLane.reader.start(whenDurable);
@@ -487,7 +487,7 @@ final class Residency {
   }
 
   /** Takes some more of the rows that have been read into memory, in the open commit. */
-  void build(int rowsMax) {
+  public void build(int rowsMax) {
     build(sharedLane, rowsMax);
     build(largeLane, rowsMax);
   }
@@ -578,12 +578,12 @@ final class Residency {
   }
 
   /** The sessions that are open; a lane's first load opens one. For any thread. */
-  int sessions() {
+  public int sessions() {
     return (sharedLane.reader.isOpen() ? 1 : 0) + (largeLane.reader.isOpen() ? 1 : 0);
   }
 
   /** Closes the sessions, after the writer's thread has ended. */
-  void close() {
+  public void close() {
     List.copyOf(wanted).forEach(this::endQuickLoad);
     // The tenants outlive the term, and their alarms would keep its memory.
     tenants.all().forEach(this::cancelWake);

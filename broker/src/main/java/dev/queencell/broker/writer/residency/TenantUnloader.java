@@ -1,4 +1,4 @@
-package dev.queencell.broker.writer;
+package dev.queencell.broker.writer.residency;
 
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.store.TenantSummary;
@@ -33,7 +33,7 @@ import java.util.function.Predicate;
  * @param isWaitedFor whether a tenant has discovery pops, or works that wait for a read or for
  *     their repetition
  */
-record TenantUnloader(
+public record TenantUnloader(
     Inbox inbox,
     OpenCommit commit,
     QueueDirectory directory,
@@ -46,12 +46,12 @@ record TenantUnloader(
     Predicate<UUID> isWaitedFor) {
 
   /** Whether something is under way that will come back to the tenant's objects. */
-  boolean isAtWork(UUID tenant) {
+  public boolean isAtWork(UUID tenant) {
     return isAtWork(tenant, directory.poppedOf(tenant));
   }
 
   /** The same for the objects of some of its queues. */
-  boolean isAtWork(UUID tenant, List<Queue> queues) {
+  public boolean isAtWork(UUID tenant, List<Queue> queues) {
     if (reader.isReadingFor(tenant) || isWaitedFor.test(tenant)) {
       return true;
     }
@@ -67,7 +67,7 @@ record TenantUnloader(
    * Whether the tenant is at work, has works in the inbox, or has what only memory keeps going: a
    * lease, a retry's delay, a move task.
    */
-  boolean isInUse(UUID tenant) {
+  public boolean isInUse(UUID tenant) {
     if (inbox.hasTurn(tenant) || isAtWork(tenant)) {
       return true;
     }
@@ -163,14 +163,14 @@ record TenantUnloader(
   }
 
   /** Frees the memory of tenants that are not at work; the open commit writes their checkpoint. */
-  void unload(Collection<UUID> tenants) {
+  public void unload(Collection<UUID> tenants) {
     var queues = new LinkedHashSet<Queue>();
     tenants.forEach(tenant -> queues.addAll(directory.poppedOf(tenant)));
     unload(tenants, queues);
   }
 
   /** The same for some of their queues. */
-  void unload(Collection<UUID> tenants, Set<Queue> queues) {
+  public void unload(Collection<UUID> tenants, Set<Queue> queues) {
     commit.checkpoint(queues);
     forget(queues);
     queues.forEach(directory::unload);
@@ -178,12 +178,12 @@ record TenantUnloader(
   }
 
   /** Whether some queue of a tenant is in memory. */
-  boolean hasQueues(UUID tenant) {
+  public boolean hasQueues(UUID tenant) {
     return !directory.poppedOf(tenant).isEmpty();
   }
 
   /** Removes queues from every cache and schedule, and ends their leases without writing a row. */
-  void forget(Set<Queue> queues) {
+  public void forget(Set<Queue> queues) {
     queues.forEach(queue -> queue.partitions.values().forEach(this::forget));
     cache.drop(queues);
     retention.drop(queues);

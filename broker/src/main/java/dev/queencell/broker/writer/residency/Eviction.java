@@ -1,12 +1,12 @@
-package dev.queencell.broker.writer;
+package dev.queencell.broker.writer.residency;
 
 import dev.queencell.broker.journal.Commit.SummaryRow;
 import dev.queencell.broker.store.TenantSummary;
 import dev.queencell.broker.writer.admin.Inventories.Size;
-import dev.queencell.broker.writer.state.Ledger;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.WriterClock;
+import dev.queencell.broker.writer.tenant.Ledger;
 import dev.queencell.broker.writer.tenant.Tenant;
 import dev.queencell.broker.writer.tenant.Tenants;
 import dev.queencell.platform.Json;
@@ -30,7 +30,7 @@ import java.util.concurrent.TimeUnit;
  * <p>A large tenant leaves some queues at a time, and the writer serves the others in between. The
  * tenant is absent from the first step on, and its summary grows with each.
  */
-final class Eviction {
+public final class Eviction {
   /** The parts of the ledger from which silence counts, memory is short, and it is nearly full. */
   private static final double KEPT = 1 / 16.0;
 
@@ -73,7 +73,7 @@ final class Eviction {
   private long reviewAtMicros;
   private long steps;
 
-  Eviction(
+  public Eviction(
       WriterClock clock,
       OpenCommit commit,
       Tenants tenants,
@@ -93,7 +93,7 @@ final class Eviction {
   }
 
   /** The number of reviews that have unloaded a tenant, or have left some for the next review. */
-  long steps() {
+  public long steps() {
     return steps;
   }
 
@@ -102,7 +102,7 @@ final class Eviction {
    *
    * @param lacked some growth has found no room in the ledger
    */
-  boolean review(boolean lacked) {
+  public boolean review(boolean lacked) {
     long now = commit.nowMicros();
     if (now < reviewAtMicros && !lacked) {
       return false;
@@ -180,7 +180,7 @@ final class Eviction {
   }
 
   /** For tests: begins to unload a tenant that is not in use, however recent its last request. */
-  void unload(UUID tenant) {
+  public void unload(UUID tenant) {
     leaving.put(tenant, new ArrayList<>());
     step(0);
     reviewAtMicros = leaving.isEmpty() ? reviewAtMicros : 0;

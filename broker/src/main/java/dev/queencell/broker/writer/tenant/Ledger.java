@@ -1,4 +1,4 @@
-package dev.queencell.broker.writer.state;
+package dev.queencell.broker.writer.tenant;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.platform.process.BudgetUse;
@@ -8,8 +8,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
 /**
- * The heap that the writer keeps for each tenant: its queues' {@link QueueCharge}s, the ids of its
- * leases, and its {@link FormerIds}. Whoever would make a queue, a group or a partition asks first.
+ * The heap that the writer keeps for each tenant: its queues' {@code QueueCharge}s, the ids of its
+ * leases, and its {@code FormerIds}. Whoever would make a queue, a group or a partition asks first.
  * What exists is charged whatever the room, so it always loads and goes on.
  *
  * <p>The largest holders are refused first. A tenant whose plan caps its partitions may hold as

@@ -1,4 +1,4 @@
-package dev.queencell.broker.writer;
+package dev.queencell.broker.writer.residency;
 
 import static dev.queencell.broker.writer.state.QueueCharge.GROUP_BYTES;
 import static dev.queencell.broker.writer.state.QueueCharge.OPEN_MESSAGE_BYTES;
@@ -33,7 +33,7 @@ import java.util.stream.Collectors;
  * The stored rows of some tenants, read beside the writer. The read ends as soon as the tenants
  * would take more heap than they may, so no stored state can exhaust it.
  */
-final class TenantRows {
+public final class TenantRows {
   /** Most open messages without a lease are shelved, so only their rows take heap, for a while. */
   private static final int OPEN_ROW_BYTES = 160;
 
