@@ -199,7 +199,7 @@ class BrokerArchitectureTest {
   @Test
   void noClassInARoomReachesAPartOfTheWriterThroughAnother() {
     var parts =
-        CLASSES.get(ROOT + ".writer.Writer").getFields().stream()
+        CLASSES.get(ROOT + ".writer.WriterParts").getFields().stream()
             .map(JavaField::getRawType)
             .filter(BrokerArchitectureTest::isInRoom)
             .collect(Collectors.toSet());

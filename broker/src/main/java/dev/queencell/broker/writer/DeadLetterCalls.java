@@ -28,7 +28,7 @@ public record DeadLetterCalls(Term term) {
 
   /** A letter's stored payload or headers as their producer sent them; null stays null. */
   public Slice opened(Slice stored) {
-    return term.writer.encryption.opened(stored);
+    return term.parts.encryption.opened(stored);
   }
 
   /** Removes rows of one queue; returns how many. */
@@ -64,7 +64,7 @@ public record DeadLetterCalls(Term term) {
 
           @Override
           public void apply(RiderContext context) {
-            term.writer.directory.remove(row);
+            term.parts.directory.remove(row);
           }
         };
     return TransactionCalls.execute(request, List.of(removal), term, null);

@@ -95,8 +95,8 @@ public abstract class EngineCalls implements Engine {
     if (term == null) {
       return () -> {};
     }
-    term.writer.inbox.beginBurst();
-    return term.writer.inbox::endBurst;
+    term.parts.inbox.beginBurst();
+    return term.parts.inbox::endBurst;
   }
 
   /** Starts a push. If its commit takes too long, its items are answered as in doubt. */
@@ -299,7 +299,7 @@ public abstract class EngineCalls implements Engine {
 
   @Override
   public boolean deleteQueue(UUID tenant, String queue) {
-    return calls.onWriter(tenant, writer -> writer.deleteQueue(tenant, queue));
+    return calls.onWriter(tenant, writer -> writer.removals.deleteQueue(tenant, queue));
   }
 
   @Override

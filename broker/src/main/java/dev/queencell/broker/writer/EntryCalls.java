@@ -17,12 +17,12 @@ public record EntryCalls(Term term) {
 
   /** The entries of one tenant and kind; of all tenants for null. */
   public EntrySum sum(UUID tenant, EntryKey.Kind kind) {
-    return term.writer.entries.sum(tenant, kind);
+    return term.parts.entries.sum(tenant, kind);
   }
 
   /** The heap of the entries in the writer's cache, as of the last commit. */
   public long cacheBytes() {
-    return term.writer.entries.cacheBytes();
+    return term.parts.entries.cacheBytes();
   }
 
   /**
@@ -34,7 +34,7 @@ public record EntryCalls(Term term) {
   public List<UUID> awaitDue(
       EntryKey.Kind kind, int tenantsMax, long lateMicros, long waitMicrosMax)
       throws InterruptedException {
-    return term.writer.entries.schedule(kind).take(tenantsMax, lateMicros, waitMicrosMax);
+    return term.parts.entries.schedule(kind).take(tenantsMax, lateMicros, waitMicrosMax);
   }
 
   /** Has the absent ones of some tenants loaded; returns those that are not there after a time. */
@@ -51,16 +51,16 @@ public record EntryCalls(Term term) {
 
   /** Notes when a tenant that has had its turn may have a due entry again. */
   public void schedule(EntryKey.Kind kind, UUID tenant, long atMicros) {
-    term.writer.entries.schedule(kind).again(tenant, atMicros);
+    term.parts.entries.schedule(kind).again(tenant, atMicros);
   }
 
   /** Makes all tenants with timers due once the open commit is durable, and gives them. */
   public CompletableFuture<List<UUID>> wakeTimers() {
-    return term.tell(null, _ -> {}).thenApplyAsync(_ -> term.writer.entries.wakeTimers());
+    return term.tell(null, _ -> {}).thenApplyAsync(_ -> term.parts.entries.wakeTimers());
   }
 
   /** The earliest instant on the schedule; {@link Entry#NEVER} without one. */
   public long firstDueMicros(EntryKey.Kind kind) {
-    return term.writer.entries.schedule(kind).firstMicros();
+    return term.parts.entries.schedule(kind).firstMicros();
   }
 }

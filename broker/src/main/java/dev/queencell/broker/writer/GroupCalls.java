@@ -261,7 +261,7 @@ public record GroupCalls(WriterCalls calls) {
               tenant,
               writer -> {
                 // What was decided before is committed first: a group's row must be there to go.
-                writer.flush();
+                writer.committer.flush();
                 return writer.groupAdmin.delete(tenant, name, queue, deleteMetadata);
               });
       if (deleted.isPresent()) {

@@ -127,7 +127,7 @@ public record LogCalls(WriterCalls calls) {
         partition.nextOffset);
   }
 
-  private static Readers readersOf(Writer writer, Partition partition) {
+  private static Readers readersOf(WriterParts writer, Partition partition) {
     var positions = writer.cursors.views(partition).map(cursor -> cursor.position());
     return new Readers(Readers.Mode.of(partition.queue.groups.keySet()), positions.toList());
   }

@@ -23,7 +23,7 @@ public record MoveCalls(Term term) {
     term.call(
         null,
         writer -> {
-          writer.shut(tenant, gone);
+          writer.removals.shut(tenant, gone);
           return null;
         });
   }
@@ -44,7 +44,7 @@ public record MoveCalls(Term term) {
    * the tenant is loaded from whatever its rows are then.
    */
   public void unload(UUID tenant) {
-    repeat(writer -> writer.unload(tenant));
+    repeat(writer -> writer.removals.unload(tenant));
   }
 
   /**
@@ -65,7 +65,7 @@ public record MoveCalls(Term term) {
 
   /** Deletes the queues of a tenant that is shut. */
   public void deleteQueues(UUID tenant) {
-    repeat(writer -> writer.unload(tenant) && writer.deleteStoredQueues(tenant));
+    repeat(writer -> writer.removals.unload(tenant) && writer.removals.deleteStoredQueues(tenant));
   }
 
   /** Repeats a step until the reads that are under way for its tenant let it succeed. */

@@ -46,7 +46,8 @@ record PopCalls(Terms terms, WriterCalls calls) implements PopWork.Calls {
   @Override
   public void giveBack(PopWork pop, UUID leaseId) {
     if (leaseId != null) {
-      Consumer<Writer> giveBack = writer -> writer.leases.giveBack(pop.tenant, leaseId, pop.number);
+      Consumer<WriterParts> giveBack =
+          writer -> writer.leases.giveBack(pop.tenant, leaseId, pop.number);
       var _ = calls.start(pop.tenant, term -> term.tell(pop.tenant, giveBack));
     }
   }

@@ -66,7 +66,7 @@ public record QueueCalls(WriterCalls calls) {
               writer -> {
                 // A first offset never lies inside a segment: what was pushed before is committed
                 // first.
-                writer.flush();
+                writer.committer.flush();
                 return writer.queueAdmin.empty(tenant, queue, some);
               });
       from += step.partitions();
@@ -126,7 +126,7 @@ public record QueueCalls(WriterCalls calls) {
 
   private Map<UUID, Inventory> stored(Term term, List<UUID> tenants) {
     Tx.Row<Inventory> inventory =
-        row -> term.writer.inventories.ofAbsent(row.getObject(1, UUID.class), row.getString(2));
+        row -> term.parts.inventories.ofAbsent(row.getObject(1, UUID.class), row.getString(2));
     return calls.read(SQL, tx -> tx.list("absent/inventories", inventory, tenants)).stream()
         .collect(toMap(Inventory::tenant, one -> one));
   }
@@ -136,7 +136,8 @@ public record QueueCalls(WriterCalls calls) {
     var term = calls.term();
     WriterCalls.joined(term.tell(tenant, _ -> {}).exceptionally(_ -> null));
     term.call(
-        null, writer -> writer.residency.hasFailed(tenant) && writer.deleteStoredQueues(tenant));
+        null,
+        writer -> writer.residency.hasFailed(tenant) && writer.removals.deleteStoredQueues(tenant));
   }
 
   /** The bytes that each tenant stores. */
@@ -151,7 +152,7 @@ public record QueueCalls(WriterCalls calls) {
     var tenants = term.tenants.withFigures();
     term.queues.all().forEach(queue -> tenants.add(queue.key.tenant()));
 
-    term.writer.entries.tenants().forEach(tenants::add);
+    term.parts.entries.tenants().forEach(tenants::add);
     return tenants;
   }
 

@@ -51,7 +51,7 @@ final class RepeatedWorks {
 
   /** Gives the works to a new term, before the writer's thread is started. */
   synchronized void handOver(Term term) {
-    repeated.forEach(term.writer::repeat);
+    repeated.forEach(term.parts.dispatcher::repeat);
     waiting.forEach(term::post);
     repeated.clear();
     waiting.clear();

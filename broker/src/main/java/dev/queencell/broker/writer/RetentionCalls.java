@@ -36,7 +36,7 @@ public final class RetentionCalls {
 
   /** Whether some partition may be due by a time. Does not wait for the writer. */
   public boolean isDueBy(long micros) {
-    return term.writer.retention.nextMicros() <= micros;
+    return term.parts.retention.nextMicros() <= micros;
   }
 
   /** Begins a round with partitions that have a segment old enough to go. */
@@ -75,7 +75,7 @@ public final class RetentionCalls {
   /** Begins a round with partitions that have long been empty; returns their numbers. */
   public long[] takeUnused(int partitionsMax) {
     taken = new ArrayList<>();
-    term.writer.retention.unused.drainTo(taken, partitionsMax);
+    term.parts.retention.unused.drainTo(taken, partitionsMax);
     return taken.stream().mapToLong(partition -> partition.id).toArray();
   }
 
@@ -134,9 +134,9 @@ public final class RetentionCalls {
    * @param hasRows the slot was written in an earlier term
    */
   public void openSlot(Ring ring, short slot, boolean hasRows) {
-    term.writer.slots.moveOn(ring, slot);
+    term.parts.slots.moveOn(ring, slot);
     if (hasRows) {
-      term.writer.slots.slot(ring);
+      term.parts.slots.slot(ring);
     }
   }
 

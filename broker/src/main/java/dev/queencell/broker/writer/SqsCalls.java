@@ -111,7 +111,9 @@ public record SqsCalls(WriterCalls calls) {
     calls.<Void>inSteps(tenant, (writer, work) -> writer.sqsQueues.reserve(queue.name(), work));
     calls.onWriter(
         tenant,
-        writer -> writer.directory.find(queue) != null && writer.deleteQueue(tenant, queue.name()));
+        writer ->
+            writer.directory.find(queue) != null
+                && writer.removals.deleteQueue(tenant, queue.name()));
   }
 
   /** Deletes all messages of a queue, those in flight and the delayed ones too. */

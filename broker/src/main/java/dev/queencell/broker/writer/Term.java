@@ -50,6 +50,7 @@ public final class Term {
   final EngineCounters counters;
   final QueueIndex queues;
   final Tenants tenants = new Tenants();
+  final WriterParts parts;
   final Writer writer;
 
   /** Lets one caller at a time remove a tenant's dead letters. */
@@ -72,7 +73,7 @@ public final class Term {
     var term =
         new Term(-1, counters, new HighestIds(0, 0, 0), StoredTime.NONE, config, storage, journal);
     for (var ring : Ring.values()) {
-      term.writer.slots.moveOn(ring, Ring.KEPT);
+      term.parts.slots.moveOn(ring, Ring.KEPT);
     }
     return term;
   }
@@ -94,13 +95,14 @@ public final class Term {
     this.host = config.host();
     this.counters = counters;
 
-    this.writer = new Writer(this, storage, journal, ids, time, config);
-    this.queues = writer.queues;
+    this.parts = new WriterParts(this, storage, journal, ids, time, config);
+    this.writer = new Writer(parts);
+    this.queues = parts.queues;
   }
 
   /** Gives the writer work; refused at once when the term is over. */
   void post(Work work) {
-    if (writer.inbox.put(work)) {
+    if (parts.inbox.put(work)) {
       host.workArrived();
     } else {
       work.refuse(EngineUnavailableException.termOver());
@@ -122,7 +124,7 @@ public final class Term {
   }
 
   /** The same without a value. */
-  CompletableFuture<Void> tell(UUID tenant, Consumer<Writer> action) {
+  CompletableFuture<Void> tell(UUID tenant, Consumer<WriterParts> action) {
     return ask(
         tenant,
         writer -> {
@@ -146,7 +148,7 @@ public final class Term {
    * for the load of an absent tenant.
    */
   PartitionId present(UUID tenant, PartitionId named) {
-    var former = writer.directory.formerIds;
+    var former = parts.directory.formerIds;
     var table = tenants.isUnloaded(tenant) ? null : former.of(tenant);
     return table != null ? table.present(named) : call(tenant, _ -> former.present(tenant, named));
   }
@@ -190,17 +192,17 @@ public final class Term {
    * Sessions to the database that are open for the ownership, the journal, cold reads and loads.
    */
   int sessions() {
-    return 2 + (writer.reader.isOpen() ? 1 : 0) + writer.residency.sessions();
+    return 2 + (parts.reader.isOpen() ? 1 : 0) + parts.residency.sessions();
   }
 
   /** The time by which messages and entries are due; no later message is older. */
   public long nowMicros() {
-    return writer.clock.now();
+    return parts.clock.now();
   }
 
   /** How broker time relates to the wall clock. */
   public Timeline timeline() {
-    return writer.clock.time.timeline();
+    return parts.clock.time.timeline();
   }
 
   /** The groups, dead letters and traces of a tenant; of all tenants for null. */
@@ -210,47 +212,47 @@ public final class Term {
 
   /** Identifies the commit that the writer waits for now; 0 for none. */
   public long commitUnderWay() {
-    return writer.journal.commitUnderWay();
+    return parts.journal.commitUnderWay();
   }
 
   /** Pops that wait for room for their answer. */
   public int popsWithoutRoom() {
-    return writer.parked.countWithoutRoom;
+    return parts.parked.countWithoutRoom;
   }
 
   /** The open messages of all tenants. */
   public BudgetUse openMessages() {
-    return writer.budget.use();
+    return parts.budget.use();
   }
 
   /** The bytes that all tenants are charged. */
   public BudgetUse ledger() {
-    return writer.ledger.use();
+    return parts.ledger.use();
   }
 
   /** The ledger's bytes for cursors that don't exist yet. */
   public long prepaidBytes() {
-    return writer.ledger.prepaidBytes.get();
+    return parts.ledger.prepaidBytes.get();
   }
 
   /** The heap of the leases that are kept after their end. */
   public BudgetUse endedLeases() {
-    return writer.ended.use();
+    return parts.ended.use();
   }
 
   /** The changes of cursors that wait in the cursor log for the checkpoint. */
   public BudgetUse cursorLog() {
-    return writer.cursorWrites.logUse();
+    return parts.cursorWrites.logUse();
   }
 
   /** Reads of the writer that wait for their turn. */
   public int coldReadsWaiting() {
-    return writer.reader.waiting();
+    return parts.reader.waiting();
   }
 
   /** Partitions in memory, as of the writer's last pass. */
   public long partitionCount() {
-    return writer.partitionCount;
+    return parts.committer.partitionCount;
   }
 
   /** The partitions of all tenants, as far as memory and summaries tell. */

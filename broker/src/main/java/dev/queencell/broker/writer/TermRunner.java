@@ -51,11 +51,11 @@ public final class TermRunner {
       var term =
           new Term(epoch, terms.counters, ids, time, config, storage, storage.journal(epoch));
       try {
-        term.writer.load(snapshot);
+        term.parts.load(snapshot);
         term.tenants.inheritLimits(terms.tenants());
         settleDoubts(snapshot);
       } catch (SQLException | RuntimeException e) {
-        term.writer.journal.close();
+        term.parts.journal.close();
         throw e;
       }
       current = new WriterThread(term, repeated);
@@ -84,7 +84,7 @@ public final class TermRunner {
 
   /** Gives up a loaded term that has not served. */
   public void abandon() {
-    current.term.writer.journal.close();
+    current.term.parts.journal.close();
     current = null;
   }
 
@@ -160,9 +160,9 @@ public final class TermRunner {
     Thread.ofPlatform().daemon().name("warm-up-writer").start(writing);
     terms.become(Role.OWNER, term, config.ownUrl());
     return () -> {
-      try (var _ = term.writer.journal;
-          AutoCloseable _ = term.writer.reader::close;
-          AutoCloseable _ = term.writer.residency::close) {
+      try (var _ = term.parts.journal;
+          AutoCloseable _ = term.parts.reader::close;
+          AutoCloseable _ = term.parts.residency::close) {
         term.writer.stop();
         writing.get();
       }

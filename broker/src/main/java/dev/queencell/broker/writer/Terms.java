@@ -86,7 +86,7 @@ public final class Terms {
         var next = term == null ? new Tenants() : term.tenants;
         next.inheritLimits(tenants);
         tenants = next;
-        time = term == null ? null : term.writer.clock.time;
+        time = term == null ? null : term.parts.clock.time;
       }
       state = now;
       leaving = role == Role.LOADING ? List.of() : List.copyOf(waiting);

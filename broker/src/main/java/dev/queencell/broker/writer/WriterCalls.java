@@ -102,11 +102,11 @@ public final class WriterCalls {
     if (now == null) {
       return terms.counters.snapshot(0, 0, 0, 0);
     }
-    var writer = now.writer;
+    var writer = now.parts;
     return terms.counters.snapshot(
         now.queues.all().size() + now.ofAbsent(TenantSummary::queues),
         now.storedPartitionCount(),
-        writer.cacheBytes,
+        writer.committer.cacheBytes,
         writer.inbox.bytes());
   }
 
@@ -220,7 +220,7 @@ public final class WriterCalls {
   }
 
   /** The same without a value. */
-  void tell(UUID tenant, Consumer<Writer> action) {
+  void tell(UUID tenant, Consumer<WriterParts> action) {
     joined(start(tenant, term -> term.tell(tenant, action)));
   }
 

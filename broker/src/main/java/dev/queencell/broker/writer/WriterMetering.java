@@ -74,7 +74,7 @@ final class WriterMetering implements Metering {
   @Override
   public LastMinute lastMinute() {
     var term = calls.termNow();
-    return term == null ? new LastMinute(-1, List.of()) : term.writer.history.lastMinute();
+    return term == null ? new LastMinute(-1, List.of()) : term.parts.history.lastMinute();
   }
 
   @Override

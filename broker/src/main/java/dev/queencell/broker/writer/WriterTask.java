@@ -10,12 +10,12 @@ import java.util.UUID;
 final class WriterTask<T> extends WriterWork<T> {
   /** What runs on the writer. */
   interface Body<T> {
-    T run(Writer writer) throws SQLException;
+    T run(WriterParts writer) throws SQLException;
   }
 
   /** A function that may wait for reads, and then runs again; it finishes the work itself. */
   interface Steps<T> {
-    void run(Writer writer, WriterWork<T> work) throws SQLException;
+    void run(WriterParts writer, WriterWork<T> work) throws SQLException;
   }
 
   private final Steps<T> steps;
@@ -25,7 +25,7 @@ final class WriterTask<T> extends WriterWork<T> {
     this.steps = steps;
   }
 
-  void process(Writer writer) throws SQLException {
+  void process(WriterParts writer) throws SQLException {
     steps.run(writer, this);
   }
 

@@ -140,7 +140,7 @@ final class WriterThread {
     writer.stop();
     thread.join(JOIN_MS);
     // A writer that still waits for its commit waits for a server that does not answer.
-    writer.journal.close();
+    term.parts.journal.close();
     thread.join(JOIN_MS);
     for (var work : writer.close()) {
       if (!refusal) {

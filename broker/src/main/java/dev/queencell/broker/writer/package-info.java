@@ -1,8 +1,8 @@
 /**
  * Holds the writer, the thread that owns all queues, decides about them, and makes one commit at a
- * time. Its decisions are divided among <em>rooms</em>, the packages below this one. {@code Writer}
- * wires them together; no room knows this package. Only the writer's thread uses the classes of a
- * room, unless their comments say otherwise.
+ * time. Its decisions are divided among <em>rooms</em>, the packages below this one. {@code
+ * WriterParts} wires them together; no room knows this package. Only the writer's thread uses the
+ * classes of a room, unless their comments say otherwise.
  *
  * <p>No other package sees a room. Each subject has one public class of named commands here, such
  * as {@link dev.queencell.broker.writer.EngineCalls}, which takes and returns the immutable values

@@ -38,7 +38,7 @@ class DeadLetterBoundsTest {
   }
 
   /** Lets the held simulation go on, with a reader that is faster than the writer. */
-  private static void assertSmallCommits(SimulatedQueue queue, Writer writer) {
+  private static void assertSmallCommits(SimulatedQueue queue, WriterParts writer) {
     var simulation = queue.simulation();
     var letters = new ArrayList<Integer>();
     simulation.listen(

@@ -24,7 +24,7 @@ import java.util.UUID;
 /** What holds for the writer's memory between any two passes. */
 final class Invariants {
   private final Term term;
-  private final Writer writer;
+  private final WriterParts writer;
   private final Map<Long, Contents> storedPartitions = new HashMap<>();
   private final Map<List<Long>, CursorRow> storedCursors = new HashMap<>();
   private final Map<List<Long>, CursorRow> loggedCursors = new HashMap<>();
@@ -34,7 +34,7 @@ final class Invariants {
 
   private Invariants(Term term, MemoryStorage storage) throws SQLException {
     this.term = term;
-    this.writer = term.writer;
+    this.writer = term.parts;
     var durable = storage.queues();
     var queueIds = writer.directory.queues().stream().mapToLong(queue -> queue.id).toArray();
     durable.partitions(queueIds, one -> storedPartitions.put(one.row().id(), one.contents()));
@@ -61,7 +61,7 @@ final class Invariants {
   /** Checks the memory in itself, and against what the next term would load. */
   static void check(Term term, MemoryStorage storage) throws SQLException {
     var invariants = new Invariants(term, storage);
-    term.writer.directory.queues().forEach(invariants::check);
+    term.parts.directory.queues().forEach(invariants::check);
     invariants.checkCounts();
     invariants.checkLedger();
     storage.view().tenants(invariants::checkPresence);
@@ -76,7 +76,7 @@ final class Invariants {
 
   /** A load reads no log, so only the row of a cursor in memory may lag. */
   private void checkCursorsOfAbsent(MemoryStorage storage) throws SQLException {
-    if (writer.rollsForward() || loggedCursors.isEmpty()) {
+    if (writer.committer.rollsForward() || loggedCursors.isEmpty()) {
       return;
     }
     var durable = storage.queues();
@@ -129,7 +129,7 @@ final class Invariants {
   }
 
   /** Checks a writer that has no work, no read under way and no alarm that is due. */
-  static void checkAtRest(Writer writer) {
+  static void checkAtRest(WriterParts writer) {
     for (var pop : writer.parkedPops()) {
       if (pop.group == null || pop.isOver() || writer.parked.awaitsRoom(pop)) {
         continue;
@@ -329,11 +329,11 @@ final class Invariants {
     require(parked == writer.parkedPops().size(), "parked pops add up", parked);
     long partitions =
         writer.directory.queues().stream().mapToLong(queue -> queue.partitions.size()).sum();
-    require(partitions == writer.partitionCount, "partitions add up", partitions);
+    require(partitions == writer.committer.partitionCount, "partitions add up", partitions);
     require(
-        writer.cacheBytes >= 0 && writer.inbox.bytes() >= 0,
+        writer.committer.cacheBytes >= 0 && writer.inbox.bytes() >= 0,
         "no budget is overpaid",
-        writer.cacheBytes);
+        writer.committer.cacheBytes);
     require(
         !writer.inbox.isEmpty() || writer.inbox.bytes() == 0, "an empty inbox holds no bytes", "");
   }

@@ -93,7 +93,12 @@ class JournalStageTest {
   @Test
   void aDuplicateAndAReadShowNothingOfACommitThatIsLost() {
     var duplicate = push("first");
-    var read = simulation.engine().calls().termNow().ask(TENANT, writer -> writer.partitionCount);
+    var read =
+        simulation
+            .engine()
+            .calls()
+            .termNow()
+            .ask(TENANT, writer -> writer.committer.partitionCount);
     simulation.failNextCommit(Fault.KILLED_BEFORE_COMMIT);
 
     simulation.stepWriter();

@@ -58,7 +58,7 @@ class OpenMessagesBoundsTest {
     return all;
   }
 
-  private Writer writer() {
+  private WriterParts writer() {
     return simulation.engine().calls().onWriter(null, writer -> writer);
   }
 

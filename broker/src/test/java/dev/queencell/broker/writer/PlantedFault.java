@@ -21,7 +21,7 @@ public enum PlantedFault {
   CURSOR_SKIPS {
     @Override
     void afterPass(Term term) {
-      if (cursors(term.writer).stream().anyMatch(PlantedFault::skips)) {
+      if (cursors(term.parts).stream().anyMatch(PlantedFault::skips)) {
         var _ =
             term.tell(
                 null,
@@ -40,9 +40,9 @@ public enum PlantedFault {
   LEASE_GIVEN_TWICE {
     @Override
     void afterLoad(Term term, UUID tenant) {
-      for (var cursor : cursors(term.writer, tenant)) {
+      for (var cursor : cursors(term.parts, tenant)) {
         if (cursor.processing() > 0) {
-          term.writer.cursors.move(cursor, cursor.committed, Seek.TO_THE_END);
+          term.parts.cursors.move(cursor, cursor.committed, Seek.TO_THE_END);
         }
       }
     }
@@ -52,7 +52,7 @@ public enum PlantedFault {
   RATE_FORGOTTEN {
     @Override
     void afterLoad(Term term, UUID tenant) {
-      for (var cursor : cursors(term.writer, tenant)) {
+      for (var cursor : cursors(term.parts, tenant)) {
         if (cursor instanceof MessageCursor messages) {
           messages.load(new RateRow(cursor.partition.id, cursor.group.id, new byte[0]), 0);
         }
@@ -63,7 +63,7 @@ public enum PlantedFault {
   /** Acknowledgements are answered when their commit is sent, not when it is durable. */
   ANSWER_BEFORE_COMMIT {
     @Override
-    void beforeCommit(Writer writer) {
+    void beforeCommit(WriterParts writer) {
       var carried = writer.stage.pending().answers();
       carried.stream().filter(AckWork.class::isInstance).forEach(Work::answer);
     }
@@ -74,7 +74,7 @@ public enum PlantedFault {
    */
   ANSWER_WITHOUT_ROWS_LEAVES_EARLY {
     @Override
-    void beforeCommit(Writer writer) {
+    void beforeCommit(WriterParts writer) {
       if (writer.commit.rows().isEmpty()) {
         List.copyOf(writer.commit.answers).forEach(Work::answer);
       }
@@ -83,7 +83,7 @@ public enum PlantedFault {
 
   void afterLoad(Term term, UUID tenant) {}
 
-  void beforeCommit(Writer writer) {}
+  void beforeCommit(WriterParts writer) {}
 
   void afterPass(Term term) {}
 
@@ -91,11 +91,11 @@ public enum PlantedFault {
     return cursor.committed == 6 && cursor.processing() == 0 && cursor.hasPending();
   }
 
-  private static List<GroupCursor> cursors(Writer writer, UUID tenant) {
+  private static List<GroupCursor> cursors(WriterParts writer, UUID tenant) {
     return cursors(writer).stream().filter(cursor -> cursor.tenant().equals(tenant)).toList();
   }
 
-  private static List<GroupCursor> cursors(Writer writer) {
+  private static List<GroupCursor> cursors(WriterParts writer) {
     return writer.directory.queues().stream()
         .flatMap(queue -> queue.partitions.values().stream())
         .flatMap(partition -> Arrays.stream(partition.cursors()))

@@ -290,7 +290,7 @@ class ResidencyTest {
 
     simulation.hold();
     var waits = absent.start(PARTITIONS, 0, null, SimulatedQueue.ORDINARY);
-    stepUntil(() -> term().writer.residency.isBuilding());
+    stepUntil(() -> term().parts.residency.isBuilding());
     var served = start(resident, "b");
     stepUntil(served::isDone);
     assertFalse(waits.isDone() || isResident(absent));
@@ -364,8 +364,8 @@ class ResidencyTest {
         simulation.step();
       }
       var waits = start(large, "a");
-      var forAnInventory = term().writer.residency.loadIfQuick(large.tenant());
-      stepUntil(() -> term().writer.residency.isBuilding());
+      var forAnInventory = term().parts.residency.loadIfQuick(large.tenant());
+      stepUntil(() -> term().parts.residency.isBuilding());
       stepUntil(start(small, "b")::isDone);
       assertTrue(forAnInventory.isDone());
       assertFalse(waits.isDone());
@@ -386,11 +386,11 @@ class ResidencyTest {
     last.push("a", "b");
     last.ack(last.pop(1), AckStatus.DLQ);
     var before = figures(tenant);
-    long chargedBytes = term().writer.ledger.bytes(tenant);
+    long chargedBytes = term().parts.ledger.bytes(tenant);
 
     simulation.hold();
     simulation.unload(tenant);
-    assertEquals(PARTITIONS + 1, term().writer.directory.partitionCount());
+    assertEquals(PARTITIONS + 1, term().parts.directory.partitionCount());
     var served = small.start(1, 0, null, SimulatedQueue.ORDINARY);
     stepUntil(served::isDone);
     simulation.pass(Duration.ofSeconds(1));

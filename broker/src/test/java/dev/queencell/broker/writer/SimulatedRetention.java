@@ -17,7 +17,7 @@ final class SimulatedRetention {
   private SimulatedRetention() {}
 
   static void run(Term term, MemoryStorage storage) {
-    var retention = term.writer.retention;
+    var retention = term.parts.retention;
     while (retention.nextMicros() != Long.MAX_VALUE) {
       var due = term.ask(null, _ -> retention.take(PARTITIONS_MAX)).join();
       if (due.isEmpty()) {

@@ -104,7 +104,7 @@ public final class Simulation implements AutoCloseable {
             new CommitWatch() {
               @Override
               public void beforeSend(Commit commit) {
-                planted.beforeCommit(term.writer);
+                planted.beforeCommit(term.parts);
               }
 
               @Override
@@ -235,7 +235,7 @@ public final class Simulation implements AutoCloseable {
       } else if (writerHasWork) {
         stepWriter();
       } else {
-        Invariants.checkAtRest(term.writer);
+        Invariants.checkAtRest(term.parts);
         return false;
       }
       return true;
@@ -255,7 +255,7 @@ public final class Simulation implements AutoCloseable {
       throw new AssertionError(e);
     }
     for (var ring : Ring.values()) {
-      term.writer.slots.moveOn(ring, ring.firstSlot);
+      term.parts.slots.moveOn(ring, ring.firstSlot);
     }
     listener.termBegan();
     return true;
@@ -267,11 +267,11 @@ public final class Simulation implements AutoCloseable {
       try {
         var absent = Set.copyOf(term.tenants.summariesById().keySet());
         if (term.writer.step(false)) {
-          var pending = term.writer.stage.pending();
+          var pending = term.parts.stage.pending();
           if (pending != null) {
             handedOver = pending.rows();
             handedOverNanos = clock.nanoTime();
-          } else if (!term.writer.residency.isBuilding()) {
+          } else if (!term.parts.residency.isBuilding()) {
             Invariants.check(term, storage);
           }
           absent.stream().filter(this::isResident).sorted().forEach(this::loaded);
@@ -298,12 +298,12 @@ public final class Simulation implements AutoCloseable {
   public synchronized boolean isResident(UUID tenant) {
     return term != null
         && !term.tenants.isUnloaded(tenant)
-        && !term.writer.directory.poppedOf(tenant).isEmpty();
+        && !term.parts.directory.poppedOf(tenant).isEmpty();
   }
 
   /** Unloads a tenant between two passes, however recent its last request, unless it is in use. */
   public synchronized void unload(UUID tenant) {
-    if (term != null && WriterMemory.unload(term.writer, tenant)) {
+    if (term != null && WriterMemory.unload(term.parts, tenant)) {
       // A pass commits the summary.
       term.later(() -> {});
     }
@@ -316,8 +316,8 @@ public final class Simulation implements AutoCloseable {
           term.ask(
               null,
               writer -> {
-                writer.shut(tenant, false);
-                boolean unloaded = writer.unload(tenant);
+                writer.removals.shut(tenant, false);
+                boolean unloaded = writer.removals.unload(tenant);
                 writer.tenants.open(tenant);
                 return unloaded;
               });

@@ -29,13 +29,13 @@ public final class WriterMemory {
     return calls.onWriter(
         null,
         writer -> {
-          writer.flush();
+          writer.committer.flush();
           return unload(writer, tenant);
         });
   }
 
   /** The same between two commits; the next commit stores the summary. */
-  static boolean unload(Writer writer, UUID tenant) {
+  static boolean unload(WriterParts writer, UUID tenant) {
     if (writer.tenants.isUnloaded(tenant) || writer.unloader.isInUse(tenant)) {
       return false;
     }

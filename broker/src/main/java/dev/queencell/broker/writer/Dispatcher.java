@@ -1,0 +1,197 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.engine.OptionRefusedException;
+import dev.queencell.broker.writer.ack.AckWork;
+import dev.queencell.broker.writer.admin.DeferredSweep;
+import dev.queencell.broker.writer.inbox.Work;
+import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.intake.PushWork;
+import dev.queencell.broker.writer.intake.ReplayWork;
+import dev.queencell.broker.writer.pop.PopWork;
+import dev.queencell.broker.writer.sqs.HandleWork;
+import dev.queencell.broker.writer.sqs.PopRepeat;
+import dev.queencell.broker.writer.sqs.SqsMoveWork;
+import dev.queencell.broker.writer.sqs.SqsSendWork;
+import dev.queencell.broker.writer.tenant.Tenant;
+import java.sql.SQLException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Hands each work to the room that decides it, and keeps the works that wait: for a read, for free
+ * memory, or for their repetition. Used by the writer's thread.
+ */
+final class Dispatcher implements WriterWork.Processor {
+  private final WriterParts parts;
+
+  private final ArrayDeque<Work> repeated = new ArrayDeque<>();
+
+  /** The works that wait for a read or for room, so that the end of the term can refuse them. */
+  private final Set<Work> held = new LinkedHashSet<>();
+
+  Dispatcher(WriterParts parts) {
+    this.parts = parts;
+  }
+
+  void process(Work work) throws SQLException {
+    var refusal = parts.tenants.moveRefusal(work.tenant);
+    refusal = refusal == null ? parts.residency.refusal(work.tenant) : refusal;
+    if (refusal != null || work.lacksRoom(parts.disk)) {
+      parts.dedup.release(work);
+      work.refuse(refusal != null ? refusal : EngineUnavailableException.diskFull());
+      return;
+    }
+    try {
+      if (work instanceof PopWork pop) {
+        if (pop.request.leaseId() != null) {
+          parts.leases.releaseRepeated(pop.request);
+        }
+        parts.match.arrive(pop);
+      } else {
+        decide((WriterWork<?>) work);
+      }
+      if (parts.tenants.state(work.tenant) == Tenant.State.LOADED) {
+        parts.tenants.storeLimits(work.tenant, parts.commit.rows());
+      }
+    } catch (EngineUnavailableException e) {
+      if (!e.isForMemory()) {
+        throw e;
+      }
+      lacksMemory(work, e);
+    }
+  }
+
+  /**
+   * Holds a work that the ledger has no room for until the next pass, before which silent tenants
+   * are unloaded. The work is refused once no further tenant can leave.
+   */
+  private void lacksMemory(Work work, EngineUnavailableException why) throws SQLException {
+    if (work.lackedAtStep != parts.eviction.steps()) {
+      work.lackedAtStep = parts.eviction.steps();
+      held.add(work);
+      parts.later.accept(() -> processHeld(work));
+      return;
+    }
+    parts.counters.memoryRefusals.increment();
+    if (work.settleForLess()) {
+      process(work);
+    } else {
+      parts.dedup.release(work);
+      work.refuse(why);
+    }
+  }
+
+  private void decide(WriterWork<?> work) throws SQLException {
+    work.begin(this);
+    try {
+      dispatch(work);
+    } catch (OptionRefusedException e) {
+      // A refused option has changed nothing, so only this request fails and the term goes on.
+      work.future.completeExceptionally(e);
+      return;
+    }
+    if (work.isWaiting()) {
+      held.add(work);
+    }
+  }
+
+  /** Hands a work the parts that it uses. */
+  private void dispatch(WriterWork<?> work) throws SQLException {
+    switch (work) {
+      case PushWork push -> push.process(parts.appends, parts.directory, parts.reader);
+      case AckWork ack -> ack.process(parts.acks, parts.directory.formerIds);
+      case SqsSendWork send ->
+          send.process(parts.appends, parts.directory, parts.entries, parts.commit.nowMicros());
+      case HandleWork byHandles -> byHandles.process(parts.directory, parts.history);
+      case WriterTask<?> task -> task.process(parts);
+      case TransactionWork transaction -> {
+        var context =
+            new RiderContext(
+                work,
+                parts.commit,
+                parts.encryption,
+                parts.directory,
+                parts.entries,
+                parts.appends,
+                parts.streamAcks,
+                parts.tenants);
+        transaction.process(
+            context, parts.appends, parts.directory, parts.acks, parts.history, parts.answers);
+      }
+      case PopRepeat repeat ->
+          repeat.process(parts.commit, parts.leases, parts.reader, parts.answers);
+      case SqsMoveWork move -> move.process(parts.appends, parts.directory);
+      case ReplayWork replay -> replay.process(parts.appends, parts.directory, parts.commit);
+      case DeferredSweep sweep -> sweep.process(parts.directory, parts.cursors);
+      default -> throw new IllegalArgumentException("no room takes a " + work.getClass());
+    }
+  }
+
+  @Override
+  public void finished(WriterWork<?> work) {
+    if (!held.isEmpty()) {
+      held.remove(work);
+    }
+    parts.dedup.release(work);
+    parts.commit.answer(work);
+  }
+
+  @Override
+  public void abandon(WriterWork<?> work) {
+    held.remove(work);
+    parts.dedup.release(work);
+  }
+
+  @Override
+  public void resume(WriterWork<?> work) {
+    processHeld(work);
+  }
+
+  private void processHeld(Work work) {
+    held.remove(work);
+    try {
+      process(work);
+    } catch (SQLException e) {
+      throw new IllegalStateException("a work that has waited has flushed", e);
+    }
+  }
+
+  /** Queues an earlier term's work for a commit of its own; call before the thread starts. */
+  void repeat(Work work) {
+    repeated.add(work);
+  }
+
+  /** The first work to repeat whose tenant passes a test; null for none. */
+  Work nextRepeated(Predicate<UUID> isServed) {
+    return repeated.isEmpty()
+        ? null
+        : repeated.stream().filter(work -> isServed.test(work.tenant)).findFirst().orElse(null);
+  }
+
+  boolean isWaitedFor(UUID tenant) {
+    return parts.discovery.hasWaiting(tenant)
+        || Stream.concat(held.stream(), repeated.stream())
+            .anyMatch(work -> work.tenant.equals(tenant));
+  }
+
+  /** Takes the first work to repeat whose tenant need not be loaded first; null for none. */
+  Work takeRepeated() {
+    var work = nextRepeated(parts.residency::request);
+    repeated.remove(work);
+    return work;
+  }
+
+  /** All works that wait here, as a new list. */
+  List<Work> waiting() {
+    var waiting = new ArrayList<>(repeated);
+    waiting.addAll(held);
+    return waiting;
+  }
+}

@@ -1,0 +1,92 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.store.TenantSummary;
+import dev.queencell.platform.sql.Statements;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * Takes a queue or a tenant out of the writer, for a deletion or a move. Each method first commits
+ * what was decided before it. Used by the writer's thread.
+ */
+final class Removals {
+  private static final Statements SQL = Statements.beside(Removals.class);
+
+  private final WriterParts parts;
+
+  Removals(WriterParts parts) {
+    this.parts = parts;
+  }
+
+  /**
+   * Deletes a queue, and removes it from every cache, schedule and index; false without such a
+   * queue.
+   */
+  boolean deleteQueue(UUID tenant, String name) throws SQLException {
+    var queue = parts.directory.find(tenant, name);
+    if (queue == null) {
+      return false;
+    }
+    // What was decided before is committed first; the deletion is a commit of its own.
+    parts.committer.flush();
+    queue.groups.values().forEach(parts.parked::endEmpty);
+    parts.unloader.forget(Set.of(queue));
+    parts.commit.drop(queue);
+    parts.appendWatch.drop(queue);
+    parts.directory.remove(queue);
+    parts.committer.flush();
+    return true;
+  }
+
+  /**
+   * Refuses a moving tenant's work from here on, and commits all that memory knows of the tenant.
+   */
+  void shut(UUID tenant, boolean gone) throws SQLException {
+    parts.tenants.shut(tenant, gone);
+    parts.appendWatch.wakeAll(tenant);
+    parts.history.flush();
+    parts.leases.writeAll();
+    parts.committer.flush();
+    parts.commit.checkpointCursors(tenant);
+    parts.committer.flush();
+    for (var pop : parts.parkedPops()) {
+      if (pop.tenant.equals(tenant)) {
+        parts.parked.leave(pop);
+        pop.refuse(EngineUnavailableException.moving(gone));
+      }
+    }
+  }
+
+  /**
+   * Takes a tenant whose works are refused out of memory, with its summary, so that it is next
+   * loaded from whatever its rows are then. False while something of the tenant is under way.
+   */
+  boolean unload(UUID tenant) throws SQLException {
+    parts.leases.writeAll();
+    parts.committer.flush();
+    if (parts.residency.isInTransit(tenant) || parts.unloader.isAtWork(tenant)) {
+      return false;
+    }
+    parts.unloader.unload(List.of(tenant));
+    parts.residency.leave(tenant, TenantSummary.UNKNOWN);
+    parts.commit.rows().summariesGone.add(tenant);
+    parts.committer.flush();
+    return true;
+  }
+
+  /** Deletes the queues of an absent tenant by their rows; false while it is in transit. */
+  boolean deleteStoredQueues(UUID tenant) throws SQLException {
+    if (parts.residency.isInTransit(tenant)) {
+      return false;
+    }
+    parts.commit.change(SQL, "absent/delete_queues", tenant);
+    parts.commit.rows().summariesGone.add(tenant);
+    parts.committer.flush();
+    parts.residency.leave(tenant, null);
+    parts.queues.rowsLeft.set(true);
+    return true;
+  }
+}

@@ -1,0 +1,100 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.store.Rows.HashRow;
+import dev.queencell.broker.store.Rows.SegmentRow;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.store.SegmentCodec;
+import dev.queencell.broker.writer.delivery.Cursors;
+import dev.queencell.broker.writer.intake.AppendWatch;
+import dev.queencell.broker.writer.intake.Overload;
+import dev.queencell.broker.writer.intake.SegmentPacker;
+import dev.queencell.broker.writer.pop.PopDiscovery;
+import dev.queencell.broker.writer.retention.RetentionSchedule;
+import dev.queencell.broker.writer.retention.TableSlots;
+import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.state.TailCache;
+import java.util.Arrays;
+
+/** Seals and packs the open segments of a commit, and tells all parts that follow new messages. */
+final class SegmentSealer implements AutoCloseable {
+  private final OpenCommit commit;
+  private final TableSlots slots;
+  private final TailCache cache;
+  private final RetentionSchedule retention;
+  private final Overload overload;
+  private final Cursors cursors;
+  private final PopDiscovery discovery;
+  private final AppendWatch appendWatch;
+
+  private final SegmentPacker packer =
+      new SegmentPacker(Runtime.getRuntime().availableProcessors());
+
+  SegmentSealer(
+      OpenCommit commit,
+      TableSlots slots,
+      TailCache cache,
+      RetentionSchedule retention,
+      Overload overload,
+      Cursors cursors,
+      PopDiscovery discovery,
+      AppendWatch appendWatch) {
+    this.commit = commit;
+    this.slots = slots;
+    this.cache = cache;
+    this.retention = retention;
+    this.overload = overload;
+    this.cursors = cursors;
+    this.discovery = discovery;
+    this.appendWatch = appendWatch;
+  }
+
+  void seal() {
+    var opened = commit.opened;
+    if (opened.isEmpty()) {
+      return;
+    }
+    var segments = new Segment[opened.size()];
+    Arrays.setAll(segments, i -> opened.get(i).open.seal(commit.nowMicros()));
+    var packed = packer.pack(segments);
+    for (int i = 0; i < segments.length; i++) {
+      addSealed(opened.get(i), segments[i], packed[i]);
+    }
+    opened.clear();
+  }
+
+  private void addSealed(Partition partition, Segment segment, SegmentCodec.Packed packed) {
+    var open = partition.open;
+    partition.open = null;
+    long createdAt = segment.createdAtMicros();
+    commit
+        .rows()
+        .segment(
+            new SegmentRow(
+                partition.id,
+                segment.base(),
+                segment.count(),
+                packed.codec(),
+                slots.slot(partition.queue.segmentRing),
+                createdAt,
+                packed.bytes()));
+    var keys = open.keyBytes();
+    if (keys != null) {
+      short slot = slots.slot(partition.queue.hashRing);
+      commit.rows().hashes.add(new HashRow(partition.id, segment.base(), slot, createdAt, keys));
+    }
+    cache.add(partition, segment);
+    partition.sealed(createdAt, packed.bytes().length);
+    commit.checkpointDue(partition);
+    retention.watch(partition);
+    overload.appended(partition.queue, segment);
+    cursors.appended(partition, segment.base() == 0);
+    discovery.mark(partition.queue);
+    appendWatch.appended(partition);
+  }
+
+  @Override
+  public void close() {
+    packer.close();
+  }
+}

@@ -1,0 +1,290 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.IdMint;
+import dev.queencell.broker.journal.Journal;
+import dev.queencell.broker.journal.Snapshot;
+import dev.queencell.broker.journal.Snapshot.StoredTime;
+import dev.queencell.broker.journal.Storage;
+import dev.queencell.broker.share.HeapPlan.Part;
+import dev.queencell.broker.share.Shares;
+import dev.queencell.broker.share.TenantShares;
+import dev.queencell.broker.store.Disk;
+import dev.queencell.broker.store.Rows.HighestIds;
+import dev.queencell.broker.writer.ack.AckByCount;
+import dev.queencell.broker.writer.ack.Acknowledgements;
+import dev.queencell.broker.writer.ack.RecentErrors;
+import dev.queencell.broker.writer.admin.BacklogRanking;
+import dev.queencell.broker.writer.admin.GroupAdmin;
+import dev.queencell.broker.writer.admin.GroupStates;
+import dev.queencell.broker.writer.admin.Inventories;
+import dev.queencell.broker.writer.admin.QueueAdmin;
+import dev.queencell.broker.writer.dedup.DedupWindows;
+import dev.queencell.broker.writer.delivery.Cursors;
+import dev.queencell.broker.writer.delivery.DeadLetterFiling;
+import dev.queencell.broker.writer.delivery.EndedLeases;
+import dev.queencell.broker.writer.delivery.Leases;
+import dev.queencell.broker.writer.delivery.MessageTimeouts;
+import dev.queencell.broker.writer.delivery.OpenBudget;
+import dev.queencell.broker.writer.delivery.Requeue;
+import dev.queencell.broker.writer.entries.Entries;
+import dev.queencell.broker.writer.entries.EntryCache;
+import dev.queencell.broker.writer.inbox.CommitPace;
+import dev.queencell.broker.writer.inbox.Inbox;
+import dev.queencell.broker.writer.intake.AppendWatch;
+import dev.queencell.broker.writer.intake.Appends;
+import dev.queencell.broker.writer.intake.CellLoad;
+import dev.queencell.broker.writer.intake.Overload;
+import dev.queencell.broker.writer.pop.GroupPops;
+import dev.queencell.broker.writer.pop.Offers;
+import dev.queencell.broker.writer.pop.ParkedPops;
+import dev.queencell.broker.writer.pop.PopDiscovery;
+import dev.queencell.broker.writer.pop.PopMatch;
+import dev.queencell.broker.writer.pop.PopServer;
+import dev.queencell.broker.writer.pop.PopWork;
+import dev.queencell.broker.writer.residency.Eviction;
+import dev.queencell.broker.writer.residency.Residency;
+import dev.queencell.broker.writer.residency.TenantLoader;
+import dev.queencell.broker.writer.residency.TenantRows;
+import dev.queencell.broker.writer.residency.TenantUnloader;
+import dev.queencell.broker.writer.retention.RetentionSchedule;
+import dev.queencell.broker.writer.retention.TableSlots;
+import dev.queencell.broker.writer.sqs.SqsQueues;
+import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.CursorWrites;
+import dev.queencell.broker.writer.state.Encryption;
+import dev.queencell.broker.writer.state.EngineCounters;
+import dev.queencell.broker.writer.state.FormerIds;
+import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.QueueDirectory;
+import dev.queencell.broker.writer.state.QueueIndex;
+import dev.queencell.broker.writer.state.QueueMinutes;
+import dev.queencell.broker.writer.state.StorageQuota;
+import dev.queencell.broker.writer.state.TailCache;
+import dev.queencell.broker.writer.state.WriterClock;
+import dev.queencell.broker.writer.tenant.Ledger;
+import dev.queencell.broker.writer.tenant.Tenants;
+import java.sql.SQLException;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Creates the parts of all rooms for one term, and gives each the parts that it uses. Commands
+ * enter at these fields on the writer's thread. Only this package sees them, and no room knows this
+ * class.
+ */
+final class WriterParts {
+
+  final Journal journal;
+  final JournalStage stage;
+  final Inbox inbox;
+  final WriterClock clock;
+  final OpenCommit commit;
+  final CursorWrites cursorWrites;
+  final Encryption encryption;
+  final Tenants tenants;
+  final Ledger ledger;
+  final QueueIndex queues = new QueueIndex();
+
+  final QueueMinutes history;
+  final QueueDirectory directory;
+  final ColdReader reader;
+  final Entries entries;
+  final AppendWatch appendWatch = new AppendWatch();
+  final TableSlots slots = new TableSlots();
+  final EndedLeases ended;
+  final Leases leases;
+  final OpenBudget budget;
+  final Cursors cursors;
+  final ParkedPops parked;
+  final RetentionSchedule retention;
+  final QueueAdmin queueAdmin;
+  final GroupAdmin groupAdmin;
+  final SqsQueues sqsQueues;
+  final GroupStates groupStates;
+  final BacklogRanking backlogs;
+  final Inventories inventories;
+  final Residency residency;
+  final Eviction eviction;
+  final TenantUnloader unloader;
+  final SegmentSealer sealer;
+  final Committer committer = new Committer(this);
+  final Dispatcher dispatcher = new Dispatcher(this);
+  final Removals removals = new Removals(this);
+
+  final Shares shares;
+  final Disk disk;
+  final int loadStepRows;
+  final CommitPace pace;
+  final TailCache cache;
+  final DedupWindows dedup;
+  final Appends appends;
+  final Overload overload;
+  final PopDiscovery discovery = new PopDiscovery();
+  final PopMatch match;
+  final Acknowledgements acks;
+  final AckByCount streamAcks;
+  final TenantShares answers;
+
+  final EngineCounters counters;
+  final Consumer<Runnable> answering;
+  final Consumer<Runnable> later;
+
+  WriterParts(
+      Term term,
+      Storage storage,
+      Journal journal,
+      HighestIds ids,
+      StoredTime time,
+      EngineConfig config) {
+    this.journal = journal;
+    shares = config.shares();
+    var host = config.host();
+
+    counters = term.counters;
+    tenants = term.tenants;
+    ledger = new Ledger(shares.heap.ledgerBytes(), id -> tenants.limits(id).capsPartitions());
+    disk = term.disk;
+    loadStepRows = host.loadStepRows();
+    answers = shares.answers;
+    answering = config.answering();
+    later = term::later;
+    clock = new WriterClock(term.clock, time);
+    pace = new CommitPace(config.pace(), clock.nanoTime());
+    inbox = new Inbox(term.clock, counters.works, tenant -> beginTurn(tenant, shares));
+    stage = new JournalStage(journal, host, inbox::commitEnded, committer::committed);
+    cursorWrites = new CursorWrites(tenants, host.loggedCursorsMin());
+    commit = new OpenCommit(term::later, new IdMint(host.randomSeed()), cursorWrites);
+    encryption = new Encryption(config.cipher());
+    history = new QueueMinutes(clock, commit, counters, term.sampler);
+    var touched = new LinkedHashSet<GroupPops>();
+    directory = newDirectory(ids, group -> new GroupPops(group, touched, discovery));
+    var tailBudget = shares.budget(Part.TAIL_CACHE, config.tailCacheBytes());
+    cache = new TailCache(config.tailCacheBytes(), tailBudget, shares.pushHolds.unread::waiting);
+    reader = newReader(term, storage, config, counters);
+
+    var dedupBudget = shares.budget(Part.DEDUP, config.dedupBytes());
+    dedup = new DedupWindows(commit, reader, dedupBudget);
+    entries = newEntries(term.epoch, time, config);
+    inventories = new Inventories(directory, tenants, entries);
+    var quota = new StorageQuota(commit, tenants, inventories::bytesOf);
+    appends = new Appends(clock, commit, encryption, directory, dedup, history, disk, quota);
+    var load = new CellLoad(host.newCpuGauge(), counters.works);
+    overload = new Overload(term.clock, clock, shares.pushHolds, load, answering, config.pace());
+
+    var deadLetters = new DeadLetterFiling(commit, encryption, directory, reader, history, appends);
+    var errors = new RecentErrors(commit, history);
+    ended = new EndedLeases(clock, shares.budget(Part.ENDED_LEASES));
+    leases = new Leases(clock, ledger, reader, history, deadLetters, ended);
+    LongSupplier openBytes = () -> shares.heap.openMessageBytes(ledger.openMessageBytes());
+    budget = new OpenBudget(clock, commit, disk::refuses, openBytes);
+    var timeouts = new MessageTimeouts(clock, commit, reader, leases, history, deadLetters);
+    cursors = new Cursors(commit, reader, budget, leases, timeouts);
+    parked = new ParkedPops(clock, commit, reader, discovery, answers, history, counters);
+    match = newMatch(touched, timeouts, config.pace().pollHoldMs());
+    acks = newAcknowledgements(errors, deadLetters);
+    streamAcks = new AckByCount(directory, leases, history);
+
+    int cleanupDays = config.retention().partitionCleanupDays();
+    retention = new RetentionSchedule(commit, directory, history, dedup.budget, cleanupDays);
+    queueAdmin = new QueueAdmin(directory, encryption, cursors, discovery, retention);
+    groupAdmin = new GroupAdmin(directory, cursors, parked, errors, deadLetters, retention);
+    sqsQueues = new SqsQueues(commit, directory, entries, queueAdmin);
+    groupStates = new GroupStates(clock, commit, directory, cursors, discovery, errors);
+    backlogs = new BacklogRanking(commit, directory, tenants, groupStates);
+    sealer = newSealer();
+    unloader = newUnloader();
+    residency = newResidency(() -> newReader(term, storage, config, new EngineCounters()));
+    eviction = new Eviction(clock, commit, tenants, ledger, unloader, residency);
+  }
+
+  Requeue newRequeue(Consumer<Boolean> then) {
+    return new Requeue(commit, reader, appends, groupAdmin.deadLetters(), then);
+  }
+
+  private Acknowledgements newAcknowledgements(RecentErrors errors, DeadLetterFiling deadLetters) {
+    return new Acknowledgements(
+        commit, directory, cursors, reader, leases, ended, history, errors, deadLetters, answers);
+  }
+
+  private ColdReader newReader(
+      Term term, Storage storage, EngineConfig config, EngineCounters counted) {
+    Callable<Storage.Reader> opener = () -> storage.reader(term.epoch);
+    var executor = config.host().newReadExecutor();
+    return new ColdReader(opener, executor, term::readFailed, term::later, cache, counted, shares);
+  }
+
+  private QueueDirectory newDirectory(HighestIds ids, Function<Group, Group.Consumers> consumers) {
+    var former = new FormerIds(clock, ledger);
+    return new QueueDirectory(
+        queues, ids, tenants, ledger, former, commit, history, counters.tenants, consumers);
+  }
+
+  private Entries newEntries(long epoch, StoredTime time, EngineConfig config) {
+    var entryBudget = shares.budget(Part.ENTRY_CACHE, config.entryCacheBytes());
+    return new Entries(
+        epoch, time.versionLead(), commit, clock, new EntryCache(reader, entryBudget));
+  }
+
+  private PopMatch newMatch(Set<GroupPops> touched, MessageTimeouts timeouts, int holdMs) {
+    var offers = new Offers(cursors, reader, leases, budget, timeouts);
+    var server =
+        new PopServer(commit, reader, offers, parked, answers, history, counters, overload);
+    return new PopMatch(touched, holdMs, clock, directory, cursors, discovery, parked, server);
+  }
+
+  private SegmentSealer newSealer() {
+    return new SegmentSealer(
+        commit, slots, cache, retention, overload, cursors, discovery, appendWatch);
+  }
+
+  private TenantUnloader newUnloader() {
+    return new TenantUnloader(
+        inbox,
+        commit,
+        directory,
+        reader,
+        cache,
+        dedup.budget,
+        ended,
+        retention,
+        backlogs,
+        dispatcher::isWaitedFor);
+  }
+
+  /**
+   * Loads have readers of their own: they hold up no cold read, and no metric counts them as one.
+   */
+  private Residency newResidency(Supplier<ColdReader> newReader) {
+    Function<TenantRows, TenantLoader> build =
+        rows -> new TenantLoader(directory, cursors, retention, clock, rows);
+    return new Residency(clock, commit, inbox, tenants, newReader, ledger::use, build, unloader);
+  }
+
+  private boolean beginTurn(UUID tenant, Shares shares) {
+    shares.pace.active(tenant);
+    return residency.request(tenant);
+  }
+
+  /** Reads what a term needs of all tenants, before the writer starts; loads no queue. */
+  void load(Snapshot snapshot) throws SQLException {
+    residency.begin(snapshot);
+    committer.load(snapshot);
+    cursorWrites.load(snapshot);
+
+    entries.load(snapshot);
+
+    tenants.load(snapshot);
+  }
+
+  List<PopWork> parkedPops() {
+    return parked.all(directory.groups());
+  }
+}
