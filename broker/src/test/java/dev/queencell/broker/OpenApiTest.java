@@ -11,6 +11,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -67,16 +68,41 @@ class OpenApiTest {
   }
 
   @Test
+  void everyOperationHasAnIdOfItsOwn() {
+    var ids = Set.copyOf(openApi.document().get("paths").findValuesAsString("operationId"));
+    assertEquals(openApi.routes().size(), ids.size());
+  }
+
+  @Test
+  void theTenantsDocumentHasTheErrorsOfTheProxyAndNothingInternal() {
+    var response = api.get("/openapi.json?" + Route.TENANT_DOCUMENT);
+    for (var word :
+        List.of("/internal/", "/system/", "/metrics", "x-queen-tenant", "JWT", "QUEEN_")) {
+      assertFalse(response.body().contains(word), word);
+    }
+    var document = response.json();
+    assertTrue(document.get("paths").has("/api/v1/account"));
+    assertTrue(document.get("paths").has("/api/v1/push"));
+    for (var responses : document.get("paths").findValues("responses")) {
+      assertTrue(responses.propertyNames().containsAll(List.of("401", "403", "429")));
+    }
+    checkReferences(document);
+  }
+
+  @Test
+  void noSchemaHasADefaultThatAGeneratedClientWouldSend() {
+    assertEquals(List.of(), openApi.document().findParents("default"));
+  }
+
+  @Test
   void everyReferenceLeadsSomewhere() {
     checkReferences(openApi.document());
   }
 
-  private void checkReferences(JsonNode node) {
-    if (node.has("$ref")) {
-      var target = node.get("$ref").stringValue();
-      assertFalse(openApi.document().at(target.substring(1)).isMissingNode(), target);
+  private static void checkReferences(JsonNode document) {
+    for (var target : document.findValuesAsString("$ref")) {
+      assertFalse(document.at(target.substring(1)).isMissingNode(), target);
     }
-    node.forEach(this::checkReferences);
   }
 
   @Test

@@ -23,6 +23,8 @@ public enum Operation {
   /** An action on one message or lease, which the audit trail also holds when a key makes it. */
   INTERVENTION,
   EPHEMERAL_ACK,
+  /** The proxy asks the broker for the tenant's view of the OpenAPI document. */
+  API_DOCUMENT,
   /** The proxy only forwards it. */
   NONE;
 

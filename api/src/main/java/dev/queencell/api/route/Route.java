@@ -32,6 +32,9 @@ public record Route(
    */
   public static final String POP_REFUSED = "popRefused";
 
+  /** The query by which a proxy asks for the OpenAPI document that describes a tenant's API. */
+  public static final String TENANT_DOCUMENT = "audience=tenant";
+
   /** The class of usage that a request counts in. */
   public enum Billing {
     PUSH,

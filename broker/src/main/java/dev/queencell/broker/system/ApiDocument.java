@@ -1,11 +1,15 @@
 package dev.queencell.broker.system;
 
+import dev.queencell.api.route.Route;
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.platform.Json;
 import dev.queencell.platform.Resources;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * The description of this API, for programs ({@code /openapi.json}, OpenAPI 3.1) and for people
@@ -13,12 +17,22 @@ import java.nio.charset.StandardCharsets;
  * is registered.
  */
 public final class ApiDocument {
-  private final byte[] document = read("openapi.json");
+  /** By whether the document is for tenants; each is made at its first request. */
+  private final Map<Boolean, byte[]> documents = new ConcurrentHashMap<>();
+
   private final byte[] page = read("docs.html");
 
   public void register(RoutesConfig routes) {
-    routes.get("/openapi.json", ctx -> HttpServer.json(ctx, 200, document));
+    routes.get("/openapi.json", this::document);
     routes.get("/docs", this::page);
+  }
+
+  private void document(Context ctx) throws IOException {
+    var document =
+        documents.computeIfAbsent(
+            Route.TENANT_DOCUMENT.equals(ctx.queryString()),
+            forTenant -> Json.bytes(forTenant ? OpenApiViews.ofTenant() : OpenApiViews.ofBroker()));
+    HttpServer.json(ctx, 200, document);
   }
 
   private void page(Context ctx) throws IOException {

@@ -1,5 +1,6 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.api.route.Operation;
 import dev.queencell.api.route.Route;
 import dev.queencell.api.route.RouteClass;
 import dev.queencell.http.Headers;
@@ -78,7 +79,7 @@ public final class Exchange implements Deadline {
     this.http = http;
     this.headers = http.headers();
     this.route = route;
-    this.query = http.query();
+    this.query = route.is(Operation.API_DOCUMENT) ? Route.TENANT_DOCUMENT : http.query();
     this.credential = Credential.NONE;
     this.waiting =
         route.waiting() == Route.Waiting.QUERY ? PopQuery.of(http.query()) : PopQuery.AT_ONCE;
