@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
-# Checks every JavaScript, Python and Go file that exempt.txt does not list: format and lint for all,
+# Checks every JavaScript, TypeScript, Python and Go file that exempt.txt does not list: format and lint for all,
 # types for those that are no tests. `--fix` applies the formatters first.
 set -euo pipefail
 cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../.."
 # shellcheck source=/dev/null # checked on its own
 source tools/lib/say.sh
 
-PYTHON_TOOLS=(ruff==0.17.8 mypy==2.5.0)
+# httpx is there for its types.
+PYTHON_TOOLS=(ruff==0.17.8 mypy==2.5.0 httpx==0.28.1)
 PRETTIER=(npx --yes prettier@3.10.3 --config console/.prettierrc --log-level warn)
 OXLINT=(npx --yes oxlint@1.99.0 --config tests/lint/oxlint.json --deny-warnings --format unix)
 TSC=(npx --yes --package typescript@5.9.3 --package @types/node@20.19.0 --call)
@@ -57,7 +58,7 @@ check_python() {
 check_javascript() {
   local file
   local -a others=()
-  find_files 'js|mjs|cjs'
+  find_files 'js|mjs|cjs|ts|mts'
   if $FIX; then "${PRETTIER[@]}" --write console/src/main/resources "${FILES[@]}"; fi
   check prettier "${PRETTIER[@]}" --check console/src/main/resources "${FILES[@]}"
   check 'tsc of the console' "${TSC[@]}" 'tsc --checkJs --project console'

@@ -1,0 +1,44 @@
+"""Jobs and workers for Queen Cell. Start with `Queen`, or with `AsyncQueen` in asyncio code."""
+
+from ._client import AsyncQueen, Queen
+from ._errors import (
+    Forbidden,
+    InvalidRequest,
+    LeaseLost,
+    NotFound,
+    PayloadTooLarge,
+    PermanentFailure,
+    QueenError,
+    QueueFull,
+    QuotaExceeded,
+    RateLimited,
+    Unauthorized,
+    Unavailable,
+)
+from ._lease import Job
+from ._messages import Message, Receipt, SendOptions
+from ._options import QueueOptions, ScheduleOptions, WorkOptions
+
+__all__ = [
+    "AsyncQueen",
+    "Forbidden",
+    "InvalidRequest",
+    "Job",
+    "LeaseLost",
+    "Message",
+    "NotFound",
+    "PayloadTooLarge",
+    "PermanentFailure",
+    "Queen",
+    "QueenError",
+    "QueueFull",
+    "QueueOptions",
+    "QuotaExceeded",
+    "RateLimited",
+    "Receipt",
+    "ScheduleOptions",
+    "SendOptions",
+    "Unauthorized",
+    "Unavailable",
+    "WorkOptions",
+]

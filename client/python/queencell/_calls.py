@@ -1,0 +1,61 @@
+"""The calls that `Queen` and `AsyncQueen` share. Runs on the I/O loop."""
+
+from base64 import b64encode
+from collections.abc import Mapping, Sequence
+from datetime import datetime
+from typing import Any
+
+from ._acks import completed
+from ._errors import LeaseLost, error_of
+from ._lease import Job
+from ._messages import Message, encode, push_item
+from ._options import QueueOptions, ScheduleOptions, camel_case, check_names
+from ._producer import Producer
+from ._transport import Backoff, Transport
+
+KvOperations = Sequence[Mapping[str, Any]]
+
+
+class Calls:
+    def __init__(self, transport: Transport) -> None:
+        self.transport = transport
+        self.producer = Producer(transport)
+
+    async def request(self, method: str, path: str, body: Any, idempotent: bool) -> Any:
+        return await self.transport.request(method, path, body, idempotent=idempotent or method.upper() == "GET")
+
+    async def declare(self, queue: str, options: QueueOptions) -> None:
+        result = await self.transport.request("POST", "configure", {"queue": queue, "options": camel_case(options)})
+        if ignored := result.get("ignoredOptions"):
+            self.transport.warn_once(f"the cell ignores these queue options: {', '.join(ignored)}")
+
+    async def schedule(self, queue: str, key: str, cron: str, data: Any, options: ScheduleOptions) -> datetime:
+        check_names(options, ScheduleOptions)
+        payload = b64encode(encode(data)).decode()
+        operation = {"op": "schedule", "queue": queue, "timerKey": key, "cron": cron, "payload": payload}
+        result = await self.transport.request("POST", "timers", {"operations": [operation | camel_case(options)]})
+        return datetime.fromisoformat(result["results"][0]["deliverAt"])
+
+    async def complete(self, job: Job[Any], results: Sequence[Message], kv: KvOperations) -> None:
+        delivery = job._delivery
+        if delivery is None or delivery.settling:
+            raise ValueError("a job can be completed once, and only while its handler runs")
+        ack = {"type": "ack", "consumerGroup": delivery.group, **completed(delivery)}
+        pushes = [{"type": "push", **push_item(message)} for message in results]
+        body = {"operations": [ack, *pushes], **({"kv": list(kv)} if kv else {})}
+        backoff = Backoff(self.transport.retry_seconds)
+        delivery.settling = True
+        try:
+            # Only one transaction can commit for a delivery, so a retry is safe.
+            result = await self.transport.request("POST", "transaction", body, backoff=backoff)
+            code = result.get("code")
+            if result["success"] or code == "already_committed" or (code == "maybe_committed" and backoff.in_doubt):
+                delivery.committed = True
+                return
+        finally:
+            delivery.settling = delivery.committed
+        error = error_of(200, result)
+        error.in_doubt = backoff.in_doubt
+        if isinstance(error, LeaseLost):
+            job.lease_lost.set()
+        raise error

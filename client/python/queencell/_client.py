@@ -1,0 +1,135 @@
+"""The blocking and the async client."""
+
+import asyncio
+import os
+from collections.abc import Iterable
+from datetime import datetime
+from typing import Any, Self, Unpack
+
+from ._calls import Calls, KvOperations
+from ._io_loop import run, run_blocking
+from ._lease import Job
+from ._messages import Message, Receipt, SendOptions
+from ._options import QueueOptions, ScheduleOptions, WorkOptions
+from ._runner import Handler, work
+from ._transport import Transport
+
+
+class _Client:
+    def __init__(
+        self, url: str | None = None, key: str | None = None, *, ca_file: str | None = None, retry_seconds: float = 60
+    ) -> None:
+        """
+        Args:
+            url: The cell's URL; `QUEEN_URL` by default.
+            key: The API key; `QUEEN_KEY` by default.
+            ca_file: A PEM file with the certificates to trust.
+            retry_seconds: How long a call retries temporary errors before it raises the last one.
+        """
+        url = url or os.environ.get("QUEEN_URL", "")
+        key = (key or os.environ.get("QUEEN_KEY", "")).strip()
+        if not url.startswith(("http://", "https://")):
+            raise ValueError("pass url or set QUEEN_URL, beginning with https:// or http://")
+        if not (key and key.isascii() and key.isprintable()):
+            raise ValueError("pass key or set QUEEN_KEY to an API key")
+        self._settings = (url, key, ca_file, retry_seconds)
+        self._by_process = {os.getpid(): Calls(Transport(*self._settings))}
+
+    @property
+    def _calls(self) -> Calls:
+        """A forked process must neither use nor close the connections of its parent."""
+        pid = os.getpid()
+        return self._by_process.get(pid) or self._by_process.setdefault(pid, Calls(Transport(*self._settings)))
+
+
+class Queen(_Client):
+    """A client whose calls block. Threads may share it, and it survives a fork. A failed call raises `QueenError`."""
+
+    def send(self, queue: str, data: Any, **options: Unpack[SendOptions]) -> Receipt:
+        """Sends one message, and returns when it is durable."""
+        return self.send_many([Message(queue, data, **options)])[0]
+
+    def send_many(self, messages: Iterable[Message]) -> list[Receipt]:
+        """Sends messages in order, in batches that fit the plan. It is not atomic: see `QueenError.unsent`."""
+        return run_blocking(self._calls.producer.send(list(messages)))
+
+    def declare(self, queue: str, **options: Unpack[QueueOptions]) -> None:
+        """Creates the queue if it is missing, and changes only the named options. Needs the scope `admin`."""
+        run_blocking(self._calls.declare(queue, options))
+
+    def schedule(self, queue: str, key: str, cron: str, data: Any, **options: Unpack[ScheduleOptions]) -> datetime:
+        """Creates or updates the schedule that queue and key name, and returns the time of its next run."""
+        return run_blocking(self._calls.schedule(queue, key, cron, data, options))
+
+    def work(self, queue: str, handler: Handler, **options: Unpack[WorkOptions]) -> None:
+        """Runs a plain or async handler for each job, until SIGTERM or SIGINT.
+
+        A handler that returns completes its job, and one that raises fails it. At a stop, running handlers finish and
+        other jobs are given back. Raises if the API key is revoked, or if the first pop gets a permanent error.
+        """
+        asyncio.run(work(self._calls.transport, queue, handler, options))
+
+    def complete(self, job: Job[Any], results: Iterable[Message] = (), *, kv: KvOperations = ()) -> None:
+        """In a handler: completes the job, pushes its results and writes keys, all in one transaction."""
+        run_blocking(self._calls.complete(job, list(results), kv))
+
+    def request(self, method: str, path: str, body: Any = None, *, idempotent: bool = False) -> Any:
+        """Calls any route, and returns its JSON. A path without a leading slash is below `/api/v1/`.
+
+        A request that the cell may have carried out is retried only if it is a GET or `idempotent`.
+        """
+        return run_blocking(self._calls.request(method, path, body, idempotent))
+
+    def close(self) -> None:
+        """Closes the connections."""
+        run_blocking(self._calls.transport.close())
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+
+class AsyncQueen(_Client):
+    """The calls of `Queen` as coroutines, for any asyncio event loop."""
+
+    async def send(self, queue: str, data: Any, **options: Unpack[SendOptions]) -> Receipt:
+        """See `Queen.send`."""
+        return (await self.send_many([Message(queue, data, **options)]))[0]
+
+    async def send_many(self, messages: Iterable[Message]) -> list[Receipt]:
+        """See `Queen.send_many`."""
+        return await run(self._calls.producer.send(list(messages)))
+
+    async def declare(self, queue: str, **options: Unpack[QueueOptions]) -> None:
+        """See `Queen.declare`."""
+        await run(self._calls.declare(queue, options))
+
+    async def schedule(
+        self, queue: str, key: str, cron: str, data: Any, **options: Unpack[ScheduleOptions]
+    ) -> datetime:
+        """See `Queen.schedule`."""
+        return await run(self._calls.schedule(queue, key, cron, data, options))
+
+    async def work(self, queue: str, handler: Handler, **options: Unpack[WorkOptions]) -> None:
+        """See `Queen.work`. Cancelling the task also stops the worker, after its running handlers."""
+        await work(self._calls.transport, queue, handler, options)
+
+    async def complete(self, job: Job[Any], results: Iterable[Message] = (), *, kv: KvOperations = ()) -> None:
+        """See `Queen.complete`."""
+        await run(self._calls.complete(job, list(results), kv))
+
+    async def request(self, method: str, path: str, body: Any = None, *, idempotent: bool = False) -> Any:
+        """See `Queen.request`."""
+        return await run(self._calls.request(method, path, body, idempotent))
+
+    async def aclose(self) -> None:
+        """Closes the connections."""
+        await run(self._calls.transport.close())
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.aclose()

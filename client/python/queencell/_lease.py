@@ -1,0 +1,109 @@
+"""Delivered jobs, and the lease that holds them."""
+
+import asyncio
+import threading
+import time
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Any, Generic, TypeVar
+
+from ._errors import QueenError
+from ._transport import Backoff, Transport, log
+
+T = TypeVar("T")
+
+
+@dataclass(eq=False)
+class Job(Generic[T]):
+    """A message that a handler works on."""
+
+    data: T
+    queue: str = ""
+    partition: str = "Default"
+    headers: Mapping[str, str] = field(default_factory=dict)
+    transaction_id: str = ""
+    attempt: int = 1
+    """1 at the first delivery."""
+    lease_lost: threading.Event = field(default_factory=threading.Event, repr=False)
+    """Set when another worker may get this job. The handler should then give up by raising an exception."""
+    _delivery: "Delivery | None" = field(default=None, repr=False)
+
+
+class Delivery:
+    """The worker's record of one popped message."""
+
+    def __init__(self, queue: str, message: Mapping[str, Any]) -> None:
+        self.mode: str = message.get("delivery", "span")
+        self.ids = {name: message[name] for name in ("transactionId", "partitionId", "leaseId")}
+        if self.mode != "span":
+            self.ids["offset"] = message["offset"]
+        self.group: str = message["consumerGroup"]
+        self.job: Job[Any] = Job(
+            message["data"],
+            queue,
+            message["partition"],
+            message.get("headers") or {},
+            message["transactionId"],
+            message["deliveryAttempt"],
+            _delivery=self,
+        )
+        self.settling = False
+        """An acknowledgement may have reached the cell, so a renewal need not find the message."""
+        self.committed = False
+        """The handler has completed the job in a transaction."""
+
+
+class Lease:
+    """Renews the lease of one pop at every third of its length, and tells the jobs when it is lost."""
+
+    def __init__(self, transport: Transport, deliveries: list[Delivery], seconds: int, popped_at: float) -> None:
+        self._transport = transport
+        self._deliveries = deliveries
+        self._seconds = seconds
+        # The lease began before the response arrived. A long poll hides by how much, so allow a third.
+        self._expire_from(max(popped_at, time.monotonic() - seconds / 3))
+        self._renewal = asyncio.create_task(self._renew())
+
+    def close(self) -> None:
+        self._renewal.cancel()
+        self._expiry.cancel()
+
+    def is_valid(self) -> bool:
+        return time.monotonic() < self._deadline
+
+    def _expire_from(self, start: float) -> None:
+        self._deadline = start + self._seconds
+        self._expiry = asyncio.get_running_loop().call_later(self._deadline - time.monotonic(), self._lose)
+
+    def _lose(self) -> None:
+        jobs = [each.job for each in self._deliveries if not each.settling and not each.job.lease_lost.is_set()]
+        for job in jobs:
+            job.lease_lost.set()
+        if jobs:
+            log.warning("lost the lease on %d jobs of queue %s", len(jobs), jobs[0].queue)
+
+    def _expected(self) -> int:
+        """A renewal counts the partitions of a `span` queue, and the messages of a work queue."""
+        held = (each for each in self._deliveries if not each.settling)
+        return len({each.ids["partitionId"] if each.mode == "span" else each for each in held})
+
+    async def _renew(self) -> None:
+        path = f"lease/{self._deliveries[0].ids['leaseId']}/extend"
+        delay = interval = self._seconds / 3
+        backoff = Backoff(self._seconds)
+        while True:
+            await asyncio.sleep(delay)
+            sent_at = time.monotonic()
+            try:
+                result = await self._transport.attempt("POST", path, {"seconds": self._seconds}, max(interval, 2))
+            except QueenError as error:
+                delay = min(backoff.delay(error), max(interval, error.retry_after))
+                continue
+            # The cell does not say which messages are gone, so all jobs are told. The rest is still renewed.
+            if result["renewed"] < self._expected():
+                self._lose()
+            if result["renewed"] == 0:
+                return
+            self._expiry.cancel()
+            self._expire_from(sent_at)
+            delay, backoff = sent_at + interval - time.monotonic(), Backoff(self._seconds)

@@ -1,0 +1,79 @@
+"""The keyword arguments of `declare`, `schedule` and `work`."""
+
+import asyncio
+import re
+import threading
+from collections.abc import Mapping
+from typing import Any, Literal, TypedDict
+
+
+class QueueOptions(TypedDict, total=False):
+    """The queue options of the HTTP API in snake case. `None` resets an option to its default."""
+
+    delivery: Literal["span", "shared", "ordered"] | None
+    retry_limit: int | None
+    retry_limit_counts: Literal["failures", "deliveries"] | None
+    retry_delay: int | None
+    """Milliseconds."""
+    retry_delay_max: int | None
+    """Milliseconds. The retry delay doubles with each attempt, up to this."""
+    dead_letter_queue: bool | None
+    dlq_after_max_retries: bool | None
+    lease_time: int | None
+    """Seconds. A worker of this library uses its own `lease_seconds` instead."""
+    lease_durability: Literal["strict", "relaxed"] | None
+    partition_concurrency: int | None
+    partition_rate: int | None
+    partition_rate_seconds: int | None
+    empty_partition_seconds: int | None
+    dedup_window_seconds: int | None
+    delayed_processing: int | None
+    window_buffer: int | None
+    min_pop_wait_time: int | None
+    ttl: int | None
+    retention_enabled: bool | None
+    retention_seconds: int | None
+    completed_retention_seconds: int | None
+    max_wait_time_seconds: int | None
+    max_size: int | None
+    back_pressure: bool | None
+    paused: dict[Literal["pops", "pushes"], bool] | None
+    encryption_enabled: bool | None
+    namespace: str | None
+    task: str | None
+    priority: int | None
+
+
+class ScheduleOptions(TypedDict, total=False):
+    time_zone: str
+    """An IANA name; UTC by default."""
+    missed: Literal["once", "skip"]
+    overlap: Literal["allow", "skip"]
+    jitter_seconds: int
+    partition: str
+    headers: dict[str, str]
+
+
+class WorkOptions(TypedDict, total=False):
+    concurrency: int
+    """How many handlers run at once; 1 by default."""
+    group: str
+    """The consumer group. A new group starts at the oldest message."""
+    lease_seconds: int
+    """How soon the jobs of a dead worker are delivered again; 60 by default."""
+    batch: int
+    """In a queue that keeps order: how many jobs one pop may take; 10 by default, and one for each idle handler."""
+    max_jobs: int
+    """Return after so many calls of the handler."""
+    stop: threading.Event | asyncio.Event
+    """Stop when this event is set, and leave SIGTERM and SIGINT to the application."""
+
+
+def check_names(options: Mapping[str, Any], kind: type) -> None:
+    """Rejects a misspelt keyword argument, as a plain signature would."""
+    if unknown := options.keys() - kind.__annotations__.keys():
+        raise TypeError(f"unknown option {', '.join(sorted(unknown))}; accepted: {', '.join(kind.__annotations__)}")
+
+
+def camel_case(options: Mapping[str, Any]) -> dict[str, Any]:
+    return {re.sub("_(.)", lambda match: match[1].upper(), name): value for name, value in options.items()}

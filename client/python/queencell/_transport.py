@@ -1,0 +1,116 @@
+"""HTTP requests and their retries. Runs on the I/O loop."""
+
+import asyncio
+import logging
+import random
+import ssl
+import time
+from typing import Any
+
+import httpx
+
+from ._errors import QueenError, RateLimited, error_of
+from ._messages import encode
+
+log = logging.getLogger("queencell")
+
+# A cell responds within 35 s, plus the time that a long poll asks for.
+RESPONSE_SECONDS = 65
+CONNECT_SECONDS = 10
+BACKOFF_FIRST_SECONDS = 0.1
+BACKOFF_MAX_SECONDS = 5
+WARNINGS_MAX = 100
+
+
+class Backoff:
+    """Exponential backoff with jitter for one call, until a deadline. No delay is shorter than `Retry-After`."""
+
+    def __init__(self, seconds: float) -> None:
+        self._deadline = time.monotonic() + seconds
+        self._step = BACKOFF_FIRST_SECONDS
+        self.retries = 0
+        self.in_doubt = False
+
+    def delay(self, error: QueenError) -> float:
+        delay = error.retry_after + random.uniform(self._step / 2, self._step)
+        self._step = min(self._step * 2, error.retry_after or BACKOFF_MAX_SECONDS)
+        self.retries += 1
+        log.log(logging.DEBUG if isinstance(error, RateLimited) else logging.WARNING, "request failed: %s", error)
+        return delay
+
+    async def wait_or_raise(self, error: QueenError) -> None:
+        self.in_doubt = error.in_doubt = error.in_doubt or self.in_doubt
+        if not error.temporary or time.monotonic() + error.retry_after >= self._deadline:
+            raise error
+        await asyncio.sleep(self.delay(error))
+
+
+class Transport:
+    def __init__(self, url: str, key: str, ca_file: str | None, retry_seconds: float) -> None:
+        self.retry_seconds = retry_seconds
+        self._url = url.rstrip("/")
+        self._warned: set[str] = set()
+        self._http = httpx.AsyncClient(
+            headers={"Authorization": f"Bearer {key}", "Content-Type": "application/json"},
+            verify=ssl.create_default_context(cafile=ca_file) if ca_file else True,
+            # A lease renewal must never wait for a connection that a long poll holds.
+            limits=httpx.Limits(max_connections=None, max_keepalive_connections=20),
+        )
+
+    async def close(self) -> None:
+        await self._http.aclose()
+
+    async def request(
+        self, method: str, path: str, body: Any = None, *, idempotent: bool = True, backoff: Backoff | None = None
+    ) -> Any:
+        """Retries temporary errors. A request that may have been carried out is retried only if it is idempotent."""
+        backoff = backoff or Backoff(self.retry_seconds)
+        while True:
+            try:
+                return await self.attempt(method, path, body)
+            except QueenError as error:
+                if error.in_doubt and not idempotent:
+                    raise
+                await backoff.wait_or_raise(error)
+
+    async def attempt(self, method: str, path: str, body: Any = None, seconds: float = RESPONSE_SECONDS) -> Any:
+        """Sends one request, and returns the JSON of the response, or None if the response has no body."""
+        try:
+            response = await self._http.request(
+                method,
+                self._url + (path if path.startswith("/") else f"/api/v1/{path}"),
+                content=None if body is None else encode(body),
+                timeout=httpx.Timeout(seconds, connect=min(seconds, CONNECT_SECONDS)),
+            )
+        except (httpx.RequestError, OSError) as cause:
+            error = error_of(0, {"code": "connection_failed", "error": f"no response from {self._url}: {cause!r}"})
+            error.in_doubt = not isinstance(cause, httpx.ConnectError | httpx.ConnectTimeout)
+            error.temporary = "CERTIFICATE_VERIFY_FAILED" not in str(cause)
+            raise error from cause
+        result = _read(response)
+        if ignored := response.headers.get("x-queen-ignored"):
+            self.warn_once(f"the cell ignores these fields: {ignored}")
+        return result
+
+    def warn_once(self, text: str) -> None:
+        if text not in self._warned and len(self._warned) < WARNINGS_MAX:
+            self._warned.add(text)
+            log.warning("%s", text)
+
+
+def _read(response: httpx.Response) -> Any:
+    if response.status_code == 200 and response.headers.get("content-type", "").startswith("text/plain"):
+        return response.text
+    try:
+        body = response.json() if response.content else None
+        if response.is_success:
+            return body
+    except ValueError:
+        body = None
+    if not isinstance(body, dict):
+        body = {"error": f"unexpected response: {response.text[:200]}"}
+    error = error_of(response.status_code, body)
+    retry_after = response.headers.get("retry-after", "")
+    error.retry_after = int(retry_after) if retry_after.isdecimal() else 0
+    error.in_doubt = response.is_server_error and error.status != 507 and response.headers.get("x-queen-done") != "no"
+    raise error

@@ -1,0 +1,197 @@
+// The public API. The implementation is JavaScript, which tsc checks against these declarations, so
+// that the package needs no build step.
+
+/** A client of one cluster. A failed call rejects with a {@link QueenError}. */
+export class Queen {
+  constructor(options?: QueenOptions);
+
+  /** Sends one message, and resolves when it is durable. */
+  send<T>(queue: string, data: T, options?: SendOptions): Promise<Receipt>;
+
+  /** Sends messages in order, in batches that fit the plan. Not atomic: see {@link QueenError.unsent}. */
+  sendMany(messages: Iterable<Message>): Promise<Receipt[]>;
+
+  /** Creates the queue if it is missing, and changes only the named options. Needs the scope `admin`. */
+  declare(queue: string, options?: QueueOptions): Promise<void>;
+
+  /** Creates or updates the schedule that queue and key name, and resolves to its next run. */
+  schedule<T>(
+    queue: string,
+    key: string,
+    cron: string,
+    data: T,
+    options?: ScheduleOptions,
+  ): Promise<Date>;
+
+  /**
+   * Runs the handler for each job, until SIGTERM or SIGINT. A handler that returns completes its
+   * job, and one that throws fails it. At a stop, running handlers finish and other jobs are given
+   * back. Rejects if the API key is revoked, or if the first pop gets a permanent error.
+   */
+  work<T = any>(queue: string, handler: Handler<T>, options?: WorkOptions): Promise<void>;
+
+  /** In a handler: completes the job, pushes its results and writes keys, all in one transaction. */
+  complete(job: Job, results?: Iterable<Message>, options?: { kv?: object[] }): Promise<void>;
+
+  /**
+   * Calls any route, and resolves to its JSON. A path without a leading slash is below `/api/v1/`.
+   * A request that the cell may have carried out is retried only if it is a GET or `idempotent`.
+   */
+  request<T = any>(
+    method: string,
+    path: string,
+    body?: unknown,
+    options?: { idempotent?: boolean },
+  ): Promise<T>;
+}
+
+export interface QueenOptions {
+  /** The cell's URL; `QUEEN_URL` by default. */
+  url?: string;
+  /** The API key; `QUEEN_KEY` by default. */
+  key?: string;
+  /** How long a call retries temporary errors before it throws the last one; 60 by default. */
+  retrySeconds?: number;
+  /** Gets failed jobs, retries, lost leases and ignored fields; `console` by default. */
+  logger?: Logger;
+}
+
+export interface Logger {
+  warn(message: string, error?: unknown): void;
+}
+
+export interface SendOptions {
+  partition?: string;
+  delaySeconds?: number;
+  headers?: Record<string, string>;
+  /** Within the queue's deduplication window, a partition stores one message with this id. */
+  transactionId?: string;
+}
+
+export interface Message<T = unknown> extends SendOptions {
+  queue: string;
+  /** Any value that `JSON.stringify` can encode. */
+  data: T;
+}
+
+/** Confirms that a message is durable. */
+export interface Receipt {
+  transactionId: string;
+  status: "queued" | "duplicate" | "buffered";
+}
+
+/** A message that a handler works on. */
+export interface Job<T = unknown> {
+  readonly data: T;
+  readonly queue: string;
+  readonly partition: string;
+  readonly headers: Record<string, string>;
+  readonly transactionId: string;
+  /** 1 at the first delivery. */
+  readonly attempt: number;
+  /** Aborted with a {@link LeaseLostError} when another worker may get this job. */
+  readonly signal: AbortSignal;
+}
+
+export type Handler<T> = (job: Job<T>) => unknown;
+
+export interface WorkOptions {
+  /** How many handlers run at once; 1 by default. */
+  concurrency?: number;
+  /** The consumer group. A new group starts at the oldest message. */
+  group?: string;
+  /** How soon the jobs of a dead worker are delivered again; 60 by default. */
+  leaseSeconds?: number;
+  /** In a queue that keeps order: how many jobs one pop may take; 10 by default, and one for each idle handler. */
+  batch?: number;
+  /** Resolve after so many calls of the handler. */
+  maxJobs?: number;
+  /** Stop when this signal aborts, and leave SIGTERM and SIGINT to the application. */
+  signal?: AbortSignal;
+}
+
+export interface ScheduleOptions {
+  /** An IANA name; UTC by default. */
+  timeZone?: string;
+  missed?: "once" | "skip";
+  overlap?: "allow" | "skip";
+  jitterSeconds?: number;
+  partition?: string;
+  headers?: Record<string, string>;
+}
+
+/** The queue options of the HTTP API. `null` resets an option to its default. */
+export interface QueueOptions {
+  delivery?: "span" | "shared" | "ordered" | null;
+  retryLimit?: number | null;
+  retryLimitCounts?: "failures" | "deliveries" | null;
+  /** Milliseconds. */
+  retryDelay?: number | null;
+  /** Milliseconds. The retry delay doubles with each attempt, up to this. */
+  retryDelayMax?: number | null;
+  deadLetterQueue?: boolean | null;
+  dlqAfterMaxRetries?: boolean | null;
+  /** Seconds. A worker of this library uses its own `leaseSeconds` instead. */
+  leaseTime?: number | null;
+  leaseDurability?: "strict" | "relaxed" | null;
+  partitionConcurrency?: number | null;
+  partitionRate?: number | null;
+  partitionRateSeconds?: number | null;
+  emptyPartitionSeconds?: number | null;
+  dedupWindowSeconds?: number | null;
+  delayedProcessing?: number | null;
+  windowBuffer?: number | null;
+  minPopWaitTime?: number | null;
+  ttl?: number | null;
+  retentionEnabled?: boolean | null;
+  retentionSeconds?: number | null;
+  completedRetentionSeconds?: number | null;
+  maxWaitTimeSeconds?: number | null;
+  maxSize?: number | null;
+  backPressure?: boolean | null;
+  paused?: { pops?: boolean; pushes?: boolean } | null;
+  encryptionEnabled?: boolean | null;
+  namespace?: string | null;
+  task?: string | null;
+  priority?: number | null;
+}
+
+/** Throw this in a handler to make the job a dead letter without further retries. */
+export class PermanentFailure extends Error {}
+
+/** A call failed. Decide by the subclass or by `code`; the message is for people. */
+export class QueenError extends Error {
+  /** The cell's error code; `connection_failed` if no response came. */
+  code: string;
+  /** The HTTP status; 0 if no response came. */
+  status: number;
+  reason: string;
+  /** The seconds of the `Retry-After` header. */
+  retryAfter: number;
+  /** Whether the cell may have carried out the request. */
+  inDoubt: boolean;
+  temporary: boolean;
+  /** After a send: the unconfirmed messages, with the ids that make it safe to send them again. */
+  unsent: Message[];
+}
+
+/** The request is malformed; the message names the field. */
+export class InvalidRequestError extends QueenError {}
+/** The API key is missing, unknown or revoked. */
+export class UnauthorizedError extends QueenError {}
+/** The key's scopes, the plan or the operator do not allow the call. */
+export class ForbiddenError extends QueenError {}
+/** A quota of the plan is used up. */
+export class QuotaExceededError extends ForbiddenError {}
+/** The route or the resource does not exist. */
+export class NotFoundError extends QueenError {}
+/** A message or a request is larger than the plan allows. */
+export class PayloadTooLargeError extends QueenError {}
+/** The plan's rate limit is exceeded. */
+export class RateLimitedError extends QueenError {}
+/** A queue with back pressure has reached its `maxSize`. */
+export class QueueFullError extends QueenError {}
+/** The cell can't be reached, or can't serve the request now. */
+export class UnavailableError extends QueenError {}
+/** The job's lease has ended, so this worker can no longer complete the job. */
+export class LeaseLostError extends QueenError {}

@@ -1,0 +1,111 @@
+// The client's calls, which api.d.ts documents.
+/** @import * as api from "./api.js" */
+import { completed } from "./acks.js";
+import { LeaseLostError, errorOf } from "./errors.js";
+import { Delivery } from "./lease.js";
+import { checkNames, encode, pushItem } from "./messages.js";
+import { Producer } from "./producer.js";
+import { Backoff, Transport } from "./transport.js";
+import { Worker } from "./worker.js";
+
+/** @implements {api.Queen} */
+export class Queen {
+  #transport;
+  #producer;
+
+  /** @param {api.QueenOptions} options */
+  constructor(options = {}) {
+    checkNames(options, ["url", "key", "retrySeconds", "logger"]);
+    const env = globalThis.process?.env ?? {};
+    const { url = env.QUEEN_URL ?? "", retrySeconds = 60, logger = console } = options;
+    const key = (options.key ?? env.QUEEN_KEY ?? "").trim();
+    if (!/^https?:\/\//.test(url)) {
+      throw new TypeError("pass url or set QUEEN_URL, beginning with https:// or http://");
+    }
+    if (!/^[ -~]+$/.test(key)) throw new TypeError("pass key or set QUEEN_KEY to an API key");
+    this.#transport = new Transport({ url, key, retrySeconds, logger });
+    this.#producer = new Producer(this.#transport);
+  }
+
+  /** @type {api.Queen["send"]} */
+  async send(queue, data, options) {
+    const [receipt] = await this.#producer.send([{ ...options, queue, data }]);
+    return receipt;
+  }
+
+  /** @type {api.Queen["sendMany"]} */
+  async sendMany(messages) {
+    return this.#producer.send(messages);
+  }
+
+  /** @type {api.Queen["declare"]} */
+  async declare(queue, options = {}) {
+    const { ignoredOptions } = await this.#transport.request("POST", "configure", {
+      queue,
+      options,
+    });
+    if (ignoredOptions?.length > 0) {
+      this.#transport.warnOnce(
+        `the cell ignores these queue options: ${ignoredOptions.join(", ")}`,
+      );
+    }
+  }
+
+  /** @type {api.Queen["schedule"]} */
+  async schedule(queue, key, cron, data, options = {}) {
+    checkNames(options, ["timeZone", "missed", "overlap", "jitterSeconds", "partition", "headers"]);
+    const payload = btoa(Array.from(encode(data), (byte) => String.fromCharCode(byte)).join(""));
+    const operations = [{ op: "schedule", queue, timerKey: key, cron, payload, ...options }];
+    const { results } = await this.#transport.request("POST", "timers", { operations });
+    return new Date(results[0].deliverAt);
+  }
+
+  /** @type {api.Queen["work"]} */
+  async work(queue, handler, options = {}) {
+    await new Worker(this.#transport, queue, handler, options).run();
+  }
+
+  /** @type {api.Queen["complete"]} */
+  async complete(job, results = [], options = {}) {
+    checkNames(options, ["kv"]);
+    const delivery = Delivery.byJob.get(job);
+    if (!delivery || delivery.settling) {
+      throw new TypeError("a job can be completed once, and only while its handler runs");
+    }
+    const ack = { type: "ack", consumerGroup: delivery.group, ...completed(delivery) };
+    const pushes = [...results].map((message) => ({ type: "push", ...pushItem(message) }));
+    delivery.settling = true;
+    delivery.transaction = this.#commit(delivery, { operations: [ack, ...pushes], ...options });
+    try {
+      await delivery.transaction;
+    } finally {
+      delivery.settling = delivery.committed;
+      delivery.transaction = undefined;
+    }
+  }
+
+  /** @type {api.Queen["request"]} */
+  async request(method, path, body, options) {
+    const idempotent = options?.idempotent || method.toUpperCase() === "GET";
+    return this.#transport.request(method, path, body, { idempotent });
+  }
+
+  /**
+   * Only one transaction can commit for a delivery, so a retry is safe.
+   * @param {Delivery} delivery
+   * @param {object} body
+   */
+  async #commit(delivery, body) {
+    const backoff = new Backoff(this.#transport);
+    const result = await this.#transport.request("POST", "transaction", body, { backoff });
+    delivery.committed =
+      result.success ||
+      result.code === "already_committed" ||
+      (result.code === "maybe_committed" && backoff.inDoubt);
+    if (delivery.committed) return;
+    const error = errorOf(200, result);
+    error.inDoubt = backoff.inDoubt;
+    if (error instanceof LeaseLostError) delivery.lost.abort(error);
+    throw error;
+  }
+}

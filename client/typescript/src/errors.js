@@ -1,0 +1,78 @@
+// The error classes, and which error code throws which.
+/** @import * as api from "./api.js" */
+
+export class PermanentFailure extends Error {
+  name = "PermanentFailure";
+}
+
+/** @implements {api.QueenError} */
+export class QueenError extends Error {
+  name = this.constructor.name;
+  code = "";
+  status = 0;
+  reason = "";
+  retryAfter = 0;
+  inDoubt = false;
+  temporary = false;
+  /** @type {api.Message[]} */
+  unsent = [];
+}
+
+export class InvalidRequestError extends QueenError {}
+export class UnauthorizedError extends QueenError {}
+export class ForbiddenError extends QueenError {}
+export class QuotaExceededError extends ForbiddenError {}
+export class NotFoundError extends QueenError {}
+export class PayloadTooLargeError extends QueenError {}
+export class LeaseLostError extends QueenError {}
+export class RateLimitedError extends QueenError {
+  temporary = true;
+}
+export class QueueFullError extends QueenError {
+  temporary = true;
+}
+export class UnavailableError extends QueenError {
+  temporary = true;
+}
+
+/** @type {Record<string, typeof QueenError | undefined>} */
+const BY_CODE_OR_STATUS = {
+  bad_request: InvalidRequestError,
+  cluster_unknown: UnauthorizedError,
+  quota_exceeded: QuotaExceededError,
+  storage_quota_exceeded: QuotaExceededError,
+  ephemeral_quota_exceeded: QuotaExceededError,
+  queue_full: QueueFullError,
+  connection_failed: UnavailableError,
+  in_doubt: UnavailableError,
+  not_committed: UnavailableError,
+  spool_full: UnavailableError,
+  memory_full: UnavailableError,
+  lease_expired: LeaseLostError,
+  lease_invalid: LeaseLostError,
+  maybe_committed: LeaseLostError,
+  400: InvalidRequestError,
+  401: UnauthorizedError,
+  403: ForbiddenError,
+  404: NotFoundError,
+  408: UnavailableError,
+  413: PayloadTooLargeError,
+  429: RateLimitedError,
+};
+
+/**
+ * The error for an error response, a failed item of a push, or a transaction that was rolled back.
+ * @param {number} status
+ * @param {{ error?: string, detail?: string, code?: string, reason?: string }} body
+ * @returns {QueenError}
+ */
+export function errorOf(status, body) {
+  const reason = body.reason ?? "";
+  const code = body.code ?? reason;
+  const Kind =
+    BY_CODE_OR_STATUS[code] ??
+    BY_CODE_OR_STATUS[status] ??
+    (status >= 500 ? UnavailableError : QueenError);
+  const error = new Kind(`${body.detail ?? body.error} (${code || status})`);
+  return Object.assign(error, { code, status, reason, inDoubt: code === "in_doubt" });
+}

@@ -1,0 +1,138 @@
+// Delivered jobs, and the lease that holds them.
+/** @import { Job } from "./api.js" */
+/** @import { Transport } from "./transport.js" */
+import { QueenError, errorOf } from "./errors.js";
+import { Backoff, sleep } from "./transport.js";
+
+/**
+ * @typedef {object} PoppedMessage
+ * @property {unknown} data
+ * @property {string} partition
+ * @property {Record<string, string>} [headers]
+ * @property {string} transactionId
+ * @property {string} partitionId
+ * @property {string} leaseId
+ * @property {string} consumerGroup
+ * @property {number} offset
+ * @property {number} deliveryAttempt
+ * @property {string} [delivery]
+ */
+
+/** The worker's record of one popped message. */
+export class Delivery {
+  /** @type {WeakMap<Job, Delivery>} */
+  static byJob = new WeakMap();
+
+  /** An acknowledgement may have reached the cell, so a renewal need not find the message. */
+  settling = false;
+  /** The handler has completed the job in a transaction. */
+  committed = false;
+  /** @type {Promise<void> | undefined} The transaction that is under way. */
+  transaction;
+  lost = new AbortController();
+
+  /**
+   * @param {string} queue
+   * @param {PoppedMessage} message
+   */
+  constructor(queue, message) {
+    const { data, partition, transactionId, partitionId, leaseId, offset } = message;
+    this.mode = message.delivery ?? "span";
+    this.group = message.consumerGroup;
+    this.ids = { transactionId, partitionId, leaseId, ...(this.mode !== "span" && { offset }) };
+    /** @type {Job} */
+    this.job = {
+      data,
+      queue,
+      partition,
+      headers: message.headers ?? {},
+      transactionId,
+      attempt: message.deliveryAttempt,
+      signal: this.lost.signal,
+    };
+    Delivery.byJob.set(this.job, this);
+  }
+}
+
+/** Renews the lease of one pop at every third of its length, and tells the jobs when it is lost. */
+export class Lease {
+  #transport;
+  #deliveries;
+  #lengthMs;
+  #deadline = 0;
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #expiry;
+  #closed = new AbortController();
+
+  /**
+   * @param {Transport} transport
+   * @param {Delivery[]} deliveries
+   * @param {number} seconds
+   * @param {number} poppedAt when the pop was sent
+   */
+  constructor(transport, deliveries, seconds, poppedAt) {
+    this.#transport = transport;
+    this.#deliveries = deliveries;
+    this.#lengthMs = seconds * 1000;
+    // The lease began before the response arrived. A long poll hides by how much, so allow a third.
+    this.#expireFrom(Math.max(poppedAt, performance.now() - this.#lengthMs / 3));
+    void this.#renew();
+  }
+
+  close() {
+    this.#closed.abort();
+    clearTimeout(this.#expiry);
+  }
+
+  /** Reads the clock, since no timer fires while a handler blocks the event loop. */
+  isValid() {
+    return performance.now() < this.#deadline;
+  }
+
+  /** @param {number} start */
+  #expireFrom(start) {
+    this.#deadline = start + this.#lengthMs;
+    clearTimeout(this.#expiry);
+    this.#expiry = setTimeout(() => this.#lose(), Math.max(0, this.#deadline - performance.now()));
+  }
+
+  #lose() {
+    const held = this.#deliveries.filter((each) => !each.settling && !each.job.signal.aborted);
+    if (held.length === 0) return;
+    const error = `lost the lease on ${held.length} jobs of queue ${held[0].job.queue}`;
+    this.#transport.warn(error);
+    for (const each of held) each.lost.abort(errorOf(0, { code: "lease_expired", error }));
+  }
+
+  /** A renewal counts the partitions of a `span` queue, and the messages of a work queue. */
+  #expected() {
+    const held = this.#deliveries.filter((each) => !each.settling);
+    return new Set(held.map((each) => (each.mode === "span" ? each.ids.partitionId : each))).size;
+  }
+
+  async #renew() {
+    const { signal } = this.#closed;
+    const path = `lease/${this.#deliveries[0].ids.leaseId}/extend`;
+    const body = { seconds: this.#lengthMs / 1000 };
+    const intervalMs = this.#lengthMs / 3;
+    const options = { signal, timeoutMs: Math.max(intervalMs, 2000) };
+    let backoff = new Backoff(this.#transport);
+    await sleep(intervalMs, signal);
+    while (!signal.aborted) {
+      const sentAt = performance.now();
+      try {
+        const { renewed } = await this.#transport.attempt("POST", path, body, options);
+        // The cell does not say which messages are gone, so all jobs are told. The rest is still renewed.
+        if (renewed < this.#expected()) this.#lose();
+        if (renewed === 0 || signal.aborted) return;
+        this.#expireFrom(sentAt);
+        backoff = new Backoff(this.#transport);
+        await sleep(sentAt + intervalMs - performance.now(), signal);
+      } catch (error) {
+        if (signal.aborted || !(error instanceof QueenError)) return;
+        const longestMs = Math.max(intervalMs, error.retryAfter * 1000);
+        await sleep(Math.min(backoff.delayMs(error), longestMs), signal);
+      }
+    }
+  }
+}

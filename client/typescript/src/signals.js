@@ -1,0 +1,26 @@
+// SIGTERM and SIGINT stop all workers. The first signal removes the listeners, so that a second one
+// ends the process at once.
+
+const SIGNALS = ["SIGTERM", "SIGINT"];
+
+/** @type {Set<() => void>} */
+const stops = new Set();
+
+function stopAll() {
+  for (const stop of stops) {
+    unsubscribe(stop);
+    stop();
+  }
+}
+
+/** @param {() => void} stop */
+export function subscribe(stop) {
+  if (stops.size === 0) SIGNALS.forEach((name) => globalThis.process?.on(name, stopAll));
+  stops.add(stop);
+}
+
+/** @param {() => void} stop */
+export function unsubscribe(stop) {
+  stops.delete(stop);
+  if (stops.size === 0) SIGNALS.forEach((name) => globalThis.process?.off(name, stopAll));
+}
