@@ -19,6 +19,7 @@ import tools.jackson.databind.node.ObjectNode;
  */
 public final class ConsolePage {
   private static final String PATH = "/console";
+  private static final String LIBRARIES = "/libraries/";
   private static final Pattern SCREEN = Pattern.compile("(/[a-z-]{0,40})?");
   private static final Pattern FILE =
       Pattern.compile("(/[a-z-]{1,40}){1,2}\\.(js|css|svg|md)|/docs/README\\.md");
@@ -66,6 +67,9 @@ public final class ConsolePage {
     if (path.equals("/visitor")) {
       ctx.header("Cache-Control", "no-store");
       HttpServer.json(ctx, 200, Json.bytes(visitor.apply(ctx)));
+    } else if (path.startsWith(LIBRARIES)) {
+      var name = path.substring(LIBRARIES.length());
+      files.computeIfAbsent(path, _ -> LibraryPackages.file(name)).send(ctx);
     } else {
       files.computeIfAbsent(resource(path), PageFile::read).send(ctx);
     }

@@ -6,7 +6,7 @@ import io.javalin.http.Context;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
 import java.util.Map;
 import java.util.Objects;
 import java.util.zip.GZIPOutputStream;
@@ -32,17 +32,28 @@ record PageFile(String type, String tag, byte[] plain, byte[] compressed) {
       if (in == null) {
         throw missing();
       }
-      var plain = in.readAllBytes();
-      var compressed = new ByteArrayOutputStream();
-      try (var gzip = new GZIPOutputStream(compressed)) {
-        gzip.write(plain);
-      }
       var type = TYPES.get(resource.substring(resource.lastIndexOf('.') + 1));
-      var tag = "W/\"" + Sha256.hex(new String(plain, StandardCharsets.UTF_8)) + "\"";
-      return new PageFile(type + "; charset=utf-8", tag, plain, compressed.toByteArray());
+      return text(type, in.readAllBytes());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  static PageFile text(String type, byte[] plain) throws IOException {
+    var compressed = new ByteArrayOutputStream();
+    try (var gzip = new GZIPOutputStream(compressed)) {
+      gzip.write(plain);
+    }
+    return new PageFile(type + "; charset=utf-8", tagOf(plain), plain, compressed.toByteArray());
+  }
+
+  /** A file that is compressed already, and is always sent as it is. */
+  static PageFile archive(String type, byte[] bytes) {
+    return new PageFile(type, tagOf(bytes), bytes, null);
+  }
+
+  private static String tagOf(byte[] bytes) {
+    return "W/\"" + HexFormat.of().formatHex(Sha256.of(bytes)) + "\"";
   }
 
   static HttpProblem missing() {
@@ -59,7 +70,7 @@ record PageFile(String type, String tag, byte[] plain, byte[] compressed) {
     var encodings = new QuotedQualityCSV();
     encodings.addValue(Objects.toString(ctx.header("Accept-Encoding"), ""));
     var body = plain;
-    if (encodings.getValues().contains("gzip")) {
+    if (compressed != null && encodings.getValues().contains("gzip")) {
       ctx.header("Content-Encoding", "gzip");
       body = compressed;
     }

@@ -157,8 +157,10 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
     look("confirm");
     press("Join");
     sees("A first push");
+    sees("pip install ./queencell-");
+    sees("npm install ./queencell-");
     look("welcome");
-    firstPush = front().locator("pre").last().textContent();
+    firstPush = front().locator("pre:has-text('/api/v1/push')").textContent();
     push();
     follow("Go to the console");
     assertThat(row("hello")).isVisible();

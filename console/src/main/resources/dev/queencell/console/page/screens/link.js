@@ -1,6 +1,7 @@
 // The page of a one-time link, and the requests for such a link. None needs a session.
 import { Code, Facts, Field, Form, Loaded, Strip, html, post, useLoad, useState } from "../kit.js";
 import { CodeField } from "../parts/code-field.js";
+import { InstallLibraries } from "../parts/libraries.js";
 import { CurrentPassword } from "../parts/password.js";
 import { termText, termTitle } from "../parts/plan.js";
 import { Contact, useOffer } from "../parts/service.js";
@@ -143,5 +144,6 @@ function Welcome({ apiKey }) {
     <${Code} text=${apiKey} />
     <p>A first push:</p>
     <${Code} text=${push} />
+    <${InstallLibraries} />
     <p>Next, <a href="/console/docs" target="_blank">the tutorial</a> consumes a message and runs a worker.</p>`;
 }

@@ -1,0 +1,151 @@
+package dev.queencell.console;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.queencell.platform.Json;
+import dev.queencell.platform.Resources;
+import dev.queencell.platform.token.Sha256;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.LocalDateTime;
+import java.time.ZoneOffset;
+import java.util.Base64;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import java.util.zip.GZIPOutputStream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipOutputStream;
+import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
+import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
+
+/**
+ * Packs the Python wheel and the npm tarball from the libraries' sources in the jar, so that the
+ * build needs neither Python nor Node. Equal sources give equal bytes, as lock files require.
+ * {@code libraries.bats} compares both packages with those that pip and npm build.
+ */
+final class LibraryPackages {
+  private static final String PYTHON_FILES =
+      """
+      __init__.py _acks.py _calls.py _client.py _errors.py _io_loop.py _lease.py _messages.py
+      _options.py _producer.py _runner.py _transport.py _worker.py py.typed
+      """;
+  private static final String NPM_FILES =
+      """
+      package.json src/acks.js src/api.d.ts src/client.js src/errors.js src/index.js src/lease.js
+      src/messages.js src/producer.js src/signals.js src/transport.js src/worker.js
+      """;
+  private static final LocalDateTime FILE_TIME = LocalDateTime.of(2000, 1, 1, 0, 0);
+
+  private static final String PYPROJECT = source("python/pyproject.toml");
+  private static final String RELEASE = project("name") + "-" + project("version");
+  private static final String WHEEL = RELEASE + "-py3-none-any.whl";
+  private static final String TARBALL = RELEASE + ".tgz";
+
+  private LibraryPackages() {}
+
+  /** A package, or {@code index.json} with the packages' file names; 404 for any other name. */
+  static PageFile file(String name) {
+    try {
+      if (name.equals(WHEEL)) {
+        return PageFile.archive("application/zip", wheel());
+      }
+      if (name.equals(TARBALL)) {
+        return PageFile.archive("application/gzip", tarball());
+      }
+      if (name.equals("index.json")) {
+        var index = Json.object().put("python", WHEEL).put("typescript", TARBALL);
+        return PageFile.text("application/json", Json.bytes(index));
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    throw PageFile.missing();
+  }
+
+  /** The binary distribution format of PEP 427. */
+  private static byte[] wheel() throws IOException {
+    var files = sources("python/queencell/", PYTHON_FILES, "queencell/");
+    var info = RELEASE + ".dist-info/";
+    files.put(info + "METADATA", metadata());
+    files.put(
+        info + "WHEEL",
+        "Wheel-Version: 1.0\nGenerator: queencell\nRoot-Is-Purelib: true\nTag: py3-none-any\n");
+    var record = new StringBuilder();
+    files.forEach(
+        (path, text) -> {
+          var bytes = text.getBytes(UTF_8);
+          var hash = Base64.getUrlEncoder().withoutPadding().encodeToString(Sha256.of(bytes));
+          record.append(path + ",sha256=" + hash + "," + bytes.length + "\n");
+        });
+    files.put(info + "RECORD", record + info + "RECORD,,\n");
+
+    var packed = new ByteArrayOutputStream();
+    try (var zip = new ZipOutputStream(packed)) {
+      for (var file : files.entrySet()) {
+        var entry = new ZipEntry(file.getKey());
+        entry.setTimeLocal(FILE_TIME);
+        zip.putNextEntry(entry);
+        zip.write(file.getValue().getBytes(UTF_8));
+      }
+    }
+    return packed.toByteArray();
+  }
+
+  private static String metadata() {
+    return """
+    Metadata-Version: 2.4
+    Name: %s
+    Version: %s
+    Summary: %s
+    Requires-Python: %s
+    License-Expression: %s
+    Requires-Dist: %s
+    """
+        .formatted(
+            project("name"),
+            project("version"),
+            project("description"),
+            project("requires-python"),
+            project("license"),
+            project("dependencies"));
+  }
+
+  private static byte[] tarball() throws IOException {
+    var packed = new ByteArrayOutputStream();
+    try (var tar = new TarArchiveOutputStream(new GZIPOutputStream(packed))) {
+      for (var file : sources("typescript/", NPM_FILES, "package/").entrySet()) {
+        var bytes = file.getValue().getBytes(UTF_8);
+        var entry = new TarArchiveEntry(file.getKey());
+        entry.setSize(bytes.length);
+        entry.setModTime(FILE_TIME.toInstant(ZoneOffset.UTC).toEpochMilli());
+        tar.putArchiveEntry(entry);
+        tar.write(bytes);
+        tar.closeArchiveEntry();
+      }
+    }
+    return packed.toByteArray();
+  }
+
+  /** A value of {@code pyproject.toml} that is a string, or a list of one string. */
+  private static String project(String key) {
+    var line = Pattern.compile("(?m)^" + key + " = \\[?\"([^\"]*)\"]?$").matcher(PYPROJECT);
+    if (!line.find()) {
+      throw new IllegalStateException("pyproject.toml has no single string for " + key);
+    }
+    return line.group(1);
+  }
+
+  private static Map<String, String> sources(String folder, String names, String packedFolder) {
+    var files = new LinkedHashMap<String, String>();
+    Stream.of(names.split("\\s+"))
+        .forEach(name -> files.put(packedFolder + name, source(folder + name)));
+    return files;
+  }
+
+  private static String source(String path) {
+    return Resources.text("/dev/queencell/console/libraries/" + path);
+  }
+}
