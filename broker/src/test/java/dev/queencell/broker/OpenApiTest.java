@@ -8,10 +8,10 @@ import dev.queencell.api.route.AccessLevel;
 import dev.queencell.api.route.Route;
 import dev.queencell.api.route.RouteTable;
 import java.net.http.HttpRequest.BodyPublishers;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -69,15 +69,20 @@ class OpenApiTest {
 
   @Test
   void everyOperationHasAnIdOfItsOwn() {
-    var ids = Set.copyOf(openApi.document().get("paths").findValuesAsString("operationId"));
-    assertEquals(openApi.routes().size(), ids.size());
+    var ids = new HashSet<String>();
+    for (var path : openApi.document().get("paths").properties()) {
+      for (var operation : path.getValue()) {
+        var id = operation.path("operationId").asString("");
+        assertTrue(!id.isEmpty() && ids.add(id), path.getKey() + " needs a unique operationId");
+      }
+    }
   }
 
   @Test
   void theTenantsDocumentHasTheErrorsOfTheProxyAndNothingInternal() {
     var response = api.get("/openapi.json?" + Route.TENANT_DOCUMENT);
     for (var word :
-        List.of("/internal/", "/system/", "/metrics", "x-queen-tenant", "JWT", "QUEEN_")) {
+        List.of("/internal/", "/system/", "/prometheus", "x-queen-tenant", "JWT", "QUEEN_")) {
       assertFalse(response.body().contains(word), word);
     }
     var document = response.json();

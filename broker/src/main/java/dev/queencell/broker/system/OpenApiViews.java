@@ -72,12 +72,12 @@ final class OpenApiViews {
    * as open, because some generators take them as empty.
    */
   private static void suitGenerators(JsonNode node) {
-    if (node instanceof ObjectNode schema && schema.has("type")) {
+    if (node instanceof ObjectNode schema && (schema.has("type") || schema.has("enum"))) {
       if (schema.has("default")) {
         var text = schema.path("description").asString("");
         schema.put("description", (text + " (default: " + schema.remove("default") + ")").strip());
       }
-      var type = schema.get("type");
+      var type = schema.path("type");
       if ("object".equals((type.isArray() ? type.get(0) : type).stringValue(null))
           && !schema.has("properties")) {
         schema.putIfAbsent("additionalProperties", schema.booleanNode(true));
