@@ -6,6 +6,7 @@
 load kit
 load cells
 load quick-java
+load libraries
 
 CLIENT_VERSIONS=(1.3.0 2.6.0)
 # How long PostgreSQL is away: longer than the libraries' own tries.
@@ -28,6 +29,7 @@ setup_file() {
   echo 'QUEEN_PROXY_SHARED_HOSTS=127.0.0.1' >"$CELL_HOME/conf/proxy.local.env"
   kit up --port-base "$(free_port_base)" --cell-cpus 1 --cell-mem 2 --enforce 1
   "$ROOT/loader.sh" --home "$CELL_HOME" -mode provision -tenants 1
+  install_libraries
 }
 
 teardown_file() { kit down --purge; }
@@ -109,21 +111,12 @@ tenant_key() { "$ROOT/tools/tenant.sh" --home "$CELL_HOME" create "$1" --plan "$
   families "$key" "$proxy"
 }
 
-# blocks LANGUAGE [BEFORE AFTER]: the code in that language of the page on standard input. BEFORE and AFTER enclose each
-# block but the first.
-blocks() {
-  awk -v fence="\`\`\`$1" -v before="${2:-}" -v after="${3:-}" '
-    $0 == fence {inside = 1; if (count++ && before) print before; next}
-    inside && $0 == "```" {inside = 0; if (count > 1 && after) print after}
-    inside'
-}
-
 # in_every_language COMMAND…: side by side, each in a folder of its own and with its language in PATTERN_LANGUAGE.
 in_every_language() {
   local PATTERN_LANGUAGE job jobs=() failed=0
   for PATTERN_LANGUAGE in bash python js java; do
     (
-      cd "$(mktemp -d "$BATS_TEST_TMPDIR/XXXXXX")" || exit
+      cd "$(mktemp -d "$APP/XXXXXX")" || exit
       "$@"
     ) 3>&- &
     jobs+=($!)
@@ -167,7 +160,7 @@ run_patterns() {
       ;;
     python)
       { echo 'async def main():' && blocks python | sed 's/^/    /' && echo 'import asyncio; asyncio.run(main())'; } >patterns.py
-      timeout 120 "$(python 1.3.0)" patterns.py
+      PYTHONPATH=$APP timeout 120 "$PYTHON_TOOLS/python" patterns.py
       ;;
     js)
       blocks js '{' '}' >patterns.mjs
@@ -189,6 +182,17 @@ stops_with() {
   if run_patterns >printed 2>errors || [[ -s printed ]] || ! grep -q -- "$1" errors; then
     printf '%s did not stop with "%s": %s\n' "$PATTERN_LANGUAGE" "$1" "$(cat printed errors)" >&2
     return 1
+  fi
+}
+
+uses_handlers() { [[ $PATTERN_LANGUAGE == @(python|js) ]]; }
+
+# job_fails_with TEXT: a library's worker logs the error and goes on, whereas the other versions stop.
+job_fails_with() {
+  if uses_handlers; then
+    run_patterns >printed 2>errors && [[ ! -s printed ]] && grep -q -- "$1" errors
+  else
+    stops_with "$1"
   fi
 }
 
@@ -214,20 +218,23 @@ patterns_at_a_low_rate() {
 
 patterns_under_refusals() {
   as_new_tenant full '{"max_queues":1}'
-  pattern 'Handle a message once' | stops_with max_queues
+  pattern 'Handle a message once' | job_fails_with max_queues
   keeps orders 2
 
   as_new_tenant paused '{}'
   pause_pushes invoices
-  pattern 'Handle a message once' | stops_with paused
+  pattern 'Handle a message once' | job_fails_with paused
   keeps orders 2
 
-  pattern 'Request and reply' | stops_with 'paused ephemeral'
+  # The libraries would retry this temporary error for a minute.
+  pattern 'Request and reply' | sed 's/AsyncQueen()/AsyncQueen(retry_seconds=3)/; s/new Queen()/new Queen({retrySeconds: 3})/' |
+    stops_with 'paused ephemeral'
   keeps squares 1
 
   pause_pushes mails
   pattern 'Retry with a delay' | stops_with 'queue is paused'
 
+  if uses_handlers; then return 0; fi
   # The second of two equal acknowledgements has no lease.
   pattern 'Order for each entity' | sed '/ack[( ].*first/p' | stops_with lease
 }

@@ -1,0 +1,26 @@
+# shellcheck shell=bash disable=SC2034,SC2154
+# Installs the job libraries as a tenant does, and reads examples out of the manual. Loaded after cells.bash.
+
+# install_libraries [CURL-OPTION…]: downloads both packages from the shared cell, and installs them into the new folder APP. The
+# interpreter in PYTHON_TOOLS has httpx, and programs in APP also find the packages of NODE_TOOLS.
+install_libraries() {
+  local libraries file
+  PYTHON_TOOLS=$(installed with_pip httpx==0.28.1 flit_core==3.12.0 openapi-python-client==0.29.1)/bin
+  NODE_TOOLS=$(installed with_npm typescript@5.9.3 @types/node@20.19.0 openapi-typescript@7.13.0 openapi-fetch@0.17.0)/node_modules
+  export APP=$BATS_FILE_TMPDIR/app PYTHON_TOOLS NODE_TOOLS PIP_DISABLE_PIP_VERSION_CHECK=1
+  mkdir -- "$APP"
+  ln -s -- "$NODE_TOOLS" "$BATS_FILE_TMPDIR/node_modules"
+  libraries=$(setting QUEENCELL_PROXY_URL)/console/libraries
+  for file in $(curl -fsS "$@" "$libraries/index.json" | jq -r '.[]'); do curl -fsS "$@" -o "$APP/$file" "$libraries/$file"; done
+  "$PYTHON_TOOLS/pip" -q install --no-index --no-deps --target "$APP" "$APP"/*.whl
+  with_npm "$APP" --offline "$APP"/*.tgz
+}
+
+# blocks LANGUAGE [BEFORE AFTER]: the code in that language of the page on standard input. BEFORE and AFTER enclose each
+# block but the first.
+blocks() {
+  awk -v fence="\`\`\`$1" -v before="${2:-}" -v after="${3:-}" '
+    $0 == fence {inside = 1; if (count++ && before) print before; next}
+    inside && $0 == "```" {inside = 0; if (count > 1 && after) print after}
+    inside'
+}
