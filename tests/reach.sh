@@ -28,7 +28,7 @@ declare -A SUBJECTS=(
   ['*/endtoend/@(MeteredTotals|Provision|Year)IT.java']=state-db
   ['*/endtoend/MoveIT.java']='state-db/move state-db/broker state-db/sql broker/move'
   ['*/@(endtoend/NewerDatabase|growth/StatementCost|growth/TableBounds)IT.java']='broker/store broker/sql state-db'
-  ['*/@(backup|capacity|cell|chaos|clients|ladder|live-cell|on-systemd|on-systemd-package|package|report|runpt|series|soak|sqs|up).bats']=''
+  ['*/@(backup|capacity|cell|chaos|clients|ladder|libraries|live-cell|on-systemd|on-systemd-package|package|report|runpt|series|soak|sqs|up).bats']=''
   ['*/upgrade.bats']=state-db
 )
 
@@ -145,13 +145,14 @@ reach_changes() {
     case $path in
       *.java) if [[ -f $path ]]; then reach spotless error-prone && CHANGED_JAVA+=("$path"); fi ;;
       *.sh | *.bash | *.bats) reach lint ;;
-      *.js | *.mjs | *.cjs | *.py | *.go | console/*) reach languages ;;
+      *.js | *.mjs | *.cjs | *.ts | *.mts | *.py | *.go | console/*) reach languages ;;
     esac
     module=$(module_of "$path")
     case $module:$path in
       ?*:"$module"/src/test/*Test.java | ?*:"$module"/src/test/*IT.java) reach_test_class "$module" "$path" ;;
       ?*:"$module"/src/test/*) tested[$module]=1 ;;
       ?*:*) used[$module]=1 && touch_subjects "$module" "$path" ;;
+      :client/python/* | :client/typescript/*) reach tests/scripts/{clients,libraries}.bats ;;
       :*.md | :docs/*) ;;
       :tests/scripts/*.bats) reach "$path" ;;
       :tools/* | :tests/scripts/* | :packaging/* | :loader.sh | :reset-cell-db.sh | :runpt.sh | :vm-cell.sh) reach "${SLOW_SCRIPT_TESTS[@]}" "${QUICK_SCRIPT_TESTS[@]}" ;;

@@ -1,0 +1,117 @@
+#!/usr/bin/env bats
+# The Python, TypeScript and Java libraries, and generated clients, as a tenant uses them: outside the checkout, through
+# TLS, on the plan `free` with its limits enforced. libraries/scenarios.py holds the scenarios.
+
+load kit
+load cells
+load quick-java
+load libraries
+
+setup_file() {
+  need_jars_built
+  BATS_TEST_TMPDIR=$BATS_FILE_TMPDIR open_folder
+  export CELL_HOME=$FOLDER/home QUEENCELL_AOT=0
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=cell -addext subjectAltName=IP:127.0.0.1 \
+    -keyout "$FOLDER/key.pem" -out "$FOLDER/cert.pem"
+  chmod a+r "$FOLDER/key.pem"
+  copy_home "$CELL_HOME"
+  kit up --port-base "$(free_port_base)" --cell-cpus 1 --cell-mem 2 --enforce 1 --tls-cert "$FOLDER/cert.pem" --tls-key "$FOLDER/key.pem"
+  install_libraries --cacert "$FOLDER/cert.pem"
+
+  export {SSL_CERT_FILE,CURL_CA_BUNDLE,NODE_EXTRA_CA_CERTS}="$FOLDER/cert.pem"
+  QUEEN_URL=$(setting QUEENCELL_PROXY_URL) STATE_URL=$(setting QUEENCELL_STATE_URL)
+  ADMIN_TOKEN_FILE=$(setting QUEENCELL_ADMIN_TOKEN_FILE) DRIVER_JAVA=$(setting QUEENCELL_JDK)/bin/java
+  export QUEEN_URL STATE_URL ADMIN_TOKEN_FILE DRIVER_JAVA DRIVER_CLASSPATH=$ROOT/loader/target/loader.jar:$APP/classes
+  cd "$APP" || return
+  cp -- "$ROOT"/tests/scripts/libraries/*.{py,mts} .
+  "${DRIVER_JAVA}c" -J-XX:TieredStopAtLevel=1 -cp "$ROOT/loader/target/loader.jar" -d classes "$ROOT/client/src/test/java/dev/queencell/client/ScenarioDriver.java"
+
+  new_tenant
+  api openapi.json >openapi.json
+  "$NODE_TOOLS/.bin/openapi-typescript" openapi.json -o openapi.d.ts
+  blocks python <"$ROOT/docs/developers/README.md" >tutorial.py
+  blocks js <"$ROOT/docs/developers/README.md" >tutorial.mts
+  blocks python <"$ROOT/docs/developers/libraries.md" >manual.py
+  blocks ts <"$ROOT/docs/developers/libraries.md" >manual.mts
+  "$NODE_TOOLS/.bin/tsc" --strict --skipLibCheck --module nodenext --target es2022 --types node ./*.mts
+}
+
+teardown_file() { kit down --purge; }
+
+setup() { cd "$APP" || return; }
+
+teardown() { if [[ -n ${WORKER:-} ]]; then kill -s KILL "$WORKER" 2>/dev/null || true; fi; }
+
+python() { timeout 900 "$PYTHON_TOOLS/python" "$@" 3>&-; }
+scenario() { python scenarios.py "$@"; }
+new_tenant() { QUEEN_KEY=$(python cell.py) && export QUEEN_KEY; }
+api() { curl -fsS -H "Authorization: Bearer $QUEEN_KEY" "$QUEEN_URL/$1" "${@:2}"; }
+
+@test "the cell serves the packages that pip and npm build from a clone, in the version that the manual names" {
+  local file version
+  cd "$BATS_TEST_TMPDIR"
+  "$PYTHON_TOOLS/pip" -q wheel --no-index --no-deps --no-build-isolation "$ROOT/client/python"
+  npm pack --silent "$ROOT/client/typescript"
+  version=$(sed -n 's:^  <version>\(.*\)</version>:\1:p' "$ROOT/pom.xml")
+  python -m zipfile -e "queencell-$version-py3-none-any.whl" built
+  python -m zipfile -e "$APP/queencell-$version-py3-none-any.whl" served
+  tar -xzf "queencell-$version.tgz" -C built
+  tar -xzf "$APP/queencell-$version.tgz" -C served
+  sed -i '/WHEEL,/d' {built,served}/*/RECORD
+  diff -r -I '^Generator:' built served
+  for file in *.whl *.tgz; do grep -qF "/console/libraries/$file" "$ROOT/docs/developers/libraries.md"; done
+  run curl -s "$QUEEN_URL/console/libraries/python/pyproject.toml"
+  has no_such_route
+}
+
+# tutorial_worker COMMAND…
+tutorial_worker() {
+  new_tenant
+  "$@" >printed 2>&1 3>&- &
+  WORKER=$!
+  eventually 60 grep -q 'handling order 3' printed
+  kill -s TERM "$WORKER"
+  wait "$WORKER"
+  [[ $(grep -vx 'handling order nightly' printed) == 'handling order 3' ]]
+  api api/v1/consumer-groups | jq -e '.[0].leasedMessages == 0'
+  api api/v1/timers/jobs/nightly | jq -e '.cron == "0 3 * * *"'
+}
+
+@test "the tutorial's workers, with retries, a delayed job and a schedule, run in at most 15 lines" {
+  (($(wc -l <tutorial.py) <= 15 && $(wc -l <tutorial.mts) <= 15))
+  tutorial_worker "$PYTHON_TOOLS/python" tutorial.py
+  cp tutorial.mts tutorial.mjs
+  tutorial_worker node tutorial.mjs
+}
+
+@test "the examples of the libraries' page print what the page says" {
+  blocks text <"$ROOT/docs/developers/libraries.md" >expected
+  new_tenant
+  python manual.py 2>&1 | diff expected -
+  new_tenant
+  timeout 300 node manual.mjs 2>&1 | diff expected -
+}
+
+@test "generated clients of both languages configure, push and pop" {
+  echo 'post_hooks: []' >generator.yml
+  "$PYTHON_TOOLS/openapi-python-client" generate --path openapi.json --meta none --config generator.yml --fail-on-warning
+  python generated.py
+  new_tenant
+  node generated.mjs
+}
+
+@test "the calls of the Python library" { python python_calls.py; }
+@test "the calls of the TypeScript library" { new_tenant && timeout 900 node typescript-calls.mjs; }
+
+@test "a poison job uses up its own retries, and becomes a dead letter" { scenario poison_job shared ordered span; }
+@test "a job that outlasts its lease time runs once" { scenario long_job; }
+@test "a partition's jobs run in order, and a slow one holds up no other partition" { scenario partition_order ordered; }
+@test "at SIGTERM a worker finishes its job, and gives back the rest" { scenario sigterm shared ordered span; }
+@test "only the running job of a killed worker runs again" { scenario killed_worker; }
+@test "a batch beyond the plan is split, and producer and worker wait at the rate limit" { scenario rate_limit; }
+@test "a revoked key is reported by worker and producer" { scenario revoked_key; }
+@test "a worker acknowledges with its next pop" { scenario acknowledges_with_pop; }
+@test "a push whose response is lost is stored once" { scenario lost_push_response; }
+@test "a transaction whose response is lost pushes its results once" { scenario lost_transaction_response shared span; }
+@test "a handler is told that its lease is lost" { scenario lost_lease shared span; }
+@test "workers and producers outlive a killed proxy and a killed broker" { scenario killed_service proxy broker; }

@@ -1,0 +1,102 @@
+"""The tests' own access to the cell that libraries.bats has started, independent of the libraries."""
+
+import os
+import signal
+import threading
+import time
+import uuid
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+from types import SimpleNamespace
+
+import httpx
+
+URL = os.environ["QUEEN_URL"]
+PATIENCE_SECONDS = 60 * int(os.environ.get("QUEENCELL_PATIENCE", "1"))
+http = httpx.Client(timeout=PATIENCE_SECONDS)
+
+
+def eventually(condition, what):
+    deadline = time.monotonic() + PATIENCE_SECONDS
+    while not condition():
+        assert time.monotonic() < deadline, f"never true: {what}"
+        time.sleep(0.1)
+
+
+def control_plane(method, path, body=None):
+    headers = {"x-queen-cp-token": Path(os.environ["ADMIN_TOKEN_FILE"]).read_text().strip()}
+    url = f"{os.environ['STATE_URL']}/api/cp/{path}"
+    return http.request(method, url, json=body, headers=headers).raise_for_status().json()
+
+
+def kill(unit):
+    """The cell starts the process again."""
+    os.kill(int(Path(os.environ["CELL_HOME"], "run", f"{unit}.pid").read_text().split()[0]), signal.SIGKILL)
+
+
+class Tenant:
+    """A new tenant on the plan `free`."""
+
+    def __init__(self):
+        made = control_plane("POST", "bootstrap", {"tenant_slug": f"t{uuid.uuid4().hex[:12]}", "plan": "free"})
+        self.key, self.key_id = made["api_key"], made["key_id"]
+
+    def call(self, path, body=None):
+        headers = {"Authorization": f"Bearer {self.key}"}
+        while True:
+            response = http.request("POST" if body else "GET", f"{URL}/api/v1/{path}", json=body, headers=headers)
+            if response.status_code != 429:
+                return response.raise_for_status().json() if response.content else {"messages": []}
+            time.sleep(int(response.headers["retry-after"]))
+
+    def configure(self, **options):
+        self.call("configure", {"queue": "jobs", "options": options})
+
+    def push(self, *names, **fields):
+        self.call("push", {"items": [{"queue": "jobs", "payload": name, **fields} for name in names]})
+
+    def pop(self, wait_seconds=0):
+        wait = f"&wait=true&timeout={wait_seconds * 1000}" if wait_seconds else ""
+        return self.call(f"pop/queue/jobs?consumerGroup=workers{wait}")["messages"]
+
+    def stored(self, queue):
+        [entry] = self.call("fetch", {"entries": [{"queue": queue, "offset": 0}]})["entries"]
+        return [record["payload"] for record in entry["records"]]
+
+    def is_drained(self):
+        return [row["totalLag"] or 0 for row in self.call("consumer-groups")] == [0]
+
+
+class Relay(ThreadingHTTPServer):
+    """Forwards to the cell, records the requests, and drops the first successful response of each path in `drop`."""
+
+    def __init__(self, *drop):
+        super().__init__(("127.0.0.1", 0), Forwarder)
+        self.url = f"http://127.0.0.1:{self.server_port}"
+        self.drop = {f"/api/v1/{path}" for path in drop}
+        self.requests = []
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+
+class Forwarder(BaseHTTPRequestHandler):
+    def forward(self):
+        came = time.monotonic()
+        body = self.rfile.read(int(self.headers.get("Content-Length", "0")))
+        headers = {"Authorization": self.headers["Authorization"]}
+        response = http.request(self.command, URL + self.path, content=body, headers=headers)
+        self.server.requests.append(SimpleNamespace(line=self.requestline, came=came, response=response))
+        if response.is_success and self.path in self.server.drop:
+            self.server.drop.remove(self.path)
+            return
+        self.send_response_only(response.status_code)
+        for name, value in response.headers.items():
+            self.send_header(name, value)
+        self.send_header("Connection", "close")
+        self.end_headers()
+        self.wfile.write(response.content)
+
+    do_GET = do_POST = forward
+
+
+if __name__ == "__main__":
+    print(Tenant().key)

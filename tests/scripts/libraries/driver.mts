@@ -1,0 +1,33 @@
+// The TypeScript library's driver for scenarios.py.
+import { existsSync } from "node:fs";
+import { setTimeout } from "node:timers/promises";
+import { type Job, Queen, QueenError } from "queencell";
+
+const queen = new Queen();
+const [count, leaseSeconds] = process.argv.slice(3).map(Number);
+let flakyRuns = 0;
+
+async function handle(job: Job<string>) {
+  const { data, signal } = job;
+  console.log("start", data);
+  signal.onabort = () => console.log("lost", data);
+  if (data === "poison" || (data === "flaky" && ++flakyRuns <= 2)) throw new Error("card declined");
+  do await setTimeout(20, null, { signal });
+  while (data === "hold" && !existsSync("release"));
+  if (data === "chain") await queen.complete(job, [{ queue: "results", data }]);
+  console.log("end", data);
+}
+
+try {
+  if (process.argv[2] === "send") {
+    await queen.sendMany(
+      Array.from({ length: count }, (_, n) => ({ queue: "jobs", data: `${n}` })),
+    );
+  } else {
+    process.once("SIGTERM", () => console.log("stopping"));
+    await queen.work("jobs", handle, { group: "workers", concurrency: count, leaseSeconds });
+  }
+} catch (error) {
+  console.log("error", error instanceof QueenError ? error.code : error);
+  process.exitCode = 1;
+}

@@ -1,0 +1,133 @@
+"""What the Python library does beyond the shared scenarios."""
+
+import asyncio
+import os
+import threading
+import unittest
+from datetime import timedelta
+
+import certifi
+import queencell
+from queencell import AsyncQueen, Message, Queen
+
+from cell import Relay, Tenant, eventually
+
+
+class Calls(unittest.TestCase):
+    def setUp(self):
+        self.tenant = Tenant()
+        self.queen = self.enterContext(Queen(key=self.tenant.key))
+
+    def test_a_job_keeps_its_fields_and_a_delayed_job_waits(self):
+        queue, jobs = "Grüße an/alle?#%", []
+        self.queen.declare(queue, delivery="shared")
+        self.queen.send(queue, "tomorrow", partition="ann", delay_seconds=timedelta(days=1))
+        for status in ("queued", "duplicate"):
+            receipt = self.queen.send(queue, ["ü"], partition="ann", headers={"a": "b"}, transaction_id="t")
+            self.assertEqual(receipt.status, status)
+        self.queen.work(queue, jobs.append, group="a b+c", max_jobs=1)
+        fields = [(job.data, job.queue, job.partition, job.headers, job.transaction_id, job.attempt) for job in jobs]
+        self.assertEqual(fields, [(["ü"], queue, "ann", {"a": "b"}, "t", 1)])
+
+    def test_declare_changes_only_the_named_options(self):
+        before = self.tenant.call("configure", {"queue": "jobs", "options": {"leaseTime": 7, "maxSize": 9}})
+        self.queen.declare("jobs", retry_limit=8)
+        after = self.tenant.call("configure", {"queue": "jobs", "options": {}})
+        self.assertEqual(after["options"], before["options"] | {"retryLimit": 8})
+
+    def test_the_cell_knows_every_typed_option(self):
+        with self.assertNoLogs("queencell"):
+            self.queen.declare("jobs", **dict.fromkeys(queencell.QueueOptions.__annotations__))
+
+    def test_ignored_fields_are_logged_once(self):
+        with self.assertLogs("queencell") as logs:
+            for _ in range(2):
+                self.queen.declare("jobs", retries=1)
+                self.queen.request("POST", "push", {"items": [{"queue": "jobs", "payload": 1, "delayMs": 5}]})
+        self.assertEqual([sum(name in line for line in logs.output) for name in ("retries", "delayMs")], [1, 1])
+
+    def test_misspelt_options_are_rejected(self):
+        self.assertRaises(TypeError, self.queen.send, "jobs", 1, delay=5)
+        self.assertRaises(TypeError, self.queen.schedule, "jobs", "k", "0 3 * * *", 1, timezone="Asia/Tokyo")
+        self.assertRaises(TypeError, self.queen.work, "jobs", print, threads=2)
+
+    def test_a_failed_send_names_the_unsent_messages(self):
+        with self.assertRaises(queencell.PayloadTooLarge) as raised:
+            self.queen.send_many(Message("jobs", data) for data in ("a", "x" * 300_000, "b"))
+        self.assertEqual(self.tenant.stored("jobs"), ["a"])
+        for _ in range(2):
+            self.queen.send_many(raised.exception.unsent[1:])
+        self.assertEqual(self.tenant.stored("jobs"), ["a", "b"])
+
+    def test_errors_have_the_type_of_their_code(self):
+        self.assertRaises(queencell.InvalidRequest, self.queen.schedule, "jobs", "k", "never", 1)
+        self.assertRaises(queencell.QuotaExceeded, self.queen.declare, "jobs", retention_seconds=10**9)
+        self.assertRaises(queencell.NotFound, self.queen.request, "GET", "resources/queues/none")
+        self.queen.declare("jobs", max_size=1, back_pressure=True)
+        with Queen(key=self.tenant.key, retry_seconds=0) as queen:
+            self.assertRaises(queencell.QueueFull, queen.send_many, [Message("jobs", 1)] * 2)
+
+    def test_an_untrusted_certificate_ends_a_worker(self):
+        with Queen(key=self.tenant.key, ca_file=certifi.where()) as queen:
+            self.assertRaisesRegex(queencell.Unavailable, "CERTIFICATE", queen.work, "jobs", print)
+
+    def test_a_raw_call_returns_plain_text(self):
+        self.queen.send("jobs", 1)
+        self.assertIn("# TYPE", self.queen.request("GET", "metrics"))
+
+    def test_a_raw_call_in_doubt_is_not_retried(self):
+        with Relay("push") as relay, Queen(relay.url, self.tenant.key) as queen:
+            with self.assertRaises(queencell.Unavailable) as raised:
+                queen.request("POST", "push", {"items": [{"queue": "jobs", "payload": 1}]})
+            relay.shutdown()
+        self.assertTrue(raised.exception.in_doubt)
+        self.assertEqual(self.tenant.stored("jobs"), [1])
+
+    def test_any_exception_fails_only_its_job(self):
+        errors = [SystemExit(), StopIteration(), asyncio.CancelledError(), queencell.PermanentFailure("\0\ud800")]
+
+        def handle(job):
+            raise errors[job.attempt - 1]
+
+        self.queen.declare("jobs", delivery="shared", retry_limit=100)
+        self.queen.send("jobs", 1)
+        with self.assertLogs("queencell"):
+            self.queen.work("jobs", handle, max_jobs=len(errors))
+        self.assertEqual(self.tenant.call("dlq?queue=jobs")["messages"][0]["errorMessage"], "PermanentFailure: ?")
+
+    def test_a_cancelled_worker_finishes_its_job(self):
+        async def main():
+            async def handle(job):
+                worker.cancel()
+                await queen.send("results", job.data)
+
+            async with AsyncQueen(key=self.tenant.key) as queen:
+                worker = asyncio.create_task(queen.work("jobs", lambda job: handle(job), stop=asyncio.Event()))
+                await worker
+
+        self.queen.send("jobs", 1)
+        self.assertRaises(asyncio.CancelledError, asyncio.run, main())
+        self.assertEqual(self.tenant.stored("results"), [1])
+        self.assertTrue(self.tenant.is_drained())
+
+    def test_a_worker_on_a_thread_stops_at_its_event(self):
+        stop = threading.Event()
+        worker = threading.Thread(target=lambda: self.queen.work("jobs", lambda _: stop.set(), stop=stop), daemon=True)
+        worker.start()
+        self.queen.send("jobs", 1)
+        eventually(lambda: not worker.is_alive(), "the worker has ended")
+        self.assertTrue(self.tenant.is_drained())
+
+    def test_a_client_survives_a_fork(self):
+        self.queen.send("jobs", "before")
+        if (child := os.fork()) == 0:
+            try:
+                self.queen.send("jobs", "child")
+            finally:
+                os._exit(0)
+        os.waitpid(child, 0)
+        self.queen.send("jobs", "after")
+        self.assertEqual(self.tenant.stored("jobs"), ["before", "child", "after"])
+
+
+unittest.main()

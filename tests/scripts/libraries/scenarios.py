@@ -1,0 +1,270 @@
+"""The scenarios that every job library must pass. `scenarios.py NAME VARIANT…` runs one with all libraries.
+
+Each library has a tenant of its own, and a driver program with two commands on the queue `jobs`:
+
+    send COUNT                       sends the jobs "0", "1" and so on
+    work CONCURRENCY LEASE_SECONDS   prints "start NAME" and "end NAME" for each job, and "stopping" after SIGTERM
+
+A job is its name. "poison" always fails, "flaky" fails twice, "hold" runs until the file `release` exists, and "chain"
+is completed in a transaction that pushes to `results`. An error that ends a driver is printed as "error CODE".
+"""
+
+import os
+import subprocess
+import sys
+import tempfile
+import threading
+import traceback
+from concurrent.futures import ThreadPoolExecutor
+from itertools import pairwise
+from pathlib import Path
+
+from cell import PATIENCE_SECONDS, URL, Relay, Tenant, control_plane, eventually, kill
+
+APP = Path(os.environ["APP"])
+DRIVERS = {
+    "python": [sys.executable, APP / "driver.py", "plain"],
+    "python-async": [sys.executable, APP / "driver.py", "async"],
+    "typescript": ["node", APP / "driver.mjs"],
+    "java": [
+        os.environ["DRIVER_JAVA"],
+        "-XX:TieredStopAtLevel=1",
+        "-XX:+UseSerialGC",
+        "-cp",
+        os.environ["DRIVER_CLASSPATH"],
+        "dev.queencell.client.ScenarioDriver",
+    ],
+}
+all_ready = threading.Barrier(len(DRIVERS), timeout=PATIENCE_SECONDS)
+
+
+class Driver(subprocess.Popen):
+    def __init__(self, command, url, key):
+        self.folder = Path(tempfile.mkdtemp(dir=APP))
+        env = {**os.environ, "QUEEN_URL": url, "QUEEN_KEY": key}
+        with open(self.folder / "output", "a") as output:
+            super().__init__(command, cwd=self.folder, env=env, stdout=output, stderr=output)
+
+    def lines(self):
+        return (self.folder / "output").read_text().splitlines()
+
+    def jobs(self, event):
+        return [line.split()[1] for line in self.lines() if line.startswith(f"{event} ")]
+
+    def prints(self, line):
+        eventually(lambda: line in self.lines() or self.poll() is not None, line)
+        assert line in self.lines(), f"ended without: {line}"
+
+    def release(self):
+        (self.folder / "release").touch()
+
+    def ends(self):
+        return self.wait(PATIENCE_SECONDS)
+
+
+class Trial(Tenant):
+    """One library in one scenario."""
+
+    def __init__(self, library):
+        super().__init__()
+        self.library = library
+        self.drivers = []
+
+    def start(self, *arguments, url=URL):
+        self.drivers.append(Driver([*DRIVERS[self.library], *map(str, arguments)], url, self.key))
+        return self.drivers[-1]
+
+    def work(self, concurrency=1, lease_seconds=600, url=URL):
+        return self.start("work", concurrency, lease_seconds, url=url)
+
+    def drains(self):
+        eventually(self.is_drained, "all jobs are acknowledged")
+
+
+def equal(actual, expected):
+    assert actual == expected, f"expected {expected}, got {actual}"
+
+
+def numbers(count):
+    return [str(number) for number in range(count)]
+
+
+def poison_job(trial, mode):
+    trial.configure(delivery=mode, retryLimit=2)
+    trial.push("a", "b", "flaky", "poison", "c")
+    worker = trial.work(concurrency=2)
+    worker.prints("end c")
+    trial.drains()
+    in_order = sorted if mode == "shared" else list
+    equal(in_order(worker.jobs("start")), in_order(["a", "b", *["flaky"] * 3, *["poison"] * 3, "c"]))
+    [letter] = trial.call("dlq?queue=jobs")["messages"]
+    equal(letter["data"], "poison")
+    assert "card declined" in letter["errorMessage"]
+
+
+def long_job(trial):
+    trial.configure(delivery="shared")
+    trial.push("hold", "quick")
+    worker = trial.work(concurrency=2, lease_seconds=9)
+    worker.prints("start hold")
+    worker.prints("end quick")
+    equal(trial.pop(wait_seconds=14), [])
+    worker.release()
+    trial.drains()
+    equal(sorted(worker.jobs("start")), ["hold", "quick"])
+
+
+def partition_order(trial, mode):
+    trial.configure(delivery=mode)
+    trial.push("hold", "after", partition="slow")
+    for partition in "abc":
+        trial.push(*(partition + number for number in numbers(12)), partition=partition)
+    worker = trial.work(concurrency=3)
+    for partition in "abc":
+        worker.prints(f"end {partition}11")
+        events = [f"{event} {partition}{number}" for number in numbers(12) for event in ("start", "end")]
+        equal([line for line in worker.lines() if line in events], events)
+    assert "after" not in worker.jobs("start")
+    worker.release()
+    worker.prints("end after")
+
+
+def sigterm(trial, mode):
+    trial.configure(delivery=mode, retryLimit=0, retryLimitCounts="deliveries")
+    trial.push("a", "b", "hold", "c", "d")
+    worker = trial.work()
+    worker.prints("start hold")
+    worker.terminate()
+    worker.prints("stopping")
+    worker.release()
+    equal(worker.ends(), 143 if trial.library == "java" else 0)
+    equal(worker.jobs("end"), ["a", "b", "hold"])
+    equal([(job["data"], job["deliveryAttempt"]) for job in trial.pop()], [("c", 1), ("d", 1)])
+
+
+def killed_worker(trial):
+    trial.configure(delivery="shared")
+    trial.push("done", "hold")
+    first = trial.work(lease_seconds=6)
+    first.prints("start hold")
+    first.kill()
+    second = trial.work()
+    second.release()
+    second.prints("end hold")
+    second.terminate()
+    second.ends()
+    assert trial.is_drained()
+    equal(second.jobs("start"), ["hold"])
+
+
+def killed_service(trial, unit):
+    """A job ends, and a producer starts, while the service is down."""
+    trial.configure(delivery="shared")
+    trial.push("hold")
+    worker = trial.work(concurrency=3)
+    worker.prints("start hold")
+    if all_ready.wait() == 0:
+        kill(unit)
+    all_ready.wait()
+    worker.release()
+    equal(trial.start("send", 10).ends(), 0)
+    trial.drains()
+    equal(sorted(worker.jobs("start")), [*numbers(10), "hold"])
+
+
+def rate_limit(trial):
+    """The plan takes 100 messages at once, and then 20 a second."""
+    trial.configure(delivery="shared")
+    relay = Relay()
+    equal(trial.start("send", 180, url=relay.url).ends(), 0)
+    for request, retry in pairwise(relay.requests):
+        assert retry.came - request.came >= int(request.response.headers.get("retry-after", 0)), "retried too soon"
+    worker = trial.work(concurrency=20)
+    eventually(lambda: len(worker.jobs("end")) >= 180, "all jobs have run")
+    trial.drains()
+    equal(sorted(worker.jobs("start"), key=int), numbers(180))
+    equal(trial.stored("jobs"), numbers(180))
+
+
+def revoked_key(trial):
+    trial.push("hold")
+    worker = trial.work()
+    worker.prints("start hold")
+    control_plane("DELETE", f"keys/{trial.key_id}")
+    worker.release()
+    worker.prints("error unauthorized")
+    equal(worker.ends(), 1)
+    trial.start("send", 1).prints("error unauthorized")
+
+
+def lost_push_response(trial):
+    relay = Relay("push")
+    equal(trial.start("send", 3, url=relay.url).ends(), 0)
+    equal(relay.drop, set())
+    equal(trial.stored("jobs"), numbers(3))
+
+
+def acknowledges_with_pop(trial):
+    trial.configure(delivery="shared")
+    trial.push("a", "b", "c", "hold")
+    relay = Relay()
+    trial.work(url=relay.url).prints("start hold")
+    assert any(request.line.startswith("POST /api/v1/pop/") for request in relay.requests)
+
+
+def lost_transaction_response(trial, mode):
+    trial.configure(delivery=mode)
+    trial.push("a", "b", "chain", "c")
+    relay = Relay("transaction")
+    worker = trial.work(url=relay.url)
+    worker.prints("end c")
+    trial.drains()
+    equal(relay.drop, set())
+    equal(worker.jobs("end"), ["a", "b", "chain", "c"])
+    equal(trial.stored("results"), ["chain"])
+
+
+def lost_lease(trial, mode):
+    trial.configure(delivery=mode)
+    trial.push("a", "hold", "purged")
+    worker = trial.work(lease_seconds=6)
+    worker.prints("start hold")
+    trial.call("purge", {"queue": "jobs"})
+    worker.prints("lost hold")
+    trial.push("next")
+    worker.prints("end next")
+    assert "purged" not in worker.jobs("start")
+
+
+# A handler of the Java library has no notice of a lost lease, and no transaction on its own job.
+WITHOUT_JAVA = (lost_transaction_response, lost_lease)
+
+
+def passes(scenario, library, arguments):
+    trial = Trial(library)
+    try:
+        scenario(trial, *arguments)
+        equal([line for driver in trial.drivers for line in driver.lines() if " ignore" in line], [])
+        return True
+    except Exception:
+        all_ready.abort()
+        outputs = [line for driver in trial.drivers for line in driver.lines()[-40:]]
+        print("\n".join([f"{library} {arguments}: {traceback.format_exc()}", *outputs]))
+        return False
+    finally:
+        for driver in trial.drivers:
+            driver.kill()
+            driver.wait()
+
+
+def main(name, *variants):
+    scenario = globals()[name]
+    libraries = [each for each in DRIVERS if each != "java" or scenario not in WITHOUT_JAVA]
+    with ThreadPoolExecutor(len(libraries)) as pool:
+        for arguments in [[each] for each in variants] or [[]]:
+            trials = [pool.submit(passes, scenario, library, arguments) for library in libraries]
+            if not all(trial.result() for trial in trials):
+                sys.exit(1)
+
+
+main(*sys.argv[1:])
