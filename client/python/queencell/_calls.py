@@ -54,6 +54,8 @@ class Calls:
                 return
         finally:
             delivery.settling = delivery.committed
+        if backoff.in_doubt:
+            result["error"] = f"an earlier attempt may have committed; the retry got: {result.get('error')}"
         error = error_of(200, result)
         error.in_doubt = backoff.in_doubt
         if isinstance(error, LeaseLost):

@@ -103,6 +103,9 @@ export class Queen {
       result.code === "already_committed" ||
       (result.code === "maybe_committed" && backoff.inDoubt);
     if (delivery.committed) return;
+    if (backoff.inDoubt) {
+      result.error = `an earlier attempt may have committed; the retry got: ${result.error}`;
+    }
     const error = errorOf(200, result);
     error.inDoubt = backoff.inDoubt;
     if (error instanceof LeaseLostError) delivery.lost.abort(error);

@@ -32,7 +32,7 @@ export class Producer {
   async send(messages) {
     /** @type {Entry[]} */
     const entries = Array.from(messages, (each) => {
-      const message = { ...each, transactionId: each.transactionId || crypto.randomUUID() };
+      const message = { ...each, transactionId: each.transactionId || uuid7() };
       return { message, json: JSON.stringify(pushItem(message)) };
     });
     if (++this.#sends > CONCURRENT_SENDS_MAX)
@@ -106,6 +106,12 @@ export class Producer {
     const errors = [...byPartition.values()];
     if (errors.length > 0) throw errors.find((error) => !error.temporary) ?? errors[0];
   }
+}
+
+/** The cell rules out old duplicates by the time in a UUIDv7; other ids may cost an index lookup. */
+function uuid7() {
+  const time = Date.now().toString(16).padStart(12, "0");
+  return `${time.slice(0, 8)}-${time.slice(8)}-7${crypto.randomUUID().slice(15)}`;
 }
 
 /**

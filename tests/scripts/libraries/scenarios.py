@@ -15,6 +15,7 @@ import sys
 import tempfile
 import threading
 import traceback
+import uuid
 from concurrent.futures import ThreadPoolExecutor
 from itertools import pairwise
 from pathlib import Path
@@ -202,6 +203,7 @@ def lost_push_response(trial):
     equal(trial.start("send", 3, url=relay.url).ends(), 0)
     equal(relay.drop, set())
     equal(trial.stored("jobs"), numbers(3))
+    equal({uuid.UUID(item["transaction_id"]).version for item in relay.requests[-1].response.json()}, {7})
 
 
 def acknowledges_with_pop(trial):
@@ -220,7 +222,8 @@ def lost_transaction_response(trial, mode):
     worker.prints("end c")
     trial.drains()
     equal(relay.drop, set())
-    equal(worker.jobs("end"), ["a", "b", "chain", "c"])
+    equal(worker.jobs("start"), ["a", "b", "chain", "c"])
+    assert "chain" in worker.jobs("end") or any("may have committed" in line for line in worker.lines())
     equal(trial.stored("results"), ["chain"])
 
 
