@@ -18,7 +18,7 @@ setup_file() {
   kit up --port-base "$(free_port_base)" --cell-cpus 1 --cell-mem 2 --enforce 1 --tls-cert "$FOLDER/cert.pem" --tls-key "$FOLDER/key.pem"
   install_libraries --cacert "$FOLDER/cert.pem"
 
-  export {SSL_CERT_FILE,CURL_CA_BUNDLE,NODE_EXTRA_CA_CERTS}="$FOLDER/cert.pem"
+  export SSL_CERT_FILE=$FOLDER/cert.pem CURL_CA_BUNDLE=$FOLDER/cert.pem NODE_EXTRA_CA_CERTS=$FOLDER/cert.pem
   QUEEN_URL=$(setting QUEENCELL_PROXY_URL) STATE_URL=$(setting QUEENCELL_STATE_URL)
   ADMIN_TOKEN_FILE=$(setting QUEENCELL_ADMIN_TOKEN_FILE) DRIVER_JAVA=$(setting QUEENCELL_JDK)/bin/java
   export QUEEN_URL STATE_URL ADMIN_TOKEN_FILE DRIVER_JAVA DRIVER_CLASSPATH=$ROOT/loader/target/loader.jar:$APP/classes
@@ -27,7 +27,7 @@ setup_file() {
   "${DRIVER_JAVA}c" -J-XX:TieredStopAtLevel=1 -cp "$ROOT/loader/target/loader.jar" -d classes "$ROOT/client/src/test/java/dev/queencell/client/ScenarioDriver.java"
 
   new_tenant
-  api openapi.json >openapi.json
+  api openapi.json -O
   "$NODE_TOOLS/.bin/openapi-typescript" openapi.json -o openapi.d.ts
   blocks python <"$ROOT/docs/developers/README.md" >tutorial.py
   blocks js <"$ROOT/docs/developers/README.md" >tutorial.mts
