@@ -112,6 +112,7 @@ bring_up_own_cell() {
   if [[ -z $OPT_PORT_BASE ]]; then find_port_base; fi
   mkdir -p -- "$QUEENCELL_HOME"
   MADE_CELL=1
+  provide_toolchain
   find_jdk
   mount_disk
   mkdir -p -- "$QUEENCELL_HOME"/{log,conf}

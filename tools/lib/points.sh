@@ -94,6 +94,7 @@ write_report() {
 # begin_points NAME: makes the folder OUT and its log, sets the traps, builds the jars, and chooses the cell.
 begin_points() {
   resolve_home "$OPT_HOME"
+  provide_toolchain
   find_jdk
   make_out "${OPT_OUT:-out/$1-$(date +%Y%m%d-%H%M%S)}"
   POINT_LOG=$OUT/$1.log
