@@ -319,14 +319,16 @@ class AckAndPopIT {
   }
 
   @Test
-  void aProxyThatStopsConfirmsNothingThatTheBrokerHasNotTold() throws IOException {
+  void aProxyThatStopsRelaysTheOutcomeOfTheAcknowledgements() throws IOException {
     var acks = acks(firstOf("q", 1), "completed");
     var stopping = bench.proxy(Map.of());
     var request = new EdgeClient(stopping.port()).post(POP + ONE + WAIT).host(tenant.host());
     try (var waiting = request.key(tenant.key()).body(acks).open()) {
       awaitPending("q", 0);
       stopping.close();
-      EdgeFixture.assertRefused(503, "in_doubt", answerOn(waiting));
+      var answer = answerOn(waiting);
+      assertAcknowledged(answer);
+      assertNothingPopped("", answer);
     }
   }
 

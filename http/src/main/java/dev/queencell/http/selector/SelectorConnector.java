@@ -21,6 +21,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import jdk.net.ExtendedSocketOptions;
 import org.eclipse.jetty.io.ByteBufferPool;
 import org.eclipse.jetty.io.Connection;
@@ -197,13 +198,15 @@ public final class SelectorConnector extends ServerConnector {
 
   /** True while a client is accepted whose first request has not arrived. */
   public boolean hasClientsWithoutRequest() {
-    return opening.get() > 0
-        || getConnectedEndPoints().stream()
-            .filter(ClientEndPoint.class::isInstance)
-            .map(
-                end ->
-                    end.getConnection() instanceof SslConnection tls ? tls.getSslEndPoint() : end)
-            .anyMatch(end -> end.getConnection().getMessagesIn() == 0);
+    return opening.get() > 0 || clients().anyMatch(client -> client.getMessagesIn() == 0);
+  }
+
+  /** The clients' connections, above TLS where they have it. */
+  public Stream<Connection> clients() {
+    return getConnectedEndPoints().stream()
+        .filter(ClientEndPoint.class::isInstance)
+        .map(end -> end.getConnection() instanceof SslConnection tls ? tls.getSslEndPoint() : end)
+        .map(EndPoint::getConnection);
   }
 
   /** Leaves new connections in the accept queue of the shared listener, for the next process. */

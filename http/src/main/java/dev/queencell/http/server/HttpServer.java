@@ -8,6 +8,7 @@ import dev.queencell.http.selector.AsyncRoutes;
 import dev.queencell.http.selector.SelectorConnector;
 import dev.queencell.http.selector.TaskBatch;
 import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.process.BudgetUse;
 import io.javalin.Javalin;
 import io.javalin.compression.CompressionStrategy;
@@ -237,7 +238,7 @@ public final class HttpServer implements AutoCloseable {
    * Begins a stop that no client notices, if the next process inherits the listening socket. For a
    * second every answer closes its connection, so that busy clients keep none. From then on new
    * connections wait for the next process, and those that were just accepted get another second to
-   * send their request. {@link #close()} then refuses no request.
+   * send their request. {@link #drain} then refuses no request.
    */
   public void handOver() {
     var connector = connector();
@@ -247,21 +248,24 @@ public final class HttpServer implements AutoCloseable {
     isHandedOver = true;
     connector.endKeepAlive();
     try {
-      waitWhile(connector::hasClients);
+      waitWhile(connector::hasClients, HAND_OVER_MS);
       connector.handOver();
-      waitWhile(connector::hasClientsWithoutRequest);
+      waitWhile(connector::hasClientsWithoutRequest, HAND_OVER_MS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private static void waitWhile(BooleanSupplier condition) throws InterruptedException {
-    for (long ms = 0; ms < HAND_OVER_MS && condition.getAsBoolean(); ms += HAND_OVER_POLL_MS) {
-      Thread.sleep(HAND_OVER_POLL_MS);
+  private static void waitWhile(BooleanSupplier condition, long waitMsMax) {
+    long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(waitMsMax);
+    while (condition.getAsBoolean() && System.nanoTime() - endNanos < 0) {
+      if (!Interrupts.sleep(HAND_OVER_POLL_MS)) {
+        return;
+      }
     }
   }
 
-  private SelectorConnector connector() {
+  SelectorConnector connector() {
     return (SelectorConnector) javalin.jettyServer().server().getConnectors()[0];
   }
 
@@ -270,11 +274,34 @@ public final class HttpServer implements AutoCloseable {
     dispatcher.refuse();
   }
 
+  /**
+   * Waits until no request is running and none can begin. After a hand-over that means closing each
+   * connection between two requests; otherwise new requests are refused. Connections to other
+   * servers stay open.
+   */
+  public void drain(long timeoutMs) {
+    if (isHandedOver) {
+      waitWhile(() -> !drainClients(), timeoutMs);
+    } else {
+      refuse();
+      waitWhile(() -> requests().used() > 0, timeoutMs);
+    }
+  }
+
+  private boolean drainClients() {
+    boolean areDrained = true;
+    for (var client : connector().clients().toList()) {
+      if (client instanceof ServerConnection connection) {
+        areDrained &= connection.drain();
+      }
+    }
+    return areDrained;
+  }
+
   @Override
   public void close() {
-    if (!isHandedOver) {
-      refuse();
-    }
+    // Jetty's shutdown also ends the connections to other servers, so no request may begin in it.
+    refuse();
     dispatcher.awaitAnswers(stopTimeoutMs);
     endConnections();
     javalin.stop();

@@ -71,6 +71,7 @@ final class ServerConnection extends AbstractConnection {
   private final Callback fillable =
       Callback.from(InvocationType.NON_BLOCKING, this::onFillable, _ -> close());
 
+  private volatile boolean isDrained;
   private State state = State.HEAD;
   private long bytesAtLastAnswer;
   private boolean bridgesNoBody;
@@ -326,6 +327,28 @@ final class ServerConnection extends AbstractConnection {
   boolean probeClient() {
     advance(true);
     return input.hasEnded();
+  }
+
+  /**
+   * Ends the connection soon, unless a request has begun to arrive. Any thread may call it.
+   *
+   * @return true once the connection has no request, and can't begin another one
+   */
+  boolean drain() {
+    if (!isDrained) {
+      selector.later(this::endIfIdle);
+    }
+    return isDrained;
+  }
+
+  private void endIfIdle() {
+    if (state == State.HEAD) {
+      advance(true);
+    }
+    if (state == State.HEAD && input.isEmpty()) {
+      onIdle();
+    }
+    isDrained = state == State.CLOSING;
   }
 
   /** See {@link HttpExchange#shortenIdleTimeout}. Any thread may call it. */

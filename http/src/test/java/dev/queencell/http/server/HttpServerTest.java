@@ -25,6 +25,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -35,6 +36,7 @@ import java.util.function.Consumer;
 import java.util.zip.DeflaterOutputStream;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 class HttpServerTest {
   private static final int BODY_BYTES_MAX = 1_000;
@@ -219,6 +221,38 @@ class HttpServerTest {
       var fault = send(to(server, "/broken"));
       assertEquals(500, fault.statusCode());
       assertEquals("{\"error\":\"internal error\",\"code\":\"internal\"}", fault.body());
+    }
+  }
+
+  @Test
+  @Timeout(120)
+  void afterAHandOverIdleConnectionsEndAndARequestThatHasBegunIsServed() throws Exception {
+    try (var listener = Listener.bind("127.0.0.1", 0);
+        var server =
+            HttpServer.start(
+                new Listener(listener, null, ClientProbes.DEFAULT),
+                50,
+                r -> routes(r, NEVER),
+                HttpServer.Async.NONE);
+        var idle = new Socket(InetAddress.getLoopbackAddress(), server.port());
+        var busy = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
+      idle.setSoTimeout(30_000);
+      busy.getOutputStream()
+          .write("POST /echo HTTP/1.1\r\nHost: a\r\n".getBytes(StandardCharsets.US_ASCII));
+      while (server.connector().clients().count() < 2) {
+        Thread.sleep(1);
+      }
+      server.connector().shareListener();
+      server.handOver();
+      var draining = Thread.startVirtualThread(() -> server.drain(60_000));
+
+      assertEquals(-1, idle.getInputStream().read());
+      assertTrue(draining.isAlive());
+      busy.getOutputStream()
+          .write("Content-Length: 2\r\n\r\n{}".getBytes(StandardCharsets.US_ASCII));
+      var response = new String(busy.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+      assertTrue(response.startsWith("HTTP/1.1 200") && response.endsWith("{}"), response);
+      assertTrue(draining.join(Duration.ofSeconds(30)));
     }
   }
 

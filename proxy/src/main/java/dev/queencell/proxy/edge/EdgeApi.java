@@ -29,8 +29,11 @@ import java.util.function.BooleanSupplier;
  * brokers.
  */
 public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
-  /** For requests that run; parked pops are cut at once. */
-  private static final long STOP_TIMEOUT_MS = 5_000;
+  /** For running requests, also those that wait for a broker. Long polls end at once. */
+  private static final long DRAIN_MS = 5_000;
+
+  /** For the error responses to requests whose broker has not come back during the drain. */
+  private static final long STOP_TIMEOUT_MS = 500;
 
   private static final Set<String> PROBES = Set.of("/healthz", "/live", "/ready");
 
@@ -79,6 +82,7 @@ public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
   public void close() {
     server.handOver();
     edge.parkedPops.stop();
+    server.drain(DRAIN_MS);
     edge.room.close();
     server.close();
   }

@@ -42,6 +42,9 @@ final class Forwarding implements AnswerReceiver {
 
   private static final ClientWatch NO_WATCH = () -> {};
 
+  /** How long a stopping proxy waits for the broker's response to a long poll that it has ended. */
+  private static final long LAST_ANSWER_MS = 3_000;
+
   private final Edge edge;
   private final Exchange exchange;
   private final Reply reply;
@@ -53,6 +56,9 @@ final class Forwarding implements AnswerReceiver {
   /** The client has ended its sending side, and may or may not read. Set by any thread. */
   private volatile boolean clientEnded;
 
+  /** The proxy is stopping, so this long poll is to wait no more. */
+  private boolean isWaitEnded;
+
   Forwarding(Exchange exchange, Reply reply, byte[] body) {
     this.edge = exchange.edge;
     this.exchange = exchange;
@@ -62,7 +68,8 @@ final class Forwarding implements AnswerReceiver {
 
   void begin() {
     if (isParked()) {
-      edge.parkedPops.add(exchange, reason -> onSelector(() -> cut(reason)));
+      edge.parkedPops.add(
+          exchange, reason -> onSelector(reason == null ? this::endWait : () -> cut(reason)));
     }
     guarded(this::attempt);
   }
@@ -152,7 +159,7 @@ final class Forwarding implements AnswerReceiver {
     if (clientEnded) {
       cancel(null);
     } else {
-      call.send(exchange.http.selector());
+      (isWaitEnded ? call.halfClose() : call).send(exchange.http.selector());
     }
   }
 
@@ -169,7 +176,7 @@ final class Forwarding implements AnswerReceiver {
    * A try failed or is in doubt: waits for the broker if a retry is safe, else refuses the request.
    */
   private void failed(Trouble trouble, HttpProblem problem) {
-    if (clientEnded) {
+    if (clientEnded || isWaitEnded) {
       cancel(null);
       return;
     }
@@ -207,6 +214,18 @@ final class Forwarding implements AnswerReceiver {
     // A refusal of a later try would tell the client that nothing was stored.
     boolean isInDoubt = attempts.mayHaveStored() && trouble != Trouble.SILENT;
     reply.refuse(isInDoubt ? Refusals.brokerBrokeOff() : problem);
+  }
+
+  /**
+   * Has the broker respond to a long poll now. Cancelling the call would lose messages that are on
+   * their way, and the outcome of the request's acknowledgements.
+   */
+  private void endWait() {
+    if (isParked()) {
+      isWaitEnded = true;
+      exchange.after(LAST_ANSWER_MS, () -> guarded(() -> cut(null)));
+      passOnClientEnd();
+    }
   }
 
   /** Ends a parked pop whose key has lost its right, or whose proxy stops. */

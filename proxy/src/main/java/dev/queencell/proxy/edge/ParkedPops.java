@@ -61,7 +61,10 @@ public final class ParkedPops {
     changed.add(clusterId);
   }
 
-  /** Cancels all parked pops, and every later one, so that a shutdown need not wait for them. */
+  /**
+   * Ends the wait of all parked pops, and of every later one, so that a shutdown need not wait for
+   * them.
+   */
   void stop() {
     stopping = true;
     pops.values().forEach(cut -> cut.accept(null));
