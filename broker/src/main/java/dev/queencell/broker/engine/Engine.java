@@ -85,6 +85,8 @@ public interface Engine extends AutoCloseable {
   /**
    * Starts to extend every live lease that {@code leaseId} holds for this tenant; for the answer
    * see {@link #startPush}.
+   *
+   * @param seconds 0 for the lease time of each lease's queue, and a minute at least
    */
   CompletableFuture<ExtendOutcome> startExtend(UUID tenant, String leaseId, int seconds);
 

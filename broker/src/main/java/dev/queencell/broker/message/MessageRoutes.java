@@ -61,8 +61,6 @@ public record MessageRoutes(
   private static final Route ACK_AND_POP = RouteTable.row("POST", QUEUE + "{queue}");
   private static final Route RENEWAL = RouteTable.row("POST", LEASE + "{leaseId}" + EXTEND);
 
-  private static final int EXTEND_SECONDS_DEFAULT = 60;
-
   public void register(RoutesConfig routes) {
     routes.post(PUSH.path(), onThread(this::pushOnThread));
     routes.post(ACK.path(), onThread((_, exchange) -> ack(exchange, false)));
@@ -242,14 +240,14 @@ public record MessageRoutes(
                 outcome -> answerRenewal(exchange, leaseId, outcome)));
   }
 
-  /** The seconds of a lease renewal. An unreadable body is not refused: it means the default. */
+  /** The seconds of a lease renewal; 0 for the default, which an unreadable body gets too. */
   private static int extendSeconds(byte[] body, IgnoredFields ignored) {
     var fields = Json.readObjectOrEmpty(body);
     var seconds = fields.path("seconds");
     ignored.addAll(seconds.isIntegralNumber() ? fields.without("seconds") : fields);
     return seconds.isIntegralNumber()
         ? (int) Math.clamp(seconds.asDouble(), 1, Limits.LEASE_SECONDS_MAX)
-        : EXTEND_SECONDS_DEFAULT;
+        : 0;
   }
 
   private static void answerRenewal(Exchange exchange, String leaseId, ExtendOutcome outcome) {

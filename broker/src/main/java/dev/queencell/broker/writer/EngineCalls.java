@@ -143,7 +143,7 @@ public abstract class EngineCalls implements Engine {
     } catch (IllegalArgumentException e) {
       return CompletableFuture.completedFuture(new ExtendOutcome(0, null));
     }
-    int bounded = Math.clamp(seconds, 1, Limits.LEASE_SECONDS_MAX);
+    int bounded = Math.clamp(seconds, 0, Limits.LEASE_SECONDS_MAX);
     return calls.start(
         tenant, term -> term.ask(tenant, writer -> writer.leases.renew(tenant, id, bounded)));
   }

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.store.Slice;
+import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -227,6 +228,27 @@ class EngineRulesTest {
     var got = cell.pop("leaseless", 1);
     assertTrue(cell.ack(got.getFirst(), AckStatus.COMPLETED, "").success());
     assertEquals(List.of("b"), texts(cell.pop("leaseless", 5)));
+  }
+
+  @Test
+  void aRenewalWithoutSecondsGivesTheLeaseTimeAndAtLeastAMinute() throws Exception {
+    for (var delivery : List.of("span", "shared", "ordered")) {
+      for (int leaseTime : List.of(20, 300)) {
+        var queue = "renewed-" + delivery + leaseTime;
+        var options =
+            JsonNodeFactory.instance
+                .objectNode()
+                .put("delivery", delivery)
+                .put("leaseTime", leaseTime);
+        cell.engine.configure(TENANT, queue, null, null, options, false);
+        cell.push(queue, "p", "a");
+        var lease = cell.pop(queue, 1).getFirst().leaseId();
+        cell.pass(5_000);
+        var outcome = Answers.await(cell.engine.startExtend(TENANT, lease, 0));
+        long leftMs = Duration.between(cell.now(), outcome.expiresAt()).toMillis();
+        assertEquals(Math.max(60, leaseTime), leftMs / 1e3, 0.01, queue);
+      }
+    }
   }
 
   @Test

@@ -27,6 +27,8 @@ import java.util.UUID;
  * acknowledgement saves a row and often a commit; an earlier crash frees the messages.
  */
 public final class Leases {
+  private static final int DEFAULT_RENEWAL_SECONDS_MIN = 60;
+
   /** The age at which a relaxed lease is written. */
   private static final long YOUNG_NANOS = 500_000_000L;
 
@@ -257,12 +259,15 @@ public final class Leases {
     return held;
   }
 
-  /** Extends the deadlines of a lease; never shortens them. */
+  /** Extends the deadlines of a lease, and never shortens them; 0 seconds mean the default. */
   public ExtendOutcome renew(UUID tenant, UUID leaseId, int seconds) {
     int renewed = 0;
     long earliest = Long.MAX_VALUE;
     for (var cursor : held(tenant, leaseId)) {
-      var renewal = cursor.renew(leaseId, seconds);
+      int byDefault =
+          Math.clamp(
+              cursor.options().leaseTime(), DEFAULT_RENEWAL_SECONDS_MIN, Limits.LEASE_SECONDS_MAX);
+      var renewal = cursor.renew(leaseId, seconds == 0 ? byDefault : seconds);
       renewed += renewal.count();
       earliest = Math.min(earliest, renewal.earliestNanos());
     }
