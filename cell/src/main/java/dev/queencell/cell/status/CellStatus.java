@@ -137,6 +137,7 @@ record CellStatus(
    * @param promisedBytes the sum of the storage quotas of the cell's clusters; null when the tenant
    *     state does not tell, or the messages are on another disk
    * @param plansWithoutRetention the codes of plans that have no default retention
+   * @param raisedQuotas the clusters whose storage quota an upgrade has raised
    */
   record Disk(
       long pgBytes,
@@ -145,7 +146,8 @@ record CellStatus(
       long usedBytes,
       long freeBytes,
       Long promisedBytes,
-      List<String> plansWithoutRetention) {
+      List<String> plansWithoutRetention,
+      List<String> raisedQuotas) {
     /** What the messages take already, and may take yet. */
     long roomBytes() {
       return pgBytes + freeBytes;

@@ -151,7 +151,8 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration answerDea
         sizeBytes(folder),
         freeBytes,
         home.get("PG_MODE").equals("external") ? null : promisedBytes(),
-        askState("plans-without-retention.sql", String.class));
+        askState("plans-without-retention.sql", String.class),
+        askState("raised-quotas.sql", String.class));
   }
 
   private Long promisedBytes() {

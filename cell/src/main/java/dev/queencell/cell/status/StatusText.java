@@ -11,6 +11,8 @@ import java.util.OptionalLong;
 
 /** A cell's status for people. */
 final class StatusText {
+  private static final int CLUSTERS_NAMED_MAX = 20;
+
   private static final double GIB = 1L << 30;
   private static final double MIB = 1L << 20;
 
@@ -25,6 +27,7 @@ final class StatusText {
     text.append("proxy  %s; admin port %d%n".formatted(mode(status), status.proxyAdminPort()));
     text.append("disk   %s%n".formatted(disk(status.disk())));
     text.append(overPromise(status.disk()));
+    text.append(raisedQuotas(status.disk().raisedQuotas()));
     text.append(retentionAdvice(status.disk().plansWithoutRetention()));
     status.clocks().map(Clocks::text).ifPresent(text::append);
     text.append(postgres("pg", status.pgMode(), status.pg()));
@@ -133,6 +136,17 @@ final class StatusText {
             + " default retention:%n    tools/tenant.sh define-plan PLAN"
             + " default_retention_seconds=86400%n")
         .formatted(String.join(", ", plans));
+  }
+
+  private static String raisedQuotas(List<String> clusters) {
+    if (clusters.isEmpty()) {
+      return "";
+    }
+    var named = clusters.stream().limit(CLUSTERS_NAMED_MAX).toList();
+    int more = clusters.size() - named.size();
+    return "  storage counts more since an upgrade, which has raised max_retained_bytes of: %s%s%n"
+        .formatted(
+            String.join(", ", named), more == 0 ? "" : " and " + more + " more (see --json)");
   }
 
   private static String overPromise(CellStatus.Disk disk) {

@@ -59,7 +59,15 @@ class StatusOutputTest {
         pg,
         "embedded",
         pg,
-        new Disk(2L << 20, 1L << 20, 1L << 10, 3L << 20, 7 * GIB, 21 * GIB, List.of("dev", "free")),
+        new Disk(
+            2L << 20,
+            1L << 20,
+            1L << 10,
+            3L << 20,
+            7 * GIB,
+            21 * GIB,
+            List.of("dev", "free"),
+            List.of("acme")),
         new CellStatus.Console("http://127.0.0.1:6711/console", "", ""));
   }
 
@@ -215,6 +223,7 @@ class StatusOutputTest {
     assertTrue(
         text.contains("plans promise 21.0 GiB of storage; this disk has room for 7.0 GiB"), text);
     assertEquals(21 * GIB, StatusJson.of(status).at("/disk/promisedBytes").longValue());
+    assertTrue(text.contains("raised max_retained_bytes of: acme\n"), text);
     assertTrue(text.contains("for ever under the plans dev, free;"), text);
     assertTrue(text.contains("define-plan PLAN default_retention_seconds="), text);
   }

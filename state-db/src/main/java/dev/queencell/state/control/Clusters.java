@@ -108,6 +108,7 @@ public final class Clusters {
       return cluster;
     }
     tx.change("clusters/set_plan", planId(tx, planCode), id);
+    tx.change("storage/drop_raised_quota", id);
     var meta = Json.object().put("from", cluster.planCode()).put("to", planCode);
     return changed(tx, cluster, "plan_assigned", meta);
   }
