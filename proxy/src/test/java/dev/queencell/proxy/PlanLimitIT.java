@@ -187,6 +187,23 @@ class PlanLimitIT extends EdgeFixture {
     assertRefused(403, "quota_exceeded", configure(tenant, window.formatted(604_801)));
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"retentionSeconds", "completedRetentionSeconds", "dedupWindowSeconds"})
+  void aQueueMayKeepOrLowerARetentionBeyondTheCeiling(String option) {
+    var tenant = state.tenant("bench");
+    state.overrides(tenant, "{\"max_retention_seconds\": 100}");
+    var body = "{\"queue\":\"%s\",\"options\":{\"%s\":%d}}";
+    var stored = body.formatted("old", option, 900_000);
+    broker.answerWith(
+        (ctx, seen) ->
+            RecordingBroker.json(
+                ctx, 200, seen.pathAndQuery().endsWith("/queues/old") ? stored : "{}"));
+    assertEquals(200, configure(tenant, stored).status());
+    assertEquals(200, configure(tenant, body.formatted("old", option, 800_000)).status());
+    assertEquals(403, configure(tenant, body.formatted("old", option, 900_001)).status());
+    assertEquals(403, configure(tenant, body.formatted("new", option, 900_000)).status());
+  }
+
   private EdgeClient.Answer configure(TenantState.Tenant tenant, String body) {
     return client.post("/api/v1/configure").host(tenant.host()).key(tenant.key()).body(body).send();
   }

@@ -242,6 +242,18 @@ class SqsPlanIT extends EdgeFixture {
   }
 
   @Test
+  void aQueueMayKeepAttributesThatThePlanNoLongerAllows() {
+    var attributes = "'Attributes':{'MaximumMessageSize':'9000','MessageRetentionPeriod':'9000'}";
+    served("CreateQueue", "{'QueueName':'old',%s}".formatted(attributes));
+    override("{'max_payload_bytes':2000,'max_retention_seconds':100,'max_queues':1}");
+
+    served("CreateQueue", "{'QueueName':'old',%s}".formatted(attributes));
+    var same = "{'QueueUrl':'old',%s}".formatted(attributes);
+    served("SetQueueAttributes", same);
+    assertError(INVALID_ATTRIBUTE_VALUE, json("SetQueueAttributes", same.replace("9000", "9001")));
+  }
+
+  @Test
   void thePlanFreeLowersSizeAndRetentionAndDoesNotCapGroupsAtItsPartitions() {
     state.plan(tenant, "free");
     override("{'max_req_per_sec':null,'max_message_groups':10}");
@@ -251,7 +263,7 @@ class SqsPlanIT extends EdgeFixture {
     assertEquals("262144", attributes.at("/Attributes/MaximumMessageSize").stringValue());
     for (var beyond :
         List.of("'MaximumMessageSize':'262145'", "'MessageRetentionPeriod':'604801'")) {
-      var change = "{'QueueUrl':'q','Attributes':{%s}}".formatted(beyond);
+      var change = "{'QueueUrl':'f.fifo','Attributes':{%s}}".formatted(beyond);
       assertError(INVALID_ATTRIBUTE_VALUE, json("SetQueueAttributes", change));
     }
     send("x".repeat(262_144));

@@ -23,6 +23,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Supplier;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -47,13 +49,18 @@ record QueueAttributes(SqsCalls calls, PayloadCipher cipher) {
 
   private static final long MICROS_PER_SECOND = 1_000_000;
 
-  /** The attributes that a call sets, each as it will read back; an empty text removes one. */
-  Map<Attribute, String> checked(ActionCall call, Map<String, String> sent, boolean fifo) {
+  /**
+   * The attributes that a call sets, each as it will read back; an empty text removes one.
+   *
+   * @param queue finds the queue if it exists: it may keep a value that is beyond the plan's limit
+   */
+  Map<Attribute, String> checked(
+      ActionCall call, Map<String, String> sent, boolean fifo, Supplier<Optional<SqsQueue>> queue) {
     var checked = new EnumMap<Attribute, String>(Attribute.class);
     sent.forEach(
         (name, value) -> {
           var attribute = Attribute.named(name, fifo).orElseThrow(() -> unknown(name, "set"));
-          checked.put(attribute, checked(call, attribute, value));
+          checked.put(attribute, checked(call, attribute, value, queue));
         });
     if ("false".equals(checked.get(Attribute.FIFO_QUEUE))) {
       throw bad(Attribute.FIFO_QUEUE, "can't be changed");
@@ -64,12 +71,13 @@ record QueueAttributes(SqsCalls calls, PayloadCipher cipher) {
     return checked;
   }
 
-  private static String checked(ActionCall call, Attribute attribute, String value) {
+  private static String checked(
+      ActionCall call, Attribute attribute, String value, Supplier<Optional<SqsQueue>> queue) {
     return switch (attribute.kind) {
       case NUMBER -> {
         long number = Parameters.wholeNumber(value);
         int max = max(call, attribute);
-        if (number < attribute.min || number > max) {
+        if (number < attribute.min || (number > max && number > current(attribute, queue))) {
           var range = "must be a whole number from %d to %d".formatted(attribute.min, max);
           var limit =
               attribute == Attribute.RETENTION_PERIOD
@@ -94,6 +102,10 @@ record QueueAttributes(SqsCalls calls, PayloadCipher cipher) {
         yield value;
       }
     };
+  }
+
+  private static long current(Attribute attribute, Supplier<Optional<SqsQueue>> queue) {
+    return Math.min(attribute.max, queue.get().map(attribute::of).map(Long::parseLong).orElse(0L));
   }
 
   /** The plan lowers the bound of two attributes, and with it their default. */

@@ -53,7 +53,7 @@ record Queues(SqsCalls calls, QueueAttributes attributes, Schedules schedules) {
                   + " when FifoQueue is true, unlike %s.")
               .formatted(Texts.quoted(name)));
     }
-    var set = attributes.checked(call, sent, fifo);
+    var set = attributes.checked(call, sent, fifo, () -> find(call, name));
     var options = attributes.ofNewQueue(call, name, set, checked(parameters.textMap(NEW_TAGS)));
     int queuesMax = call.limit(SqsHeaders.QUEUES_MAX);
     switch (calls.create(call.tenant, name, options, queuesMax)) {
@@ -160,7 +160,7 @@ record Queues(SqsCalls calls, QueueAttributes attributes, Schedules schedules) {
           if (sent.isEmpty()) {
             throw Parameters.missing("Attributes");
           }
-          var set = attributes.checked(call, sent, queue.isFifo());
+          var set = attributes.checked(call, sent, queue.isFifo(), () -> Optional.of(queue));
           return attributes.change(call, queue.name(), queue.sqs(), set);
         });
     return call.result();

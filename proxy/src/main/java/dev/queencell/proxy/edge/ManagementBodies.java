@@ -9,6 +9,8 @@ import dev.queencell.proxy.limit.Denial;
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.Set;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.MissingNode;
 
 /**
  * The management bodies with limits on what they say: {@code /configure} may not keep messages or
@@ -28,12 +30,15 @@ record ManagementBodies(Allowance quota) {
     var body =
         Members.of(
             bytes, "queue", "options", "retentionSeconds", "completedRetentionSeconds", WINDOW);
-    long ceiling = quota.cluster().limits().get(PlanLimit.MAX_RETENTION_SECONDS);
-    if (ceiling != ClusterLimits.UNLIMITED) {
-      checkRetention(body, "", ceiling);
-      checkRetention(body.object("options"), "options.", ceiling);
-    }
     var queue = body.text("queue");
+    var excess = excessOf(body, MissingNode.getInstance());
+    if (excess != null && queue != null) {
+      // The queue may have the value from an earlier plan or release.
+      excess = excessOf(body, quota.optionsOf(queue).orElseThrow(Refusals::brokerUnreachable));
+    }
+    if (excess != null) {
+      quota.deny(new Denial(Denial.Reason.RETENTION, excess));
+    }
     if (queue != null) {
       quota.admitTargets(List.of(new Target(queue, null)));
     }
@@ -68,18 +73,26 @@ record ManagementBodies(Allowance quota) {
     }
   }
 
-  private void checkRetention(Members options, String prefix, long ofPlan) {
+  /** Describes the first option that the body raises beyond the plan's ceiling; null for none. */
+  private String excessOf(Members body, JsonNode current) {
+    long ofPlan = quota.cluster().limits().get(PlanLimit.MAX_RETENTION_SECONDS);
+    if (ofPlan == ClusterLimits.UNLIMITED) {
+      return null;
+    }
+    var excess = excessOf(body, "", ofPlan, current);
+    return excess != null ? excess : excessOf(body.object("options"), "options.", ofPlan, current);
+  }
+
+  private static String excessOf(Members options, String prefix, long ofPlan, JsonNode current) {
     for (var name : RETENTION_OPTIONS) {
       long ceiling = name.equals(WINDOW) ? Math.max(ofPlan, WINDOW_CEILING_SECONDS_MIN) : ofPlan;
+      long allowed = Math.max(ceiling, current.path(name).asLong(0));
       var wanted = options.number(name);
-      if (wanted != null && wanted.compareTo(BigDecimal.valueOf(ceiling)) > 0) {
-        quota.deny(
-            new Denial(
-                Denial.Reason.RETENTION,
-                "%s%s is %s; the plan allows at most %d".formatted(prefix, name, wanted, ceiling)));
-        return;
+      if (wanted != null && wanted.compareTo(BigDecimal.valueOf(allowed)) > 0) {
+        return "%s%s is %s; the plan allows at most %d".formatted(prefix, name, wanted, ceiling);
       }
     }
+    return null;
   }
 
   private static String nameOrNull(String text) {

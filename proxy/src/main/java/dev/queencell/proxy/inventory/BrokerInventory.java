@@ -190,6 +190,11 @@ public final class BrokerInventory implements Inventory {
         .map(document -> texts(document.path("partitions")));
   }
 
+  @Override
+  public Optional<JsonNode> options(ClusterView cluster, String queue) {
+    return get(cluster, ONE + inPath(queue)).map(document -> document.path("options"));
+  }
+
   private static Set<String> texts(JsonNode list) {
     return list.valueStream().map(JsonNode::asString).collect(toSet());
   }

@@ -236,11 +236,13 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
   }
 
   private void take(Map<ClusterView, Inventory.Queues> found) {
+    var undecided = new HashMap<ClusterView, Inventory.Queues>();
     found.forEach(
         (cluster, queues) -> {
-          var known = use.ofKnown(cluster.id());
-          if (known != null) {
-            known.take(queues);
+          if (mayBeRecount(cluster, queues)) {
+            undecided.put(cluster, queues);
+          } else {
+            takeLocally(cluster, queues);
           }
         });
     try {
@@ -248,6 +250,28 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
       found.keySet().forEach(cluster -> reported.put(cluster.id(), cluster));
     } catch (StateAwayException e) {
       LOG.debug("{} inventories are told next time: {}", found.size(), e.getMessage());
+      undecided.forEach(this::takeLocally);
+    }
+  }
+
+  /**
+   * Whether this proxy's first measurement of a cluster would block it. After an upgrade the tenant
+   * state may raise the quota instead. Either decision changes the cluster, which is then read
+   * again.
+   */
+  private boolean mayBeRecount(ClusterView cluster, Inventory.Queues queues) {
+    var known = use.ofKnown(cluster.id());
+    return known != null
+        && !known.storage().isMeasured()
+        && !cluster.blocks().storage()
+        && cluster.limits().has(PlanLimit.MAX_RETAINED_BYTES)
+        && queues.retainedBytes() > cluster.limits().get(PlanLimit.MAX_RETAINED_BYTES);
+  }
+
+  private void takeLocally(ClusterView cluster, Inventory.Queues queues) {
+    var known = use.ofKnown(cluster.id());
+    if (known != null) {
+      known.take(queues, cluster.limits());
     }
   }
 }

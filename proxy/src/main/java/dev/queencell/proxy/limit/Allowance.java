@@ -12,6 +12,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.MissingNode;
 
 /**
  * What a cluster's plan allows one request: may it be made, store n messages of b bytes, take m
@@ -51,7 +53,7 @@ public final class Allowance {
    * The purpose of a request, which decides what happens to it when the request bucket is empty.
    */
   public enum Purpose {
-    /** Stores messages: denied. */
+    /** Stores messages: passes within the {@link ProducerShare}. */
     PRODUCE,
     /** Takes messages: passes on the {@link ConsumerCredit}. */
     CONSUME,
@@ -81,6 +83,7 @@ public final class Allowance {
   private final Deadline deadline;
   private LongSupplier tokenWaitMs = () -> 0;
   private boolean shadowDenied;
+  private boolean isOnProducerShare;
   private Slot slot = Slot.NONE;
   private long promisedBatch;
   private long advanceBytes;
@@ -124,6 +127,9 @@ public final class Allowance {
    * @return for how many milliseconds the request is to pause; not 0 only in a flood of settlements
    */
   public long takeRequest(Purpose purpose) {
+    if (purpose == Purpose.SETTLE) {
+      use.noteWork();
+    }
     int waitSeconds = use.awaitTokens(() -> tryRequest(purpose), tokenWaitMs);
     if (waitSeconds == ClusterUse.GRANTED) {
       if (purpose == Purpose.PRODUCE) {
@@ -142,11 +148,15 @@ public final class Allowance {
 
   private int tryRequest(Purpose purpose) {
     int waitSeconds = use.takeRequest();
-    boolean isOnCredit =
-        waitSeconds != ClusterUse.GRANTED
-            && purpose == Purpose.CONSUME
-            && use.takeRequestOnCredit();
-    return isOnCredit ? ClusterUse.GRANTED : waitSeconds;
+    if (waitSeconds == ClusterUse.GRANTED) {
+      if (purpose == Purpose.PRODUCE) {
+        use.countPush();
+      }
+      return ClusterUse.GRANTED;
+    }
+    isOnProducerShare = purpose == Purpose.PRODUCE && use.takeRequestOfShare();
+    boolean isOnCredit = purpose == Purpose.CONSUME && use.takeRequestOnCredit();
+    return isOnProducerShare || isOnCredit ? ClusterUse.GRANTED : waitSeconds;
   }
 
   /**
@@ -269,6 +279,10 @@ public final class Allowance {
             : use.awaitTokens(() -> use.takeMessages(count), tokenWaitMs);
     if (waitSeconds != ClusterUse.GRANTED) {
       deny(new Denial(Reason.MESSAGES, "message rate limit exceeded", waitSeconds));
+    } else if (!shadowDenied && !isOnProducerShare && limits.has(PlanLimit.MAX_MSGS_PER_SEC)) {
+      // Debt does not delay a push on the share, so pops for all its messages would exceed the
+      // rate.
+      use.earnRequests(count - 1);
     }
   }
 
@@ -282,6 +296,17 @@ public final class Allowance {
         : deadline
             .await(() -> rules.inventory.partitions(cluster, queue))
             .map(Inventory.Partitions::holding);
+  }
+
+  /**
+   * A queue's options as {@link Inventory#options} gives them. In shadow mode, which must refuse
+   * nothing, an unavailable broker counts as one without the queue.
+   */
+  public Optional<JsonNode> optionsOf(String queue) {
+    var options = deadline.await(() -> rules.inventory.options(cluster, queue));
+    return options.isPresent() || rules.enforced.getAsBoolean()
+        ? options
+        : Optional.of(MissingNode.getInstance());
   }
 
   /** Admits queues and partitions that a request is about to make. May wait for the broker. */

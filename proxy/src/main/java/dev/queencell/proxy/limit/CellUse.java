@@ -82,6 +82,11 @@ public final class CellUse {
     return clusters.size();
   }
 
+  /** This proxy's part of a rate. */
+  Limit.Rate ownPart(Limit.Rate rate) {
+    return shared == null ? rate : shared.share(rate);
+  }
+
   Limit newLimit(String clusterId, String bucket, Limit.Rate rate) {
     return shared == null
         ? new LocalLimit(rate, clock)

@@ -43,6 +43,9 @@ public final class ClusterUse {
 
   private static final long TOKEN_POLL_MS = 50;
 
+  /** Producers have their share for this long after workers were last seen. */
+  private static final long WORKING_NS = TimeUnit.MINUTES.toNanos(1);
+
   /** Kept for the cluster's next call to its broker; null before the first. */
   public volatile TenantHeaders headers;
 
@@ -58,6 +61,10 @@ public final class ClusterUse {
   private volatile ClusterLimits limits;
   private volatile Limit requests;
   private volatile Limit messages;
+  private volatile ProducerShare requestShare;
+  private volatile ProducerShare messageShare;
+  private volatile long workingUntilNs;
+  private volatile long lastWorkNs;
   private volatile String policy;
   private volatile long lastUsedNs;
   private volatile LocalLimit bytes;
@@ -70,6 +77,8 @@ public final class ClusterUse {
   ClusterUse(ClusterView cluster, CellUse cell) {
     this.cell = cell;
     this.uuid = UUID.fromString(cluster.id());
+    this.workingUntilNs = cell.clock.getAsLong();
+    this.lastWorkNs = workingUntilNs - WORKING_NS;
     use(cluster);
   }
 
@@ -88,6 +97,33 @@ public final class ClusterUse {
     return bucket == null ? GRANTED : bucket.take(1);
   }
 
+  /** Counts a request token that the bucket has granted to a push. */
+  void countPush() {
+    if (requests != null) {
+      requestShare.count(1, cell.clock.getAsLong());
+    }
+  }
+
+  /** Takes a push's token from an empty bucket, if the {@link ProducerShare} allows it. */
+  boolean takeRequestOfShare() {
+    var bucket = requests;
+    return bucket != null && tryOverdraw(requestShare, bucket, 1);
+  }
+
+  private boolean tryOverdraw(ProducerShare share, Limit bucket, long tokens) {
+    long nowNs = cell.clock.getAsLong();
+    return nowNs - workingUntilNs < 0 && share.tryOverdraw(bucket, tokens, nowNs);
+  }
+
+  /** Notes a delivery or a settlement. A lone one is no worker: its debt ends by itself. */
+  void noteWork() {
+    long nowNs = cell.clock.getAsLong();
+    if (nowNs - lastWorkNs < WORKING_NS) {
+      workingUntilNs = nowNs + WORKING_NS;
+    }
+    lastWorkNs = nowNs;
+  }
+
   /** Takes tokens for pushed messages; returns {@link #GRANTED} or the seconds to wait. */
   public int takeMessages(long count) {
     var bucket = messages;
@@ -96,10 +132,12 @@ public final class ClusterUse {
     }
     int waitSeconds = bucket.take(count);
     if (waitSeconds == GRANTED) {
-      credit.earnMessages(count, bucket.rate().burst());
-      earnRequests(count - 1);
+      messageShare.count(count, cell.clock.getAsLong());
+    } else if (!tryOverdraw(messageShare, bucket, count)) {
+      return waitSeconds;
     }
-    return waitSeconds;
+    credit.earnMessages(count, bucket.rate().burst());
+    return GRANTED;
   }
 
   /**
@@ -224,6 +262,9 @@ public final class ClusterUse {
 
   /** Debits delivered messages from the message bucket. */
   public void debitDelivered(long count) {
+    if (count > 0) {
+      noteWork();
+    }
     var bucket = messages;
     if (bucket != null) {
       bucket.takeRegardless(count);
@@ -284,12 +325,16 @@ public final class ClusterUse {
     return queues().isUnsettled() || storage.countsState();
   }
 
-  /** Takes in the queues and bytes that the broker reports. */
-  public void take(Inventory.Queues found) {
+  /**
+   * Takes in the queues and bytes that the broker reports.
+   *
+   * @param current may be newer than the limits of the cluster's last request
+   */
+  public void take(Inventory.Queues found, ClusterLimits current) {
     queues().take(found);
     if (found.retainedBytes() != StorageUse.UNKNOWN) {
-      storage.measured(found.retainedBytes(), limits.get(PlanLimit.MAX_RETAINED_BYTES));
-      holdings = !limits.has(PlanLimit.MAX_RETAINED_BYTES) ? null : found.holdings();
+      storage.measured(found.retainedBytes(), current.get(PlanLimit.MAX_RETAINED_BYTES));
+      holdings = !current.has(PlanLimit.MAX_RETAINED_BYTES) ? null : found.holdings();
     }
   }
 
@@ -339,6 +384,9 @@ public final class ClusterUse {
   private synchronized void apply(ClusterLimits wanted) {
     var ofRequests = rate(wanted.get(PlanLimit.MAX_REQ_PER_SEC), wanted.get(PlanLimit.REQ_BURST));
     var ofMessages = rate(wanted.get(PlanLimit.MAX_MSGS_PER_SEC), wanted.get(PlanLimit.MSGS_BURST));
+    // A share is set before its bucket and never removed, so whoever sees the bucket finds it.
+    requestShare = changed(requestShare, ofRequests);
+    messageShare = changed(messageShare, ofMessages);
     requests = changed(requests, SharedLimits.REQUESTS, ofRequests);
     messages = changed(messages, SharedLimits.MESSAGES, ofMessages);
     policy = header(ClusterUse::appendPolicy);
@@ -350,6 +398,17 @@ public final class ClusterUse {
       bytes = new LocalLimit(ofBytes, cell.clock);
     }
     limits = wanted;
+  }
+
+  private ProducerShare changed(ProducerShare share, Limit.Rate rate) {
+    if (rate == null) {
+      return share;
+    }
+    if (share == null) {
+      return new ProducerShare(cell.ownPart(rate), cell.clock.getAsLong());
+    }
+    share.change(cell.ownPart(rate), cell.clock.getAsLong());
+    return share;
   }
 
   private Limit changed(Limit bucket, String name, Limit.Rate rate) {

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import tools.jackson.databind.JsonNode;
 
 /** What a broker has of a cluster. Asking costs a call to the broker. Thread-safe. */
 public interface Inventory {
@@ -49,6 +50,9 @@ public interface Inventory {
 
   /** A queue's partitions, or nothing when the broker gives no usable answer. */
   Optional<Partitions> partitions(ClusterView cluster, String queue);
+
+  /** A queue's options; a missing node without such a queue, nothing without a usable response. */
+  Optional<JsonNode> options(ClusterView cluster, String queue);
 
   /** The queues for which timers are pending; empty when the broker gives no usable answer. */
   Set<String> timerQueues(ClusterView cluster);

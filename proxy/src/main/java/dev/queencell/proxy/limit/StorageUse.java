@@ -57,6 +57,11 @@ public final class StorageUse {
     }
   }
 
+  /** False until the first measurement. */
+  public synchronized boolean isMeasured() {
+    return measuredBytes != UNKNOWN;
+  }
+
   /** True while written state is counted that only a measurement takes away again. */
   synchronized boolean countsState() {
     return stateBytes > 0;

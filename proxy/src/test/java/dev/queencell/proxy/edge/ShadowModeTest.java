@@ -33,6 +33,8 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.MissingNode;
 
 /** The same traffic with and without enforcement: the same decisions. */
 class ShadowModeTest {
@@ -46,6 +48,11 @@ class ShadowModeTest {
         @Override
         public Optional<Set<String>> timerPartitions(ClusterView cluster, String queue) {
           return Optional.empty();
+        }
+
+        @Override
+        public Optional<JsonNode> options(ClusterView cluster, String queue) {
+          return Optional.of(MissingNode.getInstance());
         }
 
         @Override

@@ -15,6 +15,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A cluster at its limits, on a clock that the test moves. */
 class AllowanceTest implements Allowance.Notes {
@@ -61,6 +63,39 @@ class AllowanceTest implements Allowance.Notes {
     }
     assertEquals(pushed, acknowledged, 1);
     assertEquals(25 + 5 * 60, pushed + 2 * acknowledged, 5, "requests keep the plan's rate");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 1, 1", "1, 1, 8", "10, 10, 1", "100, 1, 8"})
+  void workersWithABacklogLeaveASlowProducerItsPushes(int batch, int acks, int pushSize) {
+    int seconds = 600;
+    long requests = 0;
+    long messages = 0;
+    for (int tick = 1; tick <= 10 * seconds; tick++) {
+      while (passes(Purpose.CONSUME)) {
+        var pop = request();
+        long delivered = pop.takeBatch(batch);
+        pop.debitDelivered(delivered);
+        pop.end();
+        for (int i = 0; i < acks; i++) {
+          assertTrue(passes(Purpose.SETTLE));
+        }
+        requests += 1 + acks;
+        messages += delivered;
+      }
+      if (tick % 20 == 0) {
+        var push = request();
+        push.takeRequest(Purpose.PRODUCE);
+        push.takeMessages(pushSize);
+        requests++;
+        messages += pushSize;
+      }
+      clock.pass(Duration.ofMillis(100));
+    }
+    assertTrue(requests >= 5L * seconds, "the workers get the rest of the rate: " + requests);
+    // Acknowledgements beyond the overdraft are free, so only one for each pop surely counts.
+    assertTrue(acks > 1 || requests <= 75 + 5L * seconds, requests + " requests");
+    assertTrue(messages <= 200 + 20 * seconds, messages + " messages");
   }
 
   @Test

@@ -28,6 +28,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 class QueueRegistryTest {
   /** A broker's queues, and whether it answers. */
@@ -58,6 +59,11 @@ class QueueRegistryTest {
       return answers
           ? Optional.ofNullable(queues.get(queue)).map(names -> new Partitions(names, empty))
           : Optional.empty();
+    }
+
+    @Override
+    public Optional<JsonNode> options(ClusterView cluster, String queue) {
+      return Optional.empty();
     }
 
     @Override
@@ -281,6 +287,11 @@ class QueueRegistryTest {
         new Inventory() {
           @Override
           public Optional<Set<String>> timerPartitions(ClusterView cluster, String queue) {
+            return Optional.empty();
+          }
+
+          @Override
+          public Optional<JsonNode> options(ClusterView cluster, String queue) {
             return Optional.empty();
           }
 

@@ -1,0 +1,45 @@
+package dev.queencell.proxy.limit;
+
+import dev.queencell.platform.share.Pace;
+
+/**
+ * The part of a rate limit that a cluster's consumers can't take from its producers. Consumers
+ * overdraw the bucket, so workers with a backlog would keep it empty for every push. Producers that
+ * stay within a quarter of the rate may then overdraw it too. The overdraft delays later pops, so
+ * the total keeps the plan's rate. The counterpart of {@link ConsumerCredit}.
+ *
+ * <p>Thread-safe.
+ */
+final class ProducerShare {
+  /** Less than a third, so that the pops and acknowledgements of these pushes fit the rate too. */
+  private static final double OF_RATE = 0.25;
+
+  private final Pace unused;
+
+  ProducerShare(Limit.Rate rate, long nowNs) {
+    unused = new Pace(OF_RATE * rate.perSecond(), burstOf(rate), nowNs);
+  }
+
+  void change(Limit.Rate rate, long nowNs) {
+    unused.change(OF_RATE * rate.perSecond(), burstOf(rate), nowNs);
+  }
+
+  private static double burstOf(Limit.Rate rate) {
+    return rate.perSecond() <= 0 ? 0 : (double) rate.burst();
+  }
+
+  /** Counts tokens that the bucket has granted to a push. */
+  void count(long tokens, long nowNs) {
+    unused.take(tokens, nowNs);
+    unused.limitWait(0, nowNs);
+  }
+
+  /** Takes tokens that the bucket has refused, if the share has them. */
+  boolean tryOverdraw(Limit bucket, long tokens, long nowNs) {
+    boolean isGranted = unused.tryTake(tokens, nowNs);
+    if (isGranted) {
+      bucket.takeRegardless(tokens);
+    }
+    return isGranted;
+  }
+}
