@@ -102,7 +102,7 @@ function Frame({ path, query }) {
     <div class="frame">
       <${Menu} screens=${screens} current=${screen?.under ?? screen?.path ?? ""} />
       <main ref=${main} tabindex="-1">
-        <${ClusterNotices} from=${cluster} />
+        <${ClusterNotices} from=${cluster} ofCell=${screen?.section === "Cell"} />
         ${
           screen
             ? !isRefused &&

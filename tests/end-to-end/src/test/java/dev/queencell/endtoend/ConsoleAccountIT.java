@@ -198,7 +198,7 @@ class ConsoleAccountIT extends ConsoleFixture {
     press("New plan");
     field("Code").fill("sleepy");
     field("Idle days until a warning").fill("30");
-    field("Days from warning to removal").fill("14");
+    field("Days from warning to closing").fill("14");
     field("New queues' retention of completed messages in seconds").fill("7200");
     look("plan-dormancy");
     confirm("Create");

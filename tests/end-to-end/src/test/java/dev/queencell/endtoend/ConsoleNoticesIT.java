@@ -185,6 +185,9 @@ class ConsoleNoticesIT extends ConsoleFixture {
     sees("shop was closed");
     assertThat(row("shop")).containsText("closed");
     look("closed-in-list");
+    open(OPERATOR, "tenant?tenant=shop");
+    sees("This tenant is closed");
+    look("closed-for-operator");
 
     open(ANN, "incidents");
     press("Reopen the tenant");

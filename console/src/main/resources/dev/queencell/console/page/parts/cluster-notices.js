@@ -68,19 +68,22 @@ export const Dormant = ({ of }) =>
       ${removalText(of.removal_at)} Any use of an API key counts as activity, and so does a look at its queues in the console.
     <//>`;
 
-/** @param {{ message: string }} refusal */
-function Suspended({ message }) {
+/** @param {{ message: string, ofCell: boolean }} refusal */
+function Suspended({ message, ofCell }) {
   /** @type {{ data?: { closing: import("./closing.js").Closing | null } }} */
   const { data } = useLoad(() => get("/api/console/closing"), [message]);
+  // The operator's screens may show another tenant than the closed one.
+  if (data?.closing && ofCell) return null;
   const strip = data?.closing
     ? html`<${Closed} of=${data.closing} reopenPath=${session.may("admin") ? "/api/console/reopen" : null} />`
     : html`<${Strip} tone="bad" title="Every call is refused">${message.replace(/^the/, "The")}<//>`;
   return html`${strip}<${Contact} />`;
 }
 
-/** @param {{ from: { data?: Overview, error?: Error & { code?: string } } }} load */
-export function ClusterNotices({ from: { data = {}, error } }) {
-  if (error?.code === "cluster_suspended") return html`<${Suspended} message=${error.message} />`;
+/** @param {{ from: { data?: Overview, error?: Error & { code?: string } }, ofCell: boolean }} load */
+export function ClusterNotices({ from: { data = {}, error }, ofCell }) {
+  if (error?.code === "cluster_suspended")
+    return html`<${Suspended} message=${error.message} ofCell=${ofCell} />`;
   const block = blockOf(data);
   const near = (data.warnings ?? []).map(
     ({ limit, used, max }) =>

@@ -24,7 +24,7 @@ export const LIMITS = {
   max_retention_seconds: ["Highest retention setting", duration, "seconds"],
   default_retention_seconds: ["New queues' retention of completed messages", duration, "seconds"],
   max_idle_days: ["Idle days until a warning", count],
-  max_dormant_days: ["Days from warning to removal", count],
+  max_dormant_days: ["Days from warning to closing", count],
 };
 
 /** The terms for which "unlimited" would not say what an empty value does. */
