@@ -3,12 +3,19 @@ package dev.queencell.state;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.platform.sql.Statements;
+import dev.queencell.platform.sql.Tx;
 import dev.queencell.testsupport.TestDatabase;
+import java.util.List;
 import org.flywaydb.core.Flyway;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import tools.jackson.databind.node.ObjectNode;
 
-/** The migration finds in the audit trail who may have seen the links of existing accounts. */
+/**
+ * The migration finds in the audit trail who may have seen the links of existing accounts, and
+ * which terms a tenant has accepted.
+ */
 class AccountsMigrationIT {
   @RegisterExtension static final TestDatabase DATABASE = StateSchema.migrated();
 
@@ -22,11 +29,16 @@ class AccountsMigrationIT {
       SELECT now() - interval '1 hour', md5('acme')::uuid, 'user', md5(issuer)::uuid, action, target
       FROM (VALUES ('ann', 'bob'), ('bob', 'kim'), ('ann', 'ops'), ('ann', 'vic')) AS invited (issuer, name),
         LATERAL (VALUES ('console_invitation_link_issued', name), ('invitation_accepted', md5(name)::uuid::text)) AS done (action, target);
+      INSERT INTO operations (at, actor, action, meta)
+      SELECT now() - n * interval '1 day', 'control_plane', 'sign_up_set', jsonb_build_object('terms', n || ' days old')
+      FROM unnest('{1,3,5}'::int[]) AS n;
+      INSERT INTO operations (at, tenant_id, actor, actor_id, action)
+      VALUES (now() - interval '2 days', md5('acme')::uuid, 'user', md5('ann')::uuid, 'signed_up');
       INSERT INTO operations (actor, action, target) VALUES ('control_plane', 'password_set', md5('vic')::uuid)\
       """;
 
   @Test
-  void anAccountOfAnAdminsLinkBecomesUnverified() throws Exception {
+  void anAccountOfAnAdminsLinkBecomesUnverifiedAndATenantKeepsItsTerms() throws Exception {
     var flyway =
         Flyway.configure()
             .dataSource(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password())
@@ -47,6 +59,10 @@ class AccountsMigrationIT {
         assertTrue(unverified.next());
         assertEquals("bob{ann} kim{ann,bob}", unverified.getString(1));
       }
+      var tx = new Tx(connection, new Statements("/dev/queencell/state/sql/"));
+      var record =
+          tx.one("billing/records", ObjectNode.class, List.of("ann"), List.of(), 1).orElseThrow();
+      assertEquals("3 days old", record.at("/accepted_terms/text").stringValue());
     }
   }
 }
