@@ -120,10 +120,7 @@ public final class BrokerApi implements AutoCloseable {
     var pruning = DueEntries.pruning(calls, gates.maintenance());
     var sqsPruning = DueEntries.sqsPruning(calls);
     var replays = new ReplayRunner(calls, gates.maintenance());
-    var backlogs = BacklogSeries.writer(calls, gates.maintenance());
-    var metrics =
-        new MetricsPages(
-            engine, build, bodies, counters, gates.pushes(), gates.maintenance(), backlogs);
+    var metrics = metricsPages(engine, calls, gates, build, bodies, counters);
     var meters = metrics.meters;
     var forward = new OwnerForward(engine, gates.owner()::ask, bodies, counters);
     var refusals = new Refusals(engine, forward, counters);
@@ -268,6 +265,18 @@ public final class BrokerApi implements AutoCloseable {
     new OverviewRoutes(api.engine(), analytics).register(api);
     new AnalyticsRoutes(analytics).register(api);
     new CellRoutes(analytics).register(api);
+  }
+
+  private static MetricsPages metricsPages(
+      Engine engine,
+      WriterCalls calls,
+      Gates gates,
+      BuildIdentity build,
+      BodyBudget bodies,
+      HttpCounters counters) {
+    var backlogs = BacklogSeries.writer(calls, gates.maintenance());
+    return new MetricsPages(
+        engine, build, bodies, counters, gates.pushes(), gates.maintenance(), backlogs);
   }
 
   private static void monitoring(

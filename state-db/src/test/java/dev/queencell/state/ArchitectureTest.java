@@ -6,6 +6,7 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ArchitectureTest {
@@ -16,38 +17,30 @@ class ArchitectureTest {
 
   @Test
   void packagesPointOneWay() {
-    layeredArchitecture()
-        .consideringOnlyDependenciesInLayers()
-        .layer("main")
-        .definedBy("dev.queencell.state")
-        .layer("http")
-        .definedBy("dev.queencell.state.http")
-        .layer("edge")
-        .definedBy("dev.queencell.state.edge")
-        .layer("session")
-        .definedBy("dev.queencell.state.session")
-        .layer("usage")
-        .definedBy("dev.queencell.state.usage")
-        .layer("quota")
-        .definedBy("dev.queencell.state.quota")
-        .layer("purge")
-        .definedBy("dev.queencell.state.purge")
-        .layer("mail")
-        .definedBy("dev.queencell.state.mail")
-        .layer("watch")
-        .definedBy("dev.queencell.state.watch")
-        .layer("incident")
-        .definedBy("dev.queencell.state.incident")
-        .layer("move")
-        .definedBy("dev.queencell.state.move")
-        .layer("broker")
-        .definedBy("dev.queencell.state.broker")
-        .layer("control")
-        .definedBy("dev.queencell.state.control")
-        .layer("policy")
-        .definedBy("dev.queencell.state.policy")
-        .layer("store")
-        .definedBy("dev.queencell.state.store")
+    var layers =
+        layeredArchitecture()
+            .consideringOnlyDependenciesInLayers()
+            .layer("main")
+            .definedBy("dev.queencell.state");
+    for (var name :
+        List.of(
+            "http",
+            "edge",
+            "session",
+            "usage",
+            "quota",
+            "purge",
+            "mail",
+            "watch",
+            "incident",
+            "move",
+            "broker",
+            "control",
+            "policy",
+            "store")) {
+      layers = layers.layer(name).definedBy("dev.queencell.state." + name);
+    }
+    layers
         .whereLayer("main")
         .mayNotBeAccessedByAnyLayer()
         .whereLayer("http")
