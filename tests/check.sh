@@ -11,7 +11,7 @@ SLOW_MODULES=(broker http proxy)
 if (($# > 0)); then SAID_STATUS=2 die 'it takes no arguments; CONTRIBUTING.md says how to run other tests'; fi
 need_programs git
 build package
-start_job check-cell tests/whole-cell.sh
+start_job whole-cell tests/whole-cell.sh
 for module in "${SLOW_MODULES[@]}" $(modules_but "${SLOW_MODULES[@]}"); do
   mapfile -t classes < <(check_classes "$module" | selecting)
   if ((${#classes[@]} > 0)); then start_java_job "check-${module##*/}" "$module" "${classes[@]}"; fi
