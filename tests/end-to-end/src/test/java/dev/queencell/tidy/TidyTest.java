@@ -36,8 +36,8 @@ class TidyTest {
   }
 
   @Test
-  void everyFileIsTextButTheScreenshotOfTheConsole() {
-    assertEquals("docs/console.png", String.join("\n", repository.binaries()));
+  void everyFileIsTextButTheScreenshotsOfTheReadme() {
+    assertEquals("docs/comparison.png\ndocs/console.png", String.join("\n", repository.binaries()));
   }
 
   @Test
