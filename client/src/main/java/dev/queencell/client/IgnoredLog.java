@@ -9,7 +9,7 @@ import org.slf4j.LoggerFactory;
 final class IgnoredLog {
   static final String HEADER = "x-queen-ignored";
 
-  private static final Logger LOG = LoggerFactory.getLogger(QueenClient.class);
+  private static final Logger LOG = LoggerFactory.getLogger("dev.queencell.client.QueenClient");
   private static final int WARNINGS_MAX = 1_000;
 
   private final Set<String> logged = ConcurrentHashMap.newKeySet();
