@@ -72,7 +72,7 @@ signal_and_await() {
   ln -s "$OUTSIDE/wal" "$CELL_HOME/pg/pg_wal"
   printf '%s\n' 'archive_mode = on' "archive_command = 'cp %p \"$OUTSIDE/archive/%f\"'" >>"$CELL_HOME/statepg/postgresql.auto.conf"
   # Stands for a grown heap: memory of the broker's unit that the kernel can't reclaim.
-  perl -e 'open(G, ">", shift) or die; print G $$; close G; $held = "x"; $held x= 1024 << 20; sleep' \
+  perl -e 'open(G, ">", shift) or die; print G $$; close G; fork for 1 .. 3; $held = "x"; $held x= 128 << 20; sleep' \
     "$(of_memory queencell.slice)/queencell-broker.service/cgroup.procs" 3>&- &
   # shellcheck disable=SC2317 # called by name
   uses_a_gib() { (($(event "$(of_memory queencell.slice)/memory.stat" anon) > 1 << 30)); }

@@ -216,8 +216,9 @@ no_units() { [[ -z $(systemctl list-units --all --no-legend --plain "$1*") ]]; }
 
 @test "the cap on memory bites: who asks for more is killed, the cell goes on" {
   refusals=$(memory_refusals "$SLICE")
+  # In 16 processes: User-mode Linux may need a mapping of the host for each page, and a process has only 65,530.
   run systemd-run --quiet --wait --slice=queencell.slice --unit=hog -p OOMScoreAdjust=1000 -p StandardOutput=null \
-    bash -c 'cat /dev/zero | tail --bytes=2000000000'
+    -p OOMPolicy=stop -p RuntimeMaxSec=20min perl -e 'fork for 1 .. 4; $held = "x"; $held x= 128 << 20; sleep'
   # A failed unit would keep the slice known to systemd after the cell has gone.
   systemctl reset-failed hog.service 2>/dev/null || true
   [[ $status != 0 ]]
