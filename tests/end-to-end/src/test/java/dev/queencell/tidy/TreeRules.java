@@ -19,6 +19,8 @@ final class TreeRules {
   private static final Pattern MODULE = Pattern.compile("^(.*?/)?src/");
   private static final Pattern STATEMENT = Pattern.compile("(?m)^-- name: (\\w+)$");
   private static final Pattern NAME = Pattern.compile("[\"/]([\\w./-]++)(?=\")");
+  private static final Pattern SCRIPT_QUERY =
+      Pattern.compile("(?:query|read)_database \\S+ ([\\w-]+)");
   private static final Pattern MIGRATION = Pattern.compile("[VR][0-9_.]*__\\w+\\.sql");
   private static final Pattern LINK = Pattern.compile("\\[[^\\]]*\\]\\(([^)\\s]+)\\)");
   private static final Pattern HEADING = Pattern.compile("^#{1,6} +(.*)$");
@@ -72,10 +74,14 @@ final class TreeRules {
 
   /**
    * Each string of a module's Java files, and each of its endings after a slash, without ".sql".
+   * Also the queries that its shell scripts run.
    */
   private static Set<String> names(String module, List<Tracked> files) {
     var names = new HashSet<String>();
     for (var file : files) {
+      if (file.path().endsWith(".sh") && module(file).equals(module)) {
+        SCRIPT_QUERY.matcher(file.text()).results().forEach(call -> names.add(call.group(1)));
+      }
       if (file.isJava() && module(file).equals(module)) {
         for (var text = NAME.matcher(file.text()); text.find(); ) {
           var name = text.group(1).replaceFirst("\\.sql$", "");
