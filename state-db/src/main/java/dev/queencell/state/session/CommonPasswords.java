@@ -34,7 +34,8 @@ public final class CommonPasswords {
 
   private CommonPasswords() {}
 
-  public static boolean contains(String password) {
+  /** One estimate runs at a time, since an estimate can cost as much CPU as a bcrypt hash. */
+  public static synchronized boolean contains(String password) {
     return password.length() <= ESTIMATED_CHARS_MAX
         && Estimator.INSTANCE.measure(password).getGuesses() < GUESSES_MIN;
   }
