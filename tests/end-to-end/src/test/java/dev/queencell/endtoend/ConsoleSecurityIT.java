@@ -12,6 +12,7 @@ import dev.queencell.state.session.SecondFactors;
 import dev.queencell.testsupport.Ports;
 import java.time.Instant;
 import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** A person with two tenants and a second factor, and the removal of an admin who saw a link. */
@@ -101,6 +102,14 @@ class ConsoleSecurityIT extends ConsoleFixture {
     look("admin-removed");
     press("Close");
     sees("needs a reset link");
+  }
+
+  /** Other tests sign these people in, and may begin in this cluster. */
+  @AfterEach
+  void restoreRoles() {
+    var members = "/clusters/" + cluster.slug() + "/members";
+    cell.control("PUT", members, Map.of("email", ADMIN, "role", "admin"));
+    cell.control("PUT", members, Map.of("email", VIEWER, "role", "viewer"));
   }
 
   private void invite(String email) {
