@@ -80,7 +80,7 @@ final class Notices {
     return link.invites()
         ? new Mail(
             "You are invited to join a team",
-            text.formatted("Choose a password to join as " + link.role() + ":", address, "a week")
+            text.formatted("Open this link to join as " + link.role() + ":", address, "a week")
                 + "\nThe name that the team has given itself: "
                 + quoted(link.tenantName()))
         : new Mail(
