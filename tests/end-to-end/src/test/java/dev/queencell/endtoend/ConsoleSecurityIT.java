@@ -61,6 +61,7 @@ class ConsoleSecurityIT extends ConsoleFixture {
       turnSecondFactorOff(recoveryCode);
       mail(smtp, MAILBOX, "The second factor was removed from your account");
     } finally {
+      closeBrowser();
       smtp.stop();
       cell.processes.restartState(Map.of());
     }
