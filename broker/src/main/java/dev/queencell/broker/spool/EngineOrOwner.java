@@ -1,11 +1,13 @@
 package dev.queencell.broker.spool;
 
+import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /**
  * Replays into this broker's engine while it owns the database, and over HTTP into the owner's
@@ -26,5 +28,30 @@ record EngineOrOwner(Engine engine, OwnerClient owner, BooleanSupplier paused)
   public List<PushOutcome> push(UUID tenant, List<PushItem> items) {
     var url = engine.role() == Engine.Role.STANDBY ? engine.ownerUrl() : null;
     return url == null ? engine.push(tenant, items) : owner.push(url, tenant, items);
+  }
+
+  @Override
+  public Supplier<List<PushOutcome>> begin(UUID tenant, List<PushItem> items) {
+    if (engine.role() != Engine.Role.OWNER) {
+      return () -> push(tenant, items);
+    }
+    try {
+      var outcomes = engine.startPush(tenant, items);
+      return () -> Answers.await(outcomes);
+    } catch (RuntimeException e) {
+      return () -> {
+        throw e;
+      };
+    }
+  }
+
+  @Override
+  public void together(Runnable beginning) {
+    var endBurst = engine.burst();
+    try {
+      beginning.run();
+    } finally {
+      endBurst.run();
+    }
   }
 }

@@ -12,6 +12,7 @@ import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -63,6 +64,16 @@ final class Replay implements Runnable {
      * @throws EngineUnavailableException when the destination is unavailable
      */
     List<PushOutcome> push(UUID tenant, List<PushItem> items);
+
+    /** Begins a push without blocking. The result waits for the outcomes, like {@link #push}. */
+    default Supplier<List<PushOutcome>> begin(UUID tenant, List<PushItem> items) {
+      return () -> push(tenant, items);
+    }
+
+    /** Runs a task that begins pushes, so that these share a commit where they can. */
+    default void together(Runnable beginning) {
+      beginning.run();
+    }
   }
 
   Replay(Spool spool, Destination destination, long retryMs) {
@@ -116,7 +127,7 @@ final class Replay implements Runnable {
         readBatch();
       }
       defer(tenant -> deferred.containsKey(tenant.tenant));
-      unfinished.forEach(TenantReplay::startIfDue);
+      destination.together(() -> unfinished.forEach(TenantReplay::startIfDue));
       if (isStuck() && canDeferUnfinished()) {
         defer(_ -> true);
       }

@@ -6,6 +6,8 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -14,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * about a record, from rejections of the record itself. Only a record that was rejected in the last
  * attempt, can't be decoded, or whose tenant has left the cell goes to {@code failed/}.
  *
- * <p>Runs on one thread; the results are read after it has ended.
+ * <p>Used by one thread at a time; the results are read after it has ended.
  */
 final class ReplayAttempt {
   private static final Logger LOG = LoggerFactory.getLogger(ReplayAttempt.class);
@@ -39,13 +41,24 @@ final class ReplayAttempt {
     this.isLast = isLast;
   }
 
-  /** Blocks until the destination has responded. */
-  ReplayAttempt run(List<Batch.Entry> entries, FailedRecords failed) {
+  /** Begins the push, and waits for its outcomes on a virtual thread. */
+  CompletableFuture<ReplayAttempt> start(List<Batch.Entry> entries, FailedRecords failed) {
     var decoded = new ArrayList<Batch.Entry>();
     entries.forEach(entry -> (entry.record() == null ? givenUp : decoded).add(entry));
-    if (!decoded.isEmpty()) {
-      push(decoded);
-    }
+    Supplier<List<PushOutcome>> response = decoded.isEmpty() ? List::of : begin(decoded);
+    return CompletableFuture.supplyAsync(
+        () -> {
+          await(decoded, response);
+          return finish(failed);
+        },
+        Thread::startVirtualThread);
+  }
+
+  private Supplier<List<PushOutcome>> begin(List<Batch.Entry> entries) {
+    return destination.begin(tenant, entries.stream().map(Batch.Entry::item).toList());
+  }
+
+  private ReplayAttempt finish(FailedRecords failed) {
     if (!givenUp.isEmpty()) {
       keep(failed);
     } else if (rejection != null) {
@@ -54,10 +67,10 @@ final class ReplayAttempt {
     return this;
   }
 
-  private void push(List<Batch.Entry> entries) {
+  private void await(List<Batch.Entry> entries, Supplier<List<PushOutcome>> response) {
     List<PushOutcome> outcomes;
     try {
-      outcomes = destination.push(tenant, entries.stream().map(Batch.Entry::item).toList());
+      outcomes = response.get();
     } catch (EngineUnavailableException e) {
       unavailable(entries, e);
       return;
@@ -88,7 +101,7 @@ final class ReplayAttempt {
       if (hasFailedTemporarily) {
         retry(entry);
       } else {
-        push(List.of(entry));
+        await(List.of(entry), begin(List.of(entry)));
       }
     }
   }

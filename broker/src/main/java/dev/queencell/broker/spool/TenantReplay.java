@@ -62,10 +62,7 @@ final class TenantReplay {
   void startIfDue() {
     if (isDue() && !entries.isEmpty()) {
       var attempt = new ReplayAttempt(destination, tenant, rejections + 1 == REJECTIONS_MAX);
-      var records = entries;
-      running =
-          CompletableFuture.supplyAsync(
-              () -> attempt.run(records, spool.failed), Thread::startVirtualThread);
+      running = attempt.start(entries, spool.failed);
       var _ = running.whenComplete((_, _) -> spool.wakeReplay());
     }
   }
