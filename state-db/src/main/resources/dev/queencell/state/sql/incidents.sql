@@ -23,7 +23,9 @@ SELECT id, backlog, letters, skip,
 FROM signals
 WHERE id IS NOT NULL
   AND (backlog, letters, skip) <> (coalesce(former_backlog, 0), coalesce(former_letters, 0), coalesce(former_skip, 0))
-ORDER BY id
+-- The rest follows in the next rounds, so that the statement stays short. Clusters without a pending check come first.
+ORDER BY check_at IS NOT NULL, id
+LIMIT 2000
 ON CONFLICT (cluster_id) DO UPDATE
 SET backlog = excluded.backlog, dead_letters = excluded.dead_letters, last_skip_micros = excluded.last_skip_micros,
     check_at = excluded.check_at;
