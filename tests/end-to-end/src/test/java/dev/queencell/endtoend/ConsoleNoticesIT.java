@@ -43,6 +43,11 @@ class ConsoleNoticesIT extends ConsoleFixture {
               "QUEENCELL_MAIL_FROM", "cell@example.test",
               "QUEENCELL_INCIDENT_AFTER_S", "5",
               "QUEEN_PROXY_PUBLIC_URL", cell.processes.proxyUrl().toString()));
+      Await.value(
+          "the proxy reaches the restarted service",
+          Duration.ofMinutes(1),
+          () -> cell.send(cell.request("/auth/sign-up")).statusCode(),
+          status -> status == 200);
       makeTenantWhoseConsumerDies();
       hearOfTheDeadConsumer();
       closeAndReopen();
