@@ -13,7 +13,7 @@ import java.util.UUID;
  * @param now the writer's time
  * @param subscription null for a group that only popped named partitions
  * @param waiting pops that are parked now
- * @param lastPopAt the last pop in this term; null for none, as is {@code lastAckAt}
+ * @param lastPopAt null for none or unknown, as is {@code lastAckAt}
  */
 public record GroupState(
     String name,
@@ -79,7 +79,7 @@ public record GroupState(
    * The delivery of a cursor's next message.
    *
    * @param leaseId null without a lease, as is {@code leaseExpiresAt}
-   * @param holder who popped; null without a lease, and for a lease of an earlier term
+   * @param holder who popped; null without a lease, and after a crash
    * @param attempts deliveries of the message so far
    * @param failures that count towards {@code retryLimit}
    * @param retryAt the end of a {@code retryDelay}; null outside of one

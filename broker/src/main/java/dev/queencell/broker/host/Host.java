@@ -43,6 +43,11 @@ public interface Host {
     return 8;
   }
 
+  /** For tests: whether a tenant is unloaded as soon as nothing of it is under way. */
+  default boolean unloadsAtOnce() {
+    return Boolean.getBoolean("queencell.unloadAtOnce");
+  }
+
   /**
    * Work was put into the writer's inbox. A writer with a thread of its own wakes by itself; one
    * that is stepped may be run here, before the caller blocks for its answer.

@@ -12,6 +12,7 @@ import dev.queencell.broker.store.Rows.LimitsRow;
 import dev.queencell.broker.store.Rows.MinuteRow;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
+import dev.queencell.broker.store.Rows.SavedQueueRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
 import dev.queencell.broker.store.Rows.TraceRow;
 import dev.queencell.broker.store.TenantSummary;
@@ -54,6 +55,11 @@ public final class Commit {
 
   /** The tenants whose summaries stop being true. */
   public final List<UUID> summariesGone = new ArrayList<>();
+
+  /** The states of the queues that leave memory, and the queues whose states stop being true. */
+  public final List<SavedQueueRow> savedQueues = new ArrayList<>();
+
+  public final List<Long> savedQueuesGone = new ArrayList<>();
 
   /** Counts of queues, added to those that are stored. */
   public final List<MinuteRow> minutes = new ArrayList<>();
@@ -150,6 +156,8 @@ public final class Commit {
         && minutes.isEmpty()
         && summaries.isEmpty()
         && summariesGone.isEmpty()
+        && savedQueues.isEmpty()
+        && savedQueuesGone.isEmpty()
         && contents.isEmpty()
         && !leavesRows()
         && checkpointMicros == 0

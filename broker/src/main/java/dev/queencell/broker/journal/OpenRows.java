@@ -7,12 +7,14 @@ import dev.queencell.broker.store.Rows.CopyRow;
 import dev.queencell.broker.store.Rows.OpenKey;
 import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Rows.RateRow;
+import dev.queencell.broker.store.Rows.RetryRow;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a commit changes of open messages, in the order of writing. Each of these rows comes with
- * its cursor, whose row or entry in the log settles a commit in doubt.
+ * What a commit changes of open messages and of the rare columns of cursors, in the order of
+ * writing. Each of these rows comes with its cursor, whose row or entry in the log settles a commit
+ * in doubt.
  */
 public final class OpenRows {
   /** Before the new rows: a seek and a pop may close and open one offset in the same commit. */
@@ -25,6 +27,7 @@ public final class OpenRows {
 
   public final List<CopyRow> copies = new ArrayList<>();
   public final List<RateRow> rates = new ArrayList<>();
+  public final List<RetryRow> retries = new ArrayList<>();
 
   /** Adds the statements, which follow those of the cursors. */
   void addTo(List<Part> parts) {
@@ -56,6 +59,16 @@ public final class OpenRows {
               longs(copies, CopyRow::offset),
               copies.stream().map(CopyRow::frame).toArray(byte[][]::new)));
     }
+    if (!retries.isEmpty()) {
+      parts.add(
+          Part.of(
+              "open_messages/retries",
+              longs(retries, RetryRow::partitionId),
+              longs(retries, RetryRow::groupId),
+              ints(retries, RetryRow::unanswered),
+              longs(retries, RetryRow::singlyUpTo),
+              longs(retries, RetryRow::retryAtMicros)));
+    }
     if (!rates.isEmpty()) {
       parts.add(
           Part.of(
@@ -68,8 +81,10 @@ public final class OpenRows {
 
   private static List<Object> changingColumns(List<OpenRow> rows) {
     var leased = new boolean[rows.size()];
+    var alone = new boolean[rows.size()];
     for (int i = 0; i < leased.length; i++) {
       leased[i] = rows.get(i).leased();
+      alone[i] = rows.get(i).alone();
     }
     return new ArrayList<>(
         List.of(
@@ -84,6 +99,9 @@ public final class OpenRows {
             ints(rows, OpenRow::deliveries),
             ints(rows, OpenRow::failures),
             longs(rows, OpenRow::firstDeliveredMicros),
-            longs(rows, row -> row.deferred() ? row.dueAtMicros() : 0)));
+            longs(rows, row -> row.deferred() ? row.dueAtMicros() : 0),
+            ints(rows, OpenRow::unanswered),
+            ints(rows, OpenRow::leaseSize),
+            alone));
   }
 }

@@ -7,6 +7,7 @@ import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Rows.RateRow;
+import dev.queencell.broker.store.Rows.RetryRow;
 import dev.queencell.broker.store.SegmentReader;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
@@ -17,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
@@ -34,8 +36,8 @@ final class PostgresQueues implements StoredQueues {
   }
 
   @Override
-  public void queues(List<UUID> tenants, Consumer<QueueRow> each) throws SQLException {
-    tx.each("tenant/queues", PostgresQueues::queue, each, tenants);
+  public void queues(List<UUID> tenants, BiConsumer<QueueRow, byte[]> each) throws SQLException {
+    tx.visit("tenant/queues", row -> each.accept(queue(row), row.getBytes("saved")), tenants);
   }
 
   private static QueueRow queue(ResultSet row) throws SQLException {
@@ -97,12 +99,26 @@ final class PostgresQueues implements StoredQueues {
   }
 
   @Override
-  public void cursors(long[] partitionIds, Consumer<CursorRow> each, Consumer<RateRow> rates)
+  public void cursors(
+      long[] partitionIds,
+      Consumer<CursorRow> each,
+      Consumer<RateRow> rates,
+      Consumer<RetryRow> retries)
       throws SQLException {
     Tx.Visitor visitor =
         row -> {
           var cursor = cursor(row);
           each.accept(cursor);
+          int unanswered = row.getInt("unanswered");
+          if (!row.wasNull()) {
+            retries.accept(
+                new RetryRow(
+                    cursor.partitionId(),
+                    cursor.groupId(),
+                    unanswered,
+                    row.getLong("singly_up_to"),
+                    row.getLong("retry_at_micros")));
+          }
           var log = row.getBytes("rate_log");
           if (log != null) {
             rates.accept(new RateRow(cursor.partitionId(), cursor.groupId(), log));
@@ -149,7 +165,10 @@ final class PostgresQueues implements StoredQueues {
         row.getInt("failures"),
         row.getLong("first_delivered_micros"),
         row.getInt("copy_bytes"),
-        row.getBoolean("deferred"));
+        row.getBoolean("deferred"),
+        row.getInt("unanswered"),
+        row.getInt("lease_size"),
+        row.getBoolean("alone"));
   }
 
   @Override

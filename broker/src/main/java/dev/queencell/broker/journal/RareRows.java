@@ -7,6 +7,7 @@ import dev.queencell.broker.store.Rows.DeadLetterRow;
 import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Rows.LimitsRow;
 import dev.queencell.broker.store.Rows.QueueRow;
+import dev.queencell.broker.store.Rows.SavedQueueRow;
 import dev.queencell.broker.store.Rows.TraceRow;
 import dev.queencell.platform.sql.Tx;
 import java.sql.SQLException;
@@ -45,6 +46,17 @@ final class RareRows {
     }
     if (!commit.summariesGone.isEmpty()) {
       tx.change("summaries/delete", commit.summariesGone);
+    }
+    if (!commit.savedQueuesGone.isEmpty()) {
+      tx.change(
+          "summaries/delete_saved_queues", Part.longs(commit.savedQueuesGone, Long::longValue));
+    }
+    if (!commit.savedQueues.isEmpty()) {
+      Part.of(
+              "summaries/save_queues",
+              Part.longs(commit.savedQueues, SavedQueueRow::queueId),
+              commit.savedQueues.stream().map(SavedQueueRow::state).toArray(byte[][]::new))
+          .write(tx);
     }
     for (var row : commit.summaries) {
       write(tx, row);

@@ -7,10 +7,12 @@ import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Rows.RateRow;
+import dev.queencell.broker.store.Rows.RetryRow;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
@@ -28,8 +30,8 @@ public interface StoredQueues extends AutoCloseable {
   /** The id that a partition had in its tenant's former cell. */
   record FormerId(UUID tenant, UUID formerId, UUID partitionId) {}
 
-  /** Visits the queues of some tenants, oldest first. */
-  void queues(List<UUID> tenants, Consumer<QueueRow> each) throws SQLException;
+  /** Visits the queues of some tenants, oldest first, each with its saved state or null. */
+  void queues(List<UUID> tenants, BiConsumer<QueueRow, byte[]> each) throws SQLException;
 
   void groups(long[] queueIds, Consumer<GroupRow> each) throws SQLException;
 
@@ -39,8 +41,13 @@ public interface StoredQueues extends AutoCloseable {
    * Visits cursors.
    *
    * @param rates gets the log of each cursor that has one
+   * @param retries gets the retry state of each span that has had one
    */
-  void cursors(long[] partitionIds, Consumer<CursorRow> each, Consumer<RateRow> rates)
+  void cursors(
+      long[] partitionIds,
+      Consumer<CursorRow> each,
+      Consumer<RateRow> rates,
+      Consumer<RetryRow> retries)
       throws SQLException;
 
   void openMessages(long[] partitionIds, Consumer<OpenRow> each) throws SQLException;

@@ -43,6 +43,7 @@ record TenantTable(String name, List<String> columns, List<String> types) {
           "safe_time",
           "tenant_moves",
           "absent_tenants",
+          "saved_queues",
           "transaction_keys",
           "key_marks",
           "dead_letter_sums",

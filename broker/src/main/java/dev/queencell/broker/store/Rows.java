@@ -33,6 +33,9 @@ public final class Rows {
   /** A tenant's limits as JSON; null deletes them. */
   public record LimitsRow(UUID tenant, String json) {}
 
+  /** What memory knew of a queue beyond its other rows; only the writer reads the bytes. */
+  public record SavedQueueRow(long queueId, byte[] state) {}
+
   /** A new partition. */
   public record PartitionRow(long id, long queueId, String name, long createdAtMicros) {}
 
@@ -125,6 +128,9 @@ public final class Rows {
    * @param dueAtMicros the end of its lease if it is {@code leased}, else of its wait
    * @param copyBytes the size of a straggler's copy, which only a {@link CopyRow} writes; or 0
    * @param deferred the message waits in its row alone, and a term does not load it
+   * @param unanswered leases in a row that have expired
+   * @param leaseSize the messages of its last lease; 0 for unknown, -1 after a new deadline
+   * @param alone a pop that takes the message takes no other
    */
   public record OpenRow(
       long partitionId,
@@ -143,7 +149,20 @@ public final class Rows {
       int failures,
       long firstDeliveredMicros,
       int copyBytes,
-      boolean deferred) {}
+      boolean deferred,
+      int unanswered,
+      int leaseSize,
+      boolean alone) {}
+
+  /**
+   * What a span's cursor keeps after failed or expired deliveries.
+   *
+   * @param unanswered leases in a row that have expired
+   * @param singlyUpTo up to this offset each lease covers one message; -1 for none
+   * @param retryAtMicros the end of a {@code retryDelay}; 0 for none
+   */
+  public record RetryRow(
+      long partitionId, long groupId, int unanswered, long singlyUpTo, long retryAtMicros) {}
 
   /** A straggler's copy of its frame. */
   public record CopyRow(long partitionId, long groupId, long offset, byte[] frame) {}

@@ -100,6 +100,11 @@ public final class Term {
     this.queues = parts.queues;
   }
 
+  /** Whether this is the term of a warm-up, which can load nothing. */
+  boolean isScratch() {
+    return epoch < 0;
+  }
+
   /** Gives the writer work; refused at once when the term is over. */
   void post(Work work) {
     if (parts.inbox.put(work)) {

@@ -172,8 +172,10 @@ final class Writer {
     for (turn = 0; turn < gathered.size(); turn++) {
       dispatcher.process(gathered.get(turn));
     }
+    boolean builds = residency.isBuilding();
     residency.build(parts.loadStepRows);
-    clock.runDueAlarms(now);
+    // What has fallen due while a tenant was unloaded comes before the tenant's requests.
+    clock.runDueAlarms(builds ? clock.nanoTime() : now);
     parts.sealer.seal();
     parts.match.run(now);
     // A repeated work must meet a further refusal alone.
@@ -188,6 +190,9 @@ final class Writer {
     parts.leases.writeAll();
 
     clock.stamp(commit, now);
+    if (parts.disk.marksPassed() == 0) {
+      parts.eviction.saveForStop();
+    }
     committer.flushLast(now);
   }
 

@@ -5,12 +5,10 @@ import dev.queencell.broker.engine.Metering;
 import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.ReadSessions;
-import dev.queencell.broker.store.TenantSummary;
 import dev.queencell.broker.writer.state.EngineCounters;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 
 /** Reads the writer's counters, and the gauges of the term that serves. */
 final class WriterMetering implements Metering {
@@ -46,19 +44,11 @@ final class WriterMetering implements Metering {
           depths.add(new QueueDepth(queue.key.tenant(), queue.key.name(), queue.deadLetters.get()));
         }
       }
-      absent.forEach((tenant, summary) -> addDepths(tenant, summary.deadLetters(), depths));
+      absent.forEach(
+          (tenant, summary) ->
+              depths.addAll(term.parts.backlogs.deadLetters(tenant, summary.deadLetters())));
     }
     return depths;
-  }
-
-  private static void addDepths(
-      UUID tenant, TenantSummary.DeadLetters letters, List<QueueDepth> into) {
-    if (letters.deepestCount() > 0) {
-      into.add(new QueueDepth(tenant, letters.deepestQueue(), letters.deepestCount()));
-    }
-    if (letters.count() > letters.deepestCount()) {
-      into.add(new QueueDepth(tenant, "", letters.count() - letters.deepestCount()));
-    }
   }
 
   @Override

@@ -202,7 +202,8 @@ final class WriterParts {
     sealer = newSealer();
     unloader = newUnloader();
     residency = newResidency(() -> newReader(term, storage, config, new EngineCounters()));
-    eviction = new Eviction(clock, commit, tenants, ledger, unloader, residency);
+    boolean atOnce = host.unloadsAtOnce() && !term.isScratch();
+    eviction = new Eviction(clock, commit, tenants, ledger, unloader, residency, atOnce);
   }
 
   Requeue newRequeue(Consumer<Boolean> then) {
@@ -253,7 +254,7 @@ final class WriterParts {
         reader,
         cache,
         dedup.budget,
-        ended,
+        parked,
         retention,
         backlogs,
         dispatcher::isWaitedFor);

@@ -3,6 +3,7 @@
 SELECT * FROM (
   (SELECT partition_id, group_id, message_offset, key_high, key_low, created_at_micros, opened_at_micros, lease_high,
      lease_low, leased, leased_at_micros, due_at_micros, deliveries, failures, first_delivered_micros,
+     unanswered, lease_size, alone,
      coalesce(octet_length(frame), 0) AS copy_bytes, deferred_until_micros IS NOT NULL AS deferred
    FROM queen.open_messages
    WHERE partition_id = ?1 AND group_id = ?2 AND (deferred_until_micros, message_offset) > (?3, ?4)
@@ -11,6 +12,7 @@ SELECT * FROM (
   UNION ALL
   (SELECT partition_id, group_id, message_offset, key_high, key_low, created_at_micros, opened_at_micros, lease_high,
      lease_low, leased, leased_at_micros, due_at_micros, deliveries, failures, first_delivered_micros,
+     unanswered, lease_size, alone,
      coalesce(octet_length(frame), 0) AS copy_bytes, deferred_until_micros IS NOT NULL AS deferred
    FROM queen.open_messages
    WHERE partition_id = ?1 AND group_id = ?2 AND deferred_until_micros > ?5
@@ -23,6 +25,7 @@ SELECT found.* FROM unnest(?3::bigint[]) AS asked (id),
 LATERAL (
   SELECT partition_id, group_id, message_offset, key_high, key_low, created_at_micros, opened_at_micros, lease_high,
     lease_low, leased, leased_at_micros, due_at_micros, deliveries, failures, first_delivered_micros,
+    unanswered, lease_size, alone,
     coalesce(octet_length(frame), 0) AS copy_bytes, deferred_until_micros IS NOT NULL AS deferred
   FROM queen.open_messages
   WHERE partition_id = ?1 AND group_id = ?2 AND message_offset = asked.id
@@ -46,6 +49,7 @@ SELECT found.* FROM unnest(?3::bigint[], ?4::bigint[]) AS asked (high, low),
 LATERAL (
   SELECT partition_id, group_id, message_offset, key_high, key_low, created_at_micros, opened_at_micros, lease_high,
     lease_low, leased, leased_at_micros, due_at_micros, deliveries, failures, first_delivered_micros,
+    unanswered, lease_size, alone,
     coalesce(octet_length(frame), 0) AS copy_bytes, deferred_until_micros IS NOT NULL AS deferred
   FROM queen.open_messages
   WHERE partition_id = ?1 AND group_id = ?2 AND key_high = asked.high AND key_low = asked.low
@@ -60,6 +64,7 @@ SELECT * FROM (
   LATERAL (
     SELECT partition_id, group_id, message_offset, key_high, key_low, created_at_micros, opened_at_micros, lease_high,
       lease_low, leased, leased_at_micros, due_at_micros, deliveries, failures, first_delivered_micros,
+      unanswered, lease_size, alone,
       coalesce(octet_length(frame), 0) AS copy_bytes, deferred_until_micros IS NOT NULL AS deferred
     FROM queen.open_messages
     WHERE partition_id = ?1 AND group_id = ?2 AND message_offset BETWEEN run.first AND run.last

@@ -13,6 +13,7 @@ CREATE TEMP TABLE clock (LIKE queen.clock INCLUDING DEFAULTS INCLUDING INDEXES);
 CREATE TEMP TABLE checkpoints (LIKE queen.checkpoints INCLUDING DEFAULTS INCLUDING INDEXES);
 CREATE TEMP TABLE queue_minutes (LIKE queen.queue_minutes INCLUDING DEFAULTS INCLUDING INDEXES);
 CREATE TEMP TABLE tenant_limits (LIKE queen.tenant_limits INCLUDING DEFAULTS INCLUDING INDEXES);
+CREATE TEMP TABLE saved_queues (LIKE queen.saved_queues INCLUDING DEFAULTS INCLUDING INDEXES);
 CREATE TEMP TABLE cell_minutes (LIKE queen.cell_minutes INCLUDING DEFAULTS INCLUDING INDEXES);
 CREATE FUNCTION pg_temp.next_generation(bigint, tid) RETURNS bigint LANGUAGE sql RETURN queen.next_generation($1, $2);
 SET default_transaction_read_only = on

@@ -7,3 +7,12 @@ VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?);
 -- name: delete
 -- By primary key.
 DELETE FROM queen.absent_tenants WHERE tenant = ANY (?::uuid[]);
+
+-- name: save_queues
+-- Checks each queue by its primary key.
+INSERT INTO queen.saved_queues (queue_id, state) SELECT unnest(?::bigint[]), unnest(?::bytea[])
+ON CONFLICT (queue_id) DO UPDATE SET state = excluded.state;
+
+-- name: delete_saved_queues
+-- By primary key.
+DELETE FROM queen.saved_queues WHERE queue_id = ANY (?::bigint[]);

@@ -1,7 +1,8 @@
 -- name: queues
 -- A range of the index on the queues' names for each tenant.
 SELECT id, tenant, name, namespace, task, options::text AS options,
-  (extract(epoch FROM created_at) * 1000000)::bigint AS created_at_micros, bucket_max, hash_bucket_max, awaited
+  (extract(epoch FROM created_at) * 1000000)::bigint AS created_at_micros, bucket_max, hash_bucket_max, awaited,
+  (SELECT state FROM queen.saved_queues WHERE queue_id = id) AS saved
 FROM queen.queues
 WHERE tenant = ANY (?::uuid[])
 ORDER BY id;
@@ -25,7 +26,7 @@ WHERE queue_id = ANY (?::bigint[]);
 -- By primary key.
 SELECT partition_id, group_id, revision, committed, lease_high, lease_low, lease_end,
   coalesce(extract(epoch FROM lease_until) * 1000000, 0)::bigint AS lease_until_micros,
-  attempts, attempt_base, retries, rate_log
+  attempts, attempt_base, retries, rate_log, unanswered, singly_up_to, retry_at_micros
 FROM queen.cursors
 WHERE partition_id = ANY (?::bigint[]);
 
@@ -33,6 +34,7 @@ WHERE partition_id = ANY (?::bigint[]);
 -- A range of the primary key for each partition.
 SELECT partition_id, group_id, message_offset, key_high, key_low, created_at_micros, opened_at_micros,
   lease_high, lease_low, leased, leased_at_micros, due_at_micros, deliveries, failures, first_delivered_micros,
+  unanswered, lease_size, alone,
   coalesce(octet_length(frame), 0) AS copy_bytes, deferred_until_micros IS NOT NULL AS deferred
 FROM queen.open_messages
 WHERE partition_id = ANY (?::bigint[]);

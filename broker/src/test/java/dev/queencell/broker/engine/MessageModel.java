@@ -35,7 +35,7 @@ final class MessageModel {
     /** It has failed, or its lease has expired, so it comes again in a pop of its own. */
     boolean suspect;
 
-    /** The messages of its last pop; 0 after a restart. */
+    /** The messages of its last pop. */
     int popSize;
 
     Message(String text, long dueMs) {
@@ -185,14 +185,6 @@ final class MessageModel {
     for (var message : messages) {
       message.done = true;
       message.lease = null;
-    }
-  }
-
-  /** What was in memory only is gone. */
-  void restart() {
-    for (var message : messages) {
-      message.suspect = false;
-      message.popSize = 0;
     }
   }
 

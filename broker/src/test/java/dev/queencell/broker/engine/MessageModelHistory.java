@@ -56,7 +56,7 @@ final class MessageModelHistory {
   /** A reload takes time. Without any, the next term's clock would begin below stored deadlines. */
   private void reloaded() {
     steps.add("reload");
-    model.restart();
+
     cell.simulation.clock().advance(1_000_000);
     nowMs++;
   }

@@ -89,7 +89,7 @@ final class ModelHistory {
     this.queue = "model-" + seed;
     this.random = new Random(new SplittableRandom(seed).nextLong());
     this.state = new StateModel(queue);
-    this.commits = new FailingCommits(simulation, random, model::restart);
+    this.commits = new FailingCommits(simulation, random, () -> {});
   }
 
   /** Returns the answers to pushes, pops and acknowledgements. */
@@ -134,15 +134,8 @@ final class ModelHistory {
       case SEEK -> seek();
       case CONFIGURE -> configure();
       case RETAIN -> retain();
-      case RESTART -> {
-        cell.restart();
-        model.restart();
-      }
-      case UNLOAD -> {
-        if (WriterMemory.unload(cell.engine.calls(), TENANT)) {
-          model.restart();
-        }
-      }
+      case RESTART -> cell.restart();
+      case UNLOAD -> WriterMemory.unload(cell.engine.calls(), TENANT);
       case CUT -> cut();
       case FIRE -> fire();
       case WAIT -> pass(random.nextInt(20) == 0 ? LEASE_SECONDS * 1_000 : random.nextInt(2_500));
@@ -339,7 +332,6 @@ final class ModelHistory {
         "the engine owns its database again",
         () ->
             cell.engine.stats().takeovers() > takeovers && cell.engine.role() == Engine.Role.OWNER);
-    model.restart();
   }
 
   private void ack() {

@@ -178,16 +178,6 @@ final class ReferenceModel {
     cursor.unanswered = 0;
   }
 
-  /** What was in memory only is gone. */
-  void restart() {
-    for (var stored : partitions.values()) {
-      for (var cursor : stored.cursors.values()) {
-        cursor.unanswered = 0;
-        cursor.singlyUpTo = -1;
-      }
-    }
-  }
-
   /** What each acknowledgement of one call must answer: "ok", "noop", or the error. */
   List<String> ack(
       String group, String partition, String lease, List<String> ids, List<AckStatus> statuses) {

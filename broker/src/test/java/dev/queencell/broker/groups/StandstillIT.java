@@ -102,7 +102,9 @@ class StandstillIT {
     assertEquals(1, head.get("failures").intValue());
     assertTrue(Instant.parse(head.get("retryAt").stringValue()).isAfter(Instant.now()));
     restart();
-    assertTrue(group("no_consumer").get("lastPopAt").isNull());
+    assertTrue(group("retrying").get("lastPopAt").isString());
+    assertEquals(List.of(), client.pop("q/partition/p", ""));
+    client.configure("q", "{\"retryDelay\":0}");
     client.pop("q/partition/p", "autoAck=true");
     assertTrue(group("consuming").get("lastPopAt").isString());
     client.configure("q", "{\"delayedProcessing\":600}");

@@ -7,6 +7,7 @@ import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Rows.RateRow;
+import dev.queencell.broker.store.Rows.RetryRow;
 import dev.queencell.broker.store.SegmentReader.Source;
 import java.util.Collection;
 import java.util.HashMap;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
@@ -27,8 +29,10 @@ record MemoryQueues(MemoryTables tables) implements StoredQueues {
   }
 
   @Override
-  public void queues(List<UUID> tenants, Consumer<QueueRow> each) {
-    tables.queues.values().stream().filter(row -> tenants.contains(row.tenant())).forEach(each);
+  public void queues(List<UUID> tenants, BiConsumer<QueueRow, byte[]> each) {
+    tables.queues.values().stream()
+        .filter(row -> tenants.contains(row.tenant()))
+        .forEach(row -> each.accept(row, tables.savedQueues.get(row.id())));
   }
 
   @Override
@@ -44,8 +48,13 @@ record MemoryQueues(MemoryTables tables) implements StoredQueues {
   }
 
   @Override
-  public void cursors(long[] partitionIds, Consumer<CursorRow> each, Consumer<RateRow> rates) {
+  public void cursors(
+      long[] partitionIds,
+      Consumer<CursorRow> each,
+      Consumer<RateRow> rates,
+      Consumer<RetryRow> retries) {
     only(tables.rates.values(), RateRow::partitionId, partitionIds).forEach(rates);
+    only(tables.retries.values(), RetryRow::partitionId, partitionIds).forEach(retries);
     only(tables.cursors.values(), CursorRow::partitionId, partitionIds).forEach(each);
   }
 

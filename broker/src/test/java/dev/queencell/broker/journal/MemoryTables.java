@@ -14,6 +14,7 @@ import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Rows.RateRow;
+import dev.queencell.broker.store.Rows.RetryRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
 import dev.queencell.broker.store.Rows.TraceRow;
 import dev.queencell.broker.store.TenantSummary;
@@ -48,12 +49,14 @@ final class MemoryTables {
   final Map<OpenKey, OpenRow> openMessages = new LinkedHashMap<>();
   final Map<OpenKey, byte[]> copies = new HashMap<>();
   final Map<CursorKey, RateRow> rates = new LinkedHashMap<>();
+  final Map<CursorKey, RetryRow> retries = new LinkedHashMap<>();
   final Map<UUID, DeadLetterRow> deadLetters = new LinkedHashMap<>();
   final Map<UUID, TraceRow> traces = new LinkedHashMap<>();
   final Map<EntryKey, Entry> entries = new TreeMap<>();
   final Map<EntryKey, EntryRows.Growth> entrySpaces = new TreeMap<>();
   final Map<Long, Long> entryMarks = new HashMap<>();
   final Map<UUID, TenantSummary> summaries = new HashMap<>();
+  final Map<Long, byte[]> savedQueues = new HashMap<>();
   final Map<UUID, LimitsRow> limits = new HashMap<>();
 
   /** By partition, then by first offset. */
@@ -139,6 +142,8 @@ final class MemoryTables {
     commit.traces.forEach(row -> traces.put(row.id(), row));
     commit.limits.forEach(
         row -> limits.compute(row.tenant(), (_, _) -> row.json() == null ? null : row));
+    commit.savedQueuesGone.forEach(savedQueues::remove);
+    commit.savedQueues.forEach(row -> savedQueues.put(row.queueId(), row.state()));
     commit.summariesGone.forEach(summaries::remove);
     commit.summaries.forEach(row -> summaries.put(row.tenant(), row.summary()));
     clock = commit.clock == null ? clock : commit.clock;
@@ -158,6 +163,7 @@ final class MemoryTables {
         copies.put(key, row.frame());
       }
     }
+    rows.retries.forEach(row -> retries.put(new CursorKey(row.partitionId(), row.groupId()), row));
     rows.rates.forEach(row -> rates.put(new CursorKey(row.partitionId(), row.groupId()), row));
   }
 
@@ -181,7 +187,10 @@ final class MemoryTables {
         row.failures(),
         row.firstDeliveredMicros(),
         copy == null ? 0 : copy.length,
-        row.deferred());
+        row.deferred(),
+        row.unanswered(),
+        row.leaseSize(),
+        row.alone());
   }
 
   static OpenKey keyOf(OpenRow row) {

@@ -207,7 +207,8 @@ class OldSnapshotIT {
   private static void renewal(Commit commit, int n) {
     commit.cursor(cursor(1_000, n));
     (n == 1 ? commit.open.opened : commit.open.changed)
-        .add(new OpenRow(1_000, 1, 0, 0, 0, 0, 0, 0, 0, true, 0, n, 1, 0, 0, 0, false));
+        .add(
+            new OpenRow(1_000, 1, 0, 0, 0, 0, 0, 0, 0, true, 0, n, 1, 0, 0, 0, false, 0, 0, false));
   }
 
   private static void checkpoint(Commit commit, int n) {

@@ -25,11 +25,14 @@ import dev.queencell.broker.store.Rows.DeadLetterRow;
 import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Rows.HashRow;
 import dev.queencell.broker.store.Rows.HighestIds;
+import dev.queencell.broker.store.Rows.LimitsRow;
 import dev.queencell.broker.store.Rows.OpenKey;
 import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Rows.RateRow;
+import dev.queencell.broker.store.Rows.RetryRow;
+import dev.queencell.broker.store.Rows.SavedQueueRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
 import dev.queencell.broker.store.Rows.TraceRow;
 import dev.queencell.broker.store.Segment;
@@ -41,13 +44,16 @@ import dev.queencell.broker.store.Timeline;
 import java.nio.ByteBuffer;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -345,10 +351,49 @@ abstract class StorageContract extends StorageFixture {
     write(commit -> commit.cursor(cursor(2, 0, 0)));
     var logs = new ArrayList<RateRow>();
     try (var stored = reader.queues()) {
-      stored.cursors(new long[] {id}, _ -> {}, logs::add);
+      stored.cursors(new long[] {id}, _ -> {}, logs::add, _ -> {});
     }
     assertEquals(1, logs.size());
     assertArrayEquals(keys(5), logs.getFirst().log());
+  }
+
+  @Test
+  void aCursorKeepsItsRetryStateThroughCommitsWithoutOne() throws SQLException {
+    var retry = new RetryRow(id, id, 2, 9, start);
+    write(commit -> commit.cursor(cursor(1, -1, 0)), commit -> commit.open.retries.add(retry));
+    write(commit -> commit.cursor(cursor(2, 0, 0)));
+    var retries = new ArrayList<RetryRow>();
+    try (var stored = reader.queues()) {
+      stored.cursors(new long[] {id}, _ -> {}, _ -> {}, retries::add);
+    }
+    assertEquals(List.of(retry), retries);
+  }
+
+  @Test
+  void aQueueComesWithItsSavedStateUntilThatIsDeleted() throws SQLException {
+    write(commit -> commit.savedQueues.add(new SavedQueueRow(id, keys(5))));
+    assertArrayEquals(keys(5), savedState());
+    write(commit -> commit.savedQueuesGone.add(id));
+    assertNull(savedState());
+  }
+
+  private byte[] savedState() throws SQLException {
+    var states = new HashMap<Long, byte[]>();
+    try (var stored = reader.queues()) {
+      stored.queues(List.of(tenant), (row, state) -> states.put(row.id(), state));
+    }
+    return states.get(id);
+  }
+
+  @Test
+  void aTenantHasItsLastLimitsUntilTheyAreDeleted() throws SQLException {
+    for (var json : Arrays.asList("{}", "{\"max_queues\": 3}", null)) {
+      write(commit -> commit.limits.add(new LimitsRow(tenant, json)));
+      try (var snapshot = storage().snapshot()) {
+        var own = snapshot.limits().stream().filter(row -> row.tenant().equals(tenant));
+        assertEquals(Stream.ofNullable(json).toList(), own.map(LimitsRow::json).toList());
+      }
+    }
   }
 
   private boolean happened(Commit commit) throws SQLException {

@@ -130,7 +130,7 @@ abstract class StorageFixture {
   List<Record> queuesAndGroups() throws SQLException {
     var rows = new ArrayList<Record>();
     try (var stored = reader.queues()) {
-      stored.queues(List.of(tenant), rows::add);
+      stored.queues(List.of(tenant), (row, _) -> rows.add(row));
       stored.groups(new long[] {id}, rows::add);
     }
     return rows;
@@ -156,7 +156,7 @@ abstract class StorageFixture {
   CursorRow storedCursor() throws SQLException {
     var all = new HashMap<Long, CursorRow>();
     try (var queues = reader.queues()) {
-      queues.cursors(new long[] {id}, row -> all.put(row.partitionId(), row), _ -> {});
+      queues.cursors(new long[] {id}, row -> all.put(row.partitionId(), row), _ -> {}, _ -> {});
     }
     return all.get(id);
   }
@@ -181,13 +181,17 @@ abstract class StorageFixture {
         50 + n,
         60 + n,
         copyBytes,
-        false);
+        false,
+        2,
+        3,
+        true);
   }
 
   /** A deferred message, with its key and its due time. */
   OpenRow deferred(long offset, long key, long dueMicros) {
     return new OpenRow(
-        id, id, offset, key, key, start, 3, 0, 0, false, 0, dueMicros, 0, 0, 0, 0, true);
+        id, id, offset, key, key, start, 3, 0, 0, false, 0, dueMicros, 0, 0, 0, 0, true, 2, 3,
+        true);
   }
 
   List<OpenRow> storedOpen() throws SQLException {

@@ -43,6 +43,7 @@ final class Invariants {
     durable.cursors(
         partitionIds,
         row -> storedCursors.put(List.of(row.partitionId(), row.groupId()), row),
+        _ -> {},
         _ -> {});
     storage
         .view()
@@ -64,6 +65,11 @@ final class Invariants {
     term.parts.directory.queues().forEach(invariants::check);
     invariants.checkCounts();
     invariants.checkLedger();
+    storage
+        .queues()
+        .queues(
+            term.tenants.loaded().stream().map(tenant -> tenant.id).toList(),
+            (row, saved) -> require(saved == null, "a loaded queue has no saved state", row));
     storage.view().tenants(invariants::checkPresence);
     invariants.checkCursorsOfAbsent(storage);
   }
@@ -81,7 +87,8 @@ final class Invariants {
     }
     var durable = storage.queues();
     var queues = new ArrayList<Long>();
-    durable.queues(List.copyOf(term.tenants.summariesById().keySet()), row -> queues.add(row.id()));
+    durable.queues(
+        List.copyOf(term.tenants.summariesById().keySet()), (row, _) -> queues.add(row.id()));
     queues.removeIf(id -> term.queues.find(id) != null);
     var queueIds = queues.stream().mapToLong(Long::longValue).toArray();
     var groups = new HashSet<Long>();
@@ -95,6 +102,7 @@ final class Invariants {
                 !lags(row) || !groups.contains(row.groupId()),
                 "an absent cursor is in its row",
                 row),
+        _ -> {},
         _ -> {});
   }
 

@@ -17,7 +17,7 @@ import java.util.UUID;
 public enum PlantedFault {
   NONE,
 
-  /** A cursor that has completed seven messages passes the eighth too. */
+  /** A cursor that has completed three messages passes the fourth too. */
   CURSOR_SKIPS {
     @Override
     void afterPass(Term term) {
@@ -88,7 +88,7 @@ public enum PlantedFault {
   void afterPass(Term term) {}
 
   private static boolean skips(GroupCursor cursor) {
-    return cursor.committed == 6 && cursor.processing() == 0 && cursor.hasPending();
+    return cursor.committed == 2 && cursor.processing() == 0 && cursor.hasPending();
   }
 
   private static List<GroupCursor> cursors(WriterParts writer, UUID tenant) {

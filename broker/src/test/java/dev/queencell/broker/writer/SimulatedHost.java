@@ -27,6 +27,8 @@ final class SimulatedHost implements Host {
   /** Whether the next terms have a journal's thread. */
   boolean overlapsCommits;
 
+  boolean unloadsAtOnce;
+
   CpuGauge cpu = () -> false;
 
   private final VirtualClock clock;
@@ -66,6 +68,11 @@ final class SimulatedHost implements Host {
   @Override
   public int loggedCursorsMin() {
     return 2;
+  }
+
+  @Override
+  public boolean unloadsAtOnce() {
+    return unloadsAtOnce;
   }
 
   @Override

@@ -4,8 +4,11 @@ import dev.queencell.broker.engine.RetentionCommands.Head;
 import dev.queencell.broker.engine.RetentionCommands.Start;
 import dev.queencell.broker.journal.MemoryStorage;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
+import dev.queencell.broker.writer.state.Partition;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /** Does for the storage in memory what retention's thread does in SQL. The writer decides. */
 final class SimulatedRetention {
@@ -31,6 +34,15 @@ final class SimulatedRetention {
         storage.segmentsOf(each.start().partitionId()).headMap(each.start().firstOffset()).clear();
       }
       term.tell(null, _ -> retention.swept(dead)).join();
+    }
+    var unused = new ArrayList<Partition>();
+    if (retention.unused.drainTo(unused) > 0) {
+      var needed =
+          unused.stream()
+              .filter(one -> one.deadLetters > 0)
+              .map(one -> one.id)
+              .collect(Collectors.toSet());
+      term.ask(null, _ -> retention.removeUnused(unused, needed)).join();
     }
   }
 

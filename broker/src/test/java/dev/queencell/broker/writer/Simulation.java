@@ -154,6 +154,21 @@ public final class Simulation implements AutoCloseable {
     restart();
   }
 
+  /** Restarts the broker with or without {@code Host.unloadsAtOnce}. */
+  public synchronized void restartUnloadingAtOnce(boolean atOnce) {
+    host.unloadsAtOnce = atOnce;
+    restart();
+  }
+
+  /** Empties the cache of segments, as the traffic of other tenants would. */
+  public synchronized void evictSegments() {
+    term.parts.cache.drop(Set.copyOf(term.queues.all()));
+    term.queues
+        .all()
+        .forEach(
+            queue -> queue.partitions.values().forEach(one -> one.uncacheBelow(Long.MAX_VALUE)));
+  }
+
   /** Gives a queue partitions until the ledger refuses one; returns their number. */
   public synchronized int fillLedger(UUID tenant, String queue) {
     for (int made = 0; ; made++) {

@@ -83,6 +83,7 @@ BEGIN
   INSERT INTO queen.deleted_queue_names (tenant, name) SELECT id, '7' FROM t;
   INSERT INTO queen.dead_letter_sums SELECT n, n, 1, 7 FROM t;
   INSERT INTO queen.tenant_limits SELECT id, '{}' FROM t;
+  INSERT INTO queen.saved_queues SELECT n, '7' FROM t;
   INSERT INTO queen.absent_tenants SELECT id, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7, '7', 7, '[]' FROM t;
   INSERT INTO queen.trace_sums SELECT id, 7 FROM t;
 

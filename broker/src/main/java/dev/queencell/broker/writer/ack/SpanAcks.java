@@ -250,8 +250,9 @@ final class SpanAcks implements Acks {
         decision.committed() != cursor.committed || decision.retries() != cursor.retries;
     if (givenBack && released && decision.committed() < cursor.attemptBase) {
       cursor.attempts = Math.max(0, cursor.attempts - 1);
-    } else {
+    } else if (cursor.unanswered > 0) {
       cursor.unanswered = 0;
+      cursor.markDirty();
     }
     cursor.committed = decision.committed();
     cursor.retries = decision.retries();

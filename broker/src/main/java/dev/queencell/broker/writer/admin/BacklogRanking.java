@@ -3,6 +3,7 @@ package dev.queencell.broker.writer.admin;
 import dev.queencell.broker.engine.GroupCommands.GroupBacklog;
 import dev.queencell.broker.engine.GroupCommands.ListedBacklogs;
 import dev.queencell.broker.engine.GroupState;
+import dev.queencell.broker.engine.Metering.QueueDepth;
 import dev.queencell.broker.store.TenantSummary;
 import dev.queencell.broker.store.TenantSummary.Lag;
 import dev.queencell.broker.writer.state.Group;
@@ -15,11 +16,9 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
-import java.util.SequencedMap;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -32,9 +31,8 @@ import java.util.stream.Stream;
  * <p>A group is <em>dormant</em> after a day without a pop, an acknowledgement or a message; it
  * only adds to one sum. The other groups with a backlog take turns for the places: first by plan
  * and by whether a consumer is there, then by tenant. So neither many tenants of one plan, nor many
- * groups of one tenant, nor many healthy groups hide a consumer that has died. An absent tenant
- * takes its turn with the group that was most urgent when the tenant left; its other groups add to
- * the sums.
+ * groups of one tenant, nor many healthy groups hide a consumer that has died. An unloaded tenant
+ * takes its turns with {@link SeriesCopies}; groups without a copy add to the sums.
  */
 public final class BacklogRanking {
   private static final long DORMANT_MICROS = TimeUnit.DAYS.toMicros(1);
@@ -47,6 +45,9 @@ public final class BacklogRanking {
    * Partitions whose next message's age is looked up; the groups with a backlog share them evenly.
    */
   private static final int AGES_MAX = 2_000;
+
+  /** The same for one group of an unloaded tenant. */
+  private static final int COPIED_CURSORS_MAX = 16;
 
   /** Of groups without a consumer, the one that lost it last; of all others, the largest. */
   private static final Comparator<Count> URGENT_FIRST =
@@ -62,10 +63,14 @@ public final class BacklogRanking {
   private final GroupStates states;
 
   /**
-   * The most urgent group of each tenant that has left in this term, until it is dormant; oldest
-   * first.
+   * The groups with a backlog, and the queues with dead letters, of tenants that left in the last
+   * day.
    */
-  private final SequencedMap<UUID, Count> ofAbsent = new LinkedHashMap<>();
+  private final SeriesCopies<Count> unloadedGroups =
+      new SeriesCopies<>(
+          count -> count.copy == null ? 1 : Math.max(1, count.copy.cursors().size()));
+
+  private final SeriesCopies<QueueDepth> unloadedDeadLetters = new SeriesCopies<>(_ -> 1);
 
   public BacklogRanking(
       OpenCommit commit, QueueDirectory directory, Tenants tenants, GroupStates states) {
@@ -117,8 +122,8 @@ public final class BacklogRanking {
     long nowMicros = commit.nowMicros();
     var counts = new ArrayList<Count>();
     directory.queues().forEach(queue -> count(queue, nowMicros, counts));
-    ofAbsent.values().removeIf(count -> !isShown(count, nowMicros));
-    counts.addAll(ofAbsent.values());
+    var copies = unloadedGroups.all().stream().filter(count -> isShown(count, nowMicros)).toList();
+    counts.addAll(copies);
     var lagging = new ArrayList<Count>();
     var dormant = new ArrayList<Count>();
     var caughtUp = new ArrayList<Count>();
@@ -147,7 +152,7 @@ public final class BacklogRanking {
         listed,
         sum(ranked.stream().skip(shown))
             + sumOfAbsent(lag -> nowMicros < lag.dormantAtMicros())
-            - sum(ofAbsent.values().stream()),
+            - sum(copies.stream()),
         sum(dormant.stream()) + sumOfAbsent(lag -> nowMicros >= lag.dormantAtMicros()));
   }
 
@@ -168,39 +173,73 @@ public final class BacklogRanking {
   }
 
   /**
-   * Keeps a copy of a tenant's most urgent group among those that leave memory.
+   * Copies the series of some queues that leave memory.
    *
-   * @return the backlogs of the queues that leave now
+   * @return the backlogs of those queues
    */
   public Lag leave(UUID tenant, Collection<Queue> queues) {
     long nowMicros = commit.nowMicros();
-    if (!tenants.isUnloaded(tenant)) {
-      ofAbsent.remove(tenant);
-    }
-    while (!ofAbsent.isEmpty() && nowMicros >= ofAbsent.firstEntry().getValue().dormantAtMicros()) {
-      ofAbsent.pollFirstEntry();
-    }
-    var kept = ofAbsent.get(tenant);
+    unloadedGroups.expire(nowMicros);
+    unloadedDeadLetters.expire(nowMicros);
     var counts = lagging(queues);
-    counts.stream()
-        .filter(count -> count.group != null && nowMicros < count.dormantAtMicros())
-        .min(URGENT_FIRST)
-        .filter(count -> kept == null || URGENT_FIRST.compare(count, kept) < 0)
-        .ifPresent(
-            one -> {
-              var copy = states.of(one.group, longest(one.group, 1));
-              ofAbsent.put(
-                  tenant,
-                  new Count(
-                      one.queue,
-                      null,
-                      copy,
-                      one.messages,
-                      Consumer.ABSENT,
-                      one.seenMicros,
-                      one.pushedMicros));
-            });
+    int room = unloadedGroups.room(tenant);
+    int cursorsMax = Math.clamp(room / Math.max(1, counts.size()), 1, COPIED_CURSORS_MAX);
+    var groups =
+        counts.stream()
+            .filter(count -> nowMicros < count.dormantAtMicros())
+            .sorted(URGENT_FIRST)
+            .limit(room)
+            .map(count -> copy(count, cursorsMax));
+    unloadedGroups.add(tenant, groups, URGENT_FIRST, nowMicros + DORMANT_MICROS);
+    var depths =
+        queues.stream()
+            .filter(queue -> queue.deadLetters.get() > 0)
+            .map(queue -> new QueueDepth(tenant, queue.key.name(), queue.deadLetters.get()));
+    unloadedDeadLetters.add(
+        tenant,
+        depths,
+        Comparator.comparingLong(QueueDepth::deadLetters).reversed(),
+        nowMicros + DORMANT_MICROS);
     return lag(counts);
+  }
+
+  private Count copy(Count count, int cursorsMax) {
+    if (count.group == null) {
+      return count;
+    }
+    var state = states.of(count.group, longest(count.group, cursorsMax));
+    return new Count(
+        count.queue,
+        null,
+        state,
+        count.messages,
+        Consumer.ABSENT,
+        count.seenMicros,
+        count.pushedMicros);
+  }
+
+  /** Drops the copies of a tenant that is loaded again. */
+  public void dropCopies(UUID tenant) {
+    unloadedGroups.remove(tenant);
+    unloadedDeadLetters.remove(tenant);
+  }
+
+  /**
+   * The dead letters of an unloaded tenant by queue; the rest has an empty name. For any thread.
+   */
+  public List<QueueDepth> deadLetters(UUID tenant, TenantSummary.DeadLetters sum) {
+    if (sum.count() == 0) {
+      return List.of();
+    }
+    var depths = new ArrayList<>(unloadedDeadLetters.of(tenant));
+    if (depths.isEmpty()) {
+      depths.add(new QueueDepth(tenant, sum.deepestQueue(), sum.deepestCount()));
+    }
+    long rest = sum.count() - depths.stream().mapToLong(QueueDepth::deadLetters).sum();
+    if (rest > 0) {
+      depths.add(new QueueDepth(tenant, "", rest));
+    }
+    return depths;
   }
 
   /** The backlogs of a resident tenant. */

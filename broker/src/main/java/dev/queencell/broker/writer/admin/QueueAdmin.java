@@ -73,6 +73,9 @@ public record QueueAdmin(
     for (var partition : queue.partitions.values()) {
       retention.watchAnew(partition);
       for (var cursor : partition.cursors()) {
+        if (cursor.awaitsRetry()) {
+          cursor.markDirty();
+        }
         cursor.endSuspension();
         cursor.reconsider();
       }

@@ -294,8 +294,10 @@ public record Cursors(
   }
 
   private static void write(GroupCursor placed) {
-    if (placed.committed >= placed.partition.firstOffset && !placed.gone) {
-      // Without a row the cursor would be at the beginning after a restart.
+    // Without a row, a subscriber starts at the beginning, and any other group is placed anew.
+    boolean needsRow =
+        placed.committed >= placed.partition.firstOffset || !placed.group.subscribes();
+    if (needsRow && !placed.gone) {
       placed.markDirty();
     }
     placed.markReady();
@@ -392,7 +394,11 @@ public record Cursors(
       group.consumers.touch(partition.name);
       return null;
     }
-    return add(group, partition, partition.firstOffset - 1);
+    var cursor = add(group, partition, partition.firstOffset - 1);
+    if (!group.subscribes()) {
+      cursor.markDirty();
+    }
+    return cursor;
   }
 
   /** Changes the instant from which a group subscribes; moves no cursor. */

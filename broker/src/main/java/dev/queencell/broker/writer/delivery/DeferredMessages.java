@@ -7,6 +7,14 @@ import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.SqlFunction;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.StateInput;
+import dev.queencell.broker.writer.state.StateOutput;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -50,9 +58,6 @@ public final class DeferredMessages {
   private final OpenCommit commit;
   private final ColdReader reader;
   private final Roaring64NavigableMap offsets = new Roaring64NavigableMap(false, false);
-
-  /** The messages that are {@link OpenMessage#alone}, which no row says. */
-  private final Roaring64NavigableMap alone = new Roaring64NavigableMap(false, false);
 
   private final List<Read> reads = new ArrayList<>(0);
   private int count;
@@ -154,10 +159,7 @@ public final class DeferredMessages {
   }
 
   /** Counts a row as deferred that is stored, or that the open commit stores. */
-  void add(OpenRow row, boolean comesAlone) {
-    if (comesAlone) {
-      alone.addLong(row.offset());
-    }
+  void add(OpenRow row) {
     offsets.addLong(row.offset());
     if (++additions % 4_096 == 0) {
       offsets.runOptimize();
@@ -182,6 +184,44 @@ public final class DeferredMessages {
     upcoming = stored.first;
   }
 
+  void restore(StateInput in) {
+    try {
+      offsets.deserialize(new DataInputStream(new ByteArrayInputStream(in.bytes())));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    count = offsets.getIntCardinality();
+    charge(in.number());
+    oldestMicros = in.number();
+    nextReviewMicros = in.number();
+    dueCount = in.integer();
+    loaded = new DueKey(in.number(), in.number());
+    counted = new DueKey(in.number(), in.number());
+    firstDue = in.optional(in::row);
+    upcoming = in.optional(in::row);
+    outdated = in.flag();
+  }
+
+  void save(StateOutput out) {
+    var bitmap = new ByteArrayOutputStream();
+    offsets.runOptimize();
+    try {
+      offsets.serialize(new DataOutputStream(bitmap));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    out.bytes(bitmap.toByteArray())
+        .number(bytes)
+        .number(oldestMicros)
+        .number(nextReviewMicros)
+        .number(dueCount);
+    out.number(loaded.dueMicros())
+        .number(loaded.offset())
+        .number(counted.dueMicros())
+        .number(counted.offset());
+    out.optional(firstDue, out::row).optional(upcoming, out::row).flag(outdated);
+  }
+
   private static OpenRow earlier(OpenRow one, OpenRow other) {
     return one == null || (other != null && DueKey.of(other).compareTo(DueKey.of(one)) < 0)
         ? other
@@ -196,7 +236,6 @@ public final class DeferredMessages {
 
   private void remove(OpenRow row) {
     offsets.removeLong(row.offset());
-    alone.removeLong(row.offset());
     charge(-row.copyBytes() - ROW_OVERHEAD_BYTES);
     dueCount -= DueKey.of(row).compareTo(counted) <= 0 ? 1 : 0;
     outdated |= row.offset() == first(row).offset();
@@ -214,7 +253,6 @@ public final class DeferredMessages {
   /** Forgets all messages, and writes nothing. */
   void clear() {
     offsets.clear();
-    alone.clear();
     charge(-bytes);
     count = 0;
     dueCount = 0;
@@ -241,7 +279,6 @@ public final class DeferredMessages {
     var closed = offsetsAt(countBelow(offset + 1), count);
     for (long each : closed) {
       offsets.removeLong(each);
-      alone.removeLong(each);
       if (hasRow.test(each)) {
         cursor.deleteRow(each);
       }
@@ -295,9 +332,9 @@ public final class DeferredMessages {
   }
 
   private void load(OpenRow row) {
-    boolean comesAlone = alone.contains(row.offset());
+
     remove(row);
-    cursor.keep(row, commit.nowMicros()).alone = comesAlone;
+    cursor.keep(row, commit.nowMicros());
   }
 
   /** Reads the rows of those offsets that are still deferred when the read ends. */

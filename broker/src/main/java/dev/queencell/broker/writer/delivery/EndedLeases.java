@@ -66,7 +66,7 @@ public final class EndedLeases {
     return budget.use();
   }
 
-  public boolean keepsAnyOf(GroupCursor cursor) {
+  boolean keepsAnyOf(GroupCursor cursor) {
     return byCursor.containsKey(cursor);
   }
 

@@ -5,6 +5,8 @@ import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.writer.state.Alarms;
+import dev.queencell.broker.writer.state.StateInput;
+import dev.queencell.broker.writer.state.StateOutput;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -19,7 +21,7 @@ import java.util.UUID;
  * keys of its messages, so that an acknowledgement finds its offset without a read. The deadline is
  * monotonic: a jump of the wall clock neither ends a lease early nor holds it for ever.
  *
- * <p>A lease that was loaded from PostgreSQL has no keys until they are read back.
+ * <p>A lease that was loaded after a crash has no keys until they are read back.
  */
 public final class Lease {
   /** Above so many messages, a map from keys to offsets is cheaper than a scan. */
@@ -42,15 +44,15 @@ public final class Lease {
   /** The {@link #heapBytes} that the ledger knows of. */
   int chargedBytes;
 
-  /** Who popped; null for a lease that was loaded, since no row stores it. */
+  /** Who popped; null after a crash. */
   public Caller holder;
 
   /** The lease is relaxed and not stored yet, see {@link Leases}. */
   public boolean unwritten;
 
   /**
-   * The number of the pop that it was given to, since pops may name the same lease; 0 for one that
-   * was loaded.
+   * The number of the pop that it was given to, since pops may name the same lease; 0 after a
+   * crash.
    */
   public long popNumber;
 
@@ -209,5 +211,24 @@ public final class Lease {
 
   private boolean matches(int index, TransactionKey key) {
     return keys[2 * index] == key.high() && keys[2 * index + 1] == key.low();
+  }
+
+  /** Saves all but id, end and deadline. */
+  void save(StateOutput out) {
+    out.optional(holder, out::caller).number(popNumber).number(completed).flag(skips);
+    out.optional(transacted, bits -> out.bytes(bits.toByteArray()));
+    out.optional(keys, out::numbers).optional(offsets, out::numbers);
+  }
+
+  Lease restore(StateInput in) {
+    holder = in.optional(in::caller);
+    popNumber = in.number();
+    completed = in.number();
+    skips = in.flag();
+    transacted = in.optional(() -> BitSet.valueOf(in.bytes()));
+    keys = in.optional(in::numbers);
+    offsets = in.optional(in::numbers);
+    count = offsets == null ? 0 : offsets.length;
+    return this;
   }
 }

@@ -8,8 +8,6 @@ import dev.queencell.broker.store.QueueOptions;
  * so that later messages are delivered. The messages of a larger lease come again one by one, since
  * only the expiry of a lease for one message shows which is at fault.
  *
- * <p>The count beyond {@code retryLimit} is in memory only; a new term starts at 0.
- *
  * @param retries counted towards {@code retryLimit}
  * @param unanswered leases in a row that have expired
  * @param oneByOne the lease's messages come again in a lease each

@@ -10,6 +10,8 @@ import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.GroupCursor.Suspension;
 import dev.queencell.broker.writer.state.QueueMinutes;
+import dev.queencell.broker.writer.state.StateInput;
+import dev.queencell.broker.writer.state.StateOutput;
 import dev.queencell.broker.writer.state.WriterClock;
 import dev.queencell.broker.writer.tenant.Ledger;
 import java.time.Instant;
@@ -18,6 +20,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Indexes the live leases by id, and expires, renews and releases them. One id may cover cursors of
@@ -71,9 +75,14 @@ public final class Leases {
     return clock.time.microsAt(deadlineNanos);
   }
 
-  /** What is left of a stored lease, and no more than a lease may be given. */
-  long leftNanos(long untilMicros) {
-    return Math.clamp(untilMicros - clock.now(), 0, Limits.LEASE_SECONDS_MAX * 1_000_000L) * 1_000;
+  /** The monotonic time of a stored deadline, which may have passed. */
+  long nanosAt(long micros) {
+    return clock.time.nanosAt(micros);
+  }
+
+  /** The same for a lease, which lasts no longer than one may be given. */
+  long deadlineNanos(long untilMicros) {
+    return nanosAt(Math.min(untilMicros, clock.now() + Limits.LEASE_SECONDS_MAX * 1_000_000L));
   }
 
   /** The wall time after so many nanoseconds. */
@@ -90,7 +99,7 @@ public final class Leases {
         lease.unwritten
             ? Math.min(lease.deadlineNanos, clock.nanoTime() + YOUNG_NANOS)
             : lease.deadlineNanos;
-    lease.alarm = clock.at(first, () -> due(cursor, lease));
+    lease.alarm = clock.at(first, cursor.partition.id, () -> due(cursor, lease));
   }
 
   private void due(SpanCursor cursor, Lease lease) {
@@ -102,7 +111,7 @@ public final class Leases {
         cursor.markDirty();
       }
       // The lease was extended meanwhile, or is relaxed and has just been written.
-      lease.alarm = clock.at(lease.deadlineNanos, () -> due(cursor, lease));
+      lease.alarm = clock.at(lease.deadlineNanos, cursor.partition.id, () -> due(cursor, lease));
       return;
     }
     expire(cursor);
@@ -124,10 +133,9 @@ public final class Leases {
     if (decision.oneByOne()) {
       cursor.singlyUpTo = lease.end;
     }
-    if (decision.retries() != cursor.retries) {
-      cursor.retries = decision.retries();
-      cursor.markDirty();
-    }
+    cursor.retries = decision.retries();
+    // A load takes a lease that is still in its row for one whose expiry has not been counted.
+    cursor.markDirty();
     cursor.markReady();
   }
 
@@ -183,9 +191,9 @@ public final class Leases {
   }
 
   /** Gives no lease on a partition before an instant. */
-  public void suspend(SpanCursor cursor, Suspension.Why why, long untilNanos) {
+  public void suspend(GroupCursor cursor, Suspension.Why why, long untilNanos) {
     reader.drop(cursor);
-    cursor.suspend(why, clock.at(untilNanos, cursor::resume));
+    cursor.suspend(why, clock.at(untilNanos, cursor.partition.id, cursor::resume));
   }
 
   /** Reads the keys of a lease that was loaded without them; one answer has held these messages. */
@@ -286,5 +294,30 @@ public final class Leases {
         cursor.giveBack(pop.leaseId(), 0);
       }
     }
+  }
+
+  /** Whether {@link EndedLeases} keeps a lease of a cursor. */
+  boolean hasEnded(SpanCursor cursor) {
+    return ended.keepsAnyOf(cursor);
+  }
+
+  /** Saves a span's live and ended leases. */
+  void save(SpanCursor cursor, StateOutput out) {
+    Consumer<Lease> save =
+        lease ->
+            lease.save(out.id(lease.id).number(lease.end).number(microsAt(lease.deadlineNanos)));
+    out.optional(cursor.lease, save).each(ended.of(cursor), save);
+  }
+
+  /** Restores them; the live lease replaces the one of the cursor's row, which says less. */
+  void restore(SpanCursor cursor, StateInput in) {
+    Supplier<Lease> read =
+        () -> new Lease(in.id(), in.number(), deadlineNanos(in.number())).restore(in);
+    if (in.flag()) {
+      release(cursor);
+      cursor.lease = read.get();
+      watch(cursor);
+    }
+    in.each(() -> ended.add(cursor, read.get()));
   }
 }

@@ -4,6 +4,8 @@ import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.StateInput;
+import dev.queencell.broker.writer.state.StateOutput;
 
 /**
  * Defers the delayed messages at the head of a {@code shared} partition without waiting for a pop.
@@ -108,5 +110,15 @@ final class LookAhead {
       cursor.passDeferred(message, walk.only(segment, next));
     }
     nextMicros = now;
+  }
+
+  void save(StateOutput out) {
+    out.number(stoppedAt).number(stoppedAtDueMicros).number(nextMicros);
+  }
+
+  LookAhead restore(StateInput in) {
+    stopAt(in.number(), in.number());
+    nextMicros = in.number();
+    return this;
   }
 }

@@ -5,6 +5,7 @@ import dev.queencell.broker.engine.ReadPosition;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.rule.DeliveryLog;
+import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Rows.CopyRow;
 import dev.queencell.broker.store.Rows.CursorRow;
@@ -21,7 +22,10 @@ import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Seek;
+import dev.queencell.broker.writer.state.StateInput;
+import dev.queencell.broker.writer.state.StateOutput;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.UUID;
@@ -369,8 +373,7 @@ public final class MessageCursor extends GroupCursor {
     int room = log.room(now, limit, rateWindowMicros());
     if (room == 0) {
       long free = log.nextRoomMicros(limit, rateWindowMicros());
-      reader.drop(this);
-      suspend(Suspension.Why.RATE, timeouts.alarmAt(free, this::resume));
+      suspendUntil(Suspension.Why.RATE, free);
     }
     return room;
   }
@@ -447,7 +450,7 @@ public final class MessageCursor extends GroupCursor {
   private void storeDeferred(OpenMessage message) {
     message.deferred = true;
     changed(message);
-    deferred().add(message.toRow(this), message.alone);
+    deferred().add(message.toRow(this));
   }
 
   /** Gives the row of a message in memory a copy, so that the message's segment may go. */
@@ -480,7 +483,7 @@ public final class MessageCursor extends GroupCursor {
     }
     var durable = open.visible().stream().filter(message -> !message.dirty);
     for (var message : durable.limit(MessageTimeouts.COMMIT_MESSAGES_MAX).toList()) {
-      shelved.add(message.toRow(this), message.alone, message.unanswered);
+      shelved.add(message.toRow(this));
       release(message);
     }
     // The bound that the cursor has met may be one that holds only new messages back.
@@ -514,6 +517,14 @@ public final class MessageCursor extends GroupCursor {
     unlist(waiting);
     waiting.become(State.VISIBLE);
     list(waiting);
+  }
+
+  /** Has the messages of a lease come again one by one. */
+  void singleOut(UUID leaseId) {
+    for (var message : open.of(leaseId)) {
+      message.alone = true;
+      changed(message);
+    }
   }
 
   /** Completes an open message. */
@@ -592,7 +603,7 @@ public final class MessageCursor extends GroupCursor {
     if (at != Long.MAX_VALUE && (alarm == null || at < alarmMicros)) {
       cancelAlarm();
       alarmMicros = at;
-      alarm = timeouts.alarmAt(at, this::ring);
+      alarm = timeouts.alarmAt(at, this, this::ring);
     }
     if (open.size() == 0) {
       open = OpenMessages.NONE;
@@ -644,6 +655,9 @@ public final class MessageCursor extends GroupCursor {
 
   @Override
   public long wakeMicros() {
+    if (starved) {
+      return 0;
+    }
     return alarm == null ? Long.MAX_VALUE : alarmMicros;
   }
 
@@ -882,9 +896,9 @@ public final class MessageCursor extends GroupCursor {
 
   public void load(OpenRow row, long nowMicros) {
     if (row.deferred()) {
-      deferred().add(row, false);
+      deferred().add(row);
     } else if (isVisible(row, nowMicros)) {
-      shelved().add(row, false, 0);
+      shelved().add(row);
     } else {
       keep(row, nowMicros);
     }
@@ -915,5 +929,71 @@ public final class MessageCursor extends GroupCursor {
   public void load(RateRow row, long nowMicros) {
     log = DeliveryLog.of(row.log(), nowMicros);
     charge();
+  }
+
+  @Override
+  public boolean hasStateToSave() {
+    return super.hasStateToSave()
+        || openCount() > 0
+        || headDueMicros != 0
+        || (lookAhead != null && wasDelivered())
+        || firstNewDueMicros() != 0;
+  }
+
+  @Override
+  public void save(StateOutput out) {
+    super.save(out);
+    out.each(
+        open.all(),
+        message ->
+            out.optional(message.holder, out::caller)
+                .row(message.toRow(this))
+                .number(message.popNumber)
+                .flag(message.state() == State.VISIBLE));
+    out.optional(deferred, _ -> deferred.save(out))
+        .optional(shelved, _ -> shelved.save(out))
+        .optional(lookAhead, _ -> lookAhead.save(out));
+    out.number(headDueMicros)
+        .number(defersFromMicros)
+        .number(shelvesAtMicros)
+        .number(beforeLookAhead);
+  }
+
+  @Override
+  public void restore(StateInput in) {
+    super.restore(in);
+    var holders = new HashMap<Caller, Caller>();
+    in.each(
+        () -> {
+          var holder = in.optional(() -> holders.computeIfAbsent(in.caller(), same -> same));
+          var message = new OpenMessage(in.row());
+          message.holder = holder;
+          message.popNumber = in.number();
+          if (in.flag()) {
+            message.become(State.VISIBLE);
+          }
+          keep(message);
+        });
+    if (in.flag()) {
+      deferred().restore(in);
+    }
+    if (in.flag()) {
+      shelved().restore(in);
+    }
+    lookAhead = in.optional(() -> new LookAhead(this).restore(in));
+    headDueMicros = in.number();
+    defersFromMicros = in.number();
+    shelvesAtMicros = in.number();
+    beforeLookAhead = in.number();
+  }
+
+  @Override
+  protected long suspendedUntilMicros() {
+    return leases.microsAt(suspension.alarm().at);
+  }
+
+  @Override
+  protected void suspendUntil(Suspension.Why why, long micros) {
+    leases.suspend(this, why, leases.nanosAt(micros));
   }
 }

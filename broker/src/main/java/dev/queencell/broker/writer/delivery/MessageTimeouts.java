@@ -65,9 +65,14 @@ public final class MessageTimeouts {
     this.deadLetters = deadLetters;
   }
 
-  /** Sets a cursor's alarm for a message time. */
-  Alarms.Alarm<Runnable> alarmAt(long micros, Runnable ring) {
-    return clock.atMicros(micros, ring);
+  /** Sets a cursor's alarm, in the order of its partition, for a message time. */
+  Alarms.Alarm<Runnable> alarmAt(long micros, MessageCursor cursor, Runnable ring) {
+    return clock.at(clock.alarmNanos(micros), cursor.partition.id, ring);
+  }
+
+  /** The same for an alarm whose order does not matter. */
+  Alarms.Alarm<Runnable> alarmAt(long micros, Runnable task) {
+    return clock.atMicros(micros, task);
   }
 
   /** When a cursor's next timeout is due; {@link Long#MAX_VALUE} for never. */
@@ -171,14 +176,18 @@ public final class MessageTimeouts {
     if (message.leaseSize == 1 || message.alone) {
       return message.leaseSize == 1;
     }
-    var held = new ArrayList<OpenMessage>();
+    var holders = new ArrayList<MessageCursor>();
+    int held = 0;
     for (var other : leases.held(cursor.tenant(), message.leaseId)) {
       if (other instanceof MessageCursor perMessage && perMessage.singlesOut()) {
-        held.addAll(perMessage.open.of(message.leaseId));
+        holders.add(perMessage);
+        held += perMessage.open.of(message.leaseId).size();
       }
     }
-    held.forEach(each -> each.alone |= held.size() > 1);
-    return held.size() == 1;
+    if (held > 1) {
+      holders.forEach(holder -> holder.singleOut(message.leaseId));
+    }
+    return held == 1;
   }
 
   /** Ends the leases and waits that are due, and starts the read for dead letters or copies. */

@@ -53,13 +53,13 @@ public final class OpenMessage {
   /** The row says that the message is deferred; it says so until the message changes. */
   boolean deferred;
 
-  /** Leases in a row that have expired. In memory only, like the following fields. */
+  /** Leases in a row that have expired. */
   public int unanswered;
 
   /** The message may have made a batch fail, so each pop that takes it takes no other message. */
   public boolean alone;
 
-  /** Who popped, and the number of that pop; null and 0 for a lease that was loaded. */
+  /** Who popped, and the number of that pop; null and 0 after a crash, since no row has them. */
   public Caller holder;
 
   public long popNumber;
@@ -94,6 +94,9 @@ public final class OpenMessage {
     failures = row.failures();
     copyBytes = row.copyBytes();
     deferred = row.deferred();
+    unanswered = row.unanswered();
+    leaseSize = row.leaseSize();
+    alone = row.alone();
     stored = true;
   }
 
@@ -177,6 +180,9 @@ public final class OpenMessage {
         failures,
         firstDeliveredMicros,
         copyBytes,
-        deferred);
+        deferred,
+        unanswered,
+        leaseSize,
+        alone);
   }
 }

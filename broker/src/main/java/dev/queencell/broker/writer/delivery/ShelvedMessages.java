@@ -9,6 +9,8 @@ import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.ScatteredRead;
 import dev.queencell.broker.writer.state.Seek;
+import dev.queencell.broker.writer.state.StateInput;
+import dev.queencell.broker.writer.state.StateOutput;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -34,16 +36,11 @@ public final class ShelvedMessages {
   private static final int RUN_BYTES = 90;
 
   /**
-   * What is kept of a message beside its offset.
+   * Consecutive offsets.
    *
-   * @param copied its row has a copy, so it keeps no segment
-   * @param alone see {@link OpenMessage#alone}
-   * @param unanswered see {@link OpenMessage#unanswered}
+   * @param copied their rows have copies, so they keep no segment
    */
-  private record Marks(boolean copied, boolean alone, int unanswered) {}
-
-  /** Consecutive offsets with the same marks. */
-  private record Run(long first, long last, Marks marks) {
+  private record Run(long first, long last, boolean copied) {
     LongStream offsets() {
       return LongStream.rangeClosed(first, last);
     }
@@ -100,7 +97,7 @@ public final class ShelvedMessages {
   long firstWithoutCopy(long from, long to) {
     return runsFrom(from)
         .takeWhile(run -> run.first < to)
-        .filter(run -> !run.marks.copied)
+        .filter(run -> !run.copied)
         .mapToLong(run -> run.first)
         .findFirst()
         .orElse(to);
@@ -128,7 +125,7 @@ public final class ShelvedMessages {
             entry -> entry != null,
             entry -> runs.higherEntry(entry.getKey()))
         .map(entry -> entry.getValue())
-        .map(run -> run.first < offset ? new Run(offset, run.last, run.marks) : run);
+        .map(run -> run.first < offset ? new Run(offset, run.last, run.copied) : run);
   }
 
   private LongStream offsetsFrom(long offset) {
@@ -136,34 +133,32 @@ public final class ShelvedMessages {
   }
 
   /** Shelves the message of a durable row. */
-  void add(OpenRow row, boolean alone, int unanswered) {
+  void add(OpenRow row) {
     first = row.offset() < firstFrom(0) ? row : first;
     if (row.copyBytes() == 0) {
       openedMicros = Math.min(openedMicros, row.openedAtMicros());
     }
-    put(row.offset(), new Marks(row.copyBytes() > 0, alone, unanswered));
+    put(row.offset(), row.copyBytes() > 0);
     charge(1, row.copyBytes());
   }
 
-  private void put(long offset, Marks marks) {
+  private void put(long offset, boolean copied) {
     var before = runs.get(offset - 1);
     var after = contains(offset + 1) ? runs.ceilingEntry(offset + 1).getValue() : null;
-    long from =
-        before != null && before.marks.equals(marks) ? runs.remove(offset - 1).first : offset;
-    long to = after != null && after.marks.equals(marks) ? after.last : offset;
-    runs.put(to, new Run(from, to, marks));
+    long from = before != null && before.copied == copied ? runs.remove(offset - 1).first : offset;
+    long to = after != null && after.copied == copied ? after.last : offset;
+    runs.put(to, new Run(from, to, copied));
   }
 
   /** Takes a shelved offset out of its run. */
-  private Marks take(long offset) {
+  private void take(long offset) {
     var run = runs.remove(runs.ceilingKey(offset));
     if (run.first < offset) {
-      runs.put(offset - 1, new Run(run.first, offset - 1, run.marks));
+      runs.put(offset - 1, new Run(run.first, offset - 1, run.copied));
     }
     if (offset < run.last) {
-      runs.put(run.last, new Run(offset + 1, run.last, run.marks));
+      runs.put(run.last, new Run(offset + 1, run.last, run.copied));
     }
-    return run.marks;
   }
 
   private void charge(int moreMessages, long moreBytes) {
@@ -215,11 +210,10 @@ public final class ShelvedMessages {
   }
 
   private OpenMessage load(OpenRow row) {
-    var marks = take(row.offset());
+    take(row.offset());
     var message = cursor.keep(row, commit.nowMicros());
     charge(-1, -row.copyBytes());
-    message.alone = marks.alone;
-    message.unanswered = marks.unanswered;
+
     return message;
   }
 
@@ -341,9 +335,7 @@ public final class ShelvedMessages {
   }
 
   private LongStream withoutCopy() {
-    return runsFrom(cursor.committed + 1)
-        .filter(run -> !run.marks.copied)
-        .flatMapToLong(Run::offsets);
+    return runsFrom(cursor.committed + 1).filter(run -> !run.copied).flatMapToLong(Run::offsets);
   }
 
   private void copyStragglers() {
@@ -366,9 +358,25 @@ public final class ShelvedMessages {
       close(alone.base(), 0);
       return;
     }
-    var marks = take(alone.base());
-    put(alone.base(), new Marks(true, marks.alone, marks.unanswered));
+    take(alone.base());
+    put(alone.base(), true);
     charge(0, alone.frames().length);
     cursor.writeCopy(alone.base(), alone);
+  }
+
+  void save(StateOutput out) {
+    out.each(runs.values(), run -> out.number(run.first).number(run.last).flag(run.copied));
+    out.number(count).number(copyBytes).number(openedMicros).optional(first, out::row);
+  }
+
+  void restore(StateInput in) {
+    in.each(
+        () -> {
+          var run = new Run(in.number(), in.number(), in.flag());
+          runs.put(run.last, run);
+        });
+    charge(in.integer(), in.number());
+    openedMicros = in.number();
+    first = in.optional(in::row);
   }
 }

@@ -4,10 +4,13 @@ import dev.queencell.broker.engine.ReadPosition;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.broker.store.Rows.RetryRow;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Seek;
+import dev.queencell.broker.writer.state.StateInput;
+import dev.queencell.broker.writer.state.StateOutput;
 import java.util.UUID;
 
 /**
@@ -36,6 +39,9 @@ public final class SpanCursor extends GroupCursor {
 
   /** Up to this offset each lease covers one message; -1 for no such offset. */
   public long singlyUpTo = -1;
+
+  /** The cursor's row has a {@link RetryRow} that is not empty. */
+  private boolean hasStoredRetry;
 
   private final Leases leases;
 
@@ -74,9 +80,14 @@ public final class SpanCursor extends GroupCursor {
   }
 
   @Override
+  public long wakeMicros() {
+    return lease == null ? Long.MAX_VALUE : leases.microsAt(lease.deadlineNanos);
+  }
+
+  @Override
   public Head head() {
     long nanoTime = leases.nanoTime();
-    boolean retrying = suspension != null && suspension.why() == Suspension.Why.RETRY;
+
     return new Head(
         nextWanted(),
         0,
@@ -86,7 +97,7 @@ public final class SpanCursor extends GroupCursor {
         lease == null ? 0 : lease.deadlineNanos - nanoTime,
         lease != null || attemptBase == nextWanted() ? attempts : 0,
         retries,
-        retrying ? Math.max(0, suspension.alarm().at - nanoTime) : 0,
+        awaitsRetry() ? Math.max(0, suspension.alarm().at - nanoTime) : 0,
         false);
   }
 
@@ -197,6 +208,14 @@ public final class SpanCursor extends GroupCursor {
     if (lease != null) {
       lease.unwritten = false;
     }
+    long retryAtMicros = awaitsRetry() ? suspendedUntilMicros() : 0;
+    long singly = singlyUpTo > committed ? singlyUpTo : -1;
+    boolean hasRetry = unanswered > 0 || singly >= 0 || retryAtMicros != 0;
+    if (hasRetry || hasStoredRetry) {
+      rows.open.retries.add(
+          new RetryRow(partition.id, group.id, unanswered, singly, retryAtMicros));
+    }
+    hasStoredRetry = hasRetry;
   }
 
   @Override
@@ -221,11 +240,47 @@ public final class SpanCursor extends GroupCursor {
     attempts = row.attempts();
     attemptBase = row.attemptBase();
     retries = row.retries();
-    long leftNanos = leases.leftNanos(row.leaseUntilMicros());
-    if (leftNanos > 0) {
+    if (row.leaseUntilMicros() != 0) {
       var id = new UUID(row.leaseHigh(), row.leaseLow());
-      lease = new Lease(id, row.leaseEnd(), leases.nanoTime() + leftNanos);
+      lease = new Lease(id, row.leaseEnd(), leases.deadlineNanos(row.leaseUntilMicros()));
       leases.watch(this);
     }
+  }
+
+  /** Restores what failed deliveries have left. */
+  public void load(RetryRow row) {
+    unanswered = row.unanswered();
+    singlyUpTo = row.singlyUpTo();
+    hasStoredRetry = true;
+    if (row.retryAtMicros() > leases.microsAt(leases.nanoTime())) {
+      suspendUntil(Suspension.Why.RETRY, row.retryAtMicros());
+    }
+  }
+
+  @Override
+  public boolean hasStateToSave() {
+    return super.hasStateToSave() || lease != null || leases.hasEnded(this);
+  }
+
+  @Override
+  public void save(StateOutput out) {
+    super.save(out);
+    leases.save(this, out);
+  }
+
+  @Override
+  public void restore(StateInput in) {
+    super.restore(in);
+    leases.restore(this, in);
+  }
+
+  @Override
+  protected long suspendedUntilMicros() {
+    return leases.microsAt(suspension.alarm().at);
+  }
+
+  @Override
+  protected void suspendUntil(Suspension.Why why, long micros) {
+    leases.suspend(this, why, leases.nanosAt(micros));
   }
 }

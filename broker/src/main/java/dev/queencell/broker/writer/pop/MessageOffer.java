@@ -293,12 +293,14 @@ public final class MessageOffer implements PopClaims.Offer {
 
   private End readNew() {
     if (pieces.isEmpty()) {
-      // Advances the cursor, so that the delayed messages that were set aside are not read again.
-      pass();
       seen.clear();
     }
-    int messages = Math.max(left, READ_AHEAD_MESSAGES);
-    reader.fetch(claims.pop::isOver, cursor, seen, next, messages);
+    reader.fetch(claims.pop::isOver, cursor, seen, next, Math.max(left, READ_AHEAD_MESSAGES));
+    if (pieces.isEmpty()) {
+      // Advances the cursor, so that the delayed messages that were set aside are not read again.
+      // The read holds the cursor by now, so it keeps its turn.
+      pass();
+    }
     return End.READING;
   }
 

@@ -99,9 +99,7 @@ public final class PopClaims {
       if (waitsForRoom(source.firstReady(group))) {
         break;
       }
-      var cursor = group.ready.remove();
-      cursor.inReady = false;
-      claim(cursor);
+      claim(group.takeReady());
     }
     return messages > before;
   }

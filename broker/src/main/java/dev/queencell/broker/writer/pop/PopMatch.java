@@ -28,7 +28,8 @@ import java.util.function.Predicate;
 public final class PopMatch {
   private static final Comparator<Group> BY_RANK =
       Comparator.<Group>comparingInt(group -> -group.queue.options.priority())
-          .thenComparingLong(group -> group.queue.served);
+          .thenComparingLong(group -> group.queue.served)
+          .thenComparingLong(group -> group.queue.id);
 
   /** The groups that got a pop or a ready partition since the last pass. */
   private final Set<GroupPops> touched;
@@ -59,6 +60,8 @@ public final class PopMatch {
     this.discovery = discovery;
     this.parked = parked;
     this.server = server;
+    // Above the numbers that queues have saved in earlier terms.
+    servings = clock.now();
   }
 
   /** Subscribes the group of a new pop, and parks the pop for the next match. */

@@ -24,8 +24,8 @@ import java.util.concurrent.TimeUnit;
  * ledger, the shorter a silence is enough. While the ledger is nearly empty, every tenant stays.
  *
  * <p>Unless memory is short, a silent tenant also stays while it has something due soon, or a
- * backlog that the metrics page shows. When memory is short, what is due waits some minutes, so
- * that a tenant is not loaded for each of its segments.
+ * backlog that the metrics page shows. When memory is short, it stays only for what is due within
+ * seconds, and not in the way of a request.
  *
  * <p>A large tenant leaves some queues at a time, and the writer serves the others in between. The
  * tenant is absent from the first step on, and its summary grows with each.
@@ -39,9 +39,7 @@ public final class Eviction {
 
   private static final long SILENCE_MICROS = TimeUnit.HOURS.toMicros(1);
 
-  /**
-   * Longer than retention's usual interval, so that a tenant that was woken for it gets a round.
-   */
+  /** Also the least time between the unloading of a tenant and its next load in the background. */
   private static final long SHORT_SILENCE_MICROS = TimeUnit.SECONDS.toMicros(10);
 
   private static final long FULL_SILENCE_MICROS = TimeUnit.SECONDS.toMicros(1);
@@ -49,8 +47,11 @@ public final class Eviction {
   /** A load takes longer with the tenant's size, and so must the silence: 35 minutes for a GiB. */
   private static final int SILENCE_MICROS_PER_BYTE = 2;
 
-  /** A tenant is not woken sooner after it has left. */
-  private static final long ABSENCE_MICROS_MIN = TimeUnit.MINUTES.toMicros(5);
+  /** A silent tenant stays for what is due within this time, unless memory is short. */
+  private static final long SOON_MICROS = TimeUnit.MINUTES.toMicros(5);
+
+  /** A stop saves the queues of the most recently used tenants, up to so much of their heap. */
+  private static final long SAVED_AT_STOP_BYTES_MAX = 32L << 20;
 
   private static final long REVIEW_MICROS = TimeUnit.SECONDS.toMicros(1);
 
@@ -67,6 +68,9 @@ public final class Eviction {
   private final TenantUnloader unloader;
   private final Residency residency;
 
+  /** See {@code Host.unloadsAtOnce}. */
+  private final boolean atOnce;
+
   /** The tenants that have been chosen, each with the sizes of its queues that have left. */
   private final Map<UUID, List<Size>> leaving = new LinkedHashMap<>();
 
@@ -79,7 +83,9 @@ public final class Eviction {
       Tenants tenants,
       Ledger ledger,
       TenantUnloader unloader,
-      Residency residency) {
+      Residency residency,
+      boolean atOnce) {
+    this.atOnce = atOnce;
     this.clock = clock;
     this.commit = commit;
     this.tenants = tenants;
@@ -104,6 +110,9 @@ public final class Eviction {
    */
   public boolean review(boolean lacked) {
     long now = commit.nowMicros();
+    if (atOnce && leaving.isEmpty() && unloadIdle(now)) {
+      return true;
+    }
     if (now < reviewAtMicros && !lacked) {
       return false;
     }
@@ -112,7 +121,7 @@ public final class Eviction {
       return false;
     }
     boolean more = !leaving.isEmpty() || choose(use, now, lacked);
-    boolean unloads = !leaving.isEmpty() && step(now + ABSENCE_MICROS_MIN);
+    boolean unloads = !leaving.isEmpty() && step(now + SHORT_SILENCE_MICROS);
     steps += unloads || (more && leaving.isEmpty()) ? 1 : 0;
     if (now >= reviewAtMicros || !leaving.isEmpty()) {
       reviewAtMicros = now + (more ? STEP_PAUSE_MICROS : REVIEW_MICROS);
@@ -141,14 +150,16 @@ public final class Eviction {
       var tenant = resident.id;
       long bytes = ledger.bytes(tenant);
       boolean isInTheWay = wantsRoom || (use.used() >= use.capacity() && residency.isAwaited());
-      if ((silence < bytes * SILENCE_MICROS_PER_BYTE && !isInTheWay)
-          || (now < resident.staysUntilMicros && !isShort(use))) {
+      boolean isEarly = silence < bytes * SILENCE_MICROS_PER_BYTE || now < resident.dueUntilMicros;
+      if ((isEarly && !isInTheWay) || (now < resident.staysUntilMicros && !isShort(use))) {
         continue;
       }
       seen++;
       seenBytes += bytes;
       if (residency.isInTransit(tenant) || unloader.isInUse(tenant)) {
         busy.add(tenant);
+      } else if (!isInTheWay && unloader.wakeMicros(tenant) < now + SHORT_SILENCE_MICROS) {
+        resident.dueUntilMicros = now + REVIEW_MICROS;
       } else if (isShort(use) || !stays(resident, now)) {
         leaving.put(tenant, new ArrayList<>());
         use = new BudgetUse(use.used() - bytes, use.capacity());
@@ -172,11 +183,35 @@ public final class Eviction {
   /** Whether a silent tenant stays although memory is not short; notes until when. */
   private boolean stays(Tenant resident, long now) {
     resident.staysUntilMicros = unloader.dormantMicros(resident.id);
-    if (now >= resident.staysUntilMicros
-        && unloader.wakeMicros(resident.id) < now + ABSENCE_MICROS_MIN) {
-      resident.staysUntilMicros = now + ABSENCE_MICROS_MIN;
+    if (now >= resident.staysUntilMicros && unloader.wakeMicros(resident.id) < now + SOON_MICROS) {
+      resident.staysUntilMicros = now + SOON_MICROS;
     }
     return now < resident.staysUntilMicros;
+  }
+
+  /**
+   * Has the term's last commit save the queues of loaded tenants, as many as a quick stop allows.
+   */
+  public void saveForStop() {
+    long bytesLeft = SAVED_AT_STOP_BYTES_MAX;
+    for (var tenant : tenants.loaded().reversed()) {
+      long bytes = ledger.bytes(tenant.id);
+      if (bytes <= bytesLeft && !unloader.isAtWork(tenant.id)) {
+        bytesLeft -= bytes;
+        unloader.save(unloader.nextQueues(tenant.id, Long.MAX_VALUE));
+      }
+    }
+  }
+
+  /** For tests: unloads each tenant that is not in use and has nothing overdue. */
+  private boolean unloadIdle(long now) {
+    var idle =
+        tenants.loaded().stream()
+            .map(tenant -> tenant.id)
+            .filter(id -> !unloader.isInUse(id) && unloader.wakeMicros(id) > now)
+            .toList();
+    idle.forEach(this::unload);
+    return !idle.isEmpty();
   }
 
   /** For tests: begins to unload a tenant that is not in use, however recent its last request. */
@@ -206,6 +241,7 @@ public final class Eviction {
     if (summaries.isEmpty()) {
       return false;
     }
+    unloader.save(queues);
     unloader.unload(summaries.keySet(), queues);
     summaries.forEach(this::noteLeft);
     return true;

@@ -59,6 +59,9 @@ public final class Residency {
   /** A tenant that takes more heap is <em>large</em>. */
   private static final long LARGE_BYTES = 8L << 20;
 
+  /** So is a tenant whose load has to read more rows of open messages, as after a crash. */
+  private static final int SHARED_OPEN_ROWS_MAX = 5_000;
+
   /**
    * The tenants of a load in the background: a request may wait for that load, and a tenant without
    * a summary may be of any size. While memory is short, there are two such loads in a second.
@@ -182,6 +185,9 @@ public final class Residency {
 
   /** Notes a tenant that has no queue in memory; a null summary for one without queues. */
   public void leave(UUID tenant, TenantSummary summary) {
+    if (summary == null) {
+      unloader.dropSeries(tenant);
+    }
     forget(tenant);
     tenants.become(tenant, summary == null ? State.EMPTY : State.UNLOADED, summary);
     if (summary != null) {
@@ -463,9 +469,12 @@ public final class Residency {
     lane.restMicrosMin = restMicrosMin;
     lane.reader.ask(
         Payer.HOUSE,
-        session -> read(session, ids, bytesMax),
+        session ->
+            read(
+                session, ids, bytesMax, lane == sharedLane ? SHARED_OPEN_ROWS_MAX : Long.MAX_VALUE),
         read -> {
           if (read.failure == null) {
+            commit.rows().savedQueuesGone.addAll(read.rows.savedIds);
             lane.loader = newLoader.apply(read.rows);
           } else {
             failed(lane, read.failure);
@@ -474,10 +483,10 @@ public final class Residency {
   }
 
   /** Runs on the loader's thread. A lost session is no tenant's fault, and ends the term. */
-  private static Read read(Storage.Reader session, List<UUID> ids, long bytesMax)
+  private static Read read(Storage.Reader session, List<UUID> ids, long bytesMax, long openRowsMax)
       throws SQLException {
     try (var stored = session.queues()) {
-      return new Read(new TenantRows(stored, ids, bytesMax), null);
+      return new Read(new TenantRows(stored, ids, bytesMax, openRowsMax), null);
     } catch (SQLException | RuntimeException e) {
       if (e instanceof SQLException failure && Database.sessionLost(failure)) {
         throw failure;
@@ -529,6 +538,7 @@ public final class Residency {
     if (tenants.summary(tenant).isKnown()) {
       commit.rows().summariesGone.add(tenant);
     }
+    unloader.dropSeries(tenant);
     tenants.become(tenant, state, summary);
   }
 

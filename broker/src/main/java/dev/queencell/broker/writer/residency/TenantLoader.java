@@ -5,8 +5,10 @@ import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.MessageCursor;
+import dev.queencell.broker.writer.delivery.SpanCursor;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
@@ -21,7 +23,7 @@ import java.util.function.Consumer;
  * other tenants. Nothing may act on a part of a tenant. So the objects come first, without any
  * alarm; one step then restores all leases and open messages; and only then do partitions become
  * ready and due for retention. Leases that are still alive stay with their holders, for what is
- * left of them.
+ * left of them. A lease that has ended meanwhile expires now.
  */
 public final class TenantLoader {
   private final QueueDirectory directory;
@@ -37,6 +39,7 @@ public final class TenantLoader {
   // What is left for the later steps.
   private final ArrayDeque<CursorRow> leased = new ArrayDeque<>();
   private final ArrayDeque<Partition> unwatched = new ArrayDeque<>();
+  private final ArrayDeque<SavedQueue> saved;
   private boolean isRestored;
 
   private int stepRowsLeft;
@@ -52,6 +55,7 @@ public final class TenantLoader {
     this.retention = retention;
     this.clock = clock;
     this.rows = rows;
+    saved = new ArrayDeque<>(rows.saved.values());
   }
 
   /** Builds about so many rows; true once the tenants are whole. */
@@ -61,7 +65,8 @@ public final class TenantLoader {
         drain(rows.queues, row -> queues.put(row.id(), directory.load(row)))
             && drain(rows.groups, this::addGroup)
             && drain(rows.partitions, this::addPartition)
-            && drain(rows.cursors, this::addCursor);
+            && drain(rows.cursors, this::addCursor)
+            && restoreSavedEntries();
     if (isBuilt && !isRestored) {
       isRestored = true;
       restore();
@@ -70,7 +75,7 @@ public final class TenantLoader {
       return false;
     }
     groups.values().stream()
-        .filter(Group::isQueueMode)
+        .filter(group -> group.isQueueMode() && !rows.saved.containsKey(group.queue.id))
         .forEach(group -> group.sortReady(rows.nextMicros));
     return true;
   }
@@ -81,6 +86,15 @@ public final class TenantLoader {
       each.accept(left.remove());
     }
     return left.isEmpty();
+  }
+
+  private boolean restoreSavedEntries() {
+    for (; stepRowsLeft > 0 && !saved.isEmpty(); stepRowsLeft--) {
+      if (!saved.element().restoreNext(queues.get(saved.element().queueId), groups, cursors)) {
+        saved.remove();
+      }
+    }
+    return saved.isEmpty();
   }
 
   private void restore() {
@@ -95,9 +109,15 @@ public final class TenantLoader {
         (id, stored) ->
             withCursor(
                 id.partitionId(), id.groupId(), cursor -> cursor.deferred().restore(stored)));
+    for (var row : rows.retries) {
+      if (cursor(row.partitionId(), row.groupId()) instanceof SpanCursor span) {
+        span.load(row);
+      }
+    }
     for (var row : rows.rates) {
       withCursor(row.partitionId(), row.groupId(), cursor -> cursor.load(row, clock.now()));
     }
+    rows.saved.forEach((id, state) -> state.restoreCursors(queues.get(id), groups));
     rows.deadLetters.forEach(this::addDeadLetters);
     // A tenant without queues does not become resident, and so would never be unloaded.
     rows.formerIds.forEach(
@@ -145,20 +165,22 @@ public final class TenantLoader {
     }
     var cursor = cursors.add(group, partition, row.committed());
     cursor.revision = row.revision();
-    if (row.leaseUntilMicros() > clock.now()) {
+    if (row.leaseUntilMicros() != 0) {
       leased.add(row);
     } else {
       cursor.load(row);
     }
   }
 
-  /** Does nothing for a cursor whose group or partition is deleted. */
-  private void withCursor(long partitionId, long groupId, Consumer<MessageCursor> action) {
+  /** Null for a cursor whose group or partition is deleted. */
+  private GroupCursor cursor(long partitionId, long groupId) {
     var group = groups.get(groupId);
     var partition = partitions.get(partitionId);
-    if (group != null
-        && partition != null
-        && partition.cursor(group) instanceof MessageCursor cursor) {
+    return group == null || partition == null ? null : partition.cursor(group);
+  }
+
+  private void withCursor(long partitionId, long groupId, Consumer<MessageCursor> action) {
+    if (cursor(partitionId, groupId) instanceof MessageCursor cursor) {
       action.accept(cursor);
     }
   }
@@ -166,13 +188,20 @@ public final class TenantLoader {
   private void watch(Partition partition) {
     // The first partition of a crowded queue has had retention look at the empty ones.
     if (directory.isThere(partition)) {
-      retention.watch(partition);
+      retention.watchLoaded(partition);
+      boolean isSaved = rows.saved.containsKey(partition.queue.id);
       for (var group : partition.queue.groups.values()) {
         stepRowsLeft--;
-        cursors.addIfNeeded(group, partition);
+        if (!isSaved) {
+          cursors.addIfNeeded(group, partition);
+        }
       }
       for (var cursor : partition.cursors()) {
-        cursor.reconsider();
+        if (isSaved && cursor instanceof MessageCursor messages) {
+          messages.settle();
+        } else {
+          cursor.reconsider();
+        }
       }
     }
   }

@@ -17,17 +17,22 @@ import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Rows.RateRow;
+import dev.queencell.broker.store.Rows.RetryRow;
 import dev.queencell.broker.writer.delivery.DeferredMessages;
 import dev.queencell.broker.writer.state.FormerIds;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The stored rows of some tenants, read beside the writer. The read ends as soon as the tenants
@@ -45,6 +50,7 @@ public final class TenantRows {
   final ArrayDeque<OpenRow> openMessages = new ArrayDeque<>();
 
   final List<RateRow> rates = new ArrayList<>();
+  final List<RetryRow> retries = new ArrayList<>();
   final Map<CursorId, DeferredMessages.Stored> deferred = new LinkedHashMap<>();
   final List<DeadLetterSum> deadLetters = new ArrayList<>();
 
@@ -54,7 +60,13 @@ public final class TenantRows {
   /** For each tenant its former partition ids; null without any. */
   final Map<UUID, FormerIds.Table> formerIds = new HashMap<>();
 
+  /** The saved states by queue, and the queues that have one in any format. */
+  final Map<Long, SavedQueue> saved = new LinkedHashMap<>();
+
+  final List<Long> savedIds = new ArrayList<>();
+
   private long bytesLeft;
+  private long openRowsLeft;
 
   record CursorId(long partitionId, long groupId) {}
 
@@ -70,16 +82,19 @@ public final class TenantRows {
   /**
    * Reads the rows.
    *
-   * @throws TooLargeException when the tenants would take more than so many bytes of heap
+   * @throws TooLargeException when the tenants would take more than so many bytes of heap, or more
+   *     rows of open messages have to be read
    */
-  TenantRows(StoredQueues stored, List<UUID> tenants, long bytesMax) throws SQLException {
+  TenantRows(StoredQueues stored, List<UUID> tenants, long bytesMax, long openRowsMax)
+      throws SQLException {
+    openRowsLeft = openRowsMax;
     bytesLeft = bytesMax;
-    stored.queues(
-        tenants, row -> queues.add(counted(row, QUEUE_BYTES + row.optionsJson().length())));
+    stored.queues(tenants, this::addQueue);
     var queueIds = queues.stream().mapToLong(QueueRow::id).toArray();
     stored.groups(queueIds, row -> groups.add(counted(row, GROUP_BYTES + row.name().length())));
     stored.partitions(
         queueIds, one -> partitions.add(counted(one, PARTITION_BYTES + one.row().name().length())));
+    sortPartitions();
     deadLetters.addAll(stored.deadLetterSums(queueIds));
     tenants.forEach(tenant -> formerIds.put(tenant, null));
     stored.formerIds(tenants, row -> addFormerId(counted(row, FormerIds.Table.ID_BYTES)));
@@ -87,6 +102,34 @@ public final class TenantRows {
       readCursors(stored);
       readNextTimes(stored);
     }
+  }
+
+  private void addQueue(QueueRow row, byte[] state) {
+    queues.add(counted(row, QUEUE_BYTES + row.optionsJson().length()));
+    if (state != null) {
+      savedIds.add(row.id());
+      saved.computeIfAbsent(row.id(), id -> SavedQueue.open(id, counted(state, state.length)));
+    }
+  }
+
+  /** Unread partitions take turns in the order in which they are built. */
+  private void sortPartitions() {
+    var byId =
+        partitions.stream()
+            .sorted(Comparator.comparingLong(one -> one.row().id()))
+            .toArray(StoredPartition[]::new);
+    var ids = Stream.of(byId).mapToLong(one -> one.row().id()).toArray();
+    partitions.clear();
+    for (var queue : saved.values()) {
+      for (long id : queue.filledOrder) {
+        int at = Arrays.binarySearch(ids, id);
+        if (at >= 0) {
+          partitions.add(byId[at]);
+          byId[at] = null;
+        }
+      }
+    }
+    Stream.of(byId).filter(Objects::nonNull).forEach(partitions::add);
   }
 
   private <T> T counted(T row, int bytes) {
@@ -111,17 +154,28 @@ public final class TenantRows {
             .mapToLong(one -> one.row().id())
             .toArray(),
         row -> cursors.add(counted(row, SPAN_CURSOR_BYTES)),
-        row -> rates.add(counted(row, row.log().length)));
+        row -> rates.add(counted(row, row.log().length)),
+        retries::add);
+    var unsaved =
+        groups.stream()
+            .filter(row -> !saved.containsKey(row.queueId()))
+            .map(GroupRow::id)
+            .collect(Collectors.toSet());
     // A cursor with open messages has handed out an offset.
-    stored.openMessages(
+    var withOpenMessages =
         cursors.stream()
-            .filter(row -> row.leaseEnd() >= 0)
+            .filter(row -> row.leaseEnd() >= 0 && unsaved.contains(row.groupId()))
             .mapToLong(CursorRow::partitionId)
-            .toArray(),
-        this::addOpen);
+            .toArray();
+    if (withOpenMessages.length > 0) {
+      stored.openMessages(withOpenMessages, this::addOpen);
+    }
   }
 
   private void addOpen(OpenRow row) {
+    if (--openRowsLeft < 0) {
+      throw new TooLargeException();
+    }
     if (row.deferred()) {
       var cursor = new CursorId(row.partitionId(), row.groupId());
       deferred.computeIfAbsent(cursor, _ -> new DeferredMessages.Stored()).add(row);
@@ -134,7 +188,7 @@ public final class TenantRows {
   private void readNextTimes(StoredQueues stored) throws SQLException {
     var fifo =
         queues.stream()
-            .filter(row -> SqsCommands.isFifo(row.name()))
+            .filter(row -> SqsCommands.isFifo(row.name()) && !saved.containsKey(row.id()))
             .map(QueueRow::id)
             .collect(Collectors.toSet());
     var receivers =

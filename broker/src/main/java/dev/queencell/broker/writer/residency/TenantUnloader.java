@@ -6,13 +6,11 @@ import dev.queencell.broker.writer.admin.BacklogRanking;
 import dev.queencell.broker.writer.admin.Inventories;
 import dev.queencell.broker.writer.admin.QueueViews;
 import dev.queencell.broker.writer.dedup.DedupBudget;
-import dev.queencell.broker.writer.delivery.EndedLeases;
 import dev.queencell.broker.writer.delivery.SpanCursor;
 import dev.queencell.broker.writer.inbox.Inbox;
+import dev.queencell.broker.writer.pop.ParkedPops;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.ColdReader;
-import dev.queencell.broker.writer.state.GroupCursor;
-import dev.queencell.broker.writer.state.GroupCursor.Suspension;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
@@ -27,8 +25,8 @@ import java.util.UUID;
 import java.util.function.Predicate;
 
 /**
- * Takes tenants out of memory, between two commits. To its tenant that is like the end of a term:
- * all that counts is in the rows.
+ * Takes tenants out of memory, between two commits. Their rows and a {@link SavedQueue} for each
+ * queue keep all that a client could notice.
  *
  * @param isWaitedFor whether a tenant has discovery pops, or works that wait for a read or for
  *     their repetition
@@ -40,7 +38,7 @@ public record TenantUnloader(
     ColdReader reader,
     TailCache cache,
     DedupBudget windows,
-    EndedLeases ended,
+    ParkedPops parked,
     RetentionSchedule retention,
     BacklogRanking backlogs,
     Predicate<UUID> isWaitedFor) {
@@ -57,43 +55,36 @@ public record TenantUnloader(
     }
     return queues.stream()
             .flatMap(queue -> queue.groups.values().stream())
-            .anyMatch(group -> group.fetching > 0 || group.consumers.count() > 0)
+            .anyMatch(
+                group ->
+                    group.fetching > 0 || group.isBeingDeleted() || group.consumers.count() > 0)
         || queues.stream()
             .flatMap(queue -> queue.partitions.values().stream())
             .anyMatch(partition -> partition.windowLoading || RetentionSchedule.isTaken(partition));
   }
 
-  /**
-   * Whether the tenant is at work, has works in the inbox, or has what only memory keeps going: a
-   * lease, a retry's delay, a move task.
-   */
+  /** Whether the tenant is at work, or has works in the inbox. Nothing that is stored counts. */
   public boolean isInUse(UUID tenant) {
-    if (inbox.hasTurn(tenant) || isAtWork(tenant)) {
-      return true;
-    }
-    for (var queue : directory.queuesOf(tenant)) {
-      if (queue.options.sqs() != null && queue.options.sqs().runningMove() != null) {
-        return true;
-      }
+    return inbox.hasTurn(tenant) || isAtWork(tenant);
+  }
+
+  /** Has the open commit save what the rows of some queues lack, with their relaxed leases. */
+  void save(Collection<Queue> queues) {
+    for (var queue : queues) {
       for (var partition : queue.partitions.values()) {
         for (var cursor : partition.cursors()) {
-          if (isInUse(cursor)) {
-            return true;
+          if (cursor instanceof SpanCursor span && span.lease != null && span.lease.unwritten) {
+            cursor.markDirty();
           }
         }
       }
+      SavedQueue.save(queue, commit.rows());
     }
-    return false;
   }
 
-  private boolean isInUse(GroupCursor cursor) {
-    return cursor.processing() > 0
-        || (cursor instanceof SpanCursor span && span.lease != null)
-        || ended.keepsAnyOf(cursor)
-        || (cursor.suspension != null && cursor.suspension.why() == Suspension.Why.RETRY);
-  }
-
-  /** When retention or a cursor next needs the tenant; the largest number for never. */
+  /**
+   * When retention, a cursor or a move task next needs the tenant; the largest number for never.
+   */
   long wakeMicros(UUID tenant) {
     return wakeMicros(directory.queuesOf(tenant));
   }
@@ -101,6 +92,9 @@ public record TenantUnloader(
   private long wakeMicros(Collection<Queue> queues) {
     long micros = Long.MAX_VALUE;
     for (var queue : queues) {
+      if (queue.options.sqs() != null && queue.options.sqs().runningMove() != null) {
+        return 0;
+      }
       for (var partition : queue.partitions.values()) {
         micros = Math.min(micros, retention.wakeMicros(partition));
         for (var cursor : partition.cursors()) {
@@ -198,5 +192,10 @@ public record TenantUnloader(
       }
     }
     windows.remove(partition);
+  }
+
+  /** Drops what has stood in for a tenant's queues on the metrics page. */
+  void dropSeries(UUID tenant) {
+    backlogs.dropCopies(tenant);
   }
 }

@@ -87,6 +87,14 @@ public final class RetentionSchedule {
     }
   }
 
+  /** The same for a partition that has been loaded, and may have been waiting for a group. */
+  public void watchLoaded(Partition partition) {
+    if (partition.waitsForGroup) {
+      waitForGroup(partition);
+    }
+    watch(partition);
+  }
+
   /** Brings the cleanup of empty partitions forward when their queue has become crowded. */
   private void followCrowding(Queue queue) {
     if (queue.wasCrowded != queue.isCrowded()) {

@@ -12,13 +12,15 @@ public final class Alarms<T> {
   private static final int SWEEP_MIN = 1024;
 
   private final PriorityQueue<Alarm<T>> heap =
-      new PriorityQueue<>((a, b) -> Long.compare(a.at - b.at, 0));
+      new PriorityQueue<>(
+          (a, b) -> a.at == b.at ? Integer.compare(a.rank, b.rank) : Long.compare(a.at - b.at, 0));
   private int sweepSize = SWEEP_MIN;
 
   /** A cancelled alarm drops its subject at once, and leaves the heap later. */
   public static final class Alarm<T> {
     public final long at;
     private T subject;
+    private int rank;
 
     public Alarm(long at, T subject) {
       this.at = at;
@@ -31,10 +33,16 @@ public final class Alarms<T> {
   }
 
   public Alarm<T> at(long instant, T subject) {
+    return at(instant, 0, subject);
+  }
+
+  /** Of the alarms of one instant, the one with the lowest rank comes first. */
+  Alarm<T> at(long instant, int rank, T subject) {
     if (heap.size() > sweepSize) {
       removeIf(any -> false);
     }
     var alarm = new Alarm<>(instant, subject);
+    alarm.rank = rank;
     heap.add(alarm);
     return alarm;
   }

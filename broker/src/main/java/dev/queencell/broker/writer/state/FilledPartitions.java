@@ -1,5 +1,9 @@
 package dev.queencell.broker.writer.state;
 
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+
 /**
  * The partitions of a queue that hold sealed messages, in the order in which they got their first.
  * The list lets a group find its messages without a cursor on each partition.
@@ -102,5 +106,25 @@ public final class FilledPartitions {
         group.firstUnread = group.firstUnread.filledAfter;
       } while (group.firstUnread.cursor(group) != null);
     }
+  }
+
+  /** The listed partitions; a copy. */
+  public List<Partition> inOrder() {
+    return Stream.iterate(first, Objects::nonNull, partition -> partition.filledAfter).toList();
+  }
+
+  /** How many of the partitions {@link #inOrder} were listed before a cursor became ready. */
+  public static int countAhead(List<Partition> inOrder, GroupCursor ready) {
+    int low = 0;
+    int high = inOrder.size();
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      if (inOrder.get(middle).filledAs <= ready.readyAs) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
+    }
+    return low;
   }
 }

@@ -39,7 +39,7 @@ public final class Group {
   /** The group's start offsets are being read or written; nothing is delivered meanwhile. */
   public boolean seeding;
 
-  /** When a pop last came or ended, and when an acknowledgement last came; 0: not in this term. */
+  /** When a pop last came or ended, and when an acknowledgement last came; 0 for unknown. */
   public long lastPopMicros;
 
   public long lastAckMicros;
@@ -52,6 +52,9 @@ public final class Group {
 
   /** The cursors with messages to deliver, longest ready first; an entry may be stale. */
   public final ArrayDeque<GroupCursor> ready = new ArrayDeque<>();
+
+  /** Numbers the cursors that pops take out of that list. */
+  private long taken = Long.MIN_VALUE;
 
   /** The number of unread {@link FilledPartitions}, and the first of them or null. */
   public int unread;
@@ -67,7 +70,7 @@ public final class Group {
   /** Cursors that wait for room in the {@code OpenBudget}. */
   public int starvedCursors;
 
-  /** What the group's last pop has asked for; null before the term's first. */
+  /** What the group's last pop has asked for; null for unknown. */
   public MessageTerms terms;
 
   /** The group defers no message before this time, since a seek is under way. */
@@ -142,6 +145,14 @@ public final class Group {
     return ready.size() + (offersUnread() ? unread : 0);
   }
 
+  /** Takes the first cursor out of the ready list. */
+  public GroupCursor takeReady() {
+    var cursor = ready.remove();
+    cursor.inReady = false;
+    cursor.readyAs = cursor.readyAs < 0 ? cursor.readyAs : ++taken;
+    return cursor;
+  }
+
   /** Whether an unread partition has been ready for longer than any cursor. */
   public boolean isUnreadNext() {
     return offersUnread() && (ready.isEmpty() || firstUnread.filledAs <= ready.element().readyAs);
@@ -152,8 +163,8 @@ public final class Group {
   }
 
   /**
-   * Sorts the ready list of an SQS FIFO queue, oldest message group first. The list is not stored,
-   * so a load or a seeding fills it in no order.
+   * Sorts the ready list of an SQS FIFO queue, oldest message group first. A seeding, or a load
+   * after a crash, fills it in no order.
    *
    * @param nextMicros by partition, the time of the next new message where it is not the oldest
    */
@@ -208,5 +219,18 @@ public final class Group {
 
   void changed(GroupCursor cursor) {
     commit.dirty(cursor);
+  }
+
+  /** Saves what the group's row lacks, see {@code SavedQueue}. */
+  public void save(StateOutput out) {
+    out.number(lastPopMicros).number(lastAckMicros).number(defersFromMicros);
+    out.optional(terms, last -> out.number(last.openMax()).number(last.deferredBytesMax()));
+  }
+
+  public void restore(StateInput in) {
+    lastPopMicros = in.number();
+    lastAckMicros = in.number();
+    defersFromMicros = in.number();
+    terms = in.optional(() -> MessageTerms.ordinary(in.integer()).deferring(in.number()));
   }
 }

@@ -6,6 +6,7 @@ import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Segment;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
@@ -18,6 +19,8 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * #markReady marks} the cursor, and the next match hands its messages out.
  */
 public abstract class GroupCursor {
+  private static final List<Suspension.Why> REASONS = List.of(Suspension.Why.values());
+
   public final Group group;
   public final Partition partition;
 
@@ -30,7 +33,10 @@ public abstract class GroupCursor {
   /** The cursor is in its group's ready list. */
   public boolean inReady;
 
-  /** Unread {@link FilledPartitions} up to this number come before the cursor in that list. */
+  /**
+   * Unread {@link FilledPartitions} up to this number come before the cursor in that list. Negative
+   * once a pop has taken the cursor out: the order in which that happened.
+   */
   long readyAs;
 
   /** The cursor's next segments are being read from PostgreSQL. */
@@ -61,7 +67,7 @@ public abstract class GroupCursor {
    * @param dueMicros when the message is due; 0 when only its segment knows
    * @param sinceMicros when an open message was written or is due; 0 when only its segment knows
    * @param leaseId null without a lease
-   * @param holder who popped; null without a lease, and for a lease of an earlier term
+   * @param holder who popped; null without a lease, and after a crash
    * @param retryInNanos 0 outside of a {@code retryDelay}
    * @param limited a limit of the partition, or the bound of open messages, holds messages back
    */
@@ -78,8 +84,9 @@ public abstract class GroupCursor {
       boolean limited) {}
 
   /**
-   * The suspension of a partition's delivery to a group until a deadline. In memory only: a new
-   * owner tries the partition at once, and suspends it again if the reason still holds.
+   * The suspension of a partition's delivery to a group until a deadline. After a crash the
+   * partition is tried at once, unless it awaits a retry, and is suspended again if the reason
+   * still holds.
    *
    * @param alarm ends it
    */
@@ -149,13 +156,31 @@ public abstract class GroupCursor {
   /** Adds the cursor to its group's ready list, unless it is there. */
   public void lineUp(boolean inFront) {
     if (!inReady && inFront) {
-      readyAs = 0;
-      group.ready.addFirst(this);
+      returnToFront();
     } else if (!inReady) {
       readyAs = group.queue.filled.fills;
       group.ready.addLast(this);
     }
     inReady = true;
+  }
+
+  /** Cursors return in the order in which they left, whichever read ends first. */
+  private void returnToFront() {
+    readyAs = Math.min(0, readyAs);
+    var ahead = new ArrayList<GroupCursor>(0);
+    while (!group.ready.isEmpty() && group.ready.element().readyAs < readyAs) {
+      ahead.add(group.ready.remove());
+    }
+    group.ready.addFirst(this);
+    for (int i = ahead.size() - 1; i >= 0; i--) {
+      group.ready.addFirst(ahead.get(i));
+    }
+  }
+
+  /** Adds a loaded cursor to the ready list, behind so many of the {@link FilledPartitions}. */
+  public void lineUpBehind(long filledPartitions) {
+    lineUp(false);
+    readyAs = filledPartitions;
   }
 
   /** Blocks delivery until {@link #endFetch}; returns the cursor's {@link #moves}. */
@@ -188,6 +213,11 @@ public abstract class GroupCursor {
   /** Whether pops must skip the cursor, even with messages pending. */
   public boolean isHeld() {
     return fetching || suspension != null || gone || group.seeding || options().paused().pops();
+  }
+
+  /** Whether the partition waits for the end of a {@code retryDelay}. */
+  public boolean awaitsRetry() {
+    return suspension != null && suspension.why() == Suspension.Why.RETRY;
   }
 
   /** Whether the partition waits for more messages, by {@code windowBuffer}. */
@@ -284,7 +314,7 @@ public abstract class GroupCursor {
   /** Whether nothing would be lost with the cursor of an empty partition. */
   public abstract boolean isIdle(long nowMicros);
 
-  /** When the cursor next changes by itself, leases aside; the largest number for never. */
+  /** When the cursor next changes by itself; the largest number for never. */
   public long wakeMicros() {
     return Long.MAX_VALUE;
   }
@@ -338,4 +368,30 @@ public abstract class GroupCursor {
 
   /** Restores the lease and the counts of a stored row. */
   public abstract void load(CursorRow row);
+
+  // What the rows lack, see SavedQueue.
+
+  public boolean hasStateToSave() {
+    return suspension != null || skipTo > partition.firstOffset || (moves > 0 && hasPending());
+  }
+
+  public void save(StateOutput out) {
+    out.number(moves)
+        .number(skipTo)
+        .optional(
+            suspension,
+            _ -> out.number(REASONS.indexOf(suspension.why())).number(suspendedUntilMicros()));
+  }
+
+  public void restore(StateInput in) {
+    moves = in.integer();
+    skipTo = in.number();
+    if (in.flag()) {
+      suspendUntil(REASONS.get(in.integer()), in.number());
+    }
+  }
+
+  protected abstract long suspendedUntilMicros();
+
+  protected abstract void suspendUntil(Suspension.Why why, long micros);
 }

@@ -54,11 +54,21 @@ public final class WriterClock {
     return alarms.at(nanoTime, task);
   }
 
+  /** The same with a rank: of the alarms of one instant, the lowest runs first. */
+  public Alarms.Alarm<Runnable> at(long nanoTime, long rank, Runnable task) {
+    return alarms.at(nanoTime, (int) rank, task);
+  }
+
   /** The same for a broker time; with the next pass if the open commit has reached that time. */
   public Alarms.Alarm<Runnable> atMicros(long micros, Runnable task) {
+    return at(alarmNanos(micros), task);
+  }
+
+  /** The monotonic instant of such an alarm. */
+  public long alarmNanos(long micros) {
     long now = clock.nanoTime();
     long leftNanos = micros <= last.micros() ? 0 : time.nanosAt(micros) - now;
-    return at(now + Math.max(0, leftNanos), task);
+    return now + Math.max(0, leftNanos);
   }
 
   public long untilAlarmNanos(long nanoTime, long nanosMax) {

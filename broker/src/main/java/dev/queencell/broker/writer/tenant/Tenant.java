@@ -60,6 +60,9 @@ public final class Tenant {
   /** Silence alone does not unload the tenant before this time. */
   public long staysUntilMicros;
 
+  /** Before this time the tenant has something due, and leaves only to make room for a request. */
+  public long dueUntilMicros;
+
   /** When the tenant came back with a backlog that no sample has seen meanwhile; else 0. */
   public long returnedMicros;
 

@@ -1,0 +1,79 @@
+package dev.queencell.broker.writer.admin;
+
+import dev.queencell.platform.share.Budget;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.SequencedMap;
+import java.util.UUID;
+import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
+
+/**
+ * Copies from which the metrics page shows the series of unloaded tenants, so that an alert does
+ * not end with an unloading. A tenant always gets one copy. Beyond that, tenants share a fixed
+ * number of places as a {@link Budget}. Thread-safe.
+ */
+final class SeriesCopies<T> {
+  /** At some hundred bytes each. */
+  private static final int PLACES = 5_000;
+
+  private final Budget<UUID> places = new Budget<>(PLACES);
+  private final ToIntFunction<T> placesOf;
+
+  /** Oldest first. */
+  private final SequencedMap<UUID, Kept<T>> byTenant = new LinkedHashMap<>();
+
+  private record Kept<T>(List<T> copies, long untilMicros) {}
+
+  SeriesCopies(ToIntFunction<T> placesOf) {
+    this.placesOf = placesOf;
+  }
+
+  /** How many places a tenant may still take; one at least. */
+  synchronized int room(UUID tenant) {
+    return 1 + (int) Math.max(0, places.room(tenant));
+  }
+
+  /** Adds to a tenant's copies, and keeps as many of the first as there are places for. */
+  synchronized void add(UUID tenant, Stream<T> more, Comparator<T> order, long untilMicros) {
+    var all = Stream.concat(of(tenant).stream(), more).sorted(order).toList();
+    remove(tenant);
+    int room = room(tenant);
+    int taken = 0;
+    var kept = new ArrayList<T>();
+    for (var copy : all) {
+      if (kept.isEmpty() || taken + placesOf.applyAsInt(copy) <= room) {
+        taken += placesOf.applyAsInt(copy);
+        kept.add(copy);
+      }
+    }
+    if (!kept.isEmpty()) {
+      byTenant.put(tenant, new Kept<>(List.copyOf(kept), untilMicros));
+    }
+    if (taken > 1) {
+      places.take(tenant, taken - 1);
+    }
+  }
+
+  synchronized List<T> of(UUID tenant) {
+    var kept = byTenant.get(tenant);
+    return kept == null ? List.of() : kept.copies;
+  }
+
+  synchronized List<T> all() {
+    return byTenant.values().stream().flatMap(kept -> kept.copies.stream()).toList();
+  }
+
+  synchronized void remove(UUID tenant) {
+    byTenant.remove(tenant);
+    places.giveBack(tenant, places.held(tenant));
+  }
+
+  synchronized void expire(long nowMicros) {
+    while (!byTenant.isEmpty() && byTenant.firstEntry().getValue().untilMicros <= nowMicros) {
+      remove(byTenant.firstEntry().getKey());
+    }
+  }
+}

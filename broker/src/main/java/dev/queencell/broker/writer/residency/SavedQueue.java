@@ -1,0 +1,142 @@
+package dev.queencell.broker.writer.residency;
+
+import dev.queencell.broker.journal.Commit;
+import dev.queencell.broker.store.Rows.SavedQueueRow;
+import dev.queencell.broker.writer.delivery.Cursors;
+import dev.queencell.broker.writer.state.FilledPartitions;
+import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.StateInput;
+import dev.queencell.broker.writer.state.StateOutput;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The state of a queue that is too busy to be written with each commit, and that clients could
+ * still notice: the order in which partitions take turns, the times of last use, the holders of
+ * leases. It is saved when the queue is unloaded or the broker stops. Only a crash loses it, so no
+ * delivery guarantee may depend on it.
+ *
+ * <p>It also repeats what memory knew of the open messages, so that a load reads none of their
+ * rows. An object reads one saved state, in the order of the methods here.
+ */
+final class SavedQueue {
+  /** Raise this with any change of the bytes, also of a cursor's. Other formats are ignored. */
+  private static final int FORMAT = 1;
+
+  /** The entries that set no alarm, so that a load may restore them in steps. */
+  private enum Entry {
+    PARTITION,
+    GROUP,
+    UNWRITTEN_CURSOR,
+    READY_CURSOR,
+    END
+  }
+
+  private static final List<Entry> ENTRIES = List.of(Entry.values());
+
+  final long queueId;
+
+  /** The ids of the partitions with messages, in the order in which they got their first. */
+  final long[] filledOrder;
+
+  private final StateInput in;
+
+  private SavedQueue(long queueId, StateInput in) {
+    this.queueId = queueId;
+    this.in = in;
+    filledOrder = in.numbers();
+  }
+
+  /** Adds a queue's state to a commit. No read of the queue may be under way. */
+  static void save(Queue queue, Commit rows) {
+    if (queue.groups.isEmpty() && queue.partitions.isEmpty()) {
+      return;
+    }
+    var filled = queue.filled.inOrder();
+    var out =
+        new StateOutput()
+            .number(FORMAT)
+            .numbers(filled.stream().mapToLong(one -> one.id).toArray());
+    var detailed = new ArrayList<GroupCursor>();
+    for (var partition : queue.partitions.values()) {
+      if (partition.usedAtSeconds != 0 || partition.waitsForGroup) {
+        begin(out, Entry.PARTITION)
+            .number(partition.id)
+            .number(partition.usedAtSeconds)
+            .flag(partition.waitsForGroup);
+      }
+      for (var cursor : partition.cursors()) {
+        if (cursor.revision == 0 && !cursor.dirty) {
+          name(begin(out, Entry.UNWRITTEN_CURSOR), cursor).number(cursor.committed);
+        }
+        if (cursor.hasStateToSave()) {
+          detailed.add(cursor);
+        }
+      }
+    }
+    for (var group : queue.groups.values()) {
+      group.save(begin(out, Entry.GROUP).number(group.id));
+      for (var cursor : group.ready) {
+        if (!cursor.gone) {
+          name(begin(out, Entry.READY_CURSOR), cursor)
+              .number(FilledPartitions.countAhead(filled, cursor));
+        }
+      }
+    }
+    begin(out, Entry.END)
+        .number(queue.served)
+        .each(detailed, cursor -> cursor.save(name(out, cursor)));
+    rows.savedQueues.add(new SavedQueueRow(queue.id, out.toBytes()));
+  }
+
+  private static StateOutput begin(StateOutput out, Entry entry) {
+    return out.number(ENTRIES.indexOf(entry));
+  }
+
+  private static StateOutput name(StateOutput out, GroupCursor cursor) {
+    return out.number(cursor.partition.id).number(cursor.group.id);
+  }
+
+  /** Begins to read a state; null for one of another format. */
+  static SavedQueue open(long queueId, byte[] state) {
+    var in = new StateInput(state);
+    return in.number() == FORMAT ? new SavedQueue(queueId, in) : null;
+  }
+
+  /** Restores one more entry, once the queue's objects exist; false when none is left. */
+  boolean restoreNext(Queue queue, Map<Long, Group> groups, Cursors cursors) {
+    var entry = ENTRIES.get(in.integer());
+    switch (entry) {
+      case PARTITION -> {
+        var partition = partition(queue);
+        partition.usedAtSeconds = in.integer();
+        partition.waitsForGroup = in.flag();
+      }
+      case GROUP -> groups.get(in.number()).restore(in);
+      case UNWRITTEN_CURSOR -> {
+        var partition = partition(queue);
+        cursors.add(groups.get(in.number()), partition, in.number());
+      }
+      case READY_CURSOR -> cursor(queue, groups).lineUpBehind(in.number());
+      case END -> queue.served = in.number();
+    }
+    return entry != Entry.END;
+  }
+
+  /** Restores leases, suspensions and open messages, once the cursors have loaded their rows. */
+  void restoreCursors(Queue queue, Map<Long, Group> groups) {
+    in.each(() -> cursor(queue, groups).restore(in));
+  }
+
+  private Partition partition(Queue queue) {
+    return queue.partitionsById.get(in.number());
+  }
+
+  private GroupCursor cursor(Queue queue, Map<Long, Group> groups) {
+    return partition(queue).cursor(groups.get(in.number()));
+  }
+}

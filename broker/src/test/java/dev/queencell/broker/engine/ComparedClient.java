@@ -1,0 +1,380 @@
+package dev.queencell.broker.engine;
+
+import dev.queencell.api.plan.PlanHeaders;
+import dev.queencell.broker.engine.SqsCommands.Change;
+import dev.queencell.broker.engine.SqsCommands.SqsQueue;
+import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.broker.store.Caller;
+import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.store.SqsOptions;
+import dev.queencell.broker.store.Timeline;
+import dev.queencell.broker.writer.GroupCalls;
+import dev.queencell.broker.writer.QueueCalls;
+import dev.queencell.broker.writer.Simulation;
+import dev.queencell.broker.writer.SqsCalls;
+import dev.queencell.broker.writer.TransactionCalls;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Json;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+import tools.jackson.databind.node.ObjectNode;
+
+/** Draws the requests of a {@link ComparedHistory}: on two native queues, and on two of SQS. */
+final class ComparedClient {
+  static final UUID TENANT = new UUID(1, 1);
+  private static final List<String> QUEUES = List.of("app.a", "app.a", "app.a", "app.b");
+  private static final List<String> SQS_QUEUES = List.of("standard", "orders.fifo");
+  private static final List<String> PARTITIONS = List.of("p", "p", "q", "r");
+  private static final List<String> GROUPS =
+      List.of(PopRequest.QUEUE_MODE, PopRequest.QUEUE_MODE, PopRequest.QUEUE_MODE, "g", "h");
+  private static final Caller CALLER = new Caller("127.0.0.1 worker", "test");
+
+  private final Simulation simulation;
+  private final RandomGenerator random;
+  private final boolean reportsErrors;
+  private final BiConsumer<String, Object> transcript;
+  private final List<Runnable> steps = new ArrayList<>();
+  private final List<Batch> batches = new ArrayList<>();
+  private CompletableFuture<?> longPoll = CompletableFuture.completedFuture(null);
+  private int pushed;
+
+  private record Batch(PopRequest pop, List<Received> messages) {
+    UUID leaseId() {
+      return messages.getFirst().handle().leaseId();
+    }
+  }
+
+  ComparedClient(
+      Simulation simulation,
+      RandomGenerator random,
+      boolean reportsErrors,
+      BiConsumer<String, Object> transcript) {
+    this.simulation = simulation;
+    this.random = random;
+    this.reportsErrors = reportsErrors;
+    this.transcript = transcript;
+    for (var queue : new TreeSet<>(QUEUES)) {
+      Stream.of("delivery", "leaseTime", "retryLimit", "retentionEnabled", "retryLimitCounts")
+          .limit(3 + random.nextInt(3))
+          .forEach(name -> configure(queue, DrawnOptions.draw(random, name)));
+      for (int i = random.nextInt(12); i > 0; i--) {
+        configure(queue, DrawnOptions.draw(random));
+      }
+    }
+    draws(5, this::push);
+    draws(9, this::pop);
+    draws(6, this::report);
+    draws(4, this::waitAWhile);
+    draws(2, this::list);
+    draws(2, this::manage);
+    if (random.nextInt(3) == 0) {
+      SQS_QUEUES.forEach(this::createSqsQueue);
+      draws(6, this::send);
+      draws(9, this::receive);
+    }
+  }
+
+  private void draws(int weight, Runnable step) {
+    steps.addAll(Collections.nCopies(weight, step));
+  }
+
+  void step() {
+    pick(steps).run();
+  }
+
+  boolean isWaiting() {
+    return !longPoll.isDone();
+  }
+
+  private void call(String request, Supplier<?> call) {
+    try {
+      transcript.accept(request, call.get());
+    } catch (OptionRefusedException | HttpProblem refusal) {
+      transcript.accept(request, refusal.getMessage());
+    }
+  }
+
+  private void configure(String queue, ObjectNode options) {
+    call(
+        "configure " + queue + options,
+        () -> engine().configure(TENANT, queue, "app", null, options, false).pending());
+  }
+
+  private void waitAWhile() {
+    var time = Duration.ofSeconds(pick(List.of(1, 3, 3, 6, 6, 12, 310)));
+    transcript.accept("wait", time);
+    simulation.pass(time);
+  }
+
+  private PushItem item(String queue, int delaySeconds) {
+    var text = Slice.utf8("m" + (random.nextInt(8) == 0 ? random.nextInt(pushed + 1) : ++pushed));
+    return new PushItem(queue, pick(PARTITIONS), text, null, text, null, delaySeconds, null);
+  }
+
+  private void push() {
+    var queue = pick(QUEUES);
+    var items =
+        Stream.generate(() -> item(queue, random.nextInt(8) == 0 ? pick(List.of(2, 9, 400)) : 0))
+            .limit(1 + random.nextInt(5))
+            .toList();
+    call(
+        "push "
+            + queue
+            + items.stream().map(one -> one.partition() + "+" + one.delaySeconds()).toList(),
+        () ->
+            engine().push(TENANT, items).stream()
+                .map(one -> Arrays.asList(one.status(), one.messageId(), one.failure()))
+                .toList());
+  }
+
+  private void pop() {
+    var queue = random.nextInt(6) == 0 ? null : pick(QUEUES);
+    var partition = queue != null && random.nextInt(4) == 0 ? pick(PARTITIONS) : null;
+    var group = pick(GROUPS);
+    boolean autoAck = random.nextInt(8) == 0;
+    long waitMs = !isWaiting() && random.nextInt(12) == 0 ? 500 : 0;
+    var from =
+        random.nextInt(6) == 0
+            ? simulation.clock().instant().plusSeconds(pick(List.of(-4, 4)))
+            : null;
+    boolean isLimited = random.nextInt(10) == 0 && waitMs == 0;
+    var terms = MessageTerms.ordinary(isLimited ? 3 : PlanHeaders.NO_LIMIT);
+    start(
+        new PopRequest(
+            TENANT,
+            queue,
+            partition,
+            "app",
+            null,
+            group,
+            1 + random.nextInt(4),
+            random.nextInt(3),
+            autoAck,
+            waitMs,
+            0,
+            random.nextBoolean(),
+            from,
+            pick(List.of(PopRequest.Width.values())),
+            group.equals("h") && random.nextBoolean(),
+            null,
+            PlanHeaders.NO_LIMIT,
+            CALLER,
+            terms));
+    if (isLimited) {
+      // A cursor that has met the limit pauses for a moment, and a restart would end that pause.
+      simulation.pass(Duration.ofMillis(102));
+    }
+  }
+
+  private void start(PopRequest pop) {
+    var request =
+        "pop "
+            + Arrays.asList(
+                pop.queue(),
+                pop.partition(),
+                pop.group(),
+                pop.batch(),
+                pop.partitions(),
+                pop.width(),
+                pop.autoAck(),
+                pop.waitMs(),
+                pop.terms().openMax());
+    var response =
+        engine()
+            .pop(pop)
+            .result()
+            .handle(
+                (result, refusal) -> refusal == null ? keep(pop, result) : refusal.getMessage());
+    if (response.isDone()) {
+      transcript.accept(request, response.join());
+    } else {
+      longPoll = response;
+      transcript.accept(request, "waits");
+    }
+  }
+
+  private String keep(PopRequest pop, PopResult result) {
+    var messages = Received.of(result, stored -> stored, Timeline.STEADY);
+    if (!messages.isEmpty() && !pop.autoAck()) {
+      batches.add(new Batch(pop, messages));
+    }
+    return describe(messages);
+  }
+
+  private static String describe(List<Received> messages) {
+    return messages.stream()
+        .map(
+            one ->
+                "%s%d %s #%d"
+                    .formatted(
+                        one.partition(),
+                        one.handle().offset(),
+                        one.frame().transactionId().text(),
+                        one.deliveries()))
+        .toList()
+        .toString();
+  }
+
+  /** A consumer acts on one of the last batches, perhaps late or for a second time. */
+  private void report() {
+    if (batches.isEmpty()) {
+      return;
+    }
+    var batch = pick(batches.subList(Math.max(0, batches.size() - 2), batches.size()));
+    var some = random.nextBoolean() ? batch.messages : List.of(pick(batch.messages));
+    if (SQS_QUEUES.contains(String.valueOf(batch.pop.queue()))) {
+      reportToSqs(batch, some);
+      return;
+    }
+    var group = batch.pop.group();
+    var status =
+        pick(List.of(AckStatus.COMPLETED, AckStatus.FAILED, pick(List.of(AckStatus.values()))));
+    var items =
+        some.stream()
+            .map(
+                one ->
+                    new AckItem(
+                        one.frame().transactionId(),
+                        one.handle().partitionId().toString(),
+                        status,
+                        batch.leaseId().toString(),
+                        reportsErrors ? "error" : null,
+                        false,
+                        -1))
+            .toList();
+    var subject = " " + group + " " + status + describe(some);
+    switch (random.nextInt(7)) {
+      case 0 ->
+          call(
+              "renew" + subject,
+              () -> Answers.await(engine().startExtend(TENANT, batch.leaseId().toString(), 8)));
+      case 1, 2 -> {
+        var acks =
+            items.stream().<Transactions.Operation>map(item -> new Transactions.Ack(group, item));
+        var request = new Transactions.Request(TENANT, acks.toList(), List.of());
+        call(
+            "transaction" + subject,
+            () -> new TransactionCalls(engine().calls()).execute(request, List.of()));
+      }
+      default ->
+          call("ack" + subject, () -> Answers.await(engine().startAck(TENANT, group, items)));
+    }
+  }
+
+  private void manage() {
+    var groups = new GroupCalls(engine().calls());
+    var key = new GroupCommands.CursorKey(TENANT, pick(GROUPS), pick(QUEUES), pick(PARTITIONS));
+    switch (random.nextInt(12)) {
+      case 0, 1 -> call("seek " + key, () -> groups.seek(key, null, PlanHeaders.NO_LIMIT));
+      case 2 -> call("end lease " + key, () -> groups.endLease(key, null));
+      case 3 ->
+          call("dead-letter " + key, () -> groups.deadLetter(key, random.nextInt(3), "by hand"));
+      case 4 ->
+          call(
+              "delete " + key,
+              () -> groups.delete(TENANT, key.group(), key.queue(), random.nextBoolean()));
+      case 5, 6 ->
+          call(
+              "purge " + key,
+              () -> new QueueCalls(engine().calls()).purge(TENANT, key.queue(), key.partition()));
+      case 7 -> call("delete queue", () -> engine().deleteQueue(TENANT, QUEUES.getLast()));
+      default -> configure(key.queue(), DrawnOptions.draw(random));
+    }
+  }
+
+  void list() {
+    transcript.accept("last long poll", longPoll.getNow(null));
+    engine()
+        .queues(TENANT)
+        .forEach(queue -> call("queue", () -> engine().queue(TENANT, queue.name(), null)));
+    new GroupCalls(engine().calls())
+        .list(TENANT, null)
+        .flatMap(List::stream)
+        .forEach(group -> transcript.accept("group", group));
+  }
+
+  private void createSqsQueue(String name) {
+    boolean isFifo = SqsCommands.isFifo(name);
+    var options = Json.object().put("delivery", isFifo ? "ordered" : "shared");
+    var redrive = isFifo ? new SqsOptions.Redrive(SQS_QUEUES.getFirst(), 2) : null;
+    var change = new Change(options, SqsOptions.NONE.withAttributes(Map.of(), redrive, 0));
+    call("create " + name, () -> sqs().create(TENANT, name, change, PlanHeaders.NO_LIMIT));
+  }
+
+  private SqsQueue sqsQueue(String name) {
+    return Answers.await(sqs().find(TENANT, name)).orElseThrow();
+  }
+
+  private void send() {
+    var queue = sqsQueue(pick(SQS_QUEUES));
+    var item = item(queue.name(), queue.isFifo() ? 0 : pick(List.of(0, 0, 9)));
+    var send = new SqsCommands.Send(item, queue.isFifo() ? item.payload().text() : null, null);
+    call(
+        "send " + queue.name() + " " + item.partition(),
+        () -> Answers.await(sqs().send(queue, List.of(send), PlanHeaders.NO_LIMIT)));
+  }
+
+  private void receive() {
+    var queue = sqsQueue(pick(SQS_QUEUES));
+    var terms =
+        new MessageTerms(
+            PlanHeaders.NO_LIMIT,
+            pick(List.of(0, 2, 30)),
+            false,
+            MessageTerms.Redrive.ofPolicy(queue.name(), queue.sqs()));
+    start(
+        PopRequest.ofMessages(TENANT, queue.name(), 1 + random.nextInt(3), 0, null, CALLER, terms));
+  }
+
+  private void reportToSqs(Batch batch, List<Received> some) {
+    var queue = sqsQueue(batch.pop.queue());
+    var handles = some.stream().map(Received::handle).toList();
+    switch (random.nextInt(3)) {
+      case 0 ->
+          call("delete " + describe(some), () -> Answers.await(sqs().complete(queue, handles)));
+      case 1 -> {
+        var changes =
+            handles.stream()
+                .map(one -> new Received.VisibilityChange(one, pick(List.of(0, 10))))
+                .toList();
+        call(
+            "change visibility " + describe(some),
+            () -> Answers.await(sqs().hide(queue, changes, 600)));
+      }
+      default -> {
+        try (var share = engine().shares().answers.open(TENANT)) {
+          var repeated = Answers.await(sqs().repeat(queue, batch.leaseId(), 5, 300, share));
+          // SQS promises no order between message groups.
+          var messages =
+              Received.of(repeated.result(), stored -> stored, Timeline.STEADY).stream()
+                  .sorted(Comparator.comparing(Received::partition));
+          transcript.accept("repeat receive", describe(messages.toList()) + repeated.leaseIdFree());
+        }
+      }
+    }
+  }
+
+  private OwnerEngine engine() {
+    return simulation.engine();
+  }
+
+  private SqsCalls sqs() {
+    return new SqsCalls(engine().calls());
+  }
+
+  private <T> T pick(List<T> choices) {
+    return choices.get(random.nextInt(choices.size()));
+  }
+}

@@ -1,0 +1,126 @@
+package dev.queencell.broker.engine;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.broker.writer.GroupCalls;
+import dev.queencell.broker.writer.QueueCalls;
+import dev.queencell.broker.writer.Simulation;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.regex.Pattern;
+
+/**
+ * One seeded history of a tenant's {@link ComparedClient}, as a transcript of all that the client
+ * and the operator's alerts see. Steps follow each other, so two runs of a seed can be compared
+ * line by line.
+ */
+final class ComparedHistory {
+  private static final int STEPS = 80;
+
+  /** Each commit adds a microsecond to the broker's time, so no step may fall on a deadline. */
+  private static final long TICK_MS = 7;
+
+  private static final Pattern BELOW_MILLIS =
+      Pattern.compile("(?<=:\\d\\d\\.\\d{3})\\d+|(?<=Micros=\\d{13})\\d{3}");
+  private static final Pattern MINTED_ID = Pattern.compile("\\w{8}-\\w{4}-7\\w{3}-\\w{4}-\\w{12}");
+
+  /** Null unless the segment is cached; a route then reads the time from PostgreSQL. */
+  private static final Pattern CACHED_TIME = Pattern.compile("(dueAt|nextDueAt)=[^,\\]]+");
+
+  enum Interruption {
+    UNLOADING,
+    RESTART
+  }
+
+  private final List<String> transcript = new ArrayList<>();
+  private final Map<String, String> ids = new HashMap<>();
+
+  private ComparedHistory() {}
+
+  /**
+   * Returns the transcript of a seed's history, with or without the interruption after each step.
+   */
+  static List<String> run(long seed, Interruption interruption, boolean interrupts) {
+    var history = new ComparedHistory();
+    var random = new SplittableRandom(seed);
+    boolean restarts = interruption == Interruption.RESTART;
+    try (var simulation = new Simulation(seed, 1 << 20, 1 << 20, config -> config)) {
+      simulation.restartUnloadingAtOnce(interrupts && !restarts);
+      // The errors that consumers report are deliberately never stored.
+      var client = new ComparedClient(simulation, random, !restarts, history::note);
+      // Times are compared in milliseconds, so none may lie at the edge of one.
+      simulation.pass(Duration.ofNanos(400_000));
+      int unloaded = 0;
+      for (int step = 0; step < STEPS; step++) {
+        simulation.pass(Duration.ofMillis(TICK_MS));
+        // A pop that has to read segments may try other partitions than one that finds them cached.
+        simulation.evictSegments();
+        client.step();
+        simulation.pass(Duration.ofMillis(TICK_MS));
+        if (interrupts && restarts && !client.isWaiting()) {
+          simulation.restart();
+        }
+        simulation.pass(Duration.ofMillis(3));
+        unloaded += simulation.isResident(ComparedClient.TENANT) ? 0 : 1;
+        history.noteGauges(simulation.engine());
+      }
+      client.list();
+      assertEquals(interrupts && !restarts, unloaded > 0, "the tenant was unloaded");
+      return List.copyOf(history.transcript);
+    }
+  }
+
+  private void noteGauges(OwnerEngine engine) {
+    var term = engine.calls().term();
+    var backlogs = GroupCalls.listedBacklogs(term, false);
+    note(
+        "gauges",
+        List.of(
+            backlogs.listed().stream()
+                .filter(one -> one.messages() > 0)
+                .map(ComparedHistory::series)
+                .sorted()
+                .toList(),
+            backlogs.otherMessages(),
+            backlogs.dormantMessages(),
+            engine.metering().deadLetters().stream().map(Object::toString).sorted().toList(),
+            new QueueCalls(engine.calls()).storedBytes().values(),
+            term.totals(null),
+            engine.stats().queues(),
+            engine.stats().partitions()));
+  }
+
+  /** What a group's gauges of backlog, age, idle time and pause are computed from. */
+  private static String series(GroupCommands.GroupBacklog backlog) {
+    var group = backlog.group();
+    var figures =
+        group == null
+            ? List.of()
+            : Arrays.asList(
+                group.name(),
+                group.lastPopAt(),
+                group.lastAckAt(),
+                group.waiting(),
+                group.options().paused(),
+                group.cursors().stream()
+                    .map(one -> one.partition() + one.nextOffset())
+                    .sorted()
+                    .toList());
+    return backlog.queue() + " " + backlog.messages() + figures;
+  }
+
+  private void note(String request, Object response) {
+    var line = CACHED_TIME.matcher(request + ": " + response).replaceAll("");
+    line = BELOW_MILLIS.matcher(line).replaceAll("").replace(".000Z", "Z");
+    transcript.add(
+        MINTED_ID
+            .matcher(line)
+            .replaceAll(id -> ids.computeIfAbsent(id.group(), _ -> "id" + ids.size())));
+  }
+}
