@@ -105,6 +105,12 @@ groups:
         annotations:
           summary: "The memory of {{ $labels.instance }} is full, and new queues, groups and partitions are refused"
 
+      - alert: QueenCellLoadRefused
+        expr: increase(queencell_share_refusals_total{resource="loads"}[5m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Busy tenants fill the memory of {{ $labels.instance }}, and requests of large tenants are refused"
+
       - alert: QueenCellHeapFull
         expr: queencell_budget_used{budget="heap_bytes"} / queencell_budget_capacity > 0.9
         for: 5m

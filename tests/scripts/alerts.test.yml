@@ -36,6 +36,7 @@ tests:
       - {series: 'queen_dlq_depth_by_queue{cell="c",tenant="u",queue="deep"}', values: "7+0x70"}
       - {series: 'queen_dlq_depth_by_queue{cell="c",tenant="u",queue="q"}', values: "2+0x19 stale _x39 3+0x10"}
       - {series: 'queen_dlq_depth_by_queue{cell="c",tenant="u"}', values: "_x20 2+0x39 stale"}
+      - {series: 'queencell_share_refusals_total{instance="a",resource="loads"}', values: "0+0x22 3+0x47"}
       - {series: 'queencell_unloadable_tenants{instance="a"}', values: "0+0x19 1+0x9 0+0x40"}
     alert_rule_test:
       - {eval_time: 25m, alertname: QueenCellDeadLetters, exp_alerts: []}
@@ -50,6 +51,12 @@ tests:
           - exp_labels: {severity: critical, instance: a}
             exp_annotations: {summary: "The broker at a can't load 1 tenants, and refuses their requests"}
       - {eval_time: 35m, alertname: QueenCellTenantUnloadable, exp_alerts: []}
+      - eval_time: 25m
+        alertname: QueenCellLoadRefused
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a, resource: loads}
+            exp_annotations: {summary: "Busy tenants fill the memory of a, and requests of large tenants are refused"}
+      - {eval_time: 35m, alertname: QueenCellLoadRefused, exp_alerts: []}
 
   - interval: 1m
     input_series:

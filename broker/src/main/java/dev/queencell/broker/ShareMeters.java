@@ -46,6 +46,7 @@ record ShareMeters(Meters meters, WriterCalls calls) {
     refusals("sessions", shares.sessions::refusals);
     refusals("listings", shares.listings::refusals);
     refusals("ledger", calls::memoryRefusals);
+    refusals("loads", calls::loadRefusals);
     meters.gauge(
         "queencell.absent.tenants",
         "Tenants whose queues are not in memory",

@@ -43,6 +43,9 @@ final class Dispatcher implements WriterWork.Processor {
   void process(Work work) throws SQLException {
     var refusal = parts.tenants.moveRefusal(work.tenant);
     refusal = refusal == null ? parts.residency.refusal(work.tenant) : refusal;
+    if (refusal != null && refusal.isForLoad() && !refusal.isForFailedLoad()) {
+      parts.counters.loadRefusals.increment();
+    }
     if (refusal != null || work.lacksRoom(parts.disk)) {
       parts.dedup.release(work);
       work.refuse(refusal != null ? refusal : EngineUnavailableException.diskFull());

@@ -143,6 +143,11 @@ public final class WriterCalls {
     return terms.counters.memoryRefusals.sum();
   }
 
+  /** The works whose tenant found no room to be loaded, since the process started. */
+  public long loadRefusals() {
+    return terms.counters.loadRefusals.sum();
+  }
+
   /** The pops that wait for messages. */
   public BudgetUse parkedPops() {
     return new BudgetUse(terms.counters.parked.sum(), Limits.PARKED_CONSUMERS_MAX);

@@ -11,6 +11,7 @@ import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.Metering.QueueDepth;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
+import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Slice;
 import java.time.Duration;
@@ -101,7 +102,7 @@ class ResidencyTest {
   }
 
   @Test
-  void theGroupThatLagsMostKeepsItsSeriesWhileItsTenantIsAbsent() {
+  void groupsKeepTheirSeriesWhileTheirTenantIsUnloaded() {
     var queue = drained(1, "");
     queue.push("a", "b");
     var less = new SimulatedQueue(simulation, queue.tenant(), "less");
@@ -112,8 +113,13 @@ class ResidencyTest {
 
     var backlogs = GroupCalls.listedBacklogs(term(), false);
     assertFalse(isResident(queue));
-    assertEquals(1, backlogs.otherMessages());
-    var group = backlogs.listed().getFirst().group();
+    assertEquals(2, backlogs.listed().size());
+    var group =
+        backlogs.listed().stream()
+            .filter(one -> one.messages() == 2)
+            .findAny()
+            .orElseThrow()
+            .group();
     assertEquals(2, group.cursors().getFirst().lag());
     assertEquals(10, Duration.between(group.lastPopAt(), group.now()).plusSeconds(1).toMinutes());
 
@@ -139,7 +145,10 @@ class ResidencyTest {
     var other = new SimulatedQueue(simulation, deep.tenant(), "other");
     other.configure("'deadLetterQueue':true").push("a");
     other.ack(other.pop(1), AckStatus.DLQ);
+    simulation.clock().advance(Duration.ofDays(2).toNanos());
+    deep.view();
     simulation.unload(deep.tenant());
+    simulation.restart();
 
     assertEquals(
         List.of(new QueueDepth(deep.tenant(), "jobs", 2), new QueueDepth(deep.tenant(), "", 1)),
@@ -191,7 +200,7 @@ class ResidencyTest {
   }
 
   @Test
-  void aShortMemoryUnloadsTheTenantsThatWereSilentLongestButNoneWithALeaseOrAWaitingPop() {
+  void aShortMemoryUnloadsTheTenantsThatWereSilentLongestAlsoWithALeaseButNoneWithAWaitingPop() {
     var leased = filled(1, "'leaseTime':600");
     var held = leased.pop(1);
     var polled = drained(2, "");
@@ -199,7 +208,7 @@ class ResidencyTest {
     var others = IntStream.range(3, 10).mapToObj(tenant -> filled(tenant, "")).toList();
     simulation.pass(Duration.ofSeconds(12));
 
-    assertTrue(isResident(leased) && isResident(polled) && isResident(others.getLast()));
+    assertTrue(!isResident(leased) && isResident(polled) && isResident(others.getLast()));
     assertFalse(isResident(others.getFirst()));
     assertTrue(leased.ack(held.getFirst(), AckStatus.COMPLETED).success());
     polled.push("late");
@@ -223,21 +232,65 @@ class ResidencyTest {
   }
 
   @Test
-  void aTenantThatFindsMemoryFullOfLeasesIsRefusedUntilTheyEnd() {
-    var late = filled(100, "");
+  void aSmallTenantIsLoadedAlthoughBusyTenantsFillMemoryAndTheLargestMakesRoom() {
+    var late = drained(100, "");
     simulation.unload(late.tenant());
+    var queues =
+        IntStream.range(0, 10)
+            .mapToObj(i -> unloaded(wide(i, i == 3 ? 3 * PARTITIONS : PARTITIONS, "p")))
+            .toList();
     // Growth stops short of a full ledger, so loads fill it.
-    IntStream.range(0, 12).forEach(i -> simulation.unload(filled(i, "'leaseTime':60").tenant()));
-    for (int i = 0; i < 12; i++) {
-      var _ = queue(i).start(1, 0, null, SimulatedQueue.ORDINARY);
-    }
+    var polls = queues.stream().map(queue -> queue.startOn("empty", 60_000)).toList();
 
-    var refused = late.start(1, 0, null, SimulatedQueue.ORDINARY);
+    var pushed = start(late, "a");
+    simulation.pass(Duration.ofSeconds(3));
+
+    assertTrue(pushed.isDone() && !pushed.isCompletedExceptionally());
+    assertEquals(List.of(polls.get(3)), polls.stream().filter(CompletableFuture::isDone).toList());
+    assertEquals(List.of(), polls.get(3).join());
+  }
+
+  private SimulatedQueue unloaded(SimulatedQueue queue) {
+    simulation.unload(queue.tenant());
+    return queue;
+  }
+
+  @Test
+  void aLargeTenantDoesNotDisplaceABusyOneOfItsSizeAndItsRefusalIsCounted() {
+    simulation.restartWithLedger(5 * LEDGER_BYTES);
+    var late = unloaded(wide(1, 800, "p"));
+    var poll = wide(2, 800, "p").startOn("empty", 60_000);
+
+    var refused = start(late, "a");
     simulation.pass(Duration.ofSeconds(7));
+
     assertTrue(refusalOf(refused).isForLoad());
-    assertFalse(refusalOf(refused).isForFailedLoad());
-    simulation.pass(Duration.ofSeconds(60));
-    assertEquals(1, late.pop(1).size());
+    assertFalse(refusalOf(refused).isForFailedLoad() || poll.isDone());
+    assertEquals(1, simulation.engine().calls().loadRefusals());
+  }
+
+  @Test
+  void aTenantThatWasLoadedForRetentionStaysUntilRetentionHasRun() {
+    var expiring = unloaded(drained(1, "'retentionEnabled':true,'retentionSeconds':60"));
+    var _ = wide(2, 12 * PARTITIONS, "p").startOn("empty", 600_000);
+
+    simulation.pass(Duration.ofSeconds(65));
+
+    assertEquals(
+        0, new QueueCalls(simulation.engine().calls()).storedBytes().get(expiring.tenant()));
+  }
+
+  @Test
+  void limitsAreInForceAfterAKillBeforeAnyRequestNamesThem() {
+    var limits =
+        TenantLimits.parse("{\"plan\":\"free\",\"max_queues\":3,\"max_retained_bytes\":null}");
+    var queue = queue(1).configure("");
+    simulation.engine().calls().admit(queue.tenant(), limits);
+    queue.push("a");
+
+    simulation.kill();
+
+    assertEquals(limits, term().tenants.limits(queue.tenant()));
   }
 
   @Test

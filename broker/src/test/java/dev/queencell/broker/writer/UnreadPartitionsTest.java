@@ -11,6 +11,7 @@ import dev.queencell.broker.engine.GroupCommands.Outcome;
 import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.store.Caller;
+import dev.queencell.broker.writer.state.QueueCharge;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -142,7 +143,19 @@ class UnreadPartitionsTest {
     assertEquals(List.of(used, reserved), List.of(term.ledger().used(), 2 * term.prepaidBytes()));
     assertTrue(reserved > 0);
     start("pinned", "a", 1, 0, null).join();
-    assertEquals(reserved / 2, term.prepaidBytes());
+    assertEquals(0, term.prepaidBytes());
+  }
+
+  @Test
+  void cursorsThatAGroupHasNotNeededAreNotCharged() {
+    var term = simulation.engine().calls().term();
+    push(IntStream.range(0, 100).mapToObj(i -> "p" + i).toArray(String[]::new));
+    take("first", 1);
+    long used = term.ledger().used();
+
+    take("second", 1);
+
+    assertEquals(QueueCharge.GROUP_BYTES + "second".length(), term.ledger().used() - used);
   }
 
   @Test

@@ -102,7 +102,9 @@ public record Cursors(
     var options = group.queue.options;
     return group.queue.isFifo()
         ? group.isQueueMode()
-        : options.delaysMessages() && QueueOptions.DELIVERY_SHARED.equals(options.delivery());
+        : options.delaysMessages()
+            && QueueOptions.DELIVERY_SHARED.equals(options.delivery())
+            && group.queue.charge.admitsSpareCursors();
   }
 
   /** Makes a cursor that a group needs at once, after a load or its subscription. */

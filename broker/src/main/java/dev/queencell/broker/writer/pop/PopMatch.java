@@ -105,7 +105,7 @@ public final class PopMatch {
   /** What a pop adds to the ledger; for a discovery pop, the least on any of its queues. */
   private long bytesToSubscribe(PopRequest request) {
     if (request.queue() == null) {
-      return directory.isShortOfRoom()
+      return directory.isShortOfRoom(request.tenant())
           ? directory.queuesOf(request.tenant()).stream()
               .filter(queue -> queue.matches(request))
               .mapToLong(queue -> queue.charge.ofRegistering(request.group()))

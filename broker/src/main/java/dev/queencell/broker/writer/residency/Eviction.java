@@ -12,6 +12,7 @@ import dev.queencell.broker.writer.tenant.Tenants;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.process.BudgetUse;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -26,6 +27,9 @@ import java.util.concurrent.TimeUnit;
  * <p>Unless memory is short, a silent tenant also stays while it has something due soon, or a
  * backlog that the metrics page shows. When memory is short, it stays only for what is due within
  * seconds, and not in the way of a request.
+ *
+ * <p>If no silent tenant is left and a load still lacks room, or the ledger is exceeded, the
+ * largest tenant is drained and unloaded although it is busy.
  *
  * <p>A large tenant leaves some queues at a time, and the writer serves the others in between. The
  * tenant is absent from the first step on, and its summary grows with each.
@@ -58,6 +62,9 @@ public final class Eviction {
   /** A review ends with the queue that brings it to so many bytes, and the next follows soon. */
   private static final long STEP_BYTES = 8L << 20;
 
+  /** A busy tenant stays so long after its load, and is drained for at most so long. */
+  private static final long TURN_MICROS = TimeUnit.SECONDS.toMicros(1);
+
   private static final int STEP_TENANTS_MAX = 100;
   private static final long STEP_PAUSE_MICROS = 50_000;
 
@@ -74,6 +81,11 @@ public final class Eviction {
   /** The tenants that have been chosen, each with the sizes of its queues that have left. */
   private final Map<UUID, List<Size>> leaving = new LinkedHashMap<>();
 
+  /** The tenant that is being drained, or null; and when that is given up. */
+  private Tenant draining;
+
+  private long drainsUntilMicros;
+  private boolean wasExceeded;
   private long reviewAtMicros;
   private long steps;
 
@@ -113,18 +125,24 @@ public final class Eviction {
     if (atOnce && leaving.isEmpty() && unloadIdle(now)) {
       return true;
     }
-    if (now < reviewAtMicros && !lacked) {
+    boolean isUrgent = lacked || (ledger.isExceeded() && !wasExceeded);
+    wasExceeded = ledger.isExceeded();
+    if (now < reviewAtMicros && !isUrgent) {
       return false;
     }
     var use = residency.demand();
-    if (use.used() <= KEPT * use.capacity() && leaving.isEmpty()) {
+    if (lacked) {
+      use = new BudgetUse(use.used() + ledger.lackingPotentialBytes(), use.capacity());
+    }
+    if (use.used() <= KEPT * use.capacity() && leaving.isEmpty() && draining == null) {
       return false;
     }
     boolean more = !leaving.isEmpty() || choose(use, now, lacked);
+    boolean drains = (draining != null || leaving.isEmpty()) && drainLargest(now);
     boolean unloads = !leaving.isEmpty() && step(now + SHORT_SILENCE_MICROS);
     steps += unloads || (more && leaving.isEmpty()) ? 1 : 0;
-    if (now >= reviewAtMicros || !leaving.isEmpty()) {
-      reviewAtMicros = now + (more ? STEP_PAUSE_MICROS : REVIEW_MICROS);
+    if (now >= reviewAtMicros || drains || !leaving.isEmpty()) {
+      reviewAtMicros = now + (more || drains ? STEP_PAUSE_MICROS : REVIEW_MICROS);
       // The pass that this alarm causes makes the next review.
       clock.atMicros(reviewAtMicros, () -> {});
     }
@@ -167,6 +185,43 @@ public final class Eviction {
     }
     busy.forEach(tenant -> tenants.use(tenant, now));
     return seenBytes >= STEP_BYTES || seen == STEP_TENANTS_MAX;
+  }
+
+  /** Drains the largest tenant if it has to make room, and then lets it leave; false for none. */
+  private boolean drainLargest(long now) {
+    if (draining == null) {
+      draining = largestInTheWay(now);
+      if (draining == null) {
+        return false;
+      }
+      tenants.become(draining.id, Tenant.State.DRAINING, null);
+      drainsUntilMicros = now + TURN_MICROS;
+    }
+    unloader.endLongPolls(draining.id);
+    if (!unloader.isAtWork(draining.id)) {
+      leaving.put(draining.id, new ArrayList<>());
+      draining = null;
+    } else if (now >= drainsUntilMicros) {
+      // The next largest tenant is tried meanwhile.
+      draining.loadedMicros = now;
+      residency.cancelDrain(draining.id);
+      draining = null;
+    }
+    return true;
+  }
+
+  private Tenant largestInTheWay(long now) {
+    long bytesMin = ledger.isExceeded() ? 0 : residency.givesWayFromBytes();
+    if (bytesMin == Long.MAX_VALUE || (tenants.loaded().size() == 1 && !residency.isAwaited())) {
+      return null;
+    }
+    var largest =
+        tenants.loaded().stream().mapToLong(tenant -> ledger.bytes(tenant.id)).max().orElse(0);
+    return tenants.loaded().stream()
+        .filter(tenant -> now - tenant.loadedMicros >= TURN_MICROS)
+        .filter(tenant -> ledger.bytes(tenant.id) >= Math.max(bytesMin, largest / 2))
+        .max(Comparator.comparingLong(tenant -> ledger.bytes(tenant.id)))
+        .orElse(null);
   }
 
   /** How long a tenant must have been silent to leave a ledger that is so full. */

@@ -90,7 +90,10 @@ public final class Residency {
   /** Works that wait for room in a full ledger are refused after this. */
   private static final long ROOM_WAIT_MICROS_MAX = 5 * SECOND_MICROS;
 
-  /** A load may overdraw the ledger by so much of it, so that all opens that has once fitted. */
+  /**
+   * A load may overdraw the ledger by so much of it, so that a tenant that once fitted can be
+   * loaded again. The second half is reserved for the requests of small tenants.
+   */
   private static final double OVERDRAFT = 0.1;
 
   private final WriterClock clock;
@@ -116,6 +119,7 @@ public final class Residency {
   /** The heap of the largest tenant that waits for room in the ledger; else 0. */
   private long lackingBytes;
 
+  private long givesWayFromBytes = Long.MAX_VALUE;
   private boolean news;
 
   /** Loads that follow each other. */
@@ -130,6 +134,7 @@ public final class Residency {
 
     boolean isBackground;
     long beginMicros;
+    long bytesMax;
     long restMicrosMin;
     long backgroundAtMicros;
     long smallOnlyUntilMicros;
@@ -220,6 +225,7 @@ public final class Residency {
     if (tenant != null) {
       cancelWake(tenant);
       tenant.loadsAlone = false;
+      tenant.neededBytes = 0;
       tenant.refusal = null;
       large.remove(id);
       release(id);
@@ -227,9 +233,8 @@ public final class Residency {
   }
 
   private void release(UUID tenant) {
-    if (wanted.remove(tenant)) {
-      inbox.resume(tenant);
-    }
+    wanted.remove(tenant);
+    inbox.resume(tenant);
     endQuickLoad(tenant);
   }
 
@@ -265,8 +270,7 @@ public final class Residency {
   public boolean request(UUID tenant) {
     long now = clock.now();
     if (!tenants.isUnloaded(tenant)) {
-      tenants.use(tenant, now);
-      return true;
+      return tenants.use(tenant, now) != null || tenants.state(tenant) != State.DRAINING;
     }
     var refusal = tenants.find(tenant).refusal;
     if (tenants.moveRefusal(tenant) != null || (refusal != null && now < refusal.untilMicros())) {
@@ -297,7 +301,7 @@ public final class Residency {
   /** Whether a tenant is being loaded or unloaded. */
   public boolean isInTransit(UUID tenant) {
     var state = tenants.state(tenant);
-    return state == State.LOADING || state == State.UNLOADING;
+    return state == State.LOADING || state == State.DRAINING || state == State.UNLOADING;
   }
 
   /** Whether a load has built a part of some tenant. */
@@ -311,7 +315,7 @@ public final class Residency {
   }
 
   public boolean isAwaited(UUID tenant) {
-    return wanted.contains(tenant);
+    return wanted.contains(tenant) || tenants.state(tenant) == State.DRAINING;
   }
 
   /** The ledger's use, as if the largest tenant that waits for room were in memory. */
@@ -339,23 +343,20 @@ public final class Residency {
   private void askNext() {
     news = false;
     lackingBytes = 0;
+    givesWayFromBytes = Long.MAX_VALUE;
     if (wanted.isEmpty() && due.isEmpty()) {
       return;
     }
     var use = ledger.get();
     long now = commit.nowMicros();
-    if (use.used() >= use.capacity()) {
-      List.copyOf(wanted).forEach(this::refuseIfOverdue);
-      return;
-    }
-    if (sharedLane.batch.isEmpty()) {
-      Collection<UUID> next = wanted;
-      boolean rests = now < sharedLane.smallOnlyUntilMicros;
-      if (rests) {
 
-        next = next.stream().filter(this::isSmall).toList();
+    if (sharedLane.batch.isEmpty()) {
+
+      boolean rests = now < sharedLane.smallOnlyUntilMicros;
+      List<UUID> ids = rests ? List.of() : batch(wanted, BATCH_TENANTS_MAX, use);
+      if (ids.isEmpty()) {
+        ids = batch(wanted.stream().filter(this::isSmall).toList(), BATCH_TENANTS_MAX, use);
       }
-      var ids = batch(next, BATCH_TENANTS_MAX, use);
       boolean isSlow = ids.isEmpty() && Eviction.isShort(use);
       if (ids.isEmpty() && !rests && now >= sharedLane.backgroundAtMicros) {
         ids = batch(due, BACKGROUND_TENANTS_MAX, use);
@@ -395,13 +396,38 @@ public final class Residency {
       forget(tenant);
       return false;
     }
-    long bytes = tenants.summary(tenant).heapBytes();
-    if (bytes <= roomBytes(use) || bytes > roomBytes(use) + use.used()) {
+    long bytes = heapBytes(tenant);
+    boolean isWanted = wanted.contains(tenant);
+    boolean mayUseReserve = (isWanted && isSmall(tenant)) || bytes > use.capacity();
+    long room = roomBytes(use) - (mayUseReserve ? 0 : (long) (use.capacity() * OVERDRAFT / 2));
+    if (bytes < room || bytes >= roomBytes(use) + use.used()) {
       return true;
     }
     lackingBytes = Math.max(lackingBytes, bytes);
+    if (isWanted) {
+      givesWayFromBytes = Math.min(givesWayFromBytes, isSmall(tenant) ? 0 : 2 * bytes);
+    }
     refuseIfOverdue(tenant);
     return false;
+  }
+
+  private long heapBytes(UUID tenant) {
+    return Math.max(tenants.summary(tenant).heapBytes(), tenants.find(tenant).neededBytes);
+  }
+
+  /**
+   * From which size a busy tenant has to make room for a load that requests wait for. Any tenant
+   * does so for a small one; else only one of twice the size, so that two don't keep displacing
+   * each other.
+   */
+  long givesWayFromBytes() {
+    return givesWayFromBytes;
+  }
+
+  /** Serves a tenant again that could not be drained. */
+  void cancelDrain(UUID tenant) {
+    tenants.become(tenant, State.LOADED, null);
+    inbox.resume(tenant);
   }
 
   private void refuseIfOverdue(UUID tenant) {
@@ -442,7 +468,7 @@ public final class Residency {
   }
 
   private boolean isSmall(UUID tenant) {
-    return tenants.summary(tenant).heapBytes() <= SMALL_BYTES_MAX;
+    return heapBytes(tenant) <= SMALL_BYTES_MAX;
   }
 
   private boolean isLarge(UUID tenant) {
@@ -467,6 +493,7 @@ public final class Residency {
     lane.isBackground = ids.stream().noneMatch(wanted::contains);
     lane.beginMicros = clock.now();
     lane.restMicrosMin = restMicrosMin;
+    lane.bytesMax = bytesMax;
     lane.reader.ask(
         Payer.HOUSE,
         session ->
@@ -529,6 +556,7 @@ public final class Residency {
           if (resident != null) {
             resident.returnedMicros = summary.pending() > 0 ? now : 0;
             resident.isUnasked = !isAsked;
+            resident.loadedMicros = now;
           }
         });
     end(lane);
@@ -545,11 +573,16 @@ public final class Residency {
   private void failed(Lane lane, Exception cause) {
     lane.batch.keySet().forEach(id -> tenants.become(id, State.UNLOADED, tenants.summary(id)));
     var tenant = lane.batch.keySet().iterator().next();
+    long mostBytes = (long) (ledger.get().capacity() * (1 - OVERDRAFT));
     if (lane.batch.size() > 1) {
       lane.batch.keySet().forEach(id -> tenants.find(id).loadsAlone = true);
     } else if (lane == sharedLane && cause instanceof TenantRows.TooLargeException) {
       large.add(tenant);
       endQuickLoad(tenant);
+    } else if (cause instanceof TenantRows.TooLargeException
+        && lane.bytesMax < mostBytes
+        && heapBytes(tenant) < mostBytes) {
+      tenants.find(tenant).neededBytes = Math.min(mostBytes, 2 * lane.bytesMax + 1);
     } else {
       LOG.error(
           "tenant {} can't be loaded, and its requests are refused: {}", tenant, cause.toString());

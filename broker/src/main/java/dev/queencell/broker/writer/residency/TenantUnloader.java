@@ -198,4 +198,12 @@ public record TenantUnloader(
   void dropSeries(UUID tenant) {
     backlogs.dropCopies(tenant);
   }
+
+  /** Ends a tenant's long polls without messages. */
+  void endLongPolls(UUID tenant) {
+    parked.endEmpty(
+        parked.all(directory.groupsOf(tenant, null)).stream()
+            .filter(pop -> pop.tenant.equals(tenant) && pop.request.waitMs() > 0)
+            .toList());
+  }
 }

@@ -20,6 +20,10 @@ public final class EngineCounters {
   public final LongAdder coldReads = new LongAdder();
 
   public final LongAdder memoryRefusals = new LongAdder();
+
+  /** Works that were refused because their tenant found no room to be loaded. */
+  public final LongAdder loadRefusals = new LongAdder();
+
   public final LongAdder takeovers = new LongAdder();
   public final LongAdder parked = new LongAdder();
   public final Widths autopilotOn = new Widths();

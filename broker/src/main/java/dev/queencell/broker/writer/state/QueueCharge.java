@@ -10,9 +10,9 @@ import java.util.Map;
  * what the cursors <em>hold</em>: span leases, open messages and rate logs. The constants are
  * estimates.
  *
- * <p>Cursors are paid beforehand: a partition is charged with one for each registered group, and
- * with one at least. Likewise a queue pays for its first group. So stored messages can always be
- * consumed, however full the ledger is.
+ * <p>A partition pays for its first cursor beforehand, and a queue for its first group. Further
+ * cursors are charged when they are created, and are the tenant's potential heap until then. No
+ * cursor is ever refused, so stored messages can always be consumed.
  */
 public final class QueueCharge {
   public static final int QUEUE_BYTES = 1_000;
@@ -42,12 +42,13 @@ public final class QueueCharge {
   private int registeredGroups;
   private long cursors;
 
-  /** The cursors of groups that are not registered, which nobody has paid beforehand. */
+  /** The cursors of groups that are not registered. */
   private long pinnedCursors;
 
   private long heldBytes;
   private long chargedBytes;
   private long prepaidBytes;
+  private long potentialBytes;
   private boolean released;
 
   QueueCharge(Queue queue, Ledger ledger) {
@@ -69,7 +70,7 @@ public final class QueueCharge {
     }
     var now = queue.charge;
     long perCursor = (long) cursorBytes(options) - now.cursorBytes;
-    return described - now.describedBytes + now.paidCursors(0) * perCursor;
+    return described - now.describedBytes + now.possibleCursors(0) * perCursor;
   }
 
   private static long describedBytes(
@@ -110,7 +111,7 @@ public final class QueueCharge {
     if (group != null && group.registered) {
       return 0;
     }
-    return ofGroup(groupName) + (paidCursors(more) - paidCursors(0)) * cursorBytes;
+    return ofGroup(groupName) + (possibleCursors(more) - possibleCursors(0)) * cursorBytes;
   }
 
   private long ofGroup(String name) {
@@ -172,6 +173,11 @@ public final class QueueCharge {
         || ledger.admitsOverdraft(1);
   }
 
+  /** Whether cursors may be created that no pop needs yet. */
+  public boolean admitsSpareCursors() {
+    return !ledger.isExceeded();
+  }
+
   /** Refunds all, for a queue that leaves memory. Later changes of the queue don't count. */
   public void release() {
     released = true;
@@ -198,6 +204,12 @@ public final class QueueCharge {
   }
 
   private void update() {
+    long chargedCursors = Math.max(queue.partitions.size(), cursors);
+    long potential = released ? 0 : Math.max(0, possibleCursors(0) - chargedCursors) * cursorBytes;
+    if (potential != potentialBytes) {
+      ledger.addPotential(queue.key.tenant(), potential - potentialBytes);
+      potentialBytes = potential;
+    }
     long bytes =
         released
             ? 0
@@ -206,18 +218,18 @@ public final class QueueCharge {
                 + nameBytes
                 + (long) Math.max(1, queue.groups.size()) * GROUP_BYTES
                 + (long) queue.partitions.size() * PARTITION_BYTES
-                + paidCursors(0) * cursorBytes
+                + chargedCursors * cursorBytes
                 + heldBytes;
     ledger.charge(queue.key.tenant(), bytes - chargedBytes);
     chargedBytes = bytes;
-    long prepaid = released ? 0 : (paidCursors(0) - cursors) * cursorBytes;
+    long prepaid = released ? 0 : (chargedCursors - cursors) * cursorBytes;
     if (prepaid != prepaidBytes) {
       ledger.prepaidBytes.addAndGet(prepaid - prepaidBytes);
       prepaidBytes = prepaid;
     }
   }
 
-  private long paidCursors(long morePinned) {
+  private long possibleCursors(long morePinned) {
     long partitions = queue.partitions.size();
     return Math.max(partitions, partitions * registeredGroups + pinnedCursors + morePinned);
   }

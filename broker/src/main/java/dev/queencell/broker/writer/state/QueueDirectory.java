@@ -201,7 +201,8 @@ public final class QueueDirectory {
 
   /** The same for a spooled item, which may overdraw the ledger. */
   public boolean admitsSpooled(UUID tenant, PushItem item) {
-    return ledger.admitsOverdraft(bytesToAppend(tenant, List.of(item)));
+    long bytes = bytesToAppend(tenant, List.of(item));
+    return bytes == 0 || ledger.admitsOverdraft(bytes + ledger.potentialBytes(tenant));
   }
 
   /** Whether the ledger lets a tenant grow by some bytes. */
@@ -219,9 +220,9 @@ public final class QueueDirectory {
     return ledger.bytes(tenant);
   }
 
-  /** Whether more than half of the ledger is taken. */
-  public boolean isShortOfRoom() {
-    return ledger.isShort();
+  /** See {@link Ledger#isShort}. */
+  public boolean isShortOfRoom(UUID tenant) {
+    return ledger.isShort(tenant);
   }
 
   /** Finds a queue, or creates it with the implicit lease time. */

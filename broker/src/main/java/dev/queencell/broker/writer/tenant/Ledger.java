@@ -3,6 +3,8 @@ package dev.queencell.broker.writer.tenant;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.platform.process.BudgetUse;
 import dev.queencell.platform.share.Budget;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
@@ -16,6 +18,10 @@ import java.util.function.Predicate;
  * much as stays free, as in any {@link Budget}. A tenant without a cap leaves a thirty-second of
  * the ledger at most, so that it can have a cell to itself. Another thirty-second is kept for the
  * open messages of what exists.
+ *
+ * <p>The cursors that a tenant's groups may yet need are its <em>potential</em> heap. It counts
+ * against that tenant's own growth only. So each tenant always fits by itself, and when several
+ * grow into an overdraft, the largest are unloaded.
  *
  * <p>For the writer's thread; {@link #use} and {@link #openMessageBytes} for any thread.
  */
@@ -31,6 +37,16 @@ public final class Ledger {
   private final Predicate<UUID> isCapped;
   private boolean lacked;
 
+  /** Each tenant's potential heap; none for 0. */
+  private final Map<UUID, Long> potential = new HashMap<>();
+
+  /**
+   * What all tenants' potential heap has grown by in this pass, whose end may create the cursors.
+   */
+  private long newPotentialBytes;
+
+  private long lackingPotentialBytes;
+
   /**
    * @param isCapped tells whether a tenant's plan caps its partitions
    */
@@ -42,11 +58,37 @@ public final class Ledger {
 
   /** Whether a tenant may grow by some bytes. */
   public boolean admits(UUID tenant, long bytes) {
-    return noted(
-        bytes <= 0
-            || (isCapped.test(tenant)
-                ? budget.allows(tenant, bytes)
-                : bytes <= budget.free() - Math.min(budget.held(tenant), reserveBytes)));
+    if (bytes <= 0) {
+      return true;
+    }
+    long own = potentialBytes(tenant);
+    long needed = bytes + Math.max(own, newPotentialBytes);
+    boolean fits =
+        isCapped.test(tenant)
+            ? budget.allows(tenant, needed)
+            : needed <= budget.free() - Math.min(budget.held(tenant) + own, reserveBytes);
+    lackingPotentialBytes = fits ? lackingPotentialBytes : own;
+    return noted(fits);
+  }
+
+  public long potentialBytes(UUID tenant) {
+    return potential.getOrDefault(tenant, 0L);
+  }
+
+  /** The potential heap of the tenant that last lacked room. */
+  public long lackingPotentialBytes() {
+    return lackingPotentialBytes;
+  }
+
+  /** Adds to a tenant's potential heap; less for a negative number. */
+  public void addPotential(UUID tenant, long moreBytes) {
+    potential.merge(tenant, moreBytes, (before, more) -> before + more == 0 ? null : before + more);
+    newPotentialBytes += Math.max(0, moreBytes);
+  }
+
+  /** Whether new cursors have taken the ledger clearly beyond its overdraft. */
+  public boolean isExceeded() {
+    return budget.free() < -budget.capacity() / OVERDRAFT_PARTS - reserveBytes;
   }
 
   /** Whether some bytes fit the overdraft, a tenth of the ledger, for spooled pushes and leases. */
@@ -59,10 +101,11 @@ public final class Ledger {
     return admitted;
   }
 
-  /** Whether some growth has lacked room since the last call. */
+  /** Ends a pass; returns whether some growth has lacked room in it. */
   public boolean takeLack() {
     boolean before = lacked;
     lacked = false;
+    newPotentialBytes = 0;
     return before;
   }
 
@@ -81,9 +124,12 @@ public final class Ledger {
     return budget.held(tenant);
   }
 
-  /** Whether more than half is taken. Until then no tenant is refused for what others hold. */
-  public boolean isShort() {
-    return budget.free() < budget.capacity() / 2;
+  /**
+   * Whether more than half is taken, with a tenant's potential heap. Until then the tenant is not
+   * refused for what others hold.
+   */
+  public boolean isShort(UUID tenant) {
+    return budget.free() - potentialBytes(tenant) < budget.capacity() / 2;
   }
 
   /** The heap that is left for open messages. */

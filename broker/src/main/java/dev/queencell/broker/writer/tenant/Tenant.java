@@ -22,6 +22,8 @@ public final class Tenant {
     /** The queues are being read or built. */
     LOADING,
     LOADED,
+    /** The tenant must make room: its new requests wait, while those under way end. */
+    DRAINING,
     /** Some queues have left memory, and the summary is of those. */
     UNLOADING;
 
@@ -33,8 +35,9 @@ public final class Tenant {
       return switch (next) {
         case EMPTY, UNLOADED -> true;
         case LOADING -> this == UNLOADED || this == LOADING;
-        case LOADED -> this == EMPTY || this == LOADING;
-        case UNLOADING -> this == LOADED || this == UNLOADING;
+        case LOADED -> this == EMPTY || this == LOADING || this == DRAINING;
+        case DRAINING -> this == LOADED;
+        case UNLOADING -> this == LOADED || this == UNLOADING || this == DRAINING;
       };
     }
   }
@@ -69,6 +72,12 @@ public final class Tenant {
   /** Since when requests wait for the tenant's load. */
   public long wantedMicros;
 
+  /** When the tenant's last load ended. */
+  public long loadedMicros;
+
+  /** The free heap that the next load waits for, after one that found too little; else 0. */
+  public long neededBytes;
+
   /** Cancels the alarm for a load in the background; null without one. */
   public Runnable cancelWake;
 
@@ -100,7 +109,7 @@ public final class Tenant {
     return state;
   }
 
-  /** The figures of the queues that are not in memory; null for an empty or loaded tenant. */
+  /** The figures of the queues that are not in memory; null while there are none. */
   public TenantSummary summary() {
     return summary;
   }
