@@ -230,7 +230,21 @@ class HotStatementsIT {
     explain(
         statement,
         "open_messages_update",
-        String.join(", ", keys, ones, ones, leased, ones, ones, ones, ones, ones, notDeferred));
+        String.join(
+            ", ",
+            keys,
+            ones,
+            ones,
+            leased,
+            ones,
+            ones,
+            ones,
+            ones,
+            ones,
+            notDeferred,
+            ones,
+            ones,
+            leased));
     explain(statement, "open_messages_delete", keys);
   }
 
