@@ -220,7 +220,8 @@ class OpenMessagesTest {
     simulation.jumpWallClock(Duration.ofHours(-1), true);
     simulation.kill();
 
-    assertEquals(List.of("expired", "failed"), texts(queue.pop(2)));
+    assertEquals(List.of("expired"), texts(queue.pop(1)));
+    assertEquals(List.of("failed"), texts(queue.pop(1)));
   }
 
   @Test
