@@ -67,7 +67,12 @@ class StandstillIT {
   }
 
   private void restart() {
+    restart(() -> {});
+  }
+
+  private void restart(Runnable meanwhile) {
     close();
+    meanwhile.run();
     open();
     client = new WireClient(api, client.tenant());
   }
@@ -151,7 +156,8 @@ class StandstillIT {
       client.push(queue, "other", "c");
     }
     client.push("unread", "p", "a");
-    restart();
+    // As after a crash, no group has a last pop.
+    restart(() -> DATABASE.rows("DELETE FROM queen.saved_queues RETURNING queue_id"));
     var page = pageWith(text -> value(text, "idle_seconds", "q", "g") >= 1);
     assertEquals(3, value(page, "backlog_messages", "q", "g"));
     assertTrue(value(page, "oldest_age_seconds", "q", "g") >= 1);
