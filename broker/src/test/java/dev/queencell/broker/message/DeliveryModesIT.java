@@ -20,6 +20,7 @@ import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -67,6 +68,8 @@ class DeliveryModesIT {
 
   private void restart() {
     close();
+    // As after a crash, so that the next broker reads the rows of open messages.
+    DATABASE.rows("DELETE FROM queen.saved_queues RETURNING queue_id");
     open();
     client = new WireClient(api, client.tenant());
   }
@@ -101,7 +104,9 @@ class DeliveryModesIT {
 
     restart();
 
-    var rest = pop(10);
+    // A message that has failed comes alone.
+    var rest = new ArrayList<>(pop(10));
+    rest.addAll(pop(10));
     assertEquals(List.of("b", "e"), texts(rest));
     assertEquals(List.of(2, 1), rest.stream().map(Message::attempt).toList());
     assertEquals(4, group().get("leasedMessages").intValue());
