@@ -22,8 +22,8 @@ final class Events {
   private final List<Event> events = new ArrayList<>();
 
   /**
-   * A row of docs/operators/measurement-files.md; {@code ms} is null where no time belongs to
-   * the event.
+   * A row of docs/operators/measurement-files.md; {@code ms} is null where no time belongs to the
+   * event.
    */
   record Event(long epochMs, String fault, String event, Long ms, String note) {}
 

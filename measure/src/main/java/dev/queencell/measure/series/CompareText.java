@@ -29,8 +29,8 @@ final class CompareText {
       if (one.overQuota() > 0) {
         text.append(
             ("%d rounds don't count: a quota refused requests at the proxy, and the broker knows no"
-                 + " quota. `loader.sh -mode provision -plan bench` with -tenants lifts the"
-                 + " tenants' quotas%n")
+                    + " quota. `loader.sh -mode provision -plan bench` with -tenants lifts the"
+                    + " tenants' quotas%n")
                 .formatted(one.overQuota()));
       }
       text.append('\n');

@@ -93,7 +93,7 @@ public final class Members {
   private static HttpProblem unverified(Account account, String holder) {
     return Refusal.conflict(
         ("email: '%s' is not verified, and %s may hold its account; a reset link that is mailed, or"
-             + " that the operator hands over, verifies the address")
+                + " that the operator hands over, verifies the address")
             .formatted(account.email(), holder));
   }
 
