@@ -281,7 +281,7 @@ class BrokerApiTest {
     for (var body :
         List.of("", "{}", "nonsense", "[]", "{\"seconds\":\"x\"}", "{\"seconds\":null}")) {
       assertEquals(200, api.post(path, body).status());
-      assertEquals(60, engine.asked.take().details(), body);
+      assertEquals(0, engine.asked.take().details(), "the default, for " + body);
     }
     api.post(path, "{\"seconds\":-3}");
     assertEquals(1, engine.asked.take().details());
