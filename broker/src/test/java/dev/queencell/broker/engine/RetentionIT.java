@@ -290,7 +290,8 @@ class RetentionIT {
         """
         CREATE FUNCTION public.linger() RETURNS trigger LANGUAGE plpgsql
           AS 'BEGIN PERFORM pg_sleep(0.1); RETURN NULL; END';
-        CREATE TRIGGER linger BEFORE DELETE ON queen.segments_0 EXECUTE FUNCTION public.linger()""");
+        CREATE TRIGGER linger BEFORE DELETE ON queen.segments_0 EXECUTE FUNCTION public.linger()\
+        """);
     try {
       var pushed = new AtomicInteger();
       Runnable push = () -> cell.push("steady", "p" + pushed.incrementAndGet(), "m");
@@ -395,6 +396,8 @@ class RetentionIT {
             + " (SELECT q.id FROM queen.queues q WHERE q.name = 'unused'"
             + OWN
             + ")");
+    // The saved state has the time of the last pop.
+    execute("DELETE FROM queen.saved_queues");
     cell.start();
     Await.until("the unused one is gone", () -> view("unused").partitionCount() == 2);
     assertEquals(
