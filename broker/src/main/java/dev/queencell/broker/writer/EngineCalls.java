@@ -262,6 +262,9 @@ public abstract class EngineCalls implements Engine {
   @Override
   public ExpiringMessages expiringUnder(
       UUID tenant, String queue, ObjectNode options, boolean replace) {
+    if (!replace && ExpiryForecast.OPTIONS.stream().noneMatch(options::has)) {
+      return ExpiringMessages.NONE;
+    }
     return calls.inSteps(
         tenant,
         (writer, work) -> {

@@ -17,6 +17,7 @@ import dev.queencell.broker.writer.state.Queue;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Consumer;
 import org.roaringbitmap.longlong.LongIterator;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
@@ -27,6 +28,10 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * wait, and the cold reader reads their times in short turns.
  */
 public final class ExpiryForecast {
+  /** The options that can discard messages; a change of any other option needs no forecast. */
+  public static final List<String> OPTIONS =
+      List.of("retentionEnabled", "retentionSeconds", "maxWaitTimeSeconds", "ttl");
+
   private static final long COUNT_MICROS_MAX = 3 * MICROS;
   private static final int READ_ROWS_MAX = 1_000;
   private static final long READ_BYTES_MAX = 1024 * 1024;
