@@ -53,7 +53,7 @@ final class Move implements AutoCloseable {
   private static final int STATEMENT_MS_MAX = 10 * 3_600_000;
 
   /** A tenant keeps its stored times if the broker times of both cells differ by no more. */
-  private static final long UNSHIFTED_MICROS_MAX = 10_000_000;
+  static final long UNSHIFTED_MICROS_MAX = 10_000_000;
 
   /** How long the tenant's pause may wait for this cell's broker time. */
   private static final long CLOCK_WAIT_MICROS_MAX = 20_000_000;

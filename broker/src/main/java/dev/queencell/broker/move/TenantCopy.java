@@ -258,7 +258,12 @@ final class TenantCopy {
     tx.onTables("entry_spaces").change("copy/adjust_streams");
     var timeline = writer.term().timeline();
     tx.change(
-        "copy/fit_entries", writer.term().nowMicros(), timeline.excesses(), timeline.starts());
+        "copy/fit_entries",
+        writer.term().nowMicros(),
+        timeline.offsetMicros(),
+        Move.UNSHIFTED_MICROS_MAX,
+        timeline.excesses(),
+        timeline.starts());
     tx.change("copy/drop_placeholders", move);
     for (var table : tables) {
       if (!table.isLog()) {

@@ -111,10 +111,12 @@ UPDATE in_%1$s t SET (%2$s) = ROW(%3$s);
 
 -- name: fit_entries
 -- This cell's outages did not concern the entries, so what Entry.dueOn will add for them is taken off. A schedule is
--- due at once, which makes the writer plan it by this cell's wall clock.
+-- due by this cell's wall clock. If the source's wall clock disagrees, it is due at once, and the writer plans it again.
 UPDATE in_entries
-SET due_at_micros = CASE WHEN kind = 'timer' AND strpos(attributes, '"schedule":{') > 0 THEN least(due_at_micros, ?)
-  ELSE due_at_micros - (?::bigint[])[width_bucket(updated_at_micros, ?::bigint[])] END
+SET due_at_micros = CASE WHEN kind = 'timer' AND strpos(attributes, '"schedule":{') > 0 THEN (
+    SELECT CASE WHEN abs(wall + ?2 - due_at_micros) <= ?3 THEN wall + ?2 ELSE least(due_at_micros, ?1) END
+    FROM CAST(substring(attributes FROM '[{,]"deliverAtMicros":([0-9]+)') AS bigint) wall)
+  ELSE due_at_micros - (?4::bigint[])[width_bucket(updated_at_micros, ?5::bigint[])] END
 WHERE kind IN ('kv', 'timer', 'sqs') AND due_at_micros IS NOT NULL;
 
 -- name: resume_clocks
