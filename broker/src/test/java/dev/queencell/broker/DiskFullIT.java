@@ -190,6 +190,27 @@ class DiskFullIT {
   }
 
   @Test
+  void aGroupIsDeletedOnAFullDiskAndItsScheduledJobStays() {
+    neighbour.post("configure", "{'queue':'q','options':{'delivery':'shared'}}");
+    var wire = new WireClient(api, neighbour.tenant());
+    neighbour.post("push", "{'items':[{'queue':'q','payload':'later','delaySeconds':3600}]}");
+    wire.pop("q", "consumerGroup=old&subscriptionMode=all");
+    wire.pop("q", "consumerGroup=new&subscriptionMode=new");
+    leaveFree(0);
+
+    assertEquals(
+        200,
+        api.send(
+                api.request("/api/v1/consumer-groups/old")
+                    .header("x-queen-tenant", neighbour.tenant().toString())
+                    .DELETE())
+            .status());
+
+    host.skip(engine, Duration.ofHours(2));
+    assertEquals(List.of("later"), WireClient.texts(wire.pop("q", "consumerGroup=new&wait=true")));
+  }
+
+  @Test
   void aSpooledMessagePassesTheFirstMarkAndWaitsAtTheSecond() {
     fillBelowCompaction(large);
     var text = Slice.utf8("1");
@@ -264,7 +285,8 @@ class DiskFullIT {
               UPDATE queen.segments_0 SET codec = codec WHERE ctid = place RETURNING ctid INTO place;
             END LOOP;
           END LOOP;
-        END $$""");
+        END $$\
+        """);
   }
 
   /** PostgreSQL's own error, raised for as long as the reserve takes the disk's last blocks. */
@@ -279,7 +301,8 @@ class DiskFullIT {
           IF EXISTS (SELECT FROM pg_class WHERE relname = 'disk_reserve') THEN RAISE disk_full; END IF;
           RETURN NEW;
         END $$;
-        CREATE TRIGGER no_space BEFORE INSERT ON queen.segments FOR EACH ROW EXECUTE FUNCTION no_space()""");
+        CREATE TRIGGER no_space BEFORE INSERT ON queen.segments FOR EACH ROW EXECUTE FUNCTION no_space()\
+        """);
 
     var sent = push(large, 1, 40);
     assertEquals(REFUSED, neighbour.refusal("push", PUSH));

@@ -18,7 +18,8 @@ final class TimeColumns {
           "groups.subscribed_from",
           "cursors.lease_until" ->
           timestamp(column);
-      case "queues.options" -> inJson(column, "purgedAtMicros", "jsonb");
+      // Only SQS queues set the first field, and only other queues the second.
+      case "queues.options" -> inJson(column, "(?:purged|orphaned)AtMicros", "jsonb");
       case "entries.attributes" -> inJson(column, "atMicros", "text");
       // The end of a stream's window is the client's time.
       case "entries.due_at_micros" -> micros(column, "updated_at_micros", "kind <> 'stream'");

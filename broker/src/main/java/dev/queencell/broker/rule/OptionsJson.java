@@ -140,6 +140,11 @@ public final class OptionsJson {
     return with(options, Map.of("delaysMessages", true));
   }
 
+  /** The same options with another {@code orphanedAtMicros}. */
+  public static QueueOptions orphaned(QueueOptions options, long atMicros) {
+    return with(options, Map.of("orphanedAtMicros", atMicros));
+  }
+
   /** The same options of a new queue under a plan's default retention, where 0 is none. */
   public static QueueOptions retaining(QueueOptions options, int seconds) {
     var values =

@@ -15,6 +15,8 @@ import dev.queencell.platform.Json;
  * @param retryDelayEnforced a configure call sent {@code retryDelay}
  * @param retryLimitAsked a configure call sent {@code retryLimit}
  * @param delaysMessages some message of the queue has had a delay of its own
+ * @param orphanedAtMicros when the deletion of the queue's last group began, if that group left
+ *     waiting jobs; else 0
  * @param defaultRetentionSeconds the default retention of the plan under which the queue was made;
  *     0 for none
  * @param partitionsMax the plan's cap, once the queue has outgrown it; else 0
@@ -72,6 +74,7 @@ public record QueueOptions(
     boolean retryDelayEnforced,
     boolean retryLimitAsked,
     boolean delaysMessages,
+    long orphanedAtMicros,
     int defaultRetentionSeconds,
     int partitionsMax,
     Pauser pauser,

@@ -1,6 +1,5 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.GroupCommands;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.GroupCommands.ListedBacklogs;
@@ -267,16 +266,13 @@ public record GroupCalls(WriterCalls calls) {
       if (deleted.isPresent()) {
         return deleted.getAsInt();
       }
-      boolean requeued =
+      var _ =
           calls.<Boolean>inSteps(
               tenant,
               (writer, work) ->
                   writer
-                      .newRequeue(work::finish)
+                      .newRequeue(() -> work.finish(true))
                       .start(writer.groupAdmin.named(tenant, name, queue)));
-      if (!requeued) {
-        throw EngineUnavailableException.diskFull();
-      }
     }
   }
 }

@@ -206,7 +206,7 @@ final class WriterParts {
     eviction = new Eviction(clock, commit, tenants, ledger, unloader, residency, atOnce);
   }
 
-  Requeue newRequeue(Consumer<Boolean> then) {
+  Requeue newRequeue(Runnable then) {
     return new Requeue(commit, reader, appends, groupAdmin.deadLetters(), then);
   }
 

@@ -19,8 +19,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -60,22 +62,13 @@ class UncompletedJobsTest {
     return running;
   }
 
+  private PopRequest request(String group, String partition, boolean fromNew, Instant from) {
+    return PopRequests.plain(
+        queue.tenant(), "q", partition, null, null, group, 10_000, 10, true, 0, 0, fromNew, from);
+  }
+
   private List<Received> take(String group, String partition, boolean fromNew, Instant from) {
-    var request =
-        PopRequests.plain(
-            queue.tenant(),
-            "q",
-            partition,
-            null,
-            null,
-            group,
-            10_000,
-            10,
-            true,
-            0,
-            0,
-            fromNew,
-            from);
+    var request = request(group, partition, fromNew, from);
     return SimulatedQueue.messages(simulation.engine().pop(request).result().join());
   }
 
@@ -167,6 +160,60 @@ class UncompletedJobsTest {
         simulation.storage.deadLetters().stream()
             .map(row -> Slice.of(row.payload()).text())
             .toList());
+  }
+
+  @Test
+  void theNextGroupOfNewMessagesInheritsTheWaitingJobsOfTheLastGroup() {
+    outliveSegments();
+    delete(OLD);
+    simulation.kill();
+    pass(100);
+    assertEquals(DUE, sorted(take("v2", null, true, null)));
+    assertEquals(List.of(), take("audit", null, true, null));
+    delete("audit");
+    assertScheduledJobComesOnceAndOnTime("v2", DAY - 520);
+  }
+
+  @Test
+  void aGroupThatIsCreatedAgainKeepsItsScheduledJobsAndSkipsItsBacklog() {
+    take("v1");
+    queue.pushTo("p", DAY, "scheduled");
+    queue.pushTo("p", 1, "done");
+    pass(2);
+    assertEquals(List.of("done"), take("v1"));
+    queue.push("backlog");
+    queue.pushTo("p", 50, "meanwhile");
+    delete("v1");
+    pass(98);
+    assertEquals(List.of("meanwhile"), sorted(take("v1", null, true, null)));
+    assertScheduledJobComesOnceAndOnTime("v1", DAY - 100);
+  }
+
+  @Test
+  void aGroupThatLeavesNoJobsPassesNothingOn() {
+    outliveSegments();
+    delete(OLD);
+    pass(DAY);
+    assertEquals(4, take("v2", null, true, null).size());
+    delete("v2");
+    queue.push("before");
+    assertEquals(List.of(), take("v3", null, true, null));
+  }
+
+  @Test
+  void aCrashWhileManyJobsAreInheritedLosesAndDoublesNone() {
+    take("v1");
+    queue.pushTo(
+        "p", DAY, IntStream.range(0, 3_000).mapToObj(Integer::toString).toArray(String[]::new));
+    delete("v1");
+    var _ = simulation.engine().pop(request("v2", null, true, null));
+    simulation.kill();
+    pass(20);
+    var _ = simulation.engine().pop(request("v2", null, true, null));
+    pass(DAY);
+    var jobs = Stream.generate(() -> take("v2")).limit(10).flatMap(List::stream).toList();
+    assertEquals(3_000, jobs.size());
+    assertEquals(3_000, Set.copyOf(jobs).size());
   }
 
   @Test

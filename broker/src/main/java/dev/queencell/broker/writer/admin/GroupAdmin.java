@@ -2,6 +2,7 @@ package dev.queencell.broker.writer.admin;
 
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.GroupCommands.Outcome;
+import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.ack.RecentErrors;
 import dev.queencell.broker.writer.delivery.Cursors;
@@ -171,7 +172,20 @@ public record GroupAdmin(
     return new Moved(taken, moved);
   }
 
+  /** Records whether a queue's last group leaves waiting jobs, which the next group inherits. */
+  private void orphan(Group last) {
+    var queue = last.queue;
+    long atMicros = Requeue.orphanedAtMicros(last, cursors.commit().nowMicros());
+    if (atMicros != queue.options.orphanedAtMicros()) {
+      queue.options = OptionsJson.orphaned(queue.options, atMicros);
+      directory.write(queue);
+    }
+  }
+
   private int delete(Group group, boolean deleteMetadata) {
+    if (group.queue.groups.size() == 1 && deleteMetadata && !group.isInheriting()) {
+      orphan(group);
+    }
     parked.endEmpty(group);
     int deleted = 0;
     for (var partition : group.queue.partitions.values()) {

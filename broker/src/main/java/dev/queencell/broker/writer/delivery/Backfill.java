@@ -1,9 +1,11 @@
 package dev.queencell.broker.writer.delivery;
 
 import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.delivery.CopyWalk.Copy;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Partition;
 import java.util.ArrayDeque;
@@ -16,8 +18,13 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * gone, and that other groups have yet to complete. Each message becomes a deferred message of the
  * new cursor, with a copy of its own and no deliveries. The copies are throttled and bounded like
  * other deferrals, and a repeated backfill skips those that exist.
+ *
+ * <p>A group that {@linkplain Group#isInheriting inherits} also gets the scheduled messages in the
+ * segments that it skips.
  */
 final class Backfill {
+  private static final int SCAN_MESSAGES_MAX = 1_000;
+
   private final OpenCommit commit;
   private final ColdReader reader;
   private final OpenBudget budget;
@@ -34,6 +41,9 @@ final class Backfill {
   private final Roaring64NavigableMap given = new Roaring64NavigableMap(false, false);
 
   private CopyWalk walk;
+
+  /** The next offset at which the target's skipped segments are searched for scheduled messages. */
+  private long scanFrom = Long.MAX_VALUE;
 
   /**
    * @param sinceMicros older messages are left out
@@ -64,8 +74,16 @@ final class Backfill {
         .filter(cursor -> cursor.defers() && cursor.outlivesSegments());
   }
 
+  /** Whether a cursor, which may be null, skips segments with jobs that its group inherits. */
+  static boolean inherits(GroupCursor cursor) {
+    return cursor instanceof MessageCursor messages
+        && messages.defers()
+        && cursor.group.isInheriting()
+        && cursor.options().delaysMessages();
+  }
+
   void step() {
-    while (walk == null || !walk.hasNext() || isCancelled()) {
+    while (!(isScanning() || (walk != null && walk.hasNext())) || isCancelled()) {
       if (!sources.isEmpty()) {
         walk = new CopyWalk(sources.remove());
       } else if (targets.isEmpty()) {
@@ -76,14 +94,64 @@ final class Backfill {
         targetMoves = target.moves;
         given.clear();
         walk = null;
+        scanFrom = inherits(target) ? target.partition.firstOffset : Long.MAX_VALUE;
         sources(target.group, target.partition).forEach(sources::add);
       }
     }
     if (budget.mayDefer(target.group) == OpenBudget.Deferral.LATER) {
       timeouts.alarmAt(commit.nowMicros() + OpenBudget.Deferral.LATER.pauseMicros, this::step);
+    } else if (isScanning()) {
+      scan();
     } else {
       walk.next(reader, this::isMissing, this::give);
     }
+  }
+
+  private boolean isScanning() {
+    return target != null && scanFrom <= target.passed();
+  }
+
+  private void scan() {
+    var source = target.partition.source();
+    long from = scanFrom;
+    long to = Math.min(from + SCAN_MESSAGES_MAX, target.passed() + 1);
+    reader.readInSteps(
+        target.tenant(),
+        stored -> stored.forward(source, from, to, SCAN_MESSAGES_MAX, OpenCommit.COPIED_BYTES_MAX),
+        segments -> giveScheduled(segments, from, to));
+  }
+
+  /** Gives the target the messages between two offsets whose delay ran at {@link #sinceMicros}. */
+  private void giveScheduled(List<Segment> segments, long from, long to) {
+    scanFrom = segments.isEmpty() ? to : Math.clamp(segments.getLast().end(), from + 1, to);
+    var frames = new Segment.Walk();
+    for (var segment : segments) {
+      long first = Math.max(Math.max(from, segment.base()), target.partition.firstOffset);
+      for (long offset = first; offset < Math.min(to, segment.end()) && !isCancelled(); offset++) {
+        var frame = frames.frameAt(segment, offset);
+        long dueMicros =
+            target.ageFrom(segment.createdAtMicros()) + frame.delaySeconds() * MessageCursor.MICROS;
+        if (frame.delaySeconds() == 0 || dueMicros < sinceMicros || target.isOpen(offset)) {
+          continue;
+        }
+        if (budget.isFull(target.group)) {
+          giveUp();
+          return;
+        }
+        add(
+            new OpenMessage(offset, TransactionKey.of(frame), segment.createdAtMicros()),
+            frames.only(segment, offset));
+      }
+    }
+    target.settle();
+    step();
+  }
+
+  private void add(OpenMessage message, Segment alone) {
+    budget.chargeDeferral(target.group, alone.frames().length);
+    message.dueMicros = Math.max(target.dueMicros(alone), commit.nowMicros());
+    target.addBackfilled(message, alone);
+    given.addLong(message.offset);
   }
 
   private boolean isCancelled() {
@@ -106,13 +174,10 @@ final class Backfill {
         giveUp();
         return;
       }
-      budget.chargeDeferral(target.group, row.copyBytes());
       var message =
           new OpenMessage(
               row.offset(), new TransactionKey(row.keyHigh(), row.keyLow()), row.createdAtMicros());
-      message.dueMicros = Math.max(walk.dueMicros(copy), commit.nowMicros());
-      target.addBackfilled(message, copy.alone());
-      given.addLong(row.offset());
+      add(message, copy.alone());
     }
     target.settle();
     step();

@@ -1,6 +1,5 @@
 package dev.queencell.broker.writer.delivery;
 
-import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.store.DeferredRows;
 import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Segment;
@@ -47,11 +46,6 @@ final class CopyWalk {
 
   boolean hasNext() {
     return !cursor.gone && (!wanted.isEmpty() || offsets.hasNext());
-  }
-
-  /** When a message is due by its delay; a backoff belongs to one group, and does not count. */
-  long dueMicros(Copy copy) {
-    return Visibility.dueMicros(copy.alone, copy.offset(), cursor.options());
   }
 
   /** Reads the next wanted copies, and passes on those whose messages are still open. */

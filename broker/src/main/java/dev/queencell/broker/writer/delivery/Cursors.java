@@ -166,9 +166,12 @@ public record Cursors(
     if (fresh) {
       subscribe(group, request);
     }
+    boolean inherits = group.inherits();
     // A cursor of a seek or of a pop on one partition has had its own backfill.
     var own =
-        fresh && group.queue.copyBytes > 0 ? Set.copyOf(group.cursors()) : Set.<GroupCursor>of();
+        fresh && (inherits || group.queue.copyBytes > 0)
+            ? Set.copyOf(group.cursors())
+            : Set.<GroupCursor>of();
     group.seeded = true;
     group.queue.filled.subscribe(group);
     if (group.mode.equals(ALL)) {
@@ -180,7 +183,7 @@ public record Cursors(
         backfillAndWrite(group, begin(group), targets, List.of());
       }
       group.consumers.touch(null);
-    } else if (fresh && group.mode.equals(NEW)) {
+    } else if (fresh && group.mode.equals(NEW) && !inherits) {
       place(group, addCursorsAtEnds(group));
     } else {
       placeSince(group, own);
@@ -197,7 +200,9 @@ public record Cursors(
       group.subscribedFromMicros = 0;
     } else if (request.from() == null) {
       group.mode = NEW;
-      group.subscribedFromMicros = commit.nowMicros();
+      // A queue's only group takes over from the deleted one, whose waiting jobs nobody else holds.
+      long orphanedAt = group.queue.groups.size() == 1 ? group.queue.options.orphanedAtMicros() : 0;
+      group.subscribedFromMicros = orphanedAt == 0 ? commit.nowMicros() : orphanedAt;
     } else {
       group.mode = TIMESTAMP;
       group.subscribedFromMicros = micros(request.from(), commit.timeline());
@@ -228,7 +233,9 @@ public record Cursors(
   /** The cursors of a subscribing group that need a {@link Backfill}, except for some. */
   private List<MessageCursor> backfillTargets(Group group, Set<GroupCursor> except) {
     return group.queue.partitions.values().stream()
-        .filter(partition -> needsBackfill(group, partition))
+        .filter(
+            partition ->
+                needsBackfill(group, partition) || Backfill.inherits(partition.cursor(group)))
         .map(partition -> (MessageCursor) need(partition, group.name))
         .filter(cursor -> !except.contains(cursor))
         .toList();

@@ -5,6 +5,7 @@ import dev.queencell.broker.engine.ReadPosition;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.rule.DeliveryLog;
+import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Rows.CopyRow;
@@ -129,6 +130,12 @@ public final class MessageCursor extends GroupCursor {
   /** The time from which the age of a message counts; see {@link Timeline#ageFrom}. */
   long ageFrom(long createdAtMicros) {
     return commit.timeline().ageFrom(createdAtMicros);
+  }
+
+  /** When a single message is due by its delay; a backoff does not count. */
+  long dueMicros(Segment alone) {
+    return Visibility.dueMicros(
+        ageFrom(alone.createdAtMicros()), alone.frames(), 0, Visibility.delayMicros(options()));
   }
 
   /** The messages in memory that a pop may take now, in the order of their delivery. */
@@ -409,7 +416,9 @@ public final class MessageCursor extends GroupCursor {
     storeDeferred(message);
   }
 
-  /** Defers a message of a {@link Backfill}, which lies below the partition's first offset. */
+  /**
+   * Defers a message of a {@link Backfill}, which the cursor has passed or whose segment is gone.
+   */
   void addBackfilled(OpenMessage message, Segment alone) {
     handedOut = Math.max(passed(), partition.firstOffset - 1);
     addDeferred(message, alone);

@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer.delivery;
 
 import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.writer.delivery.CopyWalk.Copy;
 import dev.queencell.broker.writer.intake.Appends;
 import dev.queencell.broker.writer.state.ColdReader;
@@ -10,14 +11,13 @@ import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
  * Saves the messages that would be lost with a group's rows, before the group is deleted. A message
  * that no other group holds or has completed is appended to its partition again, with its ids and
  * the rest of its delay. The same commit deletes the message's row, so a crash neither loses nor
- * doubles it.
+ * doubles it. The stored bytes do not grow, so neither a quota nor a full disk stops the work.
  *
  * <p>An idle group also collects messages that long-deleted groups have completed. So where other
  * groups remain, a due message that the deleted group never ran becomes a dead letter instead.
@@ -41,18 +41,15 @@ public final class Requeue {
   /** The groups whose deletion began before this one, and which so keep no message. */
   private final Set<Group> earlier = new HashSet<>();
 
-  private final Consumer<Boolean> then;
+  private final Runnable then;
   private CopyWalk walk;
 
-  /**
-   * @param then gets false when a full disk has stopped the work
-   */
   public Requeue(
       OpenCommit commit,
       ColdReader reader,
       Appends appends,
       DeadLetterFiling deadLetters,
-      Consumer<Boolean> then) {
+      Runnable then) {
     this.commit = commit;
     this.reader = reader;
     this.appends = appends;
@@ -78,7 +75,27 @@ public final class Requeue {
                         || (cursor.deferredCount() > 0 && group.queue.groups.size() > 1));
   }
 
+  /**
+   * The {@code orphanedAtMicros} of a queue whose last group is deleted now. It lies before all
+   * requeued messages.
+   */
+  public static long orphanedAtMicros(Group last, long nowMicros) {
+    if (last.isBeingDeleted()) {
+      return last.deletion.startedAtMicros;
+    }
+    var options = last.queue.options;
+    boolean schedules =
+        options.delaysMessages()
+            && options.sqs() == null
+            && options.delivery().equals(QueueOptions.DELIVERY_SHARED);
+    return schedules
+            && (last.unread > 0 || last.cursors().stream().anyMatch(cursor -> cursor.pending() > 0))
+        ? nowMicros
+        : 0;
+  }
+
   public void start(List<Group> groups) {
+    deletion.startedAtMicros = commit.nowMicros();
     for (var group : groups) {
       group.deletion = deletion;
       group.queue.groups.values().stream()
@@ -94,7 +111,7 @@ public final class Requeue {
     while (walk == null || !walk.hasNext()) {
       if (cursors.isEmpty()) {
         deletion.requeued = true;
-        then.accept(true);
+        then.run();
         return;
       }
       walk = new CopyWalk(cursors.remove());
@@ -137,7 +154,7 @@ public final class Requeue {
         group.subscribes() && group.subscribedFromMicros <= createdAt && walk.cursor.defers();
     // Nobody completes a message before it is due.
     return group.createdAtMicros <= createdAt
-        || (wasBackfilled && walk.dueMicros(copy) <= commit.nowMicros());
+        || (wasBackfilled && walk.cursor.dueMicros(copy.alone()) <= commit.nowMicros());
   }
 
   /** Saves the messages that are in memory, and loads the others for the next round. */
@@ -151,11 +168,7 @@ public final class Requeue {
             .filter(copy -> mayBeLost(copy.offset(), others))
             .filter(copy -> others.stream().noneMatch(group -> hasCompleted(group, copy)))
             .toList();
-    if (!lost.isEmpty() && appends.isDiskFull(cursor.tenant())) {
-      deletion.expiresAtMicros = 0;
-      then.accept(false);
-      return;
-    }
+
     boolean isLastGroup =
         others.stream().allMatch(group -> group.seeding || group.isBeingDeleted());
     int saved = 0;
@@ -179,7 +192,7 @@ public final class Requeue {
   private void save(Copy copy, boolean isLastGroup) {
     var cursor = walk.cursor;
     var message = cursor.open.at(copy.offset());
-    long leftMicros = Math.max(0, walk.dueMicros(copy) - commit.nowMicros());
+    long leftMicros = Math.max(0, cursor.dueMicros(copy.alone()) - commit.nowMicros());
     if (isLastGroup || leftMicros > 0 || message.deliveries > 0) {
       int delaySeconds = (int) Math.ceilDiv(leftMicros, MessageCursor.MICROS);
       appends.requeue(cursor.partition, copy.alone().frameAt(copy.offset()), delaySeconds);

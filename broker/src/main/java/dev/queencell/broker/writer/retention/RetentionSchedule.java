@@ -250,7 +250,8 @@ public final class RetentionSchedule {
     long below = partition.cursors().length == 0 || partition.isUnread() ? 0 : Long.MAX_VALUE;
     for (var cursor : partition.cursors()) {
       // A deletion relies on the segments that it has found, and requeues only other messages.
-      below = Math.min(below, cursor.group.isBeingDeleted() ? 0 : cursor.committed + 1);
+      boolean needsAll = cursor.group.isBeingDeleted() || cursor.group.isInheriting();
+      below = Math.min(below, needsAll ? 0 : cursor.committed + 1);
     }
     return below;
   }

@@ -81,6 +81,7 @@ public final class Group {
 
   /** The progress of a {@code Requeue}. It expires, in case no deletion follows. */
   public static final class Deletion {
+    public long startedAtMicros;
     public long expiresAtMicros;
     public boolean requeued;
   }
@@ -133,6 +134,16 @@ public final class Group {
   /** Whether the group's messages are being requeued for its deletion, or just have been. */
   public boolean isBeingDeleted() {
     return deletion != null && commit.nowMicros() < deletion.expiresAtMicros;
+  }
+
+  /** Whether the group {@link #inherits} jobs, and has not got all of them yet. */
+  public boolean isInheriting() {
+    return (seeding || !seeded) && inherits();
+  }
+
+  /** Whether the group takes over the waiting jobs that the queue's last group has left. */
+  public boolean inherits() {
+    return subscribedFromMicros != 0 && subscribedFromMicros == queue.options.orphanedAtMicros();
   }
 
   /** Whether the group reads every partition, also those on which it has no cursor yet. */

@@ -74,7 +74,7 @@ function Delete({ group }) {
   return html`
     <${Dialog} title="Delete ${groupName(group.name)} on ${group.queueName}" action="Delete" danger onSubmit=${remove}>
       <p>The group loses its place and its leases. Messages that no group has completed stay in the queue.</p>
-      <p>Its next pop creates it again. A named group then skips the stored messages, also scheduled ones, unless it pops with <code>subscriptionMode=all</code>.</p>
+      <p>Its next pop creates it again. A named group then skips the backlog, unless it pops with <code>subscriptionMode=all</code>. The only group of a shared queue keeps its scheduled jobs.</p>
     <//>`;
 }
 
