@@ -8,6 +8,7 @@ import dev.queencell.broker.engine.SkippingHost;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
+import java.math.BigInteger;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
@@ -51,6 +52,24 @@ class WrongClockIT {
 
     JsonNode get(String path) {
       return success(api.getAs(tenant, "/api/v1/" + path));
+    }
+
+    JsonNode sqs(String action, String body) {
+      return success(
+          api.send(
+              api.request("/")
+                  .header("x-queen-tenant", tenant.toString())
+                  .header("Content-Type", "application/x-amz-json-1.0")
+                  .header("X-Amz-Target", "AmazonSQS." + action)
+                  .POST(BodyPublishers.ofString(body.replace('\'', '"')))));
+    }
+
+    /** Sends a FIFO message, and returns its sequence number. */
+    BigInteger send(String queueUrl, String id) {
+      var body =
+          "{'QueueUrl':'%s','MessageBody':'m','MessageGroupId':'g','MessageDeduplicationId':'%s'}"
+              .formatted(queueUrl, id);
+      return new BigInteger(sqs("SendMessage", body).get("SequenceNumber").stringValue());
     }
 
     /** Lets days pass for broker time alone. */
@@ -199,6 +218,14 @@ class WrongClockIT {
               neighbour, "/api/v1/push", "{\"items\":[{\"queue\":\"q\",\"payload\":2}]}"));
       long version = source.putKey("a");
       source.fill();
+      var fifo =
+          source
+              .sqs("CreateQueue", "{'QueueName':'f.fifo','Attributes':{'FifoQueue':'true'}}")
+              .get("QueueUrl")
+              .stringValue();
+      var sequenceNumber = source.send(fifo, "first");
+      var minted =
+          source.post("push", "{'items':[{'queue':'ids','payload':1}]}").at("/0/transaction_id");
       target.host.skip(target.engine, Duration.ofMinutes(61));
 
       target.moveStep("expect", "", source.moveStep("describe", "", none));
@@ -209,6 +236,16 @@ class WrongClockIT {
       target.assertShowsTheWallClock();
       target.assertTimesNear(success(target.api.getAs(neighbour, "/api/v1/pop/queue/q")));
       assertTrue(target.putKey("b") > version);
+      assertEquals(sequenceNumber, target.send(fifo, "first"));
+      assertTrue(target.send(fifo, "second").compareTo(sequenceNumber) > 0);
+      var received =
+          target.sqs(
+              "ReceiveMessage", "{'QueueUrl':'%s','AttributeNames':['All']}".formatted(fifo));
+      assertEquals(
+          sequenceNumber.toString(),
+          received.at("/Messages/0/Attributes/SequenceNumber").stringValue());
+      var again = "{'items':[{'queue':'ids','payload':1,'transactionId':%s}]}".formatted(minted);
+      assertEquals("duplicate", target.post("push", again).at("/0/status").stringValue());
       target.host.skip(target.engine, Duration.ofMinutes(110));
       assertEquals(
           "processing",

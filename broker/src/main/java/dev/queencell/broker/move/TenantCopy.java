@@ -254,6 +254,7 @@ final class TenantCopy {
     tx.onTables("queues").change("copy/number", before.queueId());
     tx.onTables("groups").change("copy/number", before.groupId());
     tx.change("copy/adjust");
+    tx.change("copy/note_shift", shiftMicros);
     tx.onTables("entries").change("copy/adjust_streams");
     tx.onTables("entry_spaces").change("copy/adjust_streams");
     var timeline = writer.term().timeline();

@@ -3,6 +3,7 @@ package dev.queencell.broker.sqs;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.engine.RedriveHistory;
 import dev.queencell.broker.engine.SqsCommands;
+import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -10,11 +11,13 @@ import java.util.Map;
 /** A message that the engine has handed out, as SQS sees it. */
 final class Delivery {
   private final String queueName;
+  private final long sequenceMicros;
   private final Received received;
   private final RedriveHistory history;
 
-  Delivery(String queueName, Received received) {
-    this.queueName = queueName;
+  Delivery(SqsQueue queue, Received received) {
+    this.queueName = queue.name();
+    this.sequenceMicros = queue.options().unshiftedMicros(received.createdAtMicros());
     this.received = received;
     this.history = new RedriveHistory(queueName, received);
   }
@@ -69,7 +72,7 @@ final class Delivery {
         system.put(Message.DEDUPLICATION_ID, received.frame().id().toString());
       }
       long offset = received.handle().offset();
-      system.put("SequenceNumber", Message.sequenceNumber(received.createdAtMicros(), offset));
+      system.put("SequenceNumber", Message.sequenceNumber(sequenceMicros, offset));
     }
     return system;
   }

@@ -163,6 +163,7 @@ record Receives(SqsCalls calls, Pops pops, PayloadCipher cipher) {
             } else {
               // A repeat's messages are not given back: the first answer may have arrived.
               deliver(
+                  queue,
                   repeated.result(),
                   body -> call.exchange.send(body.array(), body.length(), share, () -> {}),
                   share::close);
@@ -199,7 +200,8 @@ record Receives(SqsCalls calls, Pops pops, PayloadCipher cipher) {
         pop.endWaitAfter(leftMs + OVERDUE_MS);
       }
       pop.then(
-          popped -> deliver(popped, body -> pop.send(body.array(), body.length()), pop::abandon),
+          popped ->
+              deliver(queue, popped, body -> pop.send(body.array(), body.length()), pop::abandon),
           this::fail);
     }
 
@@ -210,7 +212,7 @@ record Receives(SqsCalls calls, Pops pops, PayloadCipher cipher) {
      * @param send sends the answer's body under the share that the result holds
      * @param giveUp runs when the answer can't be written
      */
-    private void deliver(PopResult popped, Consumer<Slice> send, Runnable giveUp) {
+    private void deliver(SqsQueue queue, PopResult popped, Consumer<Slice> send, Runnable giveUp) {
       if (popped == null) {
         answerNothing();
         return;
@@ -221,7 +223,7 @@ record Receives(SqsCalls calls, Pops pops, PayloadCipher cipher) {
               ? Thread::startVirtualThread
               : Runnable::run;
       call.exchange.then(
-          CompletableFuture.supplyAsync(() -> write(popped, region), thread),
+          CompletableFuture.supplyAsync(() -> write(queue, popped, region), thread),
           written -> {
             call.count(written.messages());
             forbidCaching();
@@ -234,14 +236,14 @@ record Receives(SqsCalls calls, Pops pops, PayloadCipher cipher) {
     }
 
     /** Decrypts, digests and escapes the messages. Leaves the exchange alone, so any thread may. */
-    private Written write(PopResult popped, String region) {
+    private Written write(SqsQueue queue, PopResult popped, String region) {
       var result = call.result(Math.toIntExact(popped.bytes() + 256));
       var messages = Received.of(popped, cipher::opened, calls.timeline());
       if (!messages.isEmpty()) {
         result.structures(
             MESSAGES,
             messages,
-            one -> new Delivery(queueName, one).write(region, result, attributeNames, systemNames));
+            one -> new Delivery(queue, one).write(region, result, attributeNames, systemNames));
       }
       return new Written(result, messages.size());
     }

@@ -238,7 +238,10 @@ record Sends(SqsCalls calls, Maintenance maintenance) {
           result.text("MD5OfMessageAttributes", checked.attributesMd5);
           result.text("MD5OfMessageSystemAttributes", checked.systemMd5);
           if (queue.isFifo()) {
-            result.text("SequenceNumber", Message.sequenceNumber(sent.atMicros(), sent.offset()));
+            result.text(
+                "SequenceNumber",
+                Message.sequenceNumber(
+                    queue.options().unshiftedMicros(sent.atMicros()), sent.offset()));
           }
         });
     call.count(stored);

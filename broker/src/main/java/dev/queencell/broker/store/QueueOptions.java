@@ -21,6 +21,7 @@ import dev.queencell.platform.Json;
  *     0 for none
  * @param partitionsMax the plan's cap, once the queue has outgrown it; else 0
  * @param pauser who began the newest of the pauses; null without a pause, and when it is unknown
+ * @param timeShift null unless a move between cells has converted the stored times
  * @param sqs the further options of an SQS queue; null for a native queue
  */
 public record QueueOptions(
@@ -78,6 +79,7 @@ public record QueueOptions(
     int defaultRetentionSeconds,
     int partitionsMax,
     Pauser pauser,
+    TimeShift timeShift,
     SqsOptions sqs) {
 
   /**
@@ -86,6 +88,9 @@ public record QueueOptions(
    * @param at in RFC 3339
    */
   public record Pauser(String name, String address, String userAgent, String at) {}
+
+  /** What all moves together, and the latest one that converted times, added to broker times. */
+  public record TimeShift(long totalMicros, long latestMicros) {}
 
   /**
    * The pauses of one queue.
@@ -145,6 +150,11 @@ public record QueueOptions(
     }
     int doublings = Math.clamp(deliveries - 1, 0, Integer.SIZE - 1);
     return Math.clamp((long) retryDelay << doublings, 0, retryDelayMax);
+  }
+
+  /** A broker time as the queue's first cell would count it, so that no move changes it. */
+  public long unshiftedMicros(long micros) {
+    return timeShift == null ? micros : micros - timeShift.totalMicros;
   }
 
   /** Whether a lease covers a span of a partition, and not single messages. */

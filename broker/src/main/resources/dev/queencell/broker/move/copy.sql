@@ -109,6 +109,12 @@ WHERE leased AND partition_id IN (SELECT id FROM new_partitions);
 -- name: shift
 UPDATE in_%1$s t SET (%2$s) = ROW(%3$s);
 
+-- name: note_shift
+-- Message ids and SQS sequence numbers keep the times of the source; see QueueOptions.TimeShift.
+UPDATE in_queues SET options = options || jsonb_build_object('timeShift', jsonb_build_object(
+  'totalMicros', coalesce((options #>> '{timeShift,totalMicros}')::bigint, 0) + ?1::bigint, 'latestMicros', ?1::bigint))
+WHERE ?1::bigint <> 0;
+
 -- name: fit_entries
 -- This cell's outages did not concern the entries, so what Entry.dueOn will add for them is taken off. A schedule is
 -- due by this cell's wall clock. If the source's wall clock disagrees, it is due at once, and the writer plans it again.

@@ -8,6 +8,7 @@ import dev.queencell.broker.rule.DedupWindow.Seen;
 import dev.queencell.broker.rule.KeyRanges;
 import dev.queencell.broker.rule.KeySummary;
 import dev.queencell.broker.store.Frames;
+import dev.queencell.broker.store.QueueOptions.TimeShift;
 import dev.queencell.broker.store.SegmentReader.Source;
 import dev.queencell.broker.store.StoredKeys;
 import dev.queencell.broker.store.StoredSegments;
@@ -60,6 +61,7 @@ final class DedupRead {
   private final Source source;
   private final long nextOffset;
   private final long sinceMicros;
+  private final TimeShift timeShift;
   private final ArrayDeque<Step> steps = new ArrayDeque<>();
   private final Map<TransactionKey, Seen> found = new HashMap<>();
   private DedupWindow window;
@@ -73,6 +75,7 @@ final class DedupRead {
     this.source = partition.source();
     this.nextOffset = partition.nextOffset;
     this.sinceMicros = sinceMicros;
+    this.timeShift = partition.queue.options.timeShift();
   }
 
   /**
@@ -105,7 +108,11 @@ final class DedupRead {
 
   /** Plans a search for one of the broker's own ids. */
   void planMinted(TransactionKey key) {
-    steps.add(() -> findMinted(key));
+    steps.add(() -> findMinted(key, 0));
+    if (timeShift != null) {
+      // An id from before a move holds the broker time of the former cell.
+      steps.add(() -> findMinted(key, timeShift.latestMicros()));
+    }
   }
 
   void planSurvey() {
@@ -236,8 +243,8 @@ final class DedupRead {
   }
 
   /** An id tells the instant of its segment: the few of that millisecond are looked through. */
-  private void findMinted(TransactionKey key) throws SQLException {
-    long fromMicros = IdMint.epochMs(key) * MICROS_PER_MS;
+  private void findMinted(TransactionKey key, long shiftMicros) throws SQLException {
+    long fromMicros = IdMint.epochMs(key) * MICROS_PER_MS + shiftMicros;
     long toMicros = fromMicros + MICROS_PER_MS;
     if (toMicros <= sinceMicros) {
       return;
