@@ -172,8 +172,9 @@ class MoveIT {
     var cluster = JsonMapper.shared().readTree(file).at("/0/cluster").asString();
     var load =
         cell.load(
-            ("-mode cloud -target proxy -shared-queue -partitions 4 -consumers-per-tenant 2 -pop-wait"
-                    + " -lease-time 120 -drain 60 -run-id load -rate 200 -duration 600 -url %s -tenants-file %s -out %s")
+            ("-mode cloud -target proxy -shared-queue -partitions 4 -consumers-per-tenant 2"
+                 + " -pop-wait -lease-time 120 -drain 60 -run-id load -rate 200 -duration 600 -url"
+                 + " %s -tenants-file %s -out %s")
                 .formatted(cell.proxyUrl(), file, folder));
     cell.awaitPushes(load, MESSAGES_BETWEEN_MOVES);
     for (var to : List.of("right", "left", "right", "left")) {
@@ -276,7 +277,8 @@ class MoveIT {
     var waiters =
         """
         SELECT count(*) FROM pg_locks JOIN pg_stat_activity USING (pid)
-        WHERE NOT granted AND relation = 'queen.%s'::regclass AND application_name = 'queencell-move'"""
+        WHERE NOT granted AND relation = 'queen.%s'::regclass AND application_name = 'queencell-move'\
+        """
             .formatted(table);
     Await.until("the move stands", DEADLINE, () -> sql(database, waiters) > 0);
   }
@@ -305,7 +307,8 @@ class MoveIT {
     assertTrue(tenant.get("/api/v1/timers/due/k").get("found").asBoolean());
     tenant.post(
         "/api/v1/timers",
-        "[{'op':'schedule','queue':'due','timerKey':'s','cron':'0 0 29 2 *','jitterSeconds':600,'payload':'Nw=='}]");
+        "[{'op':'schedule','queue':'due','timerKey':'s','cron':'0 0 29 2"
+            + " *','jitterSeconds':600,'payload':'Nw=='}]");
     var schedule = tenant.get("/api/v1/timers/due/s");
 
     move("stateful", "right");
@@ -432,7 +435,8 @@ class MoveIT {
         database,
         """
         SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity
-        WHERE datname = current_database() AND application_name LIKE '%s' AND pid <> pg_backend_pid()"""
+        WHERE datname = current_database() AND application_name LIKE '%s' AND pid <> pg_backend_pid()\
+        """
             .formatted(names));
   }
 
@@ -449,7 +453,8 @@ class MoveIT {
             """
             INSERT INTO queen.%s
             SELECT id, floor(extract(epoch FROM now()) / 86400 - 3) * 1440, %s %d
-            FROM queen.queues WHERE name = '%s'"""
+            FROM queen.queues WHERE name = '%s'\
+            """
                 .formatted(table, "1, ".repeat(QueueCount.SIZE), tenants.size(), name));
       }
       tenants.add(tenant);
@@ -491,7 +496,18 @@ class MoveIT {
     cell.control("POST", pause, "{\"enabled\":true}");
     assertEquals("buffered", tenant.push("orders", "spooled"));
     assertStays("careful right", "pushes in its spool");
+    // A closed tenant's spooled push can't be stored, and must not hold up another tenant's move.
+    var stuck = ProxiedTenant.create(cell, "stuck", "left");
+    assertEquals("buffered", stuck.push("orders", "deferred"));
+    var stepOfStuck = "?move=1&tenant=" + tenantOf("stuck");
+    ask("left", "POST", "/internal/api/moves/close" + stepOfStuck, new byte[0]);
     cell.control("POST", pause, "{\"enabled\":false}");
+
+    Await.value(
+        "the push is deferred",
+        DEADLINE,
+        () -> new String(ask("left", "GET", "/api/v1/status/buffers", new byte[0]), UTF_8),
+        spool -> spool.contains(tenantOf("stuck")));
 
     tenant.post("/api/v1/ephemeral/configure", "{'queue':'e','options':{}}");
     assertStays("careful right", "--drop-ephemeral");
@@ -500,6 +516,8 @@ class MoveIT {
     assertEquals(
         "declared", tenant.get("/api/v1/ephemeral/queues").at("/queues/0/tier").asString());
     assertEquals(List.of("stored", "spooled"), tenant.take("orders"));
+    ask("left", "POST", "/internal/api/moves/reopen" + stepOfStuck, new byte[0]);
+    Await.value("the replay", DEADLINE, () -> stuck.take("orders"), List.of("deferred")::equals);
   }
 
   @Test
@@ -553,7 +571,8 @@ class MoveIT {
     assertEquals(200, signUp());
     sql(
         full,
-        "CREATE TABLE ballast WITH (fillfactor = 10) AS SELECT repeat(' ', 500) FROM generate_series(1, 8000)");
+        "CREATE TABLE ballast WITH (fillfactor = 10) AS SELECT repeat(' ', 500) FROM"
+            + " generate_series(1, 8000)");
     Await.until(
         "the disk is full", () -> new ProxiedTenant(url, "", "none").get("/health").has("disk"));
     assertEquals(409, signUp());
@@ -620,10 +639,10 @@ class MoveIT {
     sql(
         "right",
         """
-     CREATE FUNCTION forget() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN OLD; END';
-     CREATE TRIGGER forget BEFORE UPDATE ON queen.tenant_moves FOR EACH ROW
-     WHEN (NEW.state = 'arrived') EXECUTE FUNCTION forget()
-     """);
+        CREATE FUNCTION forget() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN OLD; END';
+        CREATE TRIGGER forget BEFORE UPDATE ON queen.tenant_moves FOR EACH ROW
+        WHEN (NEW.state = 'arrived') EXECUTE FUNCTION forget()
+        """);
     try {
       assertStays("lost right", "has lost the copy");
     } finally {
