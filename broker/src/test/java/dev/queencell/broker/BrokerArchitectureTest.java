@@ -139,7 +139,7 @@ class BrokerArchitectureTest {
               List.of("admin", "retention", "pop", "delivery", "dedup", "state", "inbox")),
           Map.entry("dedup", List.of("state", "inbox")),
           Map.entry("entries", List.of("state", "inbox")),
-          Map.entry("intake", List.of("dedup", "state", "inbox")),
+          Map.entry("intake", List.of("dedup", "entries", "state", "inbox")),
           Map.entry("delivery", List.of("intake", "state")),
           Map.entry("pop", List.of("delivery", "intake", "state", "inbox")),
           Map.entry("ack", List.of("delivery", "state", "inbox")),

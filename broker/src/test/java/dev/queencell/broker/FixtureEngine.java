@@ -2,6 +2,7 @@ package dev.queencell.broker;
 
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.engine.Destination;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineStats;
 import dev.queencell.broker.engine.EngineUnavailableException;
@@ -13,6 +14,7 @@ import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PopTicket;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Database;
@@ -118,7 +120,14 @@ public final class FixtureEngine implements Engine {
   }
 
   @Override
-  public CompletableFuture<List<PushOutcome>> startPush(UUID tenant, List<PushItem> items) {
+  public CompletableFuture<Void> startCapCheck(
+      UUID tenant, List<Destination> destinations, QueueCaps caps) {
+    throw new UnsupportedOperationException("the fixture has no spool");
+  }
+
+  @Override
+  public CompletableFuture<List<PushOutcome>> startPush(
+      UUID tenant, List<PushItem> items, QueueCaps caps) {
     ask(tenant, "push", items);
     var outcomes = new ArrayList<PushOutcome>();
     for (var item : items) {
@@ -174,7 +183,13 @@ public final class FixtureEngine implements Engine {
 
   @Override
   public QueueView configure(
-      UUID tenant, String queue, String ns, String task, ObjectNode options, boolean replace) {
+      UUID tenant,
+      String queue,
+      String ns,
+      String task,
+      ObjectNode options,
+      boolean replace,
+      QueueCaps caps) {
     ask(tenant, "configure " + queue + " " + ns + " " + task + " " + replace, options);
     if (options.has("leaseTime") && !options.get("leaseTime").isIntegralNumber()) {
       throw new IllegalArgumentException("options.leaseTime must be a whole number");

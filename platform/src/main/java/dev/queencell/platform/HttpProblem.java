@@ -13,6 +13,9 @@ public final class HttpProblem extends RuntimeException {
   /** Tells whoever may repeat a request for its client, see {@link Done}. */
   public static final String DONE_HEADER = "x-queen-done";
 
+  /** Names the limit of a plan that a request has reached. */
+  public static final String LIMITED_HEADER = "x-queen-limited";
+
   /**
    * Published client libraries go on after an error only if its text holds this; after any other
    * one their consumers end for good.
@@ -34,6 +37,9 @@ public final class HttpProblem extends RuntimeException {
   /** Null when the refusal does not tell whether the request was done. */
   private final Done done;
 
+  /** The value of {@value #LIMITED_HEADER}; null for none. */
+  private final String limit;
+
   /** What had become of a request when it was refused for now, as {@value #DONE_HEADER} says it. */
   public enum Done {
     /** Nothing of it was done: it may be sent again as it is. */
@@ -47,11 +53,17 @@ public final class HttpProblem extends RuntimeException {
    * @param retryAfterSeconds value of the {@code Retry-After} header; 0 sends none
    */
   public HttpProblem(int status, String text, String code, int retryAfterSeconds) {
-    this(status, text, code, retryAfterSeconds, null, null);
+    this(status, text, code, retryAfterSeconds, null, null, null);
   }
 
   private HttpProblem(
-      int status, String text, String code, int retryAfterSeconds, Done done, String reason) {
+      int status,
+      String text,
+      String code,
+      int retryAfterSeconds,
+      Done done,
+      String reason,
+      String limit) {
     // A refusal is an answer, not a fault: no stack trace is worth its cost.
     super(text, null, false, false);
     this.status = status;
@@ -59,6 +71,7 @@ public final class HttpProblem extends RuntimeException {
     this.retryAfterSeconds = retryAfterSeconds;
     this.done = done;
     this.reason = reason;
+    this.limit = limit;
   }
 
   public HttpProblem(int status, String text, String code) {
@@ -71,12 +84,21 @@ public final class HttpProblem extends RuntimeException {
 
   /** A refusal for a reason that passes by itself: 503, in words on which clients go on. */
   public static HttpProblem unavailable(String why, String code, Done done) {
-    return new HttpProblem(503, GO_ON + why, code, RETRY_AFTER_SECONDS, done, null);
+    return new HttpProblem(503, GO_ON + why, code, RETRY_AFTER_SECONDS, done, null, null);
   }
 
   /** The same refusal with a {@code reason}, for programs that need to know more than its code. */
   public HttpProblem because(String reason) {
-    return new HttpProblem(status, getMessage(), code, retryAfterSeconds, done, reason);
+    return new HttpProblem(status, getMessage(), code, retryAfterSeconds, done, reason, limit);
+  }
+
+  /** The same refusal with the name of the limit that caused it, so that a proxy can count it. */
+  public HttpProblem limitedBy(String limit) {
+    return new HttpProblem(status, getMessage(), code, retryAfterSeconds, done, reason, limit);
+  }
+
+  public boolean isLimited() {
+    return limit != null;
   }
 
   public int status() {
@@ -98,6 +120,9 @@ public final class HttpProblem extends RuntimeException {
     }
     if (retryAfterSeconds > 0) {
       field.accept("Retry-After", Integer.toString(retryAfterSeconds));
+    }
+    if (limit != null) {
+      field.accept(LIMITED_HEADER, limit);
     }
     if (done != null) {
       field.accept(DONE_HEADER, done.name().toLowerCase(Locale.ROOT));

@@ -19,6 +19,12 @@ public final class PlanHeaders {
   /** {@link PlanLimit#MAX_QUEUES}; missing while no such cap is enforced. */
   public static final String QUEUES_MAX = "x-queen-max-queues";
 
+  /** {@link PlanLimit#MAX_QUEUES} in shadow mode. */
+  public static final String SHADOW_QUEUES_MAX = "x-queen-shadow-max-queues";
+
+  /** {@link PlanLimit#MAX_PARTITIONS_PER_QUEUE} in shadow mode. */
+  public static final String SHADOW_PARTITIONS_MAX = "x-queen-shadow-max-partitions";
+
   /** {@link PlanLimit#MAX_MESSAGE_GROUPS}; missing while no such cap is enforced. */
   public static final String MESSAGE_GROUPS_MAX = "x-queen-max-message-groups";
 
@@ -37,8 +43,11 @@ public final class PlanHeaders {
    */
   public static final String RETAINED_BYTES_MAX = "x-queen-max-retained-bytes";
 
-  /** In the answer to a pop that got nothing because of {@link PlanLimit#MAX_OPEN_MESSAGES}. */
-  public static final String LIMITED = "x-queen-limited";
+  /**
+   * In a response: the {@link PlanLimit#column} that has left a pop empty, has refused a request,
+   * or would have refused it outside shadow mode.
+   */
+  public static final String LIMITED = HttpProblem.LIMITED_HEADER;
 
   /** The code of the plan, which labels the tenant's series of metrics. */
   public static final String CODE = "x-queen-plan";

@@ -2,6 +2,7 @@ package dev.queencell.broker.deadletters;
 
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.deadletters.DeadLetters.DeadLetter;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
@@ -157,7 +158,7 @@ public record DeadLetterRoutes(
       throw new HttpProblem(500, "dlq lookup failed: " + e.getMessage(), null);
     }
     return newest
-        .flatMap(id -> deadLetters.replay(tenant, id, null, null))
+        .flatMap(id -> deadLetters.replay(tenant, id, null, null, QueueCaps.NONE))
         .orElseGet(() -> notFound(address(request), NO_ROW_AT_ADDRESS));
   }
 
@@ -176,7 +177,7 @@ public record DeadLetterRoutes(
     var partition = half(destination, "partition");
     var text = request.path("id");
     return Optional.ofNullable(Uuids.parse(text))
-        .flatMap(id -> deadLetters.replay(tenant, id, queue, partition))
+        .flatMap(id -> deadLetters.replay(tenant, id, queue, partition, request.exchange.caps()))
         .orElseGet(() -> notFound(Document.of("result", "gone").put("dlqId", text), NO_ROW));
   }
 

@@ -6,6 +6,7 @@ import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.Transactions.Push;
 import dev.queencell.broker.engine.Transactions.Reason;
 import dev.queencell.broker.http.Document;
@@ -204,12 +205,12 @@ public record DeadLetters(WriterCalls calls) {
    * @param queue null for the letter's own queue; likewise the partition
    * @return the answer, also of a failure; empty when there is no such row
    */
-  Optional<Document> replay(UUID tenant, UUID id, String queue, String partition) {
+  Optional<Document> replay(UUID tenant, UUID id, String queue, String partition, QueueCaps caps) {
     Supplier<Optional<DeadLetter>> read = () -> read(tenant, List.of(id)).stream().findFirst();
     try {
       var writer = new DeadLetterCalls(calls.term());
       return writer.inTurn(
-          tenant, () -> read.get().map(row -> move(writer, tenant, row, queue, partition)));
+          tenant, () -> read.get().map(row -> move(writer, tenant, row, queue, partition, caps)));
     } catch (EngineUnavailableException e) {
       if (!e.inDoubt()) {
         throw e;
@@ -220,7 +221,12 @@ public record DeadLetters(WriterCalls calls) {
 
   /** Moves a row; null when it is gone with its queue. */
   private Document move(
-      DeadLetterCalls writer, UUID tenant, DeadLetter row, String toQueue, String toPartition) {
+      DeadLetterCalls writer,
+      UUID tenant,
+      DeadLetter row,
+      String toQueue,
+      String toPartition,
+      QueueCaps caps) {
     if (row.group.equals(DeadLetterCommands.TIMER_GROUP)) {
       throw HttpProblem.badRequest(
           "a timer that could not fire can't be replayed; schedule it anew");
@@ -237,7 +243,7 @@ public record DeadLetters(WriterCalls calls) {
     var push = new Push(item, row.traceId, !payload.equals(row.payload));
     var removal =
         new Row(row.partitionId.queue(), row.partitionId.partition(), row.id, row.storedBytes);
-    var outcome = writer.replay(tenant, push, removal);
+    var outcome = writer.replay(tenant, push, removal, caps);
     if (outcome.reason() == Reason.RIDER) {
       return null;
     }

@@ -4,6 +4,7 @@ import dev.queencell.broker.engine.DeadLetterCommands.Letter;
 import dev.queencell.broker.engine.DeadLetterCommands.Row;
 import dev.queencell.broker.engine.DeadLetterCommands.Step;
 import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.store.ReplayJob;
 import dev.queencell.broker.store.ReplayJob.Extent;
@@ -44,7 +45,7 @@ record ReplayJobs(WriterCalls calls) {
    *
    * @throws HttpProblem 404 without the queue, 409 when running jobs are in the way
    */
-  ReplayJob start(UUID tenant, Order order, int limit) {
+  ReplayJob start(UUID tenant, Order order, int limit, QueueCaps caps) {
     long queueId =
         new QueueCalls(calls)
             .idOf(tenant, order.queue())
@@ -63,10 +64,11 @@ record ReplayJobs(WriterCalls calls) {
                     limit));
     var job = ReplayJob.begin(tenant, queueId, order, extent.orElse(Extent.NONE));
     // A term that ended without an answer may have written the job.
-    return inTurn(tenant, writer -> find(tenant, job.id()).orElseGet(() -> admit(writer, job)));
+    return inTurn(
+        tenant, writer -> find(tenant, job.id()).orElseGet(() -> admit(writer, job, caps)));
   }
 
-  private ReplayJob admit(DeadLetterCalls writer, ReplayJob job) {
+  private ReplayJob admit(DeadLetterCalls writer, ReplayJob job, QueueCaps caps) {
     var running = list(job.tenant(), null).stream().filter(ReplayJob::isRunning).toList();
     for (var other : running) {
       if (other.order().overlaps(job.order())) {
@@ -84,7 +86,7 @@ record ReplayJobs(WriterCalls calls) {
               .formatted(RUNNING_MAX),
           "too_many_replays");
     }
-    return writer.writeJob(job);
+    return writer.beginJob(job, caps);
   }
 
   Optional<ReplayJob> find(UUID tenant, UUID id) {

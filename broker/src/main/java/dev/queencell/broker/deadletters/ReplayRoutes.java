@@ -1,5 +1,6 @@
 package dev.queencell.broker.deadletters;
 
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
@@ -26,7 +27,8 @@ public record ReplayRoutes(ReplayRunner runner) {
   private static final Instant BEFORE_MAX = Instant.parse("9999-12-31T23:59:59Z");
 
   public void register(ApiRoutes routes) {
-    routes.post(ALL, request -> start(request.tenant(), request.utf8Json()));
+    routes.post(
+        ALL, request -> start(request.tenant(), request.utf8Json(), request.exchange.caps()));
     routes.get(ALL, this::list);
     routes.get(ONE, request -> one(request, runner.jobs::find));
     routes.delete(ONE, request -> one(request, this::stop));
@@ -36,11 +38,11 @@ public record ReplayRoutes(ReplayRunner runner) {
     return runner.jobs.end(tenant, id, ReplayJob.State.STOPPED, null);
   }
 
-  private Document start(UUID tenant, ObjectNode request) {
+  private Document start(UUID tenant, ObjectNode request, QueueCaps caps) {
     var order = order(request);
     int limit = number(request, "limit", Integer.MAX_VALUE, Integer.MAX_VALUE);
     try {
-      return document(runner.jobs.start(tenant, order, limit)).withStatus(202);
+      return document(runner.jobs.start(tenant, order, limit, caps)).withStatus(202);
     } finally {
       // A start that is in doubt may have happened too.
       runner.wake();

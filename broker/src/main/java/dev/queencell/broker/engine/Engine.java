@@ -67,11 +67,25 @@ public interface Engine extends AutoCloseable {
     return Answers.await(startPush(tenant, items));
   }
 
+  /** The same under the caps of a request, which refuse all items together. */
+  default List<PushOutcome> push(UUID tenant, List<PushItem> items, QueueCaps caps) {
+    return Answers.await(startPush(tenant, items, caps));
+  }
+
   /**
    * Starts a push: the same without a thread that waits. The answer comes on a thread of the
    * engine's, which must not be held up.
    */
-  CompletableFuture<List<PushOutcome>> startPush(UUID tenant, List<PushItem> items);
+  CompletableFuture<List<PushOutcome>> startPush(UUID tenant, List<PushItem> items, QueueCaps caps);
+
+  /** The same without caps. */
+  default CompletableFuture<List<PushOutcome>> startPush(UUID tenant, List<PushItem> items) {
+    return startPush(tenant, items, QueueCaps.NONE);
+  }
+
+  /** Starts to check destinations as a push would, and creates none of them. */
+  CompletableFuture<Void> startCapCheck(
+      UUID tenant, List<Destination> destinations, QueueCaps caps);
 
   /** Starts a pop; the ticket's future has the answer. */
   PopTicket pop(PopRequest request);
@@ -102,7 +116,19 @@ public interface Engine extends AutoCloseable {
       String namespace,
       String task,
       ObjectNode options,
-      boolean replace);
+      boolean replace,
+      QueueCaps caps);
+
+  /** The same without caps. */
+  default QueueView configure(
+      UUID tenant,
+      String queue,
+      String namespace,
+      String task,
+      ObjectNode options,
+      boolean replace) {
+    return configure(tenant, queue, namespace, task, options, replace, QueueCaps.NONE);
+  }
 
   /** Counts what {@link #configure} with these options would discard. Changes nothing. */
   ExpiringMessages expiringUnder(UUID tenant, String queue, ObjectNode options, boolean replace);

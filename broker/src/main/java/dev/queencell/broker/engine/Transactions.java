@@ -37,7 +37,13 @@ public interface Transactions {
    * @param requiredLeases lease ids as the client sent them: acknowledgements without an id of
    *     their own need one of these; empty for any
    */
-  record Request(UUID tenant, List<Operation> operations, List<String> requiredLeases) {}
+  record Request(
+      UUID tenant, List<Operation> operations, List<String> requiredLeases, QueueCaps caps) {
+    /** A transaction without caps. */
+    public Request(UUID tenant, List<Operation> operations, List<String> requiredLeases) {
+      this(tenant, operations, requiredLeases, QueueCaps.NONE);
+    }
+  }
 
   /** Why a transaction was rolled back. */
   enum Reason {

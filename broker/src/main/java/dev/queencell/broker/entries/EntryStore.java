@@ -3,6 +3,7 @@ package dev.queencell.broker.entries;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.EntrySum;
 import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.http.Meters;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.share.TenantShares;
@@ -63,6 +64,11 @@ public final class EntryStore {
    */
   public boolean ride(UUID tenant, Rider rider) {
     return transactions.ride(tenant, rider);
+  }
+
+  /** The same under the caps of a request. */
+  public boolean ride(UUID tenant, Rider rider, QueueCaps caps) {
+    return transactions.ride(tenant, rider, caps);
   }
 
   /**

@@ -127,6 +127,7 @@ public record ApiRoutes(
               });
     }
     written = withIgnored(request, written);
+    request.exchange.nameExceededCap();
     if (written.rest == null) {
       Answer.send(request.ctx, written.status, written.contentType, written.body, written.length);
     } else {

@@ -1,5 +1,7 @@
 package dev.queencell.broker.http;
 
+import dev.queencell.api.plan.PlanHeaders;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.share.TenantShares.Share;
@@ -30,6 +32,9 @@ public abstract sealed class Exchange implements Executor permits SelectorExchan
   Share share;
 
   private Runnable onEnd;
+
+  /** Null until a route has asked for them. */
+  private QueueCaps caps;
 
   /** What the request's parsers have skipped. */
   public final IgnoredFields ignored = new IgnoredFields();
@@ -73,6 +78,21 @@ public abstract sealed class Exchange implements Executor permits SelectorExchan
   public final UUID leaseId() {
     var named = header(OwnerForward.LEASE_HEADER);
     return named == null ? null : Uuids.parse(named);
+  }
+
+  /** The caps on queues and partitions that a proxy has named for this request. */
+  public final QueueCaps caps() {
+    if (caps == null) {
+      caps = QueueCaps.of(this::header);
+    }
+    return caps;
+  }
+
+  /** Tells a proxy in shadow mode which of the {@link #caps} the request has exceeded, if any. */
+  public final void nameExceededCap() {
+    if (caps != null && caps.exceeded() != null) {
+      answerHeader(PlanHeaders.LIMITED, caps.exceeded().column());
+    }
   }
 
   /** Whether the request has a thread of its own, so that its steps may block. */

@@ -12,11 +12,13 @@ import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader;
 import dev.queencell.broker.store.StoredKeys;
 import dev.queencell.broker.store.StoredSegments;
+import dev.queencell.platform.Json;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.UUID;
 
 /**
  * The writer's storage in PostgreSQL. Journal and reader are sessions inside the fence.
@@ -70,6 +72,19 @@ public record PostgresStorage(Database database, CommitWatch watch) implements S
     @Override
     public DeferredRows deferred(long partitionId, long groupId) {
       return new CursorRows(new Tx(session, SQL), partitionId, groupId);
+    }
+
+    @Override
+    public List<TimerName> timerNames(UUID tenant, String queue, String afterKey, int rowsMax)
+        throws SQLException {
+      var tx = new Tx(session, SQL);
+      Tx.Row<TimerName> partition =
+          row ->
+              new TimerName(
+                  row.getString(1), Json.mapper().readValue(row.getString(2), String.class));
+      return queue == null
+          ? tx.list("entries/queues_of_timers", TimerName.class, tenant, afterKey, rowsMax)
+          : tx.list("entries/partitions_of_timers", partition, tenant, queue, afterKey, rowsMax);
     }
 
     @Override

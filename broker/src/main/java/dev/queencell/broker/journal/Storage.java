@@ -8,6 +8,7 @@ import dev.queencell.broker.store.StoredKeys;
 import dev.queencell.broker.store.StoredSegments;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.UUID;
 
 /**
  * All that a term's writer needs of its database: a journal to write, a reader for what is not in
@@ -43,7 +44,17 @@ public interface Storage {
      */
     List<Entry> entries(List<EntryKey> keys, long bytesMax) throws SQLException;
 
+    /**
+     * The partition of each timer of a queue, by the timers' keys; for a null queue, the queues
+     * that have timers, by name.
+     */
+    List<TimerName> timerNames(UUID tenant, String queue, String afterKey, int rowsMax)
+        throws SQLException;
+
     @Override
     void close();
   }
+
+  /** A queue or partition that a timer names, and the key after which the next page begins. */
+  record TimerName(String key, String name) {}
 }

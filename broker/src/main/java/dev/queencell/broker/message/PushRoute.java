@@ -7,6 +7,7 @@ import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.PushTag;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.http.Exchange;
 import dev.queencell.broker.http.OwnerForward;
@@ -43,9 +44,10 @@ public record PushRoute(Engine engine, Pushes pushes) {
     var uncovered = again ? notDeduplicated(tenant, items) : List.<PushItem>of();
     if (uncovered.isEmpty()) {
       exchange.then(
-          pushes.start(tenant, items), result -> answerInTurn(exchange, tenant, items, result));
+          pushes.start(tenant, items, exchange.caps()),
+          result -> answerInTurn(exchange, tenant, items, result));
     } else {
-      answer(exchange, items, repeat(tenant, items, uncovered));
+      answer(exchange, items, repeat(tenant, items, uncovered, exchange.caps()));
     }
   }
 
@@ -66,6 +68,7 @@ public record PushRoute(Engine engine, Pushes pushes) {
     int status = status(result);
     var json = PushAnswer.write(items, result.outcomes());
     exchange.answerCount(stored(result));
+    exchange.nameExceededCap();
     exchange.send(status, json);
   }
 
@@ -106,7 +109,8 @@ public record PushRoute(Engine engine, Pushes pushes) {
    *
    * @throws HttpProblem 503 when the broker can't tell which those are
    */
-  private Pushes.Result repeat(UUID tenant, List<PushItem> items, List<PushItem> uncovered) {
+  private Pushes.Result repeat(
+      UUID tenant, List<PushItem> items, List<PushItem> uncovered, QueueCaps caps) {
     if (items.getFirst().tag() == null) {
       throw PushTag.inDoubt();
     }
@@ -122,7 +126,8 @@ public record PushRoute(Engine engine, Pushes pushes) {
             .map(item -> item.transactionId() == null ? item.withId(item.tag().agreedId()) : item)
             .toList();
     var pushed =
-        (missing.isEmpty() ? List.<PushOutcome>of() : engine.push(tenant, missing)).iterator();
+        (missing.isEmpty() ? List.<PushOutcome>of() : engine.push(tenant, missing, caps))
+            .iterator();
     var outcomes = new ArrayList<PushOutcome>(items.size());
     for (var item : items) {
       var outcome = earlier.get(item.tag());

@@ -62,7 +62,9 @@ public record TransactionRoutes(
       exchange.ignored.addQuery(exchange.query());
 
       var tag = OwnerForward.tagOf(ctx.header(OwnerForward.LEASE_HEADER), false);
-      var request = new Transactions.Request(tenant, parsed.tagged(tag), parsed.requiredLeases());
+      var request =
+          new Transactions.Request(
+              tenant, parsed.tagged(tag), parsed.requiredLeases(), exchange.caps());
       var earlier = PushTag.isRepeat(tag) ? transactions.earlierOutcome(request) : null;
       if (earlier != null) {
         // The results of keys and timers are kept nowhere.
@@ -77,6 +79,7 @@ public record TransactionRoutes(
         parsed.kv().forEach(fields -> fields.reportUnread(exchange.ignored));
         parsed.timers().forEach(fields -> fields.reportUnread(exchange.ignored));
         var outcome = transactions.execute(request, riders.all());
+        exchange.nameExceededCap();
         if (outcome.reason() == null) {
           Answer.send(
               ctx,

@@ -5,12 +5,12 @@ import dev.queencell.broker.engine.ExpiringMessages;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
+import dev.queencell.broker.http.Exchange;
 import dev.queencell.broker.http.IgnoredFields;
 import dev.queencell.broker.http.MissingFeatures;
 import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.json.BodyScan;
-import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.OptionTable;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
@@ -34,10 +34,10 @@ public record ConfigureRoute(Engine engine) {
   public void register(ApiRoutes routes) {
     routes.post(
         "/api/v1/configure",
-        request -> configure(request.tenant(), request.exchange.caller(), request.utf8Json()));
+        request -> configure(request.tenant(), request.exchange, request.utf8Json()));
   }
 
-  private Document configure(UUID tenant, Caller caller, ObjectNode request) {
+  private Document configure(UUID tenant, Exchange exchange, ObjectNode request) {
     var queue = queueName(request);
     boolean replace = replaces(request.get("mode"));
     var options = options(request);
@@ -51,12 +51,13 @@ public record ConfigureRoute(Engine engine) {
     var task = label(request, options, "task");
     var ignored = ignoredOptions(request, options);
     if (options.has("paused")) {
-      ObjectNode pauser = Json.mapper().valueToTree(caller.shown());
+      ObjectNode pauser = Json.mapper().valueToTree(exchange.caller().shown());
       options.set("pauser", pauser.put("at", Times.text(Times.micros(Instant.now()))));
     }
     try {
       var expiring = engine.expiringUnder(tenant, queue, options, replace);
-      var view = engine.configure(tenant, queue, namespace, task, options, replace);
+      var view =
+          engine.configure(tenant, queue, namespace, task, options, replace, exchange.caps());
       return IgnoredFields.addOptions(
           withWarning(new QueueDocuments(view).configured(), expiring), ignored.stream());
     } catch (IllegalArgumentException e) {

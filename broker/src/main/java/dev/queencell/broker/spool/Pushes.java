@@ -1,5 +1,7 @@
 package dev.queencell.broker.spool;
 
+import dev.queencell.broker.engine.Answers;
+import dev.queencell.broker.engine.Destination;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.IdMint;
@@ -7,6 +9,7 @@ import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.engine.PushTag;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.process.BudgetUse;
 import java.io.IOException;
@@ -43,12 +46,18 @@ import java.util.function.BooleanSupplier;
  */
 public final class Pushes implements AutoCloseable {
   private static final long REPLAY_WAIT_MS = 2_000;
+  private static final long CAP_CHECK_NANOS_MAX = 1_000_000_000;
   private static final long CLOSE_MS = 3_000;
 
   private static final PushOutcome.Failure SPOOL_REFUSES =
       new PushOutcome.Failure(
           PushOutcome.Cause.REFUSED, "spool_full", "the spool is full or can't be written");
 
+  private static final PushOutcome.Failure TOO_MANY_NAMES =
+      new PushOutcome.Failure(
+          PushOutcome.Cause.REFUSED,
+          "spool_full",
+          "the spool holds messages for as many queues or partitions as the plan allows");
   private static final Executor OWN_THREAD =
       work -> Thread.ofVirtual().name("spooling").start(work);
 
@@ -57,6 +66,7 @@ public final class Pushes implements AutoCloseable {
   private final BooleanSupplier paused;
   private final Replay replay;
   private final Thread replayThread;
+  private final SpooledDestinations destinations = new SpooledDestinations();
   private final IdMint mint = new IdMint();
   private volatile boolean stopping;
 
@@ -93,21 +103,22 @@ public final class Pushes implements AutoCloseable {
    * Starts a push. While the spool is not in use, the engine gets the push at once; otherwise a
    * thread of its own may wait for the spool's replay. Does not block.
    */
-  public CompletableFuture<Result> start(UUID tenant, List<PushItem> items) {
+  public CompletableFuture<Result> start(UUID tenant, List<PushItem> items, QueueCaps caps) {
     var result = new CompletableFuture<Result>();
     if (spool != null
         && !stopping
         && (paused.getAsBoolean() || spool.mayHold(tenant) || engine.role() != Engine.Role.OWNER)) {
-      return result.completeAsync(() -> push(tenant, items), OWN_THREAD);
+      return result.completeAsync(() -> push(tenant, items, caps), OWN_THREAD);
     }
+    destinations.clear();
     try {
       var _ =
           engine
-              .startPush(tenant, items)
+              .startPush(tenant, items, caps)
               .whenComplete(
-                  (outcomes, refusal) -> complete(result, tenant, items, outcomes, refusal));
+                  (outcomes, refusal) -> complete(result, tenant, items, caps, outcomes, refusal));
     } catch (EngineUnavailableException e) {
-      complete(result, tenant, items, null, e);
+      complete(result, tenant, items, caps, null, e);
     }
     return result;
   }
@@ -117,22 +128,41 @@ public final class Pushes implements AutoCloseable {
    *
    * @throws EngineUnavailableException when the items can be neither stored nor spooled
    */
-  private Result push(UUID tenant, List<PushItem> items) {
+  private Result push(UUID tenant, List<PushItem> items, QueueCaps caps) {
     if (stopping) {
-      return direct(engine.push(tenant, items));
+      return direct(engine.push(tenant, items, caps));
     }
     if (engine.role() == Engine.Role.STANDBY) {
       awaitSpooledPredecessors(tenant, items);
-      return direct(engine.push(tenant, items));
+      return direct(engine.push(tenant, items, caps));
     }
     if (engine.disk().refuses(tenant)) {
       throw EngineUnavailableException.diskFull();
     }
     if (paused.getAsBoolean()) {
-      var outcomes = spoolAll(tenant, items);
+      checkCaps(tenant, items, caps);
+      var outcomes = spoolAll(tenant, items, caps);
       return new Result(outcomes, anyFailed(outcomes));
     }
-    return direct(pushSome(tenant, items, awaitSpooledPredecessors(tenant, items)));
+    return direct(pushSome(tenant, items, caps, awaitSpooledPredecessors(tenant, items)));
+  }
+
+  /** Applies the caps to a push that an operator's pause sends to the spool. */
+  private void checkCaps(UUID tenant, List<PushItem> items, QueueCaps caps) {
+    var all =
+        caps.isUnlimited()
+            ? List.<Destination>of()
+            : destinations.with(tenant, Destination.of(items));
+    try {
+      if (!all.isEmpty()) {
+        Answers.await(
+            engine.startCapCheck(tenant, all, caps),
+            CAP_CHECK_NANOS_MAX,
+            () -> new EngineUnavailableException("the database does not answer", null));
+      }
+    } catch (EngineUnavailableException e) {
+      // Without the database, only the spooled names can be counted.
+    }
   }
 
   /** Waits briefly for the replay; true when no spooled message has to precede these items. */
@@ -151,11 +181,13 @@ public final class Pushes implements AutoCloseable {
       CompletableFuture<Result> result,
       UUID tenant,
       List<PushItem> items,
+      QueueCaps caps,
       List<PushOutcome> outcomes,
       Throwable refusal) {
     if (spool != null && (refusal != null || anyFailed(outcomes))) {
       var _ =
-          result.completeAsync(() -> direct(settled(tenant, items, outcomes, refusal)), OWN_THREAD);
+          result.completeAsync(
+              () -> direct(settled(tenant, items, caps, outcomes, refusal)), OWN_THREAD);
     } else if (refusal == null) {
       result.complete(direct(outcomes));
     } else {
@@ -184,20 +216,21 @@ public final class Pushes implements AutoCloseable {
     return spool.awaitReplayed(tenant, items, waitMs);
   }
 
-  private List<PushOutcome> pushSome(UUID tenant, List<PushItem> items, BitSet behind) {
+  private List<PushOutcome> pushSome(
+      UUID tenant, List<PushItem> items, QueueCaps caps, BitSet behind) {
     var direct = new ArrayList<PushItem>();
     var later = new ArrayList<PushItem>();
     for (int i = 0; i < items.size(); i++) {
       (behind.get(i) ? later : direct).add(items.get(i));
     }
     if (later.isEmpty()) {
-      return pushDirectly(tenant, items);
+      return pushDirectly(tenant, items, caps);
     }
     if (direct.isEmpty()) {
-      return spoolAll(tenant, items);
+      return spoolAll(tenant, items, caps);
     }
-    var stored = pushDirectly(tenant, direct).iterator();
-    var spooled = spoolAll(tenant, later).iterator();
+    var stored = pushDirectly(tenant, direct, caps).iterator();
+    var spooled = spoolAll(tenant, later, caps).iterator();
     var outcomes = new ArrayList<PushOutcome>();
     for (int i = 0; i < items.size(); i++) {
       outcomes.add(behind.get(i) ? spooled.next() : stored.next());
@@ -205,11 +238,11 @@ public final class Pushes implements AutoCloseable {
     return outcomes;
   }
 
-  private List<PushOutcome> pushDirectly(UUID tenant, List<PushItem> items) {
+  private List<PushOutcome> pushDirectly(UUID tenant, List<PushItem> items, QueueCaps caps) {
     try {
-      return settled(tenant, items, engine.push(tenant, items), null);
+      return settled(tenant, items, caps, engine.push(tenant, items, caps), null);
     } catch (EngineUnavailableException e) {
-      return settled(tenant, items, null, e);
+      return settled(tenant, items, caps, null, e);
     }
   }
 
@@ -219,9 +252,13 @@ public final class Pushes implements AutoCloseable {
    * @param refusal why the engine took nothing; null when there are outcomes
    */
   private List<PushOutcome> settled(
-      UUID tenant, List<PushItem> items, List<PushOutcome> outcomes, Throwable refusal) {
+      UUID tenant,
+      List<PushItem> items,
+      QueueCaps caps,
+      List<PushOutcome> outcomes,
+      Throwable refusal) {
     if (refusal == null) {
-      return spoolFailed(tenant, items, outcomes);
+      return spoolFailed(tenant, items, caps, outcomes);
     }
     var cause = refusal instanceof CompletionException ? refusal.getCause() : refusal;
     if (!(cause instanceof EngineUnavailableException e)) {
@@ -233,13 +270,16 @@ public final class Pushes implements AutoCloseable {
       throw e;
     }
     var reason = e.inDoubt() ? PushOutcome.IN_DOUBT : PushOutcome.NOT_COMMITTED;
-    var failed = items.stream().map(i -> PushOutcome.failed(i.transactionId(), reason)).toList();
-    return spoolFailed(tenant, items, failed);
+    return spoolFailed(tenant, items, caps, failed(items, reason));
+  }
+
+  private static List<PushOutcome> failed(List<PushItem> items, PushOutcome.Failure why) {
+    return items.stream().map(item -> PushOutcome.failed(item.transactionId(), why)).toList();
   }
 
   /** Spools the items that were not committed, and those in doubt that deduplication covers. */
   private List<PushOutcome> spoolFailed(
-      UUID tenant, List<PushItem> items, List<PushOutcome> outcomes) {
+      UUID tenant, List<PushItem> items, QueueCaps caps, List<PushOutcome> outcomes) {
     var again = new ArrayList<Integer>();
     for (int i = 0; i < outcomes.size(); i++) {
       var outcome = outcomes.get(i);
@@ -254,7 +294,7 @@ public final class Pushes implements AutoCloseable {
     if (again.isEmpty() || stopping) {
       return outcomes;
     }
-    var spooled = spoolAll(tenant, again.stream().map(items::get).toList());
+    var spooled = spoolAll(tenant, again.stream().map(items::get).toList(), caps);
     var all = outcomes.toArray(PushOutcome[]::new);
     for (int i = 0; i < again.size(); i++) {
       int index = again.get(i);
@@ -267,12 +307,15 @@ public final class Pushes implements AutoCloseable {
     return Arrays.asList(all);
   }
 
-  private List<PushOutcome> spoolAll(UUID tenant, List<PushItem> items) {
+  private List<PushOutcome> spoolAll(UUID tenant, List<PushItem> items, QueueCaps caps) {
+    if (caps.isEnforced
+        && !caps.isUnlimited()
+        && !destinations.add(tenant, Destination.of(items), caps)) {
+      return failed(items, TOO_MANY_NAMES);
+    }
     var named = items.stream().map(this::named).toList();
     if (!spool.append(tenant, named)) {
-      return items.stream()
-          .map(item -> PushOutcome.failed(item.transactionId(), SPOOL_REFUSES))
-          .toList();
+      return failed(items, SPOOL_REFUSES);
     }
     return named.stream()
         .map(item -> new PushOutcome(Status.BUFFERED, item.id(), item.transactionId()))

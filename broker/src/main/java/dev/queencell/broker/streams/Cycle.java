@@ -1,5 +1,6 @@
 package dev.queencell.broker.streams;
 
+import dev.queencell.broker.engine.Destination;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.StreamAck;
@@ -76,6 +77,11 @@ final class Cycle implements Rider {
         .filter(Objects::nonNull)
         .mapToLong(Slice::length)
         .sum();
+  }
+
+  @Override
+  public List<Destination> destinations() {
+    return Destination.of(body.pushes());
   }
 
   @Override

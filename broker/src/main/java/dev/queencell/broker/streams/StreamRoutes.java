@@ -72,6 +72,9 @@ public final class StreamRoutes {
       try {
         route.handle(ctx);
       } catch (HttpProblem e) {
+        if (e.isLimited()) {
+          throw e;
+        }
         e.headers(ctx.res()::setHeader);
         var answer = Json.readObject(e.body()).put("success", false);
         Answer.send(ctx, e.status(), e.status() == 403 ? answer.put("denied", true) : answer);
@@ -83,7 +86,7 @@ public final class StreamRoutes {
     var address = StateAddress.read(request.tenant(), fields, calls);
     var cycle = new Cycle(CycleBody.read(address, request.exchange.producer(), fields));
     fields.reportUnread(request.exchange.ignored);
-    (store.ride(address.tenant(), cycle) ? committed : undone).increment();
+    (store.ride(address.tenant(), cycle, request.exchange.caps()) ? committed : undone).increment();
     return cycle.document();
   }
 

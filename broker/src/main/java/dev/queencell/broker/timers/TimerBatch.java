@@ -1,5 +1,6 @@
 package dev.queencell.broker.timers;
 
+import dev.queencell.broker.engine.Destination;
 import dev.queencell.broker.entries.Refusal;
 import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.IgnoredFields;
@@ -87,6 +88,15 @@ public final class TimerBatch implements Rider {
     return operations.isEmpty()
         ? List.of()
         : Stream.concat(own, Stream.of(ScheduleTotals.key(tenant))).toList();
+  }
+
+  @Override
+  public List<Destination> destinations() {
+    return operations.stream()
+        .filter(Put.class::isInstance)
+        .map(Put.class::cast)
+        .map(put -> new Destination(put.key().space(), put.partition()))
+        .toList();
   }
 
   @Override

@@ -4,6 +4,7 @@ import dev.queencell.broker.engine.DeadLetterCommands.Letter;
 import dev.queencell.broker.engine.DeadLetterCommands.Row;
 import dev.queencell.broker.engine.DeadLetterCommands.Step;
 import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.Transactions;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.ReplayJob;
@@ -48,8 +49,8 @@ public record DeadLetterCalls(Term term) {
    * Appends a letter's message and removes its row: both or neither. The reason is {@code RIDER}
    * when the row is gone with its queue.
    */
-  public Transactions.Outcome replay(UUID tenant, Transactions.Push push, Row row) {
-    var request = new Transactions.Request(tenant, List.of(push), List.of());
+  public Transactions.Outcome replay(UUID tenant, Transactions.Push push, Row row, QueueCaps caps) {
+    var request = new Transactions.Request(tenant, List.of(push), List.of(), caps);
     var removal =
         new Rider() {
           @Override
@@ -72,10 +73,15 @@ public record DeadLetterCalls(Term term) {
 
   /** Moves a job's letters in their order, as far as the destination takes them. */
   public Step step(ReplayJob job, List<Letter> letters) {
-    return WriterCalls.joined(term.start(new ReplayWork(job, letters)));
+    return WriterCalls.joined(term.start(new ReplayWork(job, letters, QueueCaps.NONE)));
   }
 
-  /** Writes a job that begins or ends. A job that begins creates its destination. */
+  /** Writes a new job, and creates its destination. */
+  public ReplayJob beginJob(ReplayJob job, QueueCaps caps) {
+    return WriterCalls.joined(term.start(new ReplayWork(job, List.of(), caps))).job();
+  }
+
+  /** Writes a job that ends. */
   public ReplayJob writeJob(ReplayJob job) {
     return step(job, List.of()).job();
   }

@@ -14,6 +14,7 @@ import dev.queencell.broker.writer.sqs.PopRepeat;
 import dev.queencell.broker.writer.sqs.SqsMoveWork;
 import dev.queencell.broker.writer.sqs.SqsSendWork;
 import dev.queencell.broker.writer.tenant.Tenant;
+import dev.queencell.platform.HttpProblem;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -95,8 +96,12 @@ final class Dispatcher implements WriterWork.Processor {
     work.begin(this);
     try {
       dispatch(work);
-    } catch (OptionRefusedException e) {
-      // A refused option has changed nothing, so only this request fails and the term goes on.
+    } catch (OptionRefusedException | HttpProblem e) {
+      if (e instanceof HttpProblem problem && !problem.isLimited()) {
+        throw e;
+      }
+      // These refusals have changed nothing, so only this request fails and the term goes on.
+      parts.dedup.release(work);
       work.future.completeExceptionally(e);
       return;
     }
@@ -108,7 +113,8 @@ final class Dispatcher implements WriterWork.Processor {
   /** Hands a work the parts that it uses. */
   private void dispatch(WriterWork<?> work) throws SQLException {
     switch (work) {
-      case PushWork push -> push.process(parts.appends, parts.directory, parts.reader);
+      case PushWork push ->
+          push.process(parts.capCheck(), parts.appends, parts.directory, parts.reader);
       case AckWork ack -> ack.process(parts.acks, parts.directory.formerIds);
       case SqsSendWork send ->
           send.process(parts.appends, parts.directory, parts.entries, parts.commit.nowMicros());
@@ -126,12 +132,19 @@ final class Dispatcher implements WriterWork.Processor {
                 parts.streamAcks,
                 parts.tenants);
         transaction.process(
-            context, parts.appends, parts.directory, parts.acks, parts.history, parts.answers);
+            parts.capCheck(),
+            context,
+            parts.appends,
+            parts.directory,
+            parts.acks,
+            parts.history,
+            parts.answers);
       }
       case PopRepeat repeat ->
           repeat.process(parts.commit, parts.leases, parts.reader, parts.answers);
       case SqsMoveWork move -> move.process(parts.appends, parts.directory);
-      case ReplayWork replay -> replay.process(parts.appends, parts.directory, parts.commit);
+      case ReplayWork replay ->
+          replay.process(parts.capCheck(), parts.appends, parts.directory, parts.commit);
       case DeferredSweep sweep -> sweep.process(parts.directory, parts.cursors);
       default -> throw new IllegalArgumentException("no room takes a " + work.getClass());
     }

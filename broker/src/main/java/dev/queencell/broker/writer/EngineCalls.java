@@ -2,6 +2,7 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.engine.Destination;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.Engine.Role;
 import dev.queencell.broker.engine.EngineStats;
@@ -15,6 +16,7 @@ import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopTicket;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.share.Shares;
@@ -101,10 +103,11 @@ public abstract class EngineCalls implements Engine {
 
   /** Starts a push. If its commit takes too long, its items are answered as in doubt. */
   @Override
-  public CompletableFuture<List<PushOutcome>> startPush(UUID tenant, List<PushItem> items) {
+  public CompletableFuture<List<PushOutcome>> startPush(
+      UUID tenant, List<PushItem> items, QueueCaps caps) {
     var term = terms.required();
     counters.pushRequests.increment();
-    var answer = term.start(new PushWork(tenant, items, terms.repeatedPushes));
+    var answer = term.start(new PushWork(tenant, items, caps, terms.repeatedPushes));
     // The timeout is removed only after the answer, so it must not reference the payloads.
     var clock = term.clock;
     WriterCalls.whenLate(
@@ -114,6 +117,18 @@ public abstract class EngineCalls implements Engine {
           counters.pushMessages.add(items.size());
           return outcomes == null ? PushWork.failed(items, PushOutcome.IN_DOUBT) : outcomes;
         });
+  }
+
+  @Override
+  public CompletableFuture<Void> startCapCheck(
+      UUID tenant, List<Destination> destinations, QueueCaps caps) {
+    WriterTask.Steps<Void> check =
+        (writer, work) -> {
+          if (writer.capCheck().admit(work, caps, destinations)) {
+            work.finish(null);
+          }
+        };
+    return terms.required().start(new WriterTask<>(tenant, check));
   }
 
   @Override
@@ -253,10 +268,16 @@ public abstract class EngineCalls implements Engine {
       String namespace,
       String task,
       ObjectNode options,
-      boolean replace) {
-    return calls.onWriter(
+      boolean replace,
+      QueueCaps caps) {
+    return calls.inSteps(
         tenant,
-        writer -> writer.queueAdmin.configure(tenant, queue, namespace, task, options, replace));
+        (writer, work) -> {
+          if (writer.capCheck().admit(work, caps, List.of(new Destination(queue, null)))) {
+            work.finish(
+                writer.queueAdmin.configure(tenant, queue, namespace, task, options, replace));
+          }
+        });
   }
 
   @Override

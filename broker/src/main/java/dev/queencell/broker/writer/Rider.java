@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.Destination;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import java.util.List;
@@ -51,6 +52,11 @@ public interface Rider {
   /** Whether the rider stores new data of its tenant, which a full disk refuses. */
   default boolean grows() {
     return false;
+  }
+
+  /** Where the rider's messages go, now or later, for the caps of its request. */
+  default List<Destination> destinations() {
+    return List.of();
   }
 
   /** False when the rider has asked for another read, for which the work waits. */

@@ -4,6 +4,7 @@ import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.Transactions.Ack;
 import dev.queencell.broker.engine.Transactions.Outcome;
 import dev.queencell.broker.engine.Transactions.Reason;
@@ -70,7 +71,12 @@ public record TransactionCalls(WriterCalls calls) {
 
   /** Runs a rider as a transaction of its own; false when the rider has refused. */
   public boolean ride(UUID tenant, Rider rider) {
-    return calls.inOneTerm(term -> WriterCalls.joined(start(term, tenant, rider)));
+    return ride(tenant, rider, QueueCaps.NONE);
+  }
+
+  /** The same under the caps of a request. */
+  public boolean ride(UUID tenant, Rider rider, QueueCaps caps) {
+    return calls.inOneTerm(term -> WriterCalls.joined(start(term, tenant, rider, caps)));
   }
 
   /**
@@ -79,7 +85,12 @@ public record TransactionCalls(WriterCalls calls) {
    * @param tenant whose turn it takes; null: the broker's own
    */
   public static CompletableFuture<Boolean> start(Term term, UUID tenant, Rider rider) {
-    var request = new Request(tenant == null ? Payer.HOUSE : tenant, List.of(), List.of());
+    return start(term, tenant, rider, QueueCaps.NONE);
+  }
+
+  private static CompletableFuture<Boolean> start(
+      Term term, UUID tenant, Rider rider, QueueCaps caps) {
+    var request = new Request(tenant == null ? Payer.HOUSE : tenant, List.of(), List.of(), caps);
     var decided = term.start(new TransactionWork(request, List.of(rider), null));
     return decided.thenApply(
         outcome -> {

@@ -2,9 +2,11 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.engine.Destination;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.PushTag;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.engine.Transactions;
 import dev.queencell.broker.engine.Transactions.Ack;
@@ -26,12 +28,14 @@ import dev.queencell.broker.writer.ack.AckBatch.Step;
 import dev.queencell.broker.writer.ack.Acknowledgements;
 import dev.queencell.broker.writer.inbox.WriterWork;
 import dev.queencell.broker.writer.intake.Appends;
+import dev.queencell.broker.writer.intake.CapCheck;
 import dev.queencell.broker.writer.intake.PushWork;
 import dev.queencell.broker.writer.intake.PushWork.Tries;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.QueueMinutes;
 import dev.queencell.platform.HttpProblem;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -73,6 +77,8 @@ final class TransactionWork extends WriterWork<Outcome> {
   private final Map<Integer, Integer> leaders = new HashMap<>();
 
   private final List<Rider> riders;
+  private final QueueCaps caps;
+  private final List<Destination> destinations = new ArrayList<>(0);
   private final List<EntryKey> entryKeys;
   private final long bytes;
 
@@ -114,6 +120,11 @@ final class TransactionWork extends WriterWork<Outcome> {
         }
       }
     }
+    this.caps = request.caps();
+    if (!caps.isUnlimited()) {
+      destinations.addAll(Destination.of(pushes().toList()));
+      riders.forEach(rider -> destinations.addAll(rider.destinations()));
+    }
     this.bytes =
         pushes().mapToLong(PushWork::bytesOf).sum() + riders.stream().mapToLong(Rider::bytes).sum();
   }
@@ -141,6 +152,7 @@ final class TransactionWork extends WriterWork<Outcome> {
   }
 
   void process(
+      CapCheck capCheck,
       RiderContext context,
       Appends appends,
       QueueDirectory directory,
@@ -152,7 +164,7 @@ final class TransactionWork extends WriterWork<Outcome> {
       abandon();
       return;
     }
-    var step = prepareRiders(context);
+    var step = capCheck.admit(this, caps, destinations) ? prepareRiders(context) : Step.READING;
     if (step == Step.READY) {
       step = preparePushes(context, appends);
     }

@@ -28,10 +28,12 @@ import dev.queencell.broker.writer.delivery.OpenBudget;
 import dev.queencell.broker.writer.delivery.Requeue;
 import dev.queencell.broker.writer.entries.Entries;
 import dev.queencell.broker.writer.entries.EntryCache;
+import dev.queencell.broker.writer.entries.TimerDestinations;
 import dev.queencell.broker.writer.inbox.CommitPace;
 import dev.queencell.broker.writer.inbox.Inbox;
 import dev.queencell.broker.writer.intake.AppendWatch;
 import dev.queencell.broker.writer.intake.Appends;
+import dev.queencell.broker.writer.intake.CapCheck;
 import dev.queencell.broker.writer.intake.CellLoad;
 import dev.queencell.broker.writer.intake.Overload;
 import dev.queencell.broker.writer.pop.GroupPops;
@@ -206,6 +208,10 @@ final class WriterParts {
     eviction = new Eviction(clock, commit, tenants, ledger, unloader, residency, atOnce);
   }
 
+  CapCheck capCheck() {
+    return new CapCheck(directory, entries);
+  }
+
   Requeue newRequeue(Runnable then) {
     return new Requeue(commit, reader, appends, groupAdmin.deadLetters(), then);
   }
@@ -231,7 +237,12 @@ final class WriterParts {
   private Entries newEntries(long epoch, StoredTime time, EngineConfig config) {
     var entryBudget = shares.budget(Part.ENTRY_CACHE, config.entryCacheBytes());
     return new Entries(
-        epoch, time.versionLead(), commit, clock, new EntryCache(reader, entryBudget));
+        epoch,
+        time.versionLead(),
+        commit,
+        clock,
+        new EntryCache(reader, entryBudget),
+        new TimerDestinations(reader, clock));
   }
 
   private PopMatch newMatch(Set<GroupPops> touched, MessageTimeouts timeouts, int holdMs) {

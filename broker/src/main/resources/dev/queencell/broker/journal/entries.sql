@@ -11,6 +11,21 @@ FROM unnest(?::uuid[], ?::text[], ?::text[], ?::text[]) AS n (tenant, kind, spac
   ORDER BY generation DESC
   LIMIT 1) e
 
+-- name: queues_of_timers
+-- A range of the primary key of entry_spaces.
+SELECT space AS key, space AS name FROM queen.entry_spaces
+WHERE tenant = ? AND kind = 'timer' AND space > ? AND entries > 0
+ORDER BY space
+LIMIT ?
+
+-- name: partitions_of_timers
+-- A range of the primary key. Yields JSON strings, cut out as text: PostgreSQL's JSON types refuse some attributes.
+SELECT key, substring(attributes FROM '"partition":("(?:[^"\\]|\\.)*")') AS partition
+FROM queen.entries
+WHERE tenant = ? AND kind = 'timer' AND space = ? AND key > ?
+ORDER BY key
+LIMIT ?
+
 -- name: sums
 -- Reads all spaces, once in a term.
 SELECT tenant, kind, sum(entries)::bigint AS entries, sum(bytes)::bigint AS bytes

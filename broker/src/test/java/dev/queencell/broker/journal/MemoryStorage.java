@@ -10,6 +10,7 @@ import dev.queencell.broker.store.Rows.SegmentRow;
 import dev.queencell.broker.store.SegmentReader.Source;
 import dev.queencell.broker.store.StoredKeys;
 import dev.queencell.broker.store.StoredSegments;
+import dev.queencell.platform.Json;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
@@ -141,6 +143,24 @@ public final class MemoryStorage implements Storage {
     public DeferredRows deferred(long partitionId, long groupId) throws SQLException {
       requireAlive();
       return new MemoryDeferredRows(tables, partitionId, groupId);
+    }
+
+    @Override
+    public List<TimerName> timerNames(UUID tenant, String queue, String afterKey, int rowsMax)
+        throws SQLException {
+      requireAlive();
+      var found = new TreeMap<String, TimerName>();
+      for (var entry : tables.entries.values()) {
+        var key = entry.key();
+        boolean isOwn = key.kind() == EntryKey.Kind.TIMER && key.tenant().equals(tenant);
+        if (isOwn && queue == null) {
+          found.put(key.space(), new TimerName(key.space(), key.space()));
+        } else if (isOwn && key.space().equals(queue)) {
+          var partition = Json.mapper().readTree(entry.attributes()).get("partition").asString();
+          found.put(key.key(), new TimerName(key.key(), partition));
+        }
+      }
+      return found.tailMap(afterKey, false).values().stream().limit(rowsMax).toList();
     }
 
     @Override

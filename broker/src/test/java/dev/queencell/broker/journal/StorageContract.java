@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.journal.Snapshot.EntrySum;
 import dev.queencell.broker.journal.Snapshot.TraceSum;
+import dev.queencell.broker.journal.Storage.TimerName;
 import dev.queencell.broker.journal.StoredQueues.DeadLetterSum;
 import dev.queencell.broker.journal.StoredQueues.StoredPartition;
 import dev.queencell.broker.store.Database;
@@ -532,6 +533,22 @@ abstract class StorageContract extends StorageFixture {
           List.of(new EntrySum(tenant, "kv", 1, key.bytes())),
           snapshot.entrySums().stream().filter(sum -> sum.tenant().equals(tenant)).toList());
     }
+  }
+
+  @Test
+  void theQueuesAndPartitionsOfTimersAreReadInPages() throws SQLException {
+    long version = start;
+    for (var name : List.of("a1", "a2", "a3", "b1")) {
+      var key = new EntryKey(tenant, EntryKey.Kind.TIMER, name.substring(0, 1), name);
+      var attributes = "{\"partition\":\"p\\\"" + name + "\"}";
+      var timer = new Entry(key, version++, 1, 2, 3, 1, attributes, new byte[1]);
+      write(
+          commit -> commit.entries.add(timer, 1, 1),
+          commit -> commit.entries.mark(epoch, timer.version()));
+    }
+    assertEquals(List.of(new TimerName("a2", "p\"a2")), reader.timerNames(tenant, "a", "a1", 1));
+    assertEquals(List.of(new TimerName("b", "b")), reader.timerNames(tenant, null, "a", 9));
+    assertEquals(List.of(), reader.timerNames(UUID.randomUUID(), null, "", 9));
   }
 
   @Test

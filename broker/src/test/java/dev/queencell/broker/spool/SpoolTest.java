@@ -10,6 +10,7 @@ import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
@@ -389,7 +390,7 @@ class SpoolTest {
                 Engine.class.getClassLoader(), new Class<?>[] {Engine.class}, failing);
     var large = new PushItem("q", "p", Slice.utf8("id"), null, Slice.utf8("1".repeat(1 << 20)));
     try (var pushes = new Pushes(engine, open(), () -> false, null, 10)) {
-      var outcomes = pushes.start(TENANT, List.of(large, large)).join().outcomes();
+      var outcomes = pushes.start(TENANT, List.of(large, large), QueueCaps.NONE).join().outcomes();
       assertEquals(PushOutcome.IN_DOUBT, outcomes.get(0).failure());
       assertEquals("the spool is full or can't be written", outcomes.get(1).failure().text());
     }

@@ -12,6 +12,7 @@ import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PopResult.Run;
 import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.engine.VirtualClock;
 import dev.queencell.broker.host.Host;
@@ -264,7 +265,7 @@ class WriterPartsTest {
     var item = new PushItem("q", "p", null, null, Slice.of(new byte[100_000]));
     var pushes = new ArrayList<Work>();
     for (int i = 0; i < 200; i++) {
-      pushes.add(new PushWork(tenant, List.of(item), new RepeatedPushes()));
+      pushes.add(new PushWork(tenant, List.of(item), QueueCaps.NONE, new RepeatedPushes()));
       inbox.put(pushes.getLast());
     }
     var ack = new AckWork(tenant, "g", null, List.of(), FailedBatches.NONE);

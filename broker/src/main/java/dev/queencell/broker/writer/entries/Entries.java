@@ -28,6 +28,8 @@ public final class Entries {
   /** The number and the stored bytes of each holder's entries; read from anywhere. */
   private final Map<Holder, EntrySum> sums = new ConcurrentHashMap<>();
 
+  public final TimerDestinations timerDestinations;
+
   private final EntryCache cache;
   private final long epoch;
   private final OpenCommit commit;
@@ -47,7 +49,13 @@ public final class Entries {
   private record Holder(UUID tenant, EntryKey.Kind kind) {}
 
   public Entries(
-      long epoch, long versionLead, OpenCommit commit, WriterClock clock, EntryCache cache) {
+      long epoch,
+      long versionLead,
+      OpenCommit commit,
+      WriterClock clock,
+      EntryCache cache,
+      TimerDestinations timerDestinations) {
+    this.timerDestinations = timerDestinations;
     this.epoch = epoch;
     this.versionLead = versionLead;
     this.commit = commit;
@@ -69,7 +77,7 @@ public final class Entries {
    * Does nothing and returns false while some of its keys are being read.
    */
   public boolean replace(UUID tenant, List<Snapshot.EntrySum> rows) {
-    if (!cache.forget(tenant)) {
+    if (!cache.forget(tenant) || !timerDestinations.forget(tenant)) {
       return false;
     }
     for (var kind : EntryKey.Kind.values()) {
@@ -199,7 +207,15 @@ public final class Entries {
   private void write(Entry entry, int moreEntries, int moreBytes) {
     commit.rows().entries.add(entry, moreEntries, moreBytes);
     count(entry.key().tenant(), entry.key().kind(), new EntrySum(moreEntries, moreBytes));
-    if (entry.key().kind() == EntryKey.Kind.SCHEDULES) {
+    if (entry.key().kind() == EntryKey.Kind.TIMER) {
+      // A replaced timer may have named another partition.
+      if (moreEntries <= 0) {
+        timerDestinations.removed(entry.key());
+      }
+      if (moreEntries >= 0) {
+        timerDestinations.added(entry.key(), entry.attributes());
+      }
+    } else if (entry.key().kind() == EntryKey.Kind.SCHEDULES) {
       schedulesVersions.compute(entry.key().tenant(), (_, _) -> moreEntries < 0 ? null : version);
     }
   }

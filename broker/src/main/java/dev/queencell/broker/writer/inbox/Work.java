@@ -18,6 +18,9 @@ public abstract class Work {
   /** The step of eviction at which the work last lacked room in the ledger; negative for never. */
   public long lackedAtStep = -1;
 
+  /** When the work first waited for the destinations of timers, in broker time. */
+  public long awaitedTimersAtMicros = Long.MAX_VALUE;
+
   /** When the work entered the inbox. */
   long arrivedNanos;
 

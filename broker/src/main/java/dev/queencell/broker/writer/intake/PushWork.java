@@ -1,11 +1,13 @@
 package dev.queencell.broker.writer.intake;
 
+import dev.queencell.broker.engine.Destination;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.PushOutcome.Failure;
 import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.engine.PushTag;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.store.Disk;
@@ -31,6 +33,7 @@ public final class PushWork extends WriterWork<List<PushOutcome>> {
   private static final int ITEM_OVERHEAD_BYTES = 128;
 
   private final Tries repeats;
+  private final QueueCaps caps;
   private final List<PushItem> items;
   private final PushOutcome[] outcomes;
   private final TransactionKey[] keys;
@@ -63,8 +66,9 @@ public final class PushWork extends WriterWork<List<PushOutcome>> {
   /** A key already used by this request; the same key in another partition is another message. */
   private record OwnKey(long partitionId, TransactionKey key) {}
 
-  public PushWork(UUID tenant, List<PushItem> items, Tries repeats) {
+  public PushWork(UUID tenant, List<PushItem> items, QueueCaps caps, Tries repeats) {
     super(tenant);
+    this.caps = caps;
     this.repeats = repeats;
     this.items = items;
     this.outcomes = new PushOutcome[items.size()];
@@ -120,9 +124,14 @@ public final class PushWork extends WriterWork<List<PushOutcome>> {
     return true;
   }
 
-  public void process(Appends appends, QueueDirectory directory, ColdReader reader) {
+  public void process(
+      CapCheck capCheck, Appends appends, QueueDirectory directory, ColdReader reader) {
+    long newBytes = directory.bytesToAppend(tenant, items);
+    if (newBytes > 0 && !capCheck.admit(this, caps, Destination.of(items))) {
+      return;
+    }
     if (!asksByItem) {
-      directory.requireRoom(tenant, directory.bytesToAppend(tenant, items));
+      directory.requireRoom(tenant, newBytes);
     }
     originalOffsets = appends.originals(this, items, keys);
     if (originalOffsets == null) {

@@ -3,6 +3,8 @@ package dev.queencell.broker.writer.intake;
 import dev.queencell.broker.engine.DeadLetterCommands.Letter;
 import dev.queencell.broker.engine.DeadLetterCommands.Row;
 import dev.queencell.broker.engine.DeadLetterCommands.Step;
+import dev.queencell.broker.engine.Destination;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.store.ReplayJob;
 import dev.queencell.broker.writer.inbox.WriterWork;
@@ -12,6 +14,7 @@ import dev.queencell.broker.writer.state.QueueDirectory;
 import java.util.HashSet;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
  * One step of a replay job. One commit appends the messages of some dead letters, removes the
@@ -22,11 +25,13 @@ public final class ReplayWork extends WriterWork<Step> {
 
   private final List<Letter> letters;
   private final TransactionKey[] keys;
+  private final QueueCaps caps;
   private ReplayJob job;
   private String waitsFor;
 
-  public ReplayWork(ReplayJob job, List<Letter> letters) {
+  public ReplayWork(ReplayJob job, List<Letter> letters, QueueCaps caps) {
     super(job.tenant());
+    this.caps = caps;
     this.job = job;
     this.letters = letters;
     this.keys = letters.stream().map(Letter::item).map(Appends::key).toArray(TransactionKey[]::new);
@@ -37,13 +42,17 @@ public final class ReplayWork extends WriterWork<Step> {
     return letters.stream().mapToLong(letter -> letter.item().contentBytes()).sum();
   }
 
-  public void process(Appends appends, QueueDirectory directory, OpenCommit commit) {
+  public void process(
+      CapCheck capCheck, Appends appends, QueueDirectory directory, OpenCommit commit) {
     var destination = directory.find(tenant, job.order().destination());
     var source = directory.find(tenant, job.queueId());
     if (source == null) {
       job = job.ended(ReplayJob.State.FAILED, "the queue was deleted");
     } else if (letters.isEmpty()) {
       if (job.isRunning()) {
+        if (!capCheck.admit(this, caps, destinations(source))) {
+          return;
+        }
         directory.requireRoom(tenant, directory.bytesToMake(tenant, job.order().destination()));
       }
       if (job.isRunning() && source.options.encryptionEnabled()) {
@@ -65,6 +74,16 @@ public final class ReplayWork extends WriterWork<Step> {
       }
     }
     finish(new Step(job, waitsFor));
+  }
+
+  /** A replayed message keeps the name of its partition. */
+  private List<Destination> destinations(Queue source) {
+    var queue = job.order().destination();
+    var partitions =
+        source.partitions.values().stream()
+            .filter(partition -> partition.deadLetters > 0)
+            .map(partition -> new Destination(queue, partition.name));
+    return Stream.concat(Stream.of(new Destination(queue, null)), partitions).toList();
   }
 
   /** Moves letters as far as the destination takes them; true when the job has advanced. */

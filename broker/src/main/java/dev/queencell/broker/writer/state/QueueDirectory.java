@@ -6,6 +6,7 @@ import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.store.QueueCount;
@@ -39,9 +40,6 @@ import java.util.stream.Stream;
 public final class QueueDirectory {
   private static final QueueOptions IMPLICIT =
       QueueOptions.defaults(QueueOptions.LEASE_TIME_IMPLICIT_SECONDS);
-
-  /** With its empty partitions, a queue has at most so many times its plan's cap. */
-  private static final int PARTITIONS_FACTOR = 4;
 
   /** The options of a queue that is created by an encrypted message. */
   public static final QueueOptions IMPLICIT_ENCRYPTED = OptionsJson.encrypting(IMPLICIT);
@@ -469,8 +467,8 @@ public final class QueueDirectory {
   }
 
   /**
-   * Whether a queue has the partition for a copy of a message, or its plan allows one more. The
-   * proxy sees no partition that a redrive, a move task or a replay makes.
+   * Whether a queue has the partition for a copy of a message, or its plan allows one more. A
+   * redrive, a move task and a replay run without a request, and so use the stored limits.
    */
   public boolean admitsCopy(Queue queue, String partition) {
     var plan = tenants.limits(queue.key.tenant());
@@ -479,7 +477,8 @@ public final class QueueDirectory {
         ? admitsMessageGroup(queue, partition, 2L * plan.count(PlanLimit.MAX_MESSAGE_GROUPS))
         : queue.partitions.containsKey(partition)
             || queue.partitions.size()
-                < (long) PARTITIONS_FACTOR * plan.count(PlanLimit.MAX_PARTITIONS_PER_QUEUE);
+                < (long) QueueCaps.PARTITIONS_FACTOR
+                    * plan.count(PlanLimit.MAX_PARTITIONS_PER_QUEUE);
   }
 
   /** How many partitions a queue lacks to reach its plan's cap. */

@@ -1,0 +1,72 @@
+package dev.queencell.broker.engine;
+
+import dev.queencell.api.plan.PlanHeaders;
+import dev.queencell.api.plan.PlanLimit;
+import dev.queencell.platform.HttpProblem;
+import java.util.function.UnaryOperator;
+
+/**
+ * The caps on queues and partitions under which one request runs, and the cap that it has exceeded.
+ * They come from the request and not from the stored {@link TenantLimits}: an operator's direct
+ * request has no caps, and a broker without tenancy stores no limits. Thread-safe.
+ */
+public final class QueueCaps {
+  /** With the partitions that don't count, a queue has at most so many times its cap. */
+  public static final int PARTITIONS_FACTOR = 4;
+
+  /** For a request without a plan, and for messages that were accepted earlier. */
+  public static final QueueCaps NONE = enforced(PlanHeaders.NO_LIMIT, PlanHeaders.NO_LIMIT);
+
+  public final int queuesMax;
+  public final int partitionsMax;
+
+  /** False in shadow mode, where a request over a cap is only reported. */
+  public final boolean isEnforced;
+
+  private volatile PlanLimit exceeded;
+
+  private QueueCaps(int queuesMax, int partitionsMax, boolean isEnforced) {
+    this.queuesMax = queuesMax;
+    this.partitionsMax = partitionsMax;
+    this.isEnforced = isEnforced;
+  }
+
+  public static QueueCaps enforced(int queuesMax, int partitionsMax) {
+    return new QueueCaps(queuesMax, partitionsMax, true);
+  }
+
+  /** The caps in a request's headers. Enforced caps take precedence over those of shadow mode. */
+  public static QueueCaps of(UnaryOperator<String> headers) {
+    var caps =
+        enforced(
+            PlanHeaders.limit(headers, PlanHeaders.QUEUES_MAX),
+            PlanHeaders.limit(headers, PlanHeaders.PARTITIONS_MAX));
+    return caps.isUnlimited()
+        ? new QueueCaps(
+            PlanHeaders.limit(headers, PlanHeaders.SHADOW_QUEUES_MAX),
+            PlanHeaders.limit(headers, PlanHeaders.SHADOW_PARTITIONS_MAX),
+            false)
+        : caps;
+  }
+
+  public boolean isUnlimited() {
+    return queuesMax == PlanHeaders.NO_LIMIT && partitionsMax == PlanHeaders.NO_LIMIT;
+  }
+
+  /**
+   * Notes that the request exceeds a cap.
+   *
+   * @throws HttpProblem 403 with this text, unless in shadow mode
+   */
+  public void exceed(PlanLimit cap, String text) {
+    if (isEnforced) {
+      throw new HttpProblem(403, text, "quota_exceeded").limitedBy(cap.column());
+    }
+    exceeded = cap;
+  }
+
+  /** The cap that would have refused the request outside shadow mode; null for none. */
+  public PlanLimit exceeded() {
+    return exceeded;
+  }
+}

@@ -1,0 +1,95 @@
+package dev.queencell.broker.spool;
+
+import dev.queencell.broker.engine.Destination;
+import dev.queencell.broker.engine.QueueCaps;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * The queues and partitions that tenants with caps have spooled messages for. The replay must store
+ * every spooled message, so the caps apply before a message is spooled. Thread-safe.
+ */
+final class SpooledDestinations {
+  /** Further names are not remembered; the size of the spool still bounds them. */
+  private static final long BYTES_MAX = 4L * 1024 * 1024;
+
+  private static final int NAME_OVERHEAD_BYTES = 160;
+
+  private final Map<UUID, Map<String, Set<String>>> byTenant = new HashMap<>();
+  private volatile long bytes;
+
+  /**
+   * What the caps must have room for if a push is spooled: its destinations, the other spooled
+   * partitions of their queues, and all spooled queues. Empty when the push adds no name.
+   */
+  synchronized List<Destination> with(UUID tenant, List<Destination> pushed) {
+    var added = added(tenant, pushed);
+    if (added.isEmpty()) {
+      return List.of();
+    }
+    var all = new ArrayList<>(pushed);
+    for (var queue : of(tenant).entrySet()) {
+      all.add(new Destination(queue.getKey(), null));
+      if (added.containsKey(queue.getKey())) {
+        queue.getValue().forEach(partition -> all.add(new Destination(queue.getKey(), partition)));
+      }
+    }
+    return all;
+  }
+
+  /** Remembers a push's destinations; false when the spooled names alone would exceed the caps. */
+  synchronized boolean add(UUID tenant, List<Destination> pushed, QueueCaps caps) {
+    var known = of(tenant);
+    var added = added(tenant, pushed);
+    long queues = known.size();
+    for (var queue : added.entrySet()) {
+      int partitions = known.getOrDefault(queue.getKey(), Set.of()).size();
+      if ((partitions == 0 && ++queues > caps.queuesMax)
+          || partitions + queue.getValue().size()
+              > (long) QueueCaps.PARTITIONS_FACTOR * caps.partitionsMax) {
+        return false;
+      }
+    }
+    added.forEach((queue, names) -> names.forEach(name -> remember(tenant, queue, name)));
+    return true;
+  }
+
+  private synchronized void remember(UUID tenant, String queue, String partition) {
+    if (bytes < BYTES_MAX) {
+      byTenant
+          .computeIfAbsent(tenant, _ -> new HashMap<>())
+          .computeIfAbsent(queue, _ -> new HashSet<>())
+          .add(partition);
+      bytes += NAME_OVERHEAD_BYTES + 2L * (queue.length() + partition.length());
+    }
+  }
+
+  private Map<String, Set<String>> of(UUID tenant) {
+    return byTenant.getOrDefault(tenant, Map.of());
+  }
+
+  private Map<String, Set<String>> added(UUID tenant, List<Destination> pushed) {
+    var added = new HashMap<String, Set<String>>();
+    for (var to : pushed) {
+      if (!of(tenant).getOrDefault(to.queue(), Set.of()).contains(to.partition())) {
+        added.computeIfAbsent(to.queue(), _ -> new HashSet<>()).add(to.partition());
+      }
+    }
+    return added;
+  }
+
+  /** Forgets all names, once the spool has been replayed. Takes no lock while there are none. */
+  void clear() {
+    if (bytes > 0) {
+      synchronized (this) {
+        byTenant.clear();
+        bytes = 0;
+      }
+    }
+  }
+}

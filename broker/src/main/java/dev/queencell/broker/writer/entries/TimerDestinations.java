@@ -1,0 +1,196 @@
+package dev.queencell.broker.writer.entries;
+
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.journal.Storage.TimerName;
+import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.WriterClock;
+import dev.queencell.platform.Json;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * A cache of the queues and partitions that pending timers name, for tenants near a cap. A new
+ * timer adds its names at once. A removed timer only marks them as stale, and stale names are read
+ * again before they refuse a request. Used by the writer's thread.
+ */
+public final class TimerDestinations {
+  /** Of all tenants together, at about 80 bytes each. */
+  private static final int NAMES_MAX = 50_000;
+
+  /** What an empty set counts towards {@link #NAMES_MAX}. */
+  private static final int SET_WEIGHT = 8;
+
+  private static final int PAGE_ROWS = 2_000;
+
+  /** Each full page of a read delays the next read of the same names by this time. */
+  private static final long PAGE_BACKOFF_MICROS = 200_000;
+
+  private final ColdReader reader;
+  private final WriterClock clock;
+
+  /** Least recently used first. */
+  private final Map<Scope, Names> cached = new LinkedHashMap<>(16, 0.75f, true);
+
+  private long weight;
+
+  /** A queue's partitions; with a null queue, the tenant's queues. */
+  private record Scope(UUID tenant, String queue) {}
+
+  public TimerDestinations(ColdReader reader, WriterClock clock) {
+    this.reader = reader;
+    this.clock = clock;
+  }
+
+  /**
+   * The partitions that the timers of a queue name, or for null the queues that have timers.
+   * Returns null while they are read, and resumes the work afterwards.
+   */
+  public Names of(WriterWork<?> work, String queue) {
+    var scope = new Scope(work.tenant, queue);
+    var names = cached.get(scope);
+    if (names == null) {
+      names = new Names(scope);
+      cached.put(scope, names);
+      weight += SET_WEIGHT;
+    } else if (!names.isReading()) {
+      return names;
+    }
+    names.await(work);
+    return null;
+  }
+
+  void added(EntryKey timer, String attributes) {
+    var queues = cached.get(new Scope(timer.tenant(), null));
+    if (queues != null) {
+      queues.add(timer.space());
+    }
+    var partitions = cached.get(new Scope(timer.tenant(), timer.space()));
+    if (partitions != null) {
+      partitions.add(Json.mapper().readTree(attributes).path("partition").asString());
+    }
+    trim();
+  }
+
+  void removed(EntryKey timer) {
+    markStale(new Scope(timer.tenant(), null));
+    markStale(new Scope(timer.tenant(), timer.space()));
+  }
+
+  private void markStale(Scope scope) {
+    var names = cached.get(scope);
+    if (names != null) {
+      names.isStale = true;
+    }
+  }
+
+  /** Forgets the names of a tenant that is shut; false while some of them are being read. */
+  boolean forget(UUID tenant) {
+    var own = cached.values().stream().filter(names -> names.scope.tenant.equals(tenant)).toList();
+    if (own.stream().anyMatch(Names::isReading)) {
+      return false;
+    }
+    own.forEach(names -> weight -= SET_WEIGHT + cached.remove(names.scope).size());
+    return true;
+  }
+
+  private long nowMicros() {
+    return clock.now();
+  }
+
+  private void readPage(Names names, String afterKey) {
+    var scope = names.scope;
+    reader.ask(
+        scope.tenant,
+        stored -> stored.timerNames(scope.tenant, scope.queue, afterKey, PAGE_ROWS),
+        names::take);
+  }
+
+  private void trim() {
+    for (var oldest = cached.values().iterator(); weight > NAMES_MAX && oldest.hasNext(); ) {
+      var names = oldest.next();
+      if (!names.isReading()) {
+        weight -= SET_WEIGHT + names.size();
+        oldest.remove();
+      }
+    }
+  }
+
+  /** The names of one scope, as hashes, so that long names take no more memory than short ones. */
+  public final class Names {
+    private final Scope scope;
+    private final List<WriterWork<?>> waiting = new ArrayList<>(0);
+    private Set<TransactionKey> hashes = new HashSet<>();
+    private boolean isStale;
+    private long readAtMicros;
+    private int fullPages;
+
+    private Names(Scope scope) {
+      this.scope = scope;
+    }
+
+    public int size() {
+      return hashes.size();
+    }
+
+    public boolean lacks(String name) {
+      return hashes.isEmpty() || !hashes.contains(TransactionKey.of(Slice.utf8(name)));
+    }
+
+    /** Reads stale names again, at most once for a work; true when the work waits for that. */
+    public boolean refresh(WriterWork<?> work) {
+      boolean isDue =
+          isStale
+              && readAtMicros < work.awaitedTimersAtMicros
+              && nowMicros() >= readAtMicros + fullPages * PAGE_BACKOFF_MICROS;
+      if (isDue) {
+        await(work);
+      }
+      return isDue;
+    }
+
+    private boolean isReading() {
+      return !waiting.isEmpty();
+    }
+
+    private void add(String name) {
+      // One set must not displace all others. Timers beyond this bound count for no cap.
+      if (size() < NAMES_MAX / 2 && hashes.add(TransactionKey.of(Slice.utf8(name)))) {
+        weight++;
+      }
+    }
+
+    private void await(WriterWork<?> work) {
+      work.awaitedTimersAtMicros = Math.min(work.awaitedTimersAtMicros, nowMicros());
+      if (!isReading()) {
+        weight -= size();
+        hashes = new HashSet<>();
+        isStale = false;
+        fullPages = 0;
+        readPage(this, "");
+      }
+      waiting.add(work);
+    }
+
+    private void take(List<TimerName> page) {
+      page.forEach(row -> add(row.name()));
+      trim();
+      if (page.size() == PAGE_ROWS) {
+        fullPages++;
+        readPage(this, page.getLast().key());
+      } else {
+        readAtMicros = nowMicros();
+        var resumed = List.copyOf(waiting);
+        waiting.clear();
+        resumed.forEach(WriterWork::resumeInTime);
+      }
+    }
+  }
+}

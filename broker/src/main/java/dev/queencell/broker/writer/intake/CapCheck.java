@@ -1,0 +1,135 @@
+package dev.queencell.broker.writer.intake;
+
+import dev.queencell.api.plan.PlanLimit;
+import dev.queencell.broker.engine.Destination;
+import dev.queencell.broker.engine.QueueCaps;
+import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.writer.entries.Entries;
+import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.QueueDirectory;
+import dev.queencell.platform.HttpProblem;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Holds a request to its plan's caps on queues and partitions, before the request changes anything.
+ * Only new names are checked, so what exists keeps working under a lowered cap. The destination of
+ * a pending timer counts as if it existed, because a timer's message is never refused.
+ */
+public record CapCheck(QueueDirectory directory, Entries entries) {
+  private enum Verdict {
+    FITS,
+    EXCEEDS,
+    READING
+  }
+
+  /**
+   * Checks all destinations of a work together.
+   *
+   * @return false when pending timers must be read first; the work is resumed afterwards
+   * @throws HttpProblem 403 when the destinations exceed an enforced cap
+   */
+  public boolean admit(WriterWork<?> work, QueueCaps caps, List<Destination> destinations) {
+    if (caps.isUnlimited()) {
+      return true;
+    }
+    Set<String> newQueues = new HashSet<>();
+    Map<String, Set<String>> newPartitions = new LinkedHashMap<>();
+    for (var to : destinations) {
+      var queue = directory.find(work.tenant, to.queue());
+      if (queue == null) {
+        newQueues.add(to.queue());
+      }
+      if (to.partition() != null
+          && directory.find(work.tenant, to.queue(), to.partition()) == null) {
+        newPartitions.computeIfAbsent(to.queue(), _ -> new HashSet<>()).add(to.partition());
+      }
+    }
+    var verdict = newQueues.isEmpty() ? Verdict.FITS : checkQueues(work, caps, newQueues);
+    for (var each : newPartitions.entrySet()) {
+      if (verdict == Verdict.FITS) {
+        verdict = checkPartitions(work, caps, each.getKey(), each.getValue());
+      }
+    }
+    return verdict != Verdict.READING;
+  }
+
+  private Verdict checkQueues(WriterWork<?> work, QueueCaps caps, Set<String> added) {
+    var queues = directory.queuesOf(work.tenant);
+    var names = queues.stream().map(queue -> queue.key.name());
+    var verdict = check(work, null, queues.size(), names, added, caps.queuesMax);
+    if (verdict == Verdict.EXCEEDS) {
+      caps.exceed(
+          PlanLimit.MAX_QUEUES, "one more queue would exceed max_queues = " + caps.queuesMax);
+    }
+    return verdict;
+  }
+
+  private Verdict checkPartitions(
+      WriterWork<?> work, QueueCaps caps, String queueName, Set<String> added) {
+    var queue = directory.find(work.tenant, queueName);
+    int all = queue == null ? 0 : queue.partitions.size();
+    int cap = caps.partitionsMax;
+    var verdict = check(work, queueName, all, countedPartitions(queue), added, cap);
+    if (verdict == Verdict.EXCEEDS) {
+      caps.exceed(
+          PlanLimit.MAX_PARTITIONS_PER_QUEUE,
+          "one more partition of this queue would exceed max_partitions_per_queue = " + cap);
+    } else if (verdict == Verdict.FITS
+        && all + added.size() > (long) QueueCaps.PARTITIONS_FACTOR * cap) {
+      caps.exceed(
+          PlanLimit.MAX_PARTITIONS_PER_QUEUE,
+          ("with its empty partitions, this queue has %d times max_partitions_per_queue = %d;"
+                  + " empty ones are removed after the queue's dedupWindowSeconds")
+              .formatted(QueueCaps.PARTITIONS_FACTOR, cap));
+    }
+    return verdict;
+  }
+
+  /** The names of the partitions that count against the cap; none for a missing queue. */
+  private static Stream<String> countedPartitions(Queue queue) {
+    return queue == null
+        ? Stream.empty()
+        : queue.partitions.values().stream().filter(one -> !one.isEmpty()).map(one -> one.name);
+  }
+
+  /**
+   * Whether new names fit beside those that count already and those of pending timers.
+   *
+   * @param queue whose partitions the names are; null for the names of queues
+   * @param countedMax an upper bound of {@code counted}, which is evaluated only near the cap
+   */
+  private Verdict check(
+      WriterWork<?> work,
+      String queue,
+      long countedMax,
+      Stream<String> counted,
+      Set<String> added,
+      long cap) {
+    long timers = entries.sum(work.tenant, EntryKey.Kind.TIMER).entries();
+    if (countedMax + timers + added.size() <= cap) {
+      return Verdict.FITS;
+    }
+    if (timers == 0) {
+      return counted.limit(cap).count() + added.size() <= cap ? Verdict.FITS : Verdict.EXCEEDS;
+    }
+    var promised = entries.timerDestinations.of(work, queue);
+    if (promised == null) {
+      return Verdict.READING;
+    }
+    long unpromised = added.stream().filter(promised::lacks).count();
+    long free = cap - promised.size() - unpromised;
+    if (countedMax <= free || counted.filter(promised::lacks).limit(cap + 1).count() <= free) {
+      return Verdict.FITS;
+    }
+    if (promised.refresh(work)) {
+      return Verdict.READING;
+    }
+    return unpromised == 0 ? Verdict.FITS : Verdict.EXCEEDS;
+  }
+}
