@@ -43,12 +43,12 @@ import dev.queencell.broker.message.TransactionRoutes;
 import dev.queencell.broker.monitor.IncidentRoute;
 import dev.queencell.broker.monitor.TenantMetrics;
 import dev.queencell.broker.move.MoveRoutes;
+import dev.queencell.broker.move.TenantDeletion;
 import dev.queencell.broker.queues.ConfigureRoute;
 import dev.queencell.broker.queues.DeletedNames;
 import dev.queencell.broker.queues.InventoryRoutes;
 import dev.queencell.broker.queues.QueueRemovals;
 import dev.queencell.broker.queues.QueueRoutes;
-import dev.queencell.broker.retention.TraceRemoval;
 import dev.queencell.broker.share.HeapPlan.Part;
 import dev.queencell.broker.sqs.Actions;
 import dev.queencell.broker.sqs.SqsFront;
@@ -135,6 +135,7 @@ public final class BrokerApi implements AutoCloseable {
     var messages = new MessageRoutes(engine, pushRoute, popRoute, tenancy, bodies, refusals);
     var actions = sqsActions(engine, calls, pops, store, gates);
     var sqs = new SqsFront(engine, actions, gates.access(), tenancy, bodies, refusals);
+    var moves = moves(calls, tenancy, gates, ephemeral, replays);
     Consumer<RoutesConfig> all =
         routes -> {
           beforeEveryRoute(routes, config, gates.access(), sqs);
@@ -144,14 +145,14 @@ public final class BrokerApi implements AutoCloseable {
                   new TransactionCalls(calls), store, tenancy, bodies, gates.maintenance())
               .register(routes);
           var api = new ApiRoutes(routes, engine, tenancy, bodies);
-          stateAndFetch(api, calls, gates, store, meters);
+          stateAndFetch(api, calls, gates, store, meters, moves.deletion());
           ephemeral.register(api);
           management(api, calls, gates, store, replays, analytics);
           monitoring(api, calls, gates, store, skipping);
           new StatusRoutes(engine, config, build, metrics, warmUp).register(routes);
           new SystemRoutes(engine, gates.pushes(), gates.maintenance(), ephemeral::status)
               .register(api);
-          moves(calls, tenancy, gates, ephemeral, replays).register(routes);
+          moves.register(routes);
           new ApiDocument().register(routes);
           refusals.register(routes);
         };
@@ -223,24 +224,23 @@ public final class BrokerApi implements AutoCloseable {
   }
 
   private static void stateAndFetch(
-      ApiRoutes api, WriterCalls calls, Gates gates, EntryStore store, Meters meters) {
+      ApiRoutes api,
+      WriterCalls calls,
+      Gates gates,
+      EntryStore store,
+      Meters meters,
+      TenantDeletion deletion) {
     new KvRoutes(store, gates.maintenance(), meters).register(api);
     new TimerRoutes(store, gates.maintenance()).register(api);
     new StreamRoutes(calls, store, gates.maintenance(), meters).register(api);
     new EntryRoutes(
             store,
             gates.maintenance(),
-            tenant -> deleteRest(calls, tenant),
+            deletion::deleteAll,
+            deletion::deleteBesideQueues,
             new QueueCalls(calls)::deleteIfNotLoadable)
         .register(api);
     new FetchRoutes(calls, gates.maintenance(), gates.cipher(), meters).register(api);
-  }
-
-  /** Deletes some of what a tenant has beside queues and entries; true when nothing is left. */
-  private static boolean deleteRest(WriterCalls calls, UUID tenant) {
-    new DeletedNames(calls).forget(tenant);
-    new QueueCalls(calls).forgetPlan(tenant);
-    return TraceRemoval.ofTenant(calls.term(), tenant);
   }
 
   private static void management(

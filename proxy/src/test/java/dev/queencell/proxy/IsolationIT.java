@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.broker.store.TenantTable;
 import dev.queencell.platform.Json;
 import dev.queencell.proxy.IsolationCases.Things;
 import dev.queencell.testsupport.Await;
@@ -15,12 +16,14 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.BiFunction;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -42,27 +45,6 @@ class IsolationIT {
   private static final int SUCCESS_END = 300;
   private static final String ACT_CLUSTER = "x-queen-act-cluster";
 
-  /** Everything that is a tenant's, but for counters that time alone moves. */
-  private static final String ROWS =
-      """
-      WITH q AS (SELECT * FROM queen.queues WHERE tenant = 'TENANT'),
-      p AS (SELECT id, queue_id, name, first_offset FROM queen.partitions
-            WHERE queue_id IN (SELECT id FROM q))
-      SELECT 'queue', to_jsonb(q)::text FROM q
-      UNION ALL SELECT 'partition', to_jsonb(p)::text FROM p
-      UNION ALL SELECT 'segment', to_jsonb(s)::text FROM queen.segments s JOIN p ON p.id = s.partition_id
-      UNION ALL SELECT 'hashes', to_jsonb(h)::text FROM queen.transaction_hashes h
-                JOIN p ON p.id = h.partition_id
-      UNION ALL SELECT 'group', to_jsonb(g)::text FROM queen.groups g JOIN q ON q.id = g.queue_id
-      UNION ALL SELECT 'cursor', to_jsonb(c)::text FROM queen.cursors c JOIN p ON p.id = c.partition_id
-      UNION ALL SELECT 'dead letter', to_jsonb(d)::text FROM queen.dead_letters d
-                JOIN q ON q.id = d.queue_id
-      UNION ALL SELECT 'entry', to_jsonb(e)::text FROM queen.entries e WHERE tenant = 'TENANT'
-      UNION ALL SELECT 'trace', to_jsonb(t)::text FROM queen.traces t WHERE tenant = 'TENANT'
-      UNION ALL SELECT 'trace name', to_jsonb(n)::text FROM queen.trace_names n WHERE tenant = 'TENANT'
-      ORDER BY 1, 2
-      """;
-
   @RegisterExtension static final TestDatabase STATE = EdgeBench.stateDatabase();
   @RegisterExtension static final SharedService<JavaProcess> BROKER = EdgeBench.SHARED_BROKER;
   @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();
@@ -70,15 +52,26 @@ class IsolationIT {
   private static EdgeBench bench;
   private static EdgeClient client;
   private static int port;
+
+  /** The query for all rows of a tenant, but for those that time alone changes. */
+  private static String allRows;
+
   private TenantState.Tenant victim;
   private TenantState.Tenant attacker;
 
   @BeforeAll
-  static void startCell() {
+  static void startCell() throws SQLException {
     bench = new EdgeBench(STATE);
     bench.state.useBroker(BROKER.get().awaitReady().getPort());
     port = bench.proxy(Map.of()).port();
     client = new EdgeClient(port);
+    try (var session = BROKER.database().connect()) {
+      allRows =
+          TenantTable.all(session).stream()
+              .filter(table -> !table.isHistory() && !table.isDerived())
+              .map(IsolationIT::selectRows)
+              .collect(Collectors.joining(" UNION ALL ", "", " ORDER BY 1, 2"));
+    }
   }
 
   @AfterAll
@@ -128,12 +121,14 @@ class IsolationIT {
         "/api/v1/configure",
         """
         {"queue":"%1$s","namespace":"%1$s-ns","task":"%1$s-task",
-         "options":{"leaseTime":3600,"retryLimit":0,"deduplicationWindowSeconds":3600}}"""
+         "options":{"leaseTime":3600,"retryLimit":0,"deduplicationWindowSeconds":3600}}\
+        """
             .formatted(queue));
     for (var id : List.of("dead", "held", "waiting")) {
       var item =
           """
-          {"items":[{"queue":"%s","partition":"p","transactionId":"%s","payload":"%s"}]}"""
+          {"items":[{"queue":"%s","partition":"p","transactionId":"%s","payload":"%s"}]}\
+          """
               .formatted(queue, id, text);
       assertTrue(
           send(who, "POST", "/api/v1/push", item).text().contains("queued"),
@@ -144,7 +139,8 @@ class IsolationIT {
     var failed =
         """
         {"transactionId":"dead","partitionId":"%s","leaseId":"%s","consumerGroup":"g",
-         "status":"failed","error":"%s"}"""
+         "status":"failed","error":"%s"}\
+        """
             .formatted(dead.path("partitionId").asString(), dead.path("leaseId").asString(), text);
     done(who, "POST", "/api/v1/ack", failed);
     var held = done(who, "GET", pop, null).at("/messages/0");
@@ -155,7 +151,8 @@ class IsolationIT {
         "POST",
         "/api/v1/traces",
         """
-        {"transactionId":"held","partitionId":"%s","data":"%s","traceNames":"%s-trace"}"""
+        {"transactionId":"held","partitionId":"%s","data":"%s","traceNames":"%s-trace"}\
+        """
             .formatted(partitionId, text, names));
 
     var letter = done(who, "GET", "/api/v1/dlq?queue=" + queue, null).at("/messages/0");
@@ -233,7 +230,23 @@ class IsolationIT {
   }
 
   private static List<String> rowsOf(TenantState.Tenant tenant) {
-    return BROKER.database().rows(ROWS.replace("TENANT", tenant.brokerTenantUuid()));
+    // The conditions of the tables read these settings.
+    BROKER
+        .database()
+        .rows(
+            """
+            SELECT set_config('queen.tenant', '%1$s', false), set_config('queen.partitions', ARRAY(
+              SELECT p.id FROM queen.partitions p JOIN queen.queues q ON q.id = p.queue_id WHERE tenant = '%1$s')::text, false)\
+            """
+                .formatted(tenant.brokerTenantUuid()));
+    return BROKER.database().rows(allRows);
+  }
+
+  /** A checkpoint changes the other columns of a partition by itself. */
+  private static String selectRows(TenantTable table) {
+    var row = table.is("partitions") ? "(id, queue_id, name, first_offset)" : "t";
+    return "SELECT '%1$s', %2$s::text FROM queen.%1$s t WHERE %3$s"
+        .formatted(table.name(), row, table.condition());
   }
 
   @Test
@@ -250,7 +263,7 @@ class IsolationIT {
     var own = furnish(victim, "victims", SECRET);
     furnish(attacker, "same", "own");
     var before = rowsOf(victim);
-    for (var kind : List.of("queue", "segment", "cursor", "dead letter", "trace name")) {
+    for (var kind : List.of("queue", "segment", "cursor", "dead_letters", "trace_names")) {
       assertTrue(before.stream().anyMatch(row -> row.startsWith(kind)), kind + " is there");
     }
     var nobodys = nobodys();
@@ -339,7 +352,8 @@ class IsolationIT {
     var ack =
         """
         {"transactionId":"held","partitionId":"%s","leaseId":"%s","consumerGroup":"g",
-         "status":"completed"}"""
+         "status":"completed"}\
+        """
             .formatted(things.partitionId(), things.leaseId());
     var acked = send(victim, "POST", "/api/v1/ack", ack);
     assertTrue(acked.text().contains("\"success\":true"), acked::text);

@@ -14,14 +14,11 @@ import dev.queencell.testsupport.TestDatabase;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.URLDecoder;
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
@@ -37,14 +34,11 @@ class DeletionIT {
   @RegisterExtension static final TestDatabase DATABASE = StateSchema.migrated();
   @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();
 
-  /** A queue whose deletion always fails. */
-  private static final String STUCK = "stuck";
-
   /** Queues by tenant. */
   private final Map<String, NavigableSet<String>> queues = new ConcurrentHashMap<>();
 
-  /** By tenant, groups of consumers that wait for queues which are not there. */
-  private final Map<String, NavigableSet<String>> groups = new ConcurrentHashMap<>();
+  /** The broker ignores the parameter that deletes queues, like one of an older release. */
+  private volatile boolean isOldBroker;
 
   private final AtomicInteger failures = new AtomicInteger();
   private HttpServer broker;
@@ -54,8 +48,7 @@ class DeletionIT {
   @BeforeEach
   void start() throws Exception {
     broker = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    broker.createContext("/api/v1/resources/queues", this::answer);
-    broker.createContext("/api/v1/consumer-groups", this::answerGroups);
+    broker.createContext("/api/v1/system/state", this::answer);
     broker.start();
     state = RunningState.start(DATABASE, Map.of());
     client = state.client();
@@ -92,8 +85,7 @@ class DeletionIT {
     awaitPurged("acme");
     assertEquals(0, queues.get(acme).size());
     assertEquals(3, queues.get(other).size());
-    assertEquals(0, groups.get(acme).size());
-    assertEquals(2, groups.get(other).size());
+
     var purge = client.post("/api/cp/tenants/acme/purge", "{}").body();
     assertEquals(3, purge.at("/clusters/0/queues_deleted").intValue());
     assertEquals(6, purge.at("/clusters/0/partitions_deleted").intValue());
@@ -134,13 +126,13 @@ class DeletionIT {
   }
 
   @Test
-  void aQueueThatCantBeDeletedHoldsUpNoneOfTheOthersAndIsNamed() throws Exception {
-    var acme = tenant("acme", "a", STUCK, "", "..", "App\\Jobs", "x\n");
+  void aPurgeWaitsForABrokerThatCanDeleteEverything() throws Exception {
+    isOldBroker = true;
+    tenant("acme", "a");
     delete("acme");
     client.post("/api/cp/tenants/acme/purge", "{}");
-    Await.until("the others are gone", () -> queues.get(acme).equals(Set.of(STUCK)));
-    Await.until("it is told", () -> lastError("acme").startsWith("1 of 1 "));
-    assertTrue(lastError("acme").contains("first '" + STUCK + "'"), lastError("acme"));
+    Await.until("the reason is kept", () -> lastError("acme").contains("release 0.5"));
+    assertEquals("not_purged", client.delete("/api/cp/tenants/acme").code());
   }
 
   @Test
@@ -178,7 +170,7 @@ class DeletionIT {
     var made = client.post("/api/cp/bootstrap", "{\"tenant_slug\": \"%s\"}".formatted(slug));
     var uuid = made.text("broker_tenant_uuid");
     queues.put(uuid, new ConcurrentSkipListSet<>(List.of(names)));
-    groups.put(uuid, new ConcurrentSkipListSet<>(List.of("__QUEUE_MODE__", "a/b..")));
+
     return uuid;
   }
 
@@ -224,39 +216,13 @@ class DeletionIT {
         return;
       }
       var mine = queues.getOrDefault(tenant, new ConcurrentSkipListSet<>());
-      var body = Json.object();
-      if (exchange.getRequestMethod().equals("DELETE")) {
-        var name = named(exchange);
-        if (name.equals(STUCK)) {
-          exchange.sendResponseHeaders(500, -1);
-          return;
-        }
-        mine.remove(name);
-      } else {
-        var list = body.putArray("queues");
-        mine.forEach(name -> list.addObject().put("name", name).put("partitions", 2));
+      var body = Json.object().put("complete", true);
+      if (!isOldBroker) {
+        body.put("queues", mine.size()).put("partitions", 2 * mine.size());
+        mine.clear();
       }
       send(exchange, body);
     }
-  }
-
-  private void answerGroups(HttpExchange exchange) throws IOException {
-    try (exchange) {
-      var tenant = exchange.getRequestHeaders().getFirst("x-queen-tenant");
-      var mine = groups.getOrDefault(tenant, new ConcurrentSkipListSet<>());
-      var list = Json.mapper().createArrayNode();
-      if (exchange.getRequestMethod().equals("DELETE")) {
-        mine.remove(named(exchange));
-      } else {
-        mine.forEach(name -> list.addObject().put("name", name).put("queueName", "q"));
-      }
-      send(exchange, list);
-    }
-  }
-
-  private static String named(HttpExchange exchange) {
-    var path = exchange.getRequestURI().getRawPath();
-    return URLDecoder.decode(path.substring(path.lastIndexOf('/') + 1), StandardCharsets.UTF_8);
   }
 
   private static void send(HttpExchange exchange, JsonNode body) throws IOException {

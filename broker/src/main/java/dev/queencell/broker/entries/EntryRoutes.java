@@ -14,19 +14,22 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The operator's calls for key-value state, timers and streams: switches, and the deletion of a
- * tenant's entries and traces.
+ * tenant's data.
  *
+ * @param deleteAll deletes all of a tenant, queues included
  * @param deleteRest deletes some of a tenant's traces and other rows; true when none is left
  * @param deleteIfNotLoadable deletes the queues of a tenant that can't be loaded
  */
 public record EntryRoutes(
     EntryStore store,
     Maintenance maintenance,
+    Function<UUID, Document> deleteAll,
     Predicate<UUID> deleteRest,
     Consumer<UUID> deleteIfNotLoadable) {
 
@@ -86,6 +89,9 @@ public record EntryRoutes(
 
   private Document deleteTenant(ApiRequest request) {
     var tenant = request.tenant();
+    if (request.query().flag("all")) {
+      return deleteAll.apply(tenant);
+    }
     if (request.query().flag("force")) {
       deleteIfNotLoadable.accept(tenant);
     }
@@ -93,8 +99,7 @@ public record EntryRoutes(
     for (var kind : DELETION_ORDER) {
       deleted += store.removeAll(tenant, kind, "", Long.MAX_VALUE, DELETED_MAX - deleted);
     }
-    boolean restGone = deleteRest.test(tenant);
-    return Document.of("deleted", deleted)
-        .put("complete", restGone && deleted < DELETED_MAX && store.bytesOf(tenant) == 0);
+    boolean restGone = deleted < DELETED_MAX && deleteRest.test(tenant);
+    return Document.of("deleted", deleted).put("complete", restGone && store.bytesOf(tenant) == 0);
   }
 }

@@ -90,11 +90,7 @@ final class RareRows {
   }
 
   private static void write(Tx tx, LimitsRow row) throws SQLException {
-    if (row.json() == null) {
-      tx.change("limits/delete", row.tenant());
-    } else {
-      tx.change("limits/put", row.tenant(), row.json());
-    }
+    tx.change("limits/put", row.tenant(), row.json());
   }
 
   private static void write(Tx tx, GroupRow row) throws SQLException {

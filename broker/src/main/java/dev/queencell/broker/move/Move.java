@@ -1,7 +1,7 @@
 package dev.queencell.broker.move;
 
-import static dev.queencell.broker.move.TenantTable.SQL;
-import static dev.queencell.broker.move.TenantTable.refusal;
+import static dev.queencell.broker.move.MovedTable.SQL;
+import static dev.queencell.broker.move.MovedTable.refusal;
 
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.move.CopyHead.Mark;
@@ -76,6 +76,7 @@ final class Move implements AutoCloseable {
   private final Connection session;
   private final Tx tx;
   private final Last last;
+  private final StoredRows storedRows;
 
   Move(Term term, WorkPace pace, Consumer<UUID> onMoved, UUID tenant, long id) throws SQLException {
     this.term = term;
@@ -86,6 +87,7 @@ final class Move implements AutoCloseable {
     this.id = id;
     this.session = term.openFenced("move");
     this.tx = new Tx(session, SQL);
+    this.storedRows = new StoredRows(session, this.pace);
     try {
       tx.change("moves/name_tenant", tenant.toString());
       this.last = tx.one("moves/state", Last.class, tenant).orElse(new Last(0, HERE));
@@ -97,8 +99,8 @@ final class Move implements AutoCloseable {
 
   /** The tables that move, as a text that is the same in cells that fit each other. */
   String layout() throws SQLException {
-    return TenantTable.all(tx).stream()
-        .map(table -> table + table.condition())
+    return MovedTable.all(session).stream()
+        .map(MovedTable::toString)
         .collect(Collectors.joining("", "format " + TenantCopy.FORMAT, ""));
   }
 
@@ -125,18 +127,23 @@ final class Move implements AutoCloseable {
   private boolean hasSealed(PayloadCipher keys, long sinceMicros) throws SQLException {
     allowTime();
     tx.change("moves/name_span", sinceMicros, Long.MAX_VALUE);
-    var stored = SQL.named("keys/stored").formatted(SQL.named("tables/new_segments"));
+    var inPage = SQL.named("keys/stored_in_page").formatted(SQL.named("tables/new_segments"));
     Predicate<Slice> opens =
         payload -> {
           pace.rest();
           return keys.opens(payload);
         };
-    return StoredPayloads.first(session, stored, opens, _ -> true).isPresent();
+    boolean found =
+        StoredPayloads.first(session, SQL.named("keys/stored"), opens, _ -> true).isPresent();
+    for (var pages = new PartitionPages(session); !found && pages.next(); pace.rest()) {
+      found = StoredPayloads.first(session, inPage, opens, _ -> true).isPresent();
+    }
+    return found;
   }
 
   void expect() throws SQLException {
     require(last.move() < id || is(EXPECTED));
-    if (hasRows()) {
+    if (storedRows.exist()) {
       throw refusal("its database holds data of the cluster already");
     }
     become(EXPECTED);
@@ -150,7 +157,8 @@ final class Move implements AutoCloseable {
   /** The history is sent in any state: the target knows whether it still lacks it. */
   void export(Part part, Mark after, OutputStream out) throws SQLException, IOException {
     require(part == Part.HISTORY || (part == Part.AHEAD ? isUntouched() : is(LEAVING)));
-    copy(part, pace::rest).write(after, out);
+    allowTime();
+    new TenantCopy(writer, session, part, pace::rest).write(after, out);
   }
 
   /** Stores a part. The writer learns of it when the tenant is let in. */
@@ -168,7 +176,7 @@ final class Move implements AutoCloseable {
     if (head.part().pauses()) {
       awaitClock(head.clockMicros() + shift);
     }
-    var rows = copy(head.part(), this::restUnlessFull).read(head, id, shift, in);
+    var rows = read(head, in, shift, this::restUnlessFull);
     if (head.part() == Part.AHEAD) {
       commit();
       return new Stored(rows, new Mark(head.epoch(), term.epoch, head.untilMicros()));
@@ -199,7 +207,7 @@ final class Move implements AutoCloseable {
       in.transferTo(OutputStream.nullOutputStream());
       return Map.of();
     }
-    var rows = copy(Part.HISTORY, pace::rest).read(head, id, shiftMicros(head), in);
+    var rows = read(head, in, shiftMicros(head), pace::rest);
     require(tx.change("moves/history_arrived", tenant, id) == 1);
     commit();
     return rows;
@@ -261,16 +269,10 @@ final class Move implements AutoCloseable {
     become(GONE);
     writer.unload(tenant);
     do {
-      for (var table : TenantTable.all(tx)) {
-        boolean more = table.isDeletedAtOnce();
-        while (more) {
-          more = tx.onTables(table.name(), table.condition()).change("tables/delete_rows") > 0;
-          pace.rest();
-        }
-      }
+      storedRows.delete(_ -> true, () -> false);
       writer.deleteQueues(tenant);
       refresh();
-    } while (hasRows());
+    } while (storedRows.exist());
   }
 
   /** Has the writer and the broker's other parts take the tenant's rows as they are now. */
@@ -279,24 +281,15 @@ final class Move implements AutoCloseable {
     onMoved.accept(tenant);
   }
 
-  private TenantCopy copy(Part part, LongConsumer rest) throws SQLException {
+  private Map<String, Long> read(CopyHead head, DataInputStream in, long shift, LongConsumer rest)
+      throws SQLException, IOException {
     allowTime();
-    return new TenantCopy(writer, session, part, rest);
+    return new TenantImport(writer, session, head, in, id, shift, rest).read();
   }
 
   private void allowTime() throws SQLException {
     session.setNetworkTimeout(Runnable::run, STATEMENT_MS_MAX);
     tx.change("moves/allow_time", Integer.toString(STATEMENT_MS_MAX));
-  }
-
-  private boolean hasRows() throws SQLException {
-    for (var table : TenantTable.all(tx)) {
-      if (table.namesTenant()
-          && tx.onTables(table.name(), table.condition()).number("tables/has_rows") > 0) {
-        return true;
-      }
-    }
-    return false;
   }
 
   private void become(String state) throws SQLException {

@@ -1,6 +1,6 @@
 package dev.queencell.broker.move;
 
-import static dev.queencell.broker.move.TenantTable.refusal;
+import static dev.queencell.broker.move.MovedTable.refusal;
 
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.EngineUnavailableException;
@@ -52,6 +52,11 @@ public final class MoveRoutes {
     this.tenancy = tenancy;
     this.cipher = cipher;
     this.onMoved = onMoved;
+  }
+
+  /** The deletion of tenants, which excludes the steps of their moves. */
+  public TenantDeletion deletion() {
+    return new TenantDeletion(calls, onMoved, busy);
   }
 
   public void register(RoutesConfig routes) {

@@ -1,6 +1,6 @@
 package dev.queencell.broker.move;
 
-import static dev.queencell.broker.move.TenantTable.SQL;
+import static dev.queencell.broker.move.MovedTable.SQL;
 
 /**
  * Knows where a tenant's rows hold broker time. Each cell has a broker time of its own, so a move

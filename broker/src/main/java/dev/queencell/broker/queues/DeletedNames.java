@@ -21,9 +21,4 @@ public record DeletedNames(WriterCalls calls) {
   boolean mayHold(UUID tenant, String name) {
     return calls.read(SQL, tx -> tx.holds("deleted_names/may_hold", name, NAMES_MAX, tenant));
   }
-
-  /** Removes the names of a tenant that is deleted. */
-  public void forget(UUID tenant) {
-    calls.store(tenant, SQL, "deleted_names/forget", tenant);
-  }
 }

@@ -3,34 +3,26 @@ package dev.queencell.broker.retention;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.RetentionCommands;
 import dev.queencell.broker.store.Entry;
+import dev.queencell.broker.store.PartitionIds;
+import dev.queencell.broker.store.Ring;
+import dev.queencell.broker.store.TenantTable;
+import dev.queencell.broker.store.TenantTable.Owner;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * Deletes the rows of deleted queues, groups and partitions, in steps of a bounded number of rows.
  * The database lists the remaining work, so a restart resumes it; memory holds only the position
- * among a queue's partitions. Used by retention's thread.
+ * among a queue's partitions. Each {@link TenantTable} takes part by its columns. Used by
+ * retention's thread.
  */
 public final class Reclaimer {
   private static final Statements SQL = Statements.beside(Reclaimer.class);
-
-  /**
-   * Tables of which rows go with their queue, each with an index by queue. History is listed from
-   * fine to coarse, the way in which its counts move.
-   */
-  private static final List<String> UNDER_QUEUE =
-      List.of(
-          "groups",
-          "dead_letters",
-          "replay_jobs",
-          "queue_minutes",
-          "queue_hours",
-          "queue_days",
-          "trace_names");
 
   /** Partitions that one step looks at. */
   private static final int PARTITIONS_MAX = 1_000;
@@ -44,9 +36,10 @@ public final class Reclaimer {
   private final Walk groupWalk = new Walk();
   private long partitionsDoneTo;
 
-  private record GoneGroup(long groupId, long queueId) {}
+  /** Read anew after each time that nothing was left. */
+  private List<TenantTable> tables = List.of();
 
-  private record Named(long id, String name) {}
+  private record GoneGroup(long groupId, long queueId) {}
 
   /** The position among a queue's partitions, for one deleted queue or group. */
   private static final class Walk {
@@ -54,16 +47,16 @@ public final class Reclaimer {
     private String name = "";
 
     /** The next partitions; starts anew for another deleted queue or group. */
-    List<Named> next(Tx tx, long goneId, long queueId) throws SQLException {
+    PartitionIds next(Connection session, long goneId, long queueId) throws SQLException {
       name = id == goneId ? name : "";
       id = goneId;
-      return tx.list("reclaim_walk", Named.class, queueId, name, PARTITIONS_MAX);
+      return PartitionIds.read(session, queueId, name, PARTITIONS_MAX);
     }
 
     /** Moves the position past some partitions; false when these were the last. */
-    boolean goesOn(List<Named> partitions) {
-      boolean more = partitions.size() == PARTITIONS_MAX;
-      name = more ? partitions.getLast().name() : "";
+    boolean goesOn(PartitionIds page) {
+      boolean more = page.nextName() != null;
+      name = more ? page.nextName() : "";
       return more;
     }
   }
@@ -75,42 +68,62 @@ public final class Reclaimer {
 
   /** Takes one step; false when nothing is left. */
   public boolean step(Connection session) throws SQLException {
+    try {
+      return nextStep(session);
+    } catch (SQLException e) {
+      // A table may have been dropped.
+      tables = List.of();
+      throw e;
+    }
+  }
+
+  private boolean nextStep(Connection session) throws SQLException {
     var tx = new Tx(session, SQL);
+    if (tables.isEmpty()) {
+      tables = TenantTable.all(session);
+    }
     var queue = tx.one("reclaim_queue", Long.class);
     if (queue.isPresent()) {
-      stepOfQueue(tx, queue.get());
+      stepOfQueue(session, tx, queue.get());
       return true;
     }
     var group = tx.one("reclaim_group", GoneGroup.class);
     if (group.isPresent()) {
-      stepOfGroup(tx, group.get());
+      stepOfGroup(session, tx, group.get());
       return true;
     }
     return stepOfPartitions(tx, new RetentionStore(session));
   }
 
-  private void stepOfQueue(Tx tx, long queueId) throws SQLException {
+  private void stepOfQueue(Connection session, Tx tx, long queueId) throws SQLException {
     int rowsLeft = batchSize;
-    for (var table : UNDER_QUEUE) {
-      rowsLeft -= tx.onTables(table).change("reclaim_queue_rows", queueId, rowsLeft);
+    for (var table : tables(one -> one.has("queue_id") && !one.is("partitions"))) {
+      rowsLeft -= tx.onTables(table.name()).change("reclaim_queue_rows", queueId, rowsLeft);
       if (rowsLeft <= 0) {
         return;
       }
     }
-    var partitions = queueWalk.next(tx, queueId, queueId);
-    tx.change("reclaim_partitions", ids(partitions));
+    var partitions = queueWalk.next(session, queueId, queueId);
+    tx.change("reclaim_partitions", partitions.toArray());
     if (!queueWalk.goesOn(partitions)) {
       tx.change("reclaim_queue_done", queueId);
     }
   }
 
-  private void stepOfGroup(Tx tx, GoneGroup group) throws SQLException {
-    var partitions = groupWalk.next(tx, group.groupId(), group.queueId());
-    if (tx.change("reclaim_group_open_messages", group.groupId(), ids(partitions), batchSize)
-        == batchSize) {
-      return;
+  private void stepOfGroup(Connection session, Tx tx, GoneGroup group) throws SQLException {
+    var partitions = groupWalk.next(session, group.groupId(), group.queueId());
+    for (var table :
+        tables(
+            one ->
+                one.has("group_id") && (one.has("queue_id") || one.owner() == Owner.PARTITION))) {
+      var column = table.has("queue_id") ? "queue_id" : "partition_id";
+      var ids = table.has("queue_id") ? new long[] {group.queueId()} : partitions.toArray();
+      if (tx.onTables(table.name(), column)
+              .change("reclaim_group_rows", group.groupId(), ids, batchSize)
+          == batchSize) {
+        return;
+      }
     }
-    tx.change("reclaim_group_cursors", group.groupId(), ids(partitions));
     if (!groupWalk.goesOn(partitions)) {
       tx.change("reclaim_group_done", group.groupId());
     }
@@ -120,6 +133,7 @@ public final class Reclaimer {
     var ids = tx.list("reclaim_next", Long.class, partitionsDoneTo, PARTITIONS_MAX);
     if (ids.isEmpty()) {
       partitionsDoneTo = 0;
+      tables = List.of();
       return false;
     }
     var state = tx.list("reclaim_stream_state", Entry::of, ids, Limits.ENTRY_REMOVALS_MAX);
@@ -131,19 +145,20 @@ public final class Reclaimer {
         ids.stream().map(id -> new RetentionCommands.Start(id, Long.MAX_VALUE, (short) 0)).toList();
     var array = ids.stream().mapToLong(Long::longValue).toArray();
     boolean all = segments.sweep(starts, batchSize) < batchSize;
-    for (var statement :
-        List.of("reclaim_cursors", "reclaim_open_messages", "reclaim_hashes", "reclaim_keys")) {
-      all = all && tx.change(statement, array, batchSize, batchSize) < batchSize;
+    for (var table : tables(one -> one.owner() == Owner.PARTITION && !one.is("segments"))) {
+      // The other slots of a log are truncated.
+      var name = table.isLog() ? table.name() + "_" + Ring.KEPT : table.name();
+      all = all && tx.onTables(name).change("reclaim_partition_rows", array, batchSize) < batchSize;
     }
     if (all) {
-      tx.change("reclaim_marks", array);
+
       tx.change("reclaim_done", array);
       partitionsDoneTo = ids.getLast();
     }
     return true;
   }
 
-  private static long[] ids(List<Named> partitions) {
-    return partitions.stream().mapToLong(Named::id).toArray();
+  private List<TenantTable> tables(Predicate<TenantTable> wanted) {
+    return tables.stream().filter(wanted).toList();
   }
 }

@@ -30,7 +30,7 @@ public final class Rows {
       short hashSlotMax,
       boolean awaited) {}
 
-  /** A tenant's limits as JSON; null deletes them. */
+  /** A tenant's limits as JSON. */
   public record LimitsRow(UUID tenant, String json) {}
 
   /** What memory knew of a queue beyond its other rows; only the writer reads the bytes. */

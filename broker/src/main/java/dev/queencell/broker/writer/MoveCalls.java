@@ -3,11 +3,13 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.broker.journal.Snapshot;
+import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Rows.HighestIds;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Arrays;
 import java.util.UUID;
 
 /** The commands of a tenant's move between cells, in one term. Thread-safe. */
@@ -61,6 +63,13 @@ public record MoveCalls(Term term) {
           writer.tenants.replaceLimits(tenant, limits.orElse(TenantLimits.UNKNOWN));
           return writer.entries.replace(tenant, sums);
         });
+  }
+
+  /** The number of a tenant's entries. Does not wait. */
+  public long entryCount(UUID tenant) {
+    return Arrays.stream(EntryKey.Kind.values())
+        .mapToLong(kind -> term.parts.entries.sum(tenant, kind).entries())
+        .sum();
   }
 
   /** Deletes the queues of a tenant that is shut. */

@@ -31,9 +31,9 @@ public record QueueCalls(WriterCalls calls) {
     return calls.onQueue(tenant, queue, found -> found.id);
   }
 
-  /** Removes what the broker knows of a deleted tenant's plan. */
-  public void forgetPlan(UUID tenant) {
-    calls.tell(tenant, writer -> writer.tenants.deleteLimits(tenant, writer.commit.rows()));
+  /** Loads a tenant, or throws the refusal that its requests get. */
+  public void requireLoadable(UUID tenant) {
+    calls.tell(tenant, _ -> {});
   }
 
   /**

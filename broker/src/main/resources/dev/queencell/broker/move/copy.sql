@@ -27,74 +27,39 @@ SELECT count(*) FROM in_partitions i
 WHERE NOT EXISTS (SELECT FROM queen.partitions WHERE queue_id = -?::bigint AND name = i.id::text OFFSET 0);
 
 -- name: place
--- The numbers of the staged partitions in this cell; those without a placeholder get one. The same index.
-CREATE TEMPORARY TABLE new_partitions (former bigint PRIMARY KEY, id bigint NOT NULL) ON COMMIT DROP;
+-- Numbers the staged partitions; those without a placeholder get one. The same index. The ids on the wire are made as
+-- in PartitionId, and are null in a copy without queues.
 WITH known AS MATERIALIZED (
-  SELECT i.id AS former, (SELECT id FROM queen.partitions WHERE queue_id = -?1::bigint AND name = i.id::text) AS id
+  SELECT i.id AS former, queue_id AS former_queue, (SELECT id FROM new_queues WHERE former = i.queue_id) AS queue,
+         (SELECT id FROM queen.partitions WHERE queue_id = -?1::bigint AND name = i.id::text) AS placed
   FROM in_partitions i
+), numbered AS (
+  SELECT *, coalesce(placed, ?2 + count(*) FILTER (WHERE placed IS NULL) OVER (ORDER BY former)) AS id FROM known
 ), added AS (
   INSERT INTO queen.partitions (id, queue_id, name, created_at_micros)
-  SELECT ?2 + row_number() OVER (ORDER BY former), -?1::bigint, former::text, 0 FROM known WHERE id IS NULL
-  RETURNING name::bigint, id
+  SELECT id, -?1::bigint, former::text, 0 FROM numbered WHERE placed IS NULL
 )
-INSERT INTO new_partitions SELECT * FROM known WHERE id IS NOT NULL UNION ALL SELECT * FROM added;
-ANALYZE new_partitions;
-
--- name: placed
-SELECT former, id FROM new_partitions ORDER BY former;
+INSERT INTO new_partitions
+SELECT former, id, (lpad(to_hex(former_queue), 12, '0') || '80008' || lpad(to_hex(former), 15, '0'))::uuid,
+       (lpad(to_hex(queue), 12, '0') || '80008' || lpad(to_hex(id), 15, '0'))::uuid
+FROM numbered
+RETURNING former, id;
 
 -- name: drop_placeholders
--- Primary key. The placeholders that remain are those of partitions that were deleted during the move.
-DELETE FROM queen.partitions WHERE id = ANY (ARRAY(SELECT id FROM new_partitions));
-INSERT INTO queen.queue_reclaims (queue_id) VALUES (-?::bigint) ON CONFLICT DO NOTHING;
+-- Primary key.
+DELETE FROM queen.partitions WHERE id = ANY (?::bigint[]);
 
 -- name: number
 -- The numbers of queues or groups in this cell.
-CREATE TEMPORARY TABLE new_%1$s (former bigint PRIMARY KEY, id bigint NOT NULL) ON COMMIT DROP;
 INSERT INTO new_%1$s SELECT id, ? + row_number() OVER (ORDER BY id) FROM in_%1$s;
-ANALYZE new_%1$s;
-
--- name: adjust
--- The ids of partitions on the wire, as PartitionId makes them.
-CREATE TEMPORARY TABLE new_uuids (former uuid PRIMARY KEY, id uuid NOT NULL) ON COMMIT DROP;
-INSERT INTO new_uuids
-SELECT (lpad(to_hex(q.former), 12, '0') || '80008' || lpad(to_hex(p.former), 15, '0'))::uuid,
-  (lpad(to_hex(q.id), 12, '0') || '80008' || lpad(to_hex(p.id), 15, '0'))::uuid
-FROM in_partitions i JOIN new_partitions p ON p.former = i.id JOIN new_queues q ON q.former = i.queue_id;
-INSERT INTO in_former_partitions (tenant, former_id, partition_id, expires_at)
-SELECT current_setting('queen.tenant')::uuid, former, former, now() + interval '7 days' FROM new_uuids;
--- This cell's checkpoint mark says nothing of the segments that come: their partitions must count all of them.
-UPDATE in_partitions p
-SET next_offset = s.next_offset, segment_count = least(p.segment_count + s.segments, 2147483647),
-  retained_bytes = p.retained_bytes + s.bytes, newest_at_micros = s.newest,
-  oldest_at_micros = CASE WHEN p.first_offset < p.next_offset THEN p.oldest_at_micros ELSE s.oldest END
-FROM (
-  SELECT n.former, later.*
-  FROM in_partitions c JOIN new_partitions n ON n.former = c.id, LATERAL (
-    SELECT max(base_offset + message_count) AS next_offset, count(*) AS segments, sum(octet_length(frames)) AS bytes,
-      min(created_at_micros) AS oldest, max(created_at_micros) AS newest
-    FROM queen.segments_0 WHERE partition_id = n.id AND base_offset >= c.next_offset) later
-) s
-WHERE s.former = p.id AND s.segments > 0;
--- Segments that were copied ahead may have expired since. Primary key.
-UPDATE in_partitions p SET sweep_due = true
-FROM new_partitions n
-WHERE n.former = p.id
-  AND (SELECT base_offset FROM queen.segments_0 WHERE partition_id = n.id ORDER BY base_offset LIMIT 1) < p.first_offset;
--- Deleted groups leave their cursors for a while.
-DELETE FROM in_cursors c WHERE NOT EXISTS (SELECT FROM new_groups WHERE former = c.group_id);
-DELETE FROM in_open_messages o WHERE NOT EXISTS (SELECT FROM new_groups WHERE former = o.group_id);
-
--- name: adjust_streams
--- The space of stream state is the number of its partition; a deleted partition leaves its state for a while.
-DELETE FROM in_%1$s e WHERE kind = 'stream' AND NOT EXISTS (SELECT FROM new_partitions WHERE former::text = e.space);
-UPDATE in_%1$s e SET space = p.id::text FROM new_partitions p WHERE e.kind = 'stream' AND p.former::text = e.space;
 
 -- name: new_number
 coalesce((SELECT n.id FROM new_%s n WHERE n.former = t.%s), 0)
 
 -- name: new_uuid
-coalesce((SELECT n.id FROM new_uuids n WHERE n.former = t.partition_id), t.partition_id)
+coalesce((SELECT n.uuid FROM new_partitions n
+          WHERE n.former = ('x' || right(replace(t.partition_id::text, '-', ''), 15))::bit(60)::bigint
+            AND n.former_uuid = t.partition_id), t.partition_id)
 
 -- name: insert
 INSERT INTO queen.%1$s (%2$s) SELECT %3$s FROM in_%1$s t;
@@ -102,9 +67,9 @@ INSERT INTO queen.%1$s (%2$s) SELECT %3$s FROM in_%1$s t;
 -- name: resume_leases
 -- A lease keeps the time that it had left in the snapshot. Primary keys.
 UPDATE queen.cursors SET lease_until = lease_until + ?1::bigint * interval '1 microsecond'
-WHERE lease_until IS NOT NULL AND partition_id IN (SELECT id FROM new_partitions);
+WHERE lease_until IS NOT NULL AND partition_id = ANY (?2::bigint[]);
 UPDATE queen.open_messages SET due_at_micros = due_at_micros + ?1::bigint
-WHERE leased AND partition_id IN (SELECT id FROM new_partitions);
+WHERE leased AND partition_id = ANY (?2::bigint[]);
 
 -- name: shift
 UPDATE in_%1$s t SET (%2$s) = ROW(%3$s);
@@ -132,7 +97,6 @@ UPDATE queen.safe_time SET told_micros = greatest(told_micros, ?), version_lead 
 -- name: find_queues
 -- The numbers that the staged queues have got in this cell. A queue that was deleted and made anew is another one.
 -- The unique index on tenant and name.
-CREATE TEMPORARY TABLE new_queues (former bigint PRIMARY KEY, id bigint NOT NULL) ON COMMIT DROP;
 INSERT INTO new_queues
 SELECT i.id, q.id FROM in_queues i JOIN queen.queues q USING (tenant, name, created_at)
 WHERE q.tenant = current_setting('queen.tenant')::uuid;
@@ -157,3 +121,56 @@ SET LOCAL lock_timeout = '100ms';
 -- name: hold_queues
 -- Keeps the queues from being deleted until the commit, and counts those that are left. Primary key.
 SELECT count(*) FROM (SELECT FROM queen.queues WHERE id = ANY (ARRAY(SELECT id FROM new_queues)) FOR KEY SHARE) held;
+
+-- name: begin
+-- The numbers of queues, groups and partitions in this cell, with the partitions' ids on the wire; and the partitions
+-- that have a lease or an open message.
+CREATE TEMPORARY TABLE new_queues (former bigint PRIMARY KEY, id bigint NOT NULL) ON COMMIT DROP;
+CREATE TEMPORARY TABLE new_groups (former bigint PRIMARY KEY, id bigint NOT NULL) ON COMMIT DROP;
+CREATE TEMPORARY TABLE new_partitions (former bigint PRIMARY KEY, id bigint NOT NULL, former_uuid uuid, uuid uuid) ON COMMIT DROP;
+CREATE TEMPORARY TABLE busy_partitions (id bigint PRIMARY KEY) ON COMMIT DROP;
+
+-- name: unstage
+TRUNCATE in_%s;
+
+-- name: abandon_placeholders
+-- The placeholders that remain are those of partitions that were deleted during the move.
+INSERT INTO queen.queue_reclaims (queue_id) VALUES (-?::bigint) ON CONFLICT DO NOTHING;
+
+-- name: adjust_partitions
+-- This cell's checkpoint mark says nothing of the segments that come: their partitions must count all of them.
+-- Segments that were copied ahead may have expired since. Primary keys.
+UPDATE in_partitions p
+SET (next_offset, segment_count, retained_bytes, newest_at_micros, oldest_at_micros) = (
+      SELECT coalesce(max(base_offset + message_count), p.next_offset), least(p.segment_count + count(*), 2147483647),
+             p.retained_bytes + coalesce(sum(octet_length(frames)), 0), coalesce(max(s.created_at_micros), p.newest_at_micros),
+             coalesce(min(s.created_at_micros) FILTER (WHERE p.first_offset >= p.next_offset), p.oldest_at_micros)
+      FROM queen.segments_0 s
+      WHERE partition_id = (SELECT id FROM new_partitions WHERE former = p.id) AND base_offset >= p.next_offset),
+    sweep_due = sweep_due OR EXISTS (
+      SELECT FROM queen.segments_0
+      WHERE partition_id = (SELECT id FROM new_partitions WHERE former = p.id) AND base_offset < p.first_offset);
+
+-- name: keep_former_ids
+-- Notes the busy ones of the staged partitions, and keeps the former ids of those or of all. Primary keys.
+WITH page AS (
+  SELECT n.*, EXISTS (SELECT FROM queen.cursors WHERE partition_id = n.id AND lease_until IS NOT NULL OFFSET 0)
+              OR EXISTS (SELECT FROM queen.open_messages WHERE partition_id = n.id OFFSET 0) AS busy
+  FROM new_partitions n WHERE former = ANY (ARRAY(SELECT id FROM in_partitions))
+), noted AS (
+  INSERT INTO busy_partitions SELECT id FROM page WHERE busy
+)
+INSERT INTO queen.former_partitions (tenant, former_id, partition_id, expires_at)
+SELECT current_setting('queen.tenant')::uuid, former_uuid, uuid, now() + interval '7 days' FROM page WHERE busy OR ?;
+
+-- name: adjust_groups
+-- A deleted group leaves its rows for a while.
+DELETE FROM in_%s t WHERE group_id IS NOT NULL AND NOT EXISTS (SELECT FROM new_groups WHERE former = t.group_id OFFSET 0);
+
+-- name: adjust_streams
+-- The space of stream state is the number of its partition; a deleted partition leaves its state for a while.
+UPDATE in_%1$s e SET space = (SELECT id::text FROM new_partitions WHERE former = e.space::bigint) WHERE kind = 'stream';
+DELETE FROM in_%1$s WHERE space IS NULL;
+
+-- name: next_busy
+SELECT id FROM busy_partitions WHERE id > ? ORDER BY id LIMIT 2000;

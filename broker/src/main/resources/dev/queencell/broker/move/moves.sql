@@ -42,3 +42,19 @@ SELECT set_config('queen.shifts', ?::bigint[]::text, false), set_config('queen.p
 -- name: allow_time
 -- The source's transaction is idle while the target stores what it has got, and the other way round.
 SELECT set_config('idle_in_transaction_session_timeout', set_config('statement_timeout', ?, false), false);
+
+-- name: queues
+-- The unique index on tenant and name.
+SELECT id FROM queen.queues WHERE tenant = current_setting('queen.tenant')::uuid ORDER BY name;
+
+-- name: name_page
+-- The partitions whose rows the statements of a move read.
+SELECT set_config('queen.partitions', ?::bigint[]::text, false) IS NULL;
+
+-- name: use_indexes
+-- A page is read by index, whatever the statistics say of tables that the transaction itself is filling.
+SET LOCAL enable_seqscan = off;
+
+-- name: away
+-- Whether a tenant that is not served here has left for good. Primary key.
+SELECT state = 'gone' FROM queen.tenant_moves WHERE tenant = ? AND state <> 'here';

@@ -1,32 +1,9 @@
--- name: all
--- The tables of the schema with the columns that can be written; partition_id comes first.
-SELECT quote_ident(c.relname) AS name,
-  array_agg(quote_ident(a.attname) ORDER BY a.attname <> 'partition_id', a.attname) AS columns,
-  array_agg(format_type(a.atttypid, NULL) ORDER BY a.attname <> 'partition_id', a.attname) AS types
-FROM pg_class c
-JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped AND a.attgenerated = ''
-WHERE c.relnamespace = 'queen'::regnamespace AND c.relkind IN ('r', 'p') AND NOT c.relispartition
-GROUP BY c.relname
-ORDER BY c.relname;
-
--- name: by_tenant
-t.tenant = current_setting('queen.tenant')::uuid
-
--- name: by_queue
-t.queue_id IN (SELECT id FROM queen.queues WHERE tenant = current_setting('queen.tenant')::uuid)
-
--- name: by_partition
-t.partition_id IN (
-  SELECT p.id FROM queen.partitions p JOIN queen.queues q ON q.id = p.queue_id
-  WHERE q.tenant = current_setting('queen.tenant')::uuid)
-
 -- name: new_segments
--- The tenant's segments of the session's span of time. Times rise with offsets, so the primary key is read backwards to
+-- The segments of the session's page and span of time. Times rise with offsets, so the primary key is read backwards to
 -- the last older segment. "+ 0" keeps the planner from the index on time, and OFFSET from reading all tenants' segments.
 -- Segments below the first offset only wait for their table slot to be truncated.
 SELECT t.*
-FROM queen.queues q
-JOIN queen.partitions p ON p.queue_id = q.id
+FROM queen.partitions p
 CROSS JOIN LATERAL (
   SELECT * FROM queen.segments
   WHERE partition_id = p.id AND base_offset + message_count > p.first_offset
@@ -39,13 +16,12 @@ CROSS JOIN LATERAL (
         AND created_at_micros + 0 < current_setting('queen.from_micros')::bigint
       ORDER BY base_offset DESC LIMIT 1), -9223372036854775807)
   OFFSET 0) t
-WHERE q.tenant = current_setting('queen.tenant')::uuid
+WHERE p.id = ANY ((SELECT current_setting('queen.partitions')::bigint[])::bigint[])
 
 -- name: new_transaction_hashes
 -- The same for the transaction keys, which outlive their segments.
 SELECT t.*
-FROM queen.queues q
-JOIN queen.partitions p ON p.queue_id = q.id
+FROM queen.partitions p
 CROSS JOIN LATERAL (
   SELECT * FROM queen.transaction_hashes
   WHERE partition_id = p.id
@@ -58,7 +34,7 @@ CROSS JOIN LATERAL (
         AND created_at_micros + 0 < current_setting('queen.from_micros')::bigint
       ORDER BY base_offset DESC LIMIT 1), -9223372036854775807)
   OFFSET 0) t
-WHERE q.tenant = current_setting('queen.tenant')::uuid
+WHERE p.id = ANY ((SELECT current_setting('queen.partitions')::bigint[])::bigint[])
 
 -- name: shift
 -- The microseconds to add to the times of something that was stored at a broker time.
@@ -84,3 +60,6 @@ SELECT count(*) FROM (SELECT FROM queen.%s t WHERE %s LIMIT 1) one;
 -- A bounded number, so that the writer never waits long for a row. A ctid is unique only within one partition, so
 -- the condition is checked again; IS TRUE keeps the planner from reading all rows of the tenant for that.
 DELETE FROM queen.%1$s t WHERE ctid = ANY (ARRAY(SELECT ctid FROM queen.%1$s t WHERE %2$s LIMIT 5000)) AND (%2$s) IS TRUE;
+
+-- name: of_page
+t.id = ANY ((SELECT current_setting('queen.partitions')::bigint[])::bigint[])

@@ -8,7 +8,3 @@ ON CONFLICT (tenant, name) DO UPDATE SET deleted_at = now();
 -- name: may_hold
 -- Reads the tenant's rows by the primary key. A full list may have turned any name away.
 SELECT count(*) FILTER (WHERE name = ?) > 0 OR count(*) >= ? FROM queen.deleted_queue_names WHERE tenant = ?;
-
--- name: forget
--- By the primary key.
-DELETE FROM queen.deleted_queue_names WHERE tenant = ?;

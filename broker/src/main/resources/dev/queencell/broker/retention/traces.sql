@@ -2,20 +2,8 @@
 -- A tenant with a trace that has been kept for a number of days (traces_kept_since).
 SELECT tenant FROM queen.traces WHERE kept_since < now() - make_interval(days => ?) ORDER BY kept_since LIMIT 1;
 
--- name: expired
--- The head of traces_kept_since, as far as it is one tenant's.
-SELECT id, data
-FROM (
-  SELECT id, data, tenant FROM queen.traces
-  WHERE kept_since < now() - make_interval(days => ?4) ORDER BY kept_since LIMIT ?2) head
-WHERE tenant = ?1
-
--- name: of_tenant
--- A range of traces_address.
-SELECT id, data FROM queen.traces WHERE tenant = ?1 LIMIT ?2
-
 -- name: remove
--- Deletes a tenant's traces of one of the two statements above, up to the one that passes a number of bytes, with
+-- Deletes a tenant's traces at the head of traces_kept_since, up to the one that passes a number of bytes, with
 -- their names (primary keys); returns their stored bytes. Locks the tenant's row of trace_sums, at its very end. That is
 -- one row, so that it can't deadlock with the writer.
 WITH gone AS (
@@ -24,7 +12,10 @@ WITH gone AS (
     SELECT id
     FROM (
       SELECT id, sum(octet_length(data)) OVER (ROWS UNBOUNDED PRECEDING) - octet_length(data) AS bytes_before
-      FROM (%s) found) counted
+      FROM (
+        SELECT id, data, tenant FROM queen.traces
+        WHERE kept_since < now() - make_interval(days => ?4) ORDER BY kept_since LIMIT ?2) head
+      WHERE tenant = ?1) counted
     WHERE bytes_before < ?3))
   RETURNING id, names, created_at_micros, queen.trace_bytes(data, transaction_id, event_type, names) AS bytes
 ), unnamed AS (

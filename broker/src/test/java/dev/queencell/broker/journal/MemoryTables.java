@@ -140,8 +140,7 @@ final class MemoryTables {
     commit.deadLetters.forEach(row -> deadLetters.put(row.id(), row));
     commit.deadLettersGone.forEach(deadLetters::remove);
     commit.traces.forEach(row -> traces.put(row.id(), row));
-    commit.limits.forEach(
-        row -> limits.compute(row.tenant(), (_, _) -> row.json() == null ? null : row));
+    commit.limits.forEach(row -> limits.put(row.tenant(), row));
     commit.savedQueuesGone.forEach(savedQueues::remove);
     commit.savedQueues.forEach(row -> savedQueues.put(row.queueId(), row.state()));
     commit.summariesGone.forEach(summaries::remove);

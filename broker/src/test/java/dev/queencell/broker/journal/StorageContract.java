@@ -45,7 +45,6 @@ import dev.queencell.broker.store.Timeline;
 import java.nio.ByteBuffer;
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -54,7 +53,6 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -387,12 +385,12 @@ abstract class StorageContract extends StorageFixture {
   }
 
   @Test
-  void aTenantHasItsLastLimitsUntilTheyAreDeleted() throws SQLException {
-    for (var json : Arrays.asList("{}", "{\"max_queues\": 3}", null)) {
+  void aTenantHasItsLastLimits() throws SQLException {
+    for (var json : List.of("{}", "{\"max_queues\": 3}")) {
       write(commit -> commit.limits.add(new LimitsRow(tenant, json)));
       try (var snapshot = storage().snapshot()) {
         var own = snapshot.limits().stream().filter(row -> row.tenant().equals(tenant));
-        assertEquals(Stream.ofNullable(json).toList(), own.map(LimitsRow::json).toList());
+        assertEquals(List.of(json), own.map(LimitsRow::json).toList());
       }
     }
   }

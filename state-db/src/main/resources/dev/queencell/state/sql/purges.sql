@@ -35,7 +35,7 @@ RETURNING c.id, c.slug, c.tenant_id, c.broker_tenant_uuid, l.slug AS cell, p.att
 
 -- name: progress
 UPDATE queen_proxy.purges
-SET queues_deleted = queues_deleted + 1, partitions_deleted = partitions_deleted + ?
+SET queues_deleted = queues_deleted + ?, partitions_deleted = partitions_deleted + ?
 WHERE cluster_id = ?;
 
 -- name: again

@@ -26,6 +26,8 @@ import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -267,6 +269,76 @@ class MoveIT {
         DEADLINE,
         () -> sql("right", "SELECT count(*) FROM queen.segments WHERE partition_id > " + highest),
         segments -> segments == 4);
+  }
+
+  @Test
+  void newTablesAreMovedAndDeletedWithTheirTenantInPagesOfPartitions() throws IOException {
+    var scratch =
+        Map.of(
+            "scratch_t",
+            "SELECT tenant FROM queen.queues q",
+            "scratch_q",
+            "SELECT id AS queue_id FROM queen.queues q",
+            "scratch_p",
+            "SELECT p.id AS partition_id FROM queen.partitions p JOIN queen.queues q ON q.id ="
+                + " p.queue_id");
+    var wide = ProxiedTenant.create(cell, "wide", "left");
+    wide.post("/api/v1/configure", "{'queue':'orders','options':{'leaseTime':600}}");
+    var item = "{'queue':'orders','partition':'p%d','transactionId':'t','payload':1}";
+    wide.post(
+        "/api/v1/push",
+        IntStream.range(0, 2_100)
+            .mapToObj(item::formatted)
+            .collect(Collectors.joining(",", "{'items':[", "]}")));
+    var onLastPage = wide.get("/api/v1/pop/queue/orders/partition/p999").at("/messages/0");
+    wide.send("PUT", "/api/v1/kv/ns/key", "{'value':1,'forever':true}");
+    var beside = ProxiedTenant.create(cell, "beside", "right");
+    beside.push("orders", "kept");
+    var create = "CREATE TABLE queen.%s AS %s WHERE tenant = '%s'";
+    scratch.forEach(
+        (table, rows) -> {
+          sql("left", create.formatted(table, rows, tenantOf("wide")));
+          sql("right", create.formatted(table, rows, tenantOf("beside")));
+        });
+    try {
+      move("wide", "right");
+
+      acknowledge(wide, onLastPage, "completed");
+      assertEquals(
+          "duplicate",
+          wide.post("/api/v1/push", "{'items':[" + item.formatted(998) + "]}")
+              .findValue("status")
+              .asString());
+      scratch.forEach(
+          (table, rows) -> {
+            awaitRows("right", table, rows, tenantOf("wide"), tenantOf("beside"));
+            awaitRows("left", table, rows);
+          });
+
+      var entries = "SELECT count(*)" + rowsOf("wide", "entries");
+      var said = cell.tenantCommand("purge wide --yes");
+
+      assertTrue(said.startsWith("0 ") && said.contains("2100"), said);
+      scratch.forEach((table, rows) -> awaitRows("right", table, rows, tenantOf("beside")));
+      assertEquals(0, sql("right", entries));
+      assertEquals(List.of("kept"), beside.take("orders"));
+    } finally {
+      PORTS
+          .keySet()
+          .forEach(
+              name -> sql(name, "DROP TABLE queen." + String.join(", queen.", scratch.keySet())));
+    }
+  }
+
+  /** Waits until a table has exactly the rows that a query gives for some tenants. */
+  private static void awaitRows(String database, String table, String query, String... tenants) {
+    var differences =
+        """
+        WITH wanted AS (%2$s WHERE tenant = ANY ('{%3$s}'))
+        SELECT count(*) FROM ((TABLE queen.%1$s EXCEPT ALL TABLE wanted) UNION ALL (TABLE wanted EXCEPT ALL TABLE queen.%1$s)) t\
+        """
+            .formatted(table, query, String.join(",", tenants));
+    Await.value(table + " at " + database, () -> sql(database, differences), rows -> rows == 0);
   }
 
   private static String stateOfMove(String cluster) {

@@ -97,6 +97,7 @@ class StatementCostIT {
           session,
           "SET queen.from_micros = 1; SET queen.until_micros = '%d'".formatted(Long.MAX_VALUE));
       execute(session, "SET random_page_cost = 1.1; SET queencell.announces = 'on'");
+      execute(session, "SET queen.partitions = '{7}'");
       var meter = new Meter(session, sources);
       for (var step : STEPS) {
         execute(filler, step + "; CALL summarize()");

@@ -38,10 +38,10 @@ CREATE TABLE in_queue_minutes (LIKE queen.queue_minutes);
 CREATE TABLE in_cursors (LIKE queen.cursors);
 CREATE TABLE in_open_messages (LIKE queen.open_messages);
 CREATE TABLE in_entries (LIKE queen.entries);
-CREATE TABLE in_former_partitions (LIKE queen.former_partitions);
 CREATE TABLE in_key_marks AS SELECT 30000 AS partition_id;
 CREATE TABLE new_queues AS SELECT 7::bigint AS former, 7::bigint AS id;
-CREATE TABLE new_partitions AS TABLE new_queues;
+CREATE TABLE new_partitions AS SELECT *, NULL::uuid AS former_uuid, NULL::uuid AS uuid FROM new_queues;
+CREATE TABLE busy_partitions (id bigint);
 CREATE TABLE new_groups AS TABLE new_queues;
 ANALYZE new_partitions;
 

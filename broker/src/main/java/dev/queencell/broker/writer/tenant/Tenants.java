@@ -234,10 +234,4 @@ public final class Tenants {
           tenant.storedLimits = stored;
         });
   }
-
-  /** Removes the limits of a tenant that is deleted. */
-  public void deleteLimits(UUID id, Commit rows) {
-    replaceLimits(id, TenantLimits.UNKNOWN);
-    rows.limits.add(new LimitsRow(id, null));
-  }
 }

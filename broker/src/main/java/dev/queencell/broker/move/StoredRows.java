@@ -1,0 +1,51 @@
+package dev.queencell.broker.move;
+
+import static dev.queencell.broker.move.MovedTable.SQL;
+
+import dev.queencell.broker.store.TenantTable;
+import dev.queencell.broker.store.TenantTable.Owner;
+import dev.queencell.platform.sql.Tx;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+
+/** The rows of the session's tenant, in every {@link TenantTable}. */
+record StoredRows(Connection session, MovePace pace) {
+  boolean exist() throws SQLException {
+    for (var table : TenantTable.all(session)) {
+      if (table.owner() == Owner.TENANT
+          && !table.isDerived()
+          && on(table).number("tables/has_rows") > 0) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /**
+   * Deletes the rows of a tenant whose requests are refused, a bounded number in each statement.
+   * Queues are left to the writer, and their groups and partitions to retention.
+   *
+   * @return false if the time ran out first
+   */
+  boolean delete(Predicate<TenantTable> wanted, BooleanSupplier isTimeUp) throws SQLException {
+    for (var table : TenantTable.all(session)) {
+      boolean goesNow =
+          wanted.test(table)
+              && !MovedTable.NUMBERED.contains(table.name())
+              && (table.owner() == Owner.TENANT || table.owner() == Owner.QUEUE);
+      while (goesNow && on(table).change("tables/delete_rows") > 0) {
+        pace.rest();
+        if (isTimeUp.getAsBoolean()) {
+          return false;
+        }
+      }
+    }
+    return true;
+  }
+
+  private Tx on(TenantTable table) {
+    return new Tx(session, SQL).onTables(table.name(), table.condition());
+  }
+}
