@@ -121,8 +121,7 @@ final class SpanOffer implements PopClaims.Offer {
   /** Offers the newest due message; its acknowledgement completes all older ones. */
   private void claimNewest() {
     long start = cursor.nextWanted();
-    var head = cursor.partition.cachedAt(start);
-    if (head != null && gathers(head)) {
+    if (needsHead() && waitsForHead(start)) {
       return;
     }
     long soonest = Long.MAX_VALUE;
@@ -134,8 +133,7 @@ final class SpanOffer implements PopClaims.Offer {
         segment = cursor.fetched.getLast();
       }
       if (segment == null || segment.base() >= end) {
-        long notAfter = visible.nowMicros() - visible.delayMicros();
-        reader.newest(pop::isOver, cursor, end, notAfter);
+        readNewest(end);
         return;
       }
       long hidden = visible.untilVisibleMicros(segment);
@@ -162,6 +160,34 @@ final class SpanOffer implements PopClaims.Offer {
     if (cursor.hasPending()) {
       suspend(Suspension.Why.DELAY, Math.min(soonest, NEWEST_SUSPENSION_MICROS_MAX));
     }
+  }
+
+  /**
+   * Whether a conflating pop depends on the oldest pending message: {@code windowBuffer} begins
+   * with that message, and the count of attempts ends with its {@code ttl}.
+   */
+  private boolean needsHead() {
+    return (visible.windowMicros() > 0 && cursor.pending() < SpanCursor.WINDOW_MESSAGES)
+        || (visible.ttlMicros() > 0 && cursor.attemptBase == cursor.nextWanted());
+  }
+
+  /** Whether the pop waits for the read of that message, or for the end of its window. */
+  private boolean waitsForHead(long start) {
+    var head = cursor.segmentAt(start);
+    if (head == null && cursor.fetched.isEmpty()) {
+      readNewest(cursor.partition.nextOffset);
+      return true;
+    }
+    if (head != null && gathers(head)) {
+      reader.drop(cursor);
+      return true;
+    }
+    return false;
+  }
+
+  private void readNewest(long before) {
+    long notAfter = visible.nowMicros() - visible.delayMicros();
+    reader.newest(pop::isOver, cursor, before, notAfter, needsHead());
   }
 
   private void offer(List<Run> found, int messages, long lastOffset) {

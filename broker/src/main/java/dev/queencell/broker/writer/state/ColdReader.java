@@ -136,17 +136,32 @@ public final class ColdReader {
   /**
    * Brings the newest segment below an offset that is not younger than an instant, for a group that
    * wants only the newest message, and makes its cursor ready.
+   *
+   * @param withHead the segment of the cursor's next message comes in front of it
    */
   public void newest(
-      BooleanSupplier popIsOver, GroupCursor cursor, long before, long notAfterMicros) {
+      BooleanSupplier popIsOver,
+      GroupCursor cursor,
+      long before,
+      long notAfterMicros,
+      boolean withHead) {
     long partitionId = cursor.partition.id;
+    var source = cursor.partition.source();
+    long head = cursor.nextWanted();
     cursor.fetched = List.of();
     // An empty segment says that nothing was found.
     var none = new Segment(0, 0, Long.MAX_VALUE, new byte[0]);
     readFor(
         popIsOver,
         cursor,
-        (reader, _) -> List.of(reader.newest(partitionId, before, notAfterMicros).orElse(none)),
+        (reader, bytesMax) -> {
+          var segments = new ArrayList<Segment>();
+          if (withHead) {
+            segments.addAll(reader.forward(source, head, head + 1, 1, bytesMax));
+          }
+          segments.add(reader.newest(partitionId, before, notAfterMicros).orElse(none));
+          return segments;
+        },
         _ -> {});
   }
 
