@@ -189,7 +189,7 @@ final class WriterParts {
     budget = new OpenBudget(clock, commit, disk::refuses, openBytes);
     var timeouts = new MessageTimeouts(clock, commit, reader, leases, history, deadLetters);
     cursors = new Cursors(commit, reader, budget, leases, timeouts);
-    parked = new ParkedPops(clock, commit, reader, discovery, answers, history, counters);
+    parked = newParkedPops();
     match = newMatch(touched, timeouts, config.pace().pollHoldMs());
     acks = newAcknowledgements(errors, deadLetters);
     streamAcks = new AckByCount(directory, leases, history);
@@ -243,6 +243,10 @@ final class WriterParts {
         clock,
         new EntryCache(reader, entryBudget),
         new TimerDestinations(reader, clock));
+  }
+
+  private ParkedPops newParkedPops() {
+    return new ParkedPops(clock, commit, reader, directory, discovery, answers, history, counters);
   }
 
   private PopMatch newMatch(Set<GroupPops> touched, MessageTimeouts timeouts, int holdMs) {

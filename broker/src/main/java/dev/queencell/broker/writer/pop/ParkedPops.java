@@ -6,6 +6,7 @@ import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.EngineCounters;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.QueueMinutes;
 import dev.queencell.broker.writer.state.WriterClock;
 import java.util.ArrayList;
@@ -34,6 +35,7 @@ public final class ParkedPops {
   private final WriterClock clock;
   private final OpenCommit commit;
   private final ColdReader reader;
+  private final QueueDirectory directory;
   private final PopDiscovery discovery;
   private final TenantShares answers;
   private final QueueMinutes history;
@@ -48,6 +50,7 @@ public final class ParkedPops {
       WriterClock clock,
       OpenCommit commit,
       ColdReader reader,
+      QueueDirectory directory,
       PopDiscovery discovery,
       TenantShares answers,
       QueueMinutes history,
@@ -55,6 +58,7 @@ public final class ParkedPops {
     this.clock = clock;
     this.commit = commit;
     this.reader = reader;
+    this.directory = directory;
     this.discovery = discovery;
     this.answers = answers;
     this.history = history;
@@ -94,6 +98,12 @@ public final class ParkedPops {
       return;
     }
     leave(pop);
+    if (pop.group == null) {
+      directory
+          .groupsOf(pop.tenant, pop.request.group())
+          .filter(group -> group.queue.matches(pop.request))
+          .forEach(Group::popped);
+    }
     if (pop.endEmpty()) {
       countEmpty(pop);
     }
