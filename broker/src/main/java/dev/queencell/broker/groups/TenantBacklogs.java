@@ -31,7 +31,7 @@ public record TenantBacklogs(WriterCalls calls, LongFunction<Map<UUID, Long>> la
    * @param unattended some group has a backlog and no consumer, whether or not a message is due
    * @param lastSkipMicros 0 for none
    */
-  record Sum(
+  public record Sum(
       UUID tenant,
       long backlog,
       long deadLetters,
@@ -53,11 +53,11 @@ public record TenantBacklogs(WriterCalls calls, LongFunction<Map<UUID, Long>> la
     routes.get("/api/v1/system/backlogs", _ -> Document.of("tenants", calls.inOneTerm(this::sums)));
   }
 
-  private List<Sum> sums(Term term) {
+  public List<Sum> sums(Term term) {
     var byTenant = new HashMap<UUID, Sum>();
     GroupCalls.forEachBacklog(term, queue -> byTenant.merge(queue.tenant(), sum(queue), Sum::plus));
     GroupCalls.summaries(term)
-        .forEach((tenant, unloaded) -> byTenant.put(tenant, sum(tenant, unloaded)));
+        .forEach((tenant, unloaded) -> byTenant.put(tenant, sum(term, tenant, unloaded)));
     lastSkipMicros
         .apply(term.nowMicros())
         .forEach(
@@ -68,7 +68,14 @@ public record TenantBacklogs(WriterCalls calls, LongFunction<Map<UUID, Long>> la
         .toList();
   }
 
-  private static Sum sum(UUID tenant, TenantSummary unloaded) {
+  private static Sum sum(Term term, UUID tenant, TenantSummary unloaded) {
+    return GroupCalls.copiedBacklog(term, tenant, unloaded)
+        .map(TenantBacklogs::sum)
+        .orElseGet(() -> estimate(tenant, unloaded));
+  }
+
+  /** Without copies of its groups, a tenant is taken to have no consumer. */
+  private static Sum estimate(UUID tenant, TenantSummary unloaded) {
     long troubled = unloaded.lag().troubledGroups();
     boolean unattended = troubled > 0 || (unloaded.groups() > 0 && unloaded.pending() > 0);
     return new Sum(

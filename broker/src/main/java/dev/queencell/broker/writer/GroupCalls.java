@@ -19,6 +19,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
@@ -91,6 +92,20 @@ public record GroupCalls(WriterCalls calls) {
   /** The summaries of the tenants whose queues are not in memory. Does not wait for the writer. */
   public static Map<UUID, TenantSummary> summaries(Term term) {
     return term.tenants.summariesById();
+  }
+
+  /**
+   * The backlog of an unloaded tenant as if it were one queue; empty if memory has only its
+   * summary.
+   */
+  public static Optional<QueueBacklog> copiedBacklog(
+      Term term, UUID tenant, TenantSummary summary) {
+    var now = term.timeline().instant(term.nowMicros());
+    long deadLetters = summary.deadLetters().count();
+    return term.parts
+        .backlogs
+        .copiedGroups(tenant, summary.lag(), now)
+        .map(groups -> new QueueBacklog(tenant, summary.pending(), deadLetters, groups));
   }
 
   /**

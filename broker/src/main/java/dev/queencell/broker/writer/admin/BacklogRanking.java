@@ -12,12 +12,14 @@ import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.tenant.Tenants;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -240,6 +242,18 @@ public final class BacklogRanking {
       depths.add(new QueueDepth(tenant, "", rest));
     }
     return depths;
+  }
+
+  /**
+   * The groups with a backlog of an unloaded tenant; empty unless all have a copy. For any thread.
+   */
+  public Optional<List<GroupState>> copiedGroups(UUID tenant, Lag lag, Instant now) {
+    var counts = unloadedGroups.of(tenant);
+    var groups =
+        counts.stream()
+            .filter(count -> count.copy != null)
+            .map(count -> count.copy.later(now, COPIED_CURSORS_MAX));
+    return sum(counts.stream()) == lag.backlog() ? Optional.of(groups.toList()) : Optional.empty();
   }
 
   /** The backlogs of a resident tenant. */
