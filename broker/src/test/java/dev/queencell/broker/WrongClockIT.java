@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.SkippingHost;
 import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.broker.writer.WriterMemory;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.math.BigInteger;
@@ -104,6 +105,13 @@ class WrongClockIT {
       setTimer("hourly", "'cron':'0 * * * *'");
       host.skip(engine, Duration.ofHours(1));
       Await.until("a run", () -> get("timers/hourly/k").get("runs").intValue() > 0);
+    }
+
+    void failForThreeHours() {
+      post("configure", "{'queue':'retried','options':{'retryDelay':10800000}}");
+      var client = new WireClient(api, tenant);
+      client.push("retried", "p", "a");
+      client.ack(client.pop("retried", "batch=1").getFirst(), "failed");
     }
 
     void assertShowsTheWallClock() {
@@ -217,6 +225,7 @@ class WrongClockIT {
           target.api.postAs(
               neighbour, "/api/v1/push", "{\"items\":[{\"queue\":\"q\",\"payload\":2}]}"));
       long version = source.putKey("a");
+      source.failForThreeHours();
       source.fill();
       var fifo =
           source
@@ -226,6 +235,9 @@ class WrongClockIT {
       var sequenceNumber = source.send(fifo, "first");
       var minted =
           source.post("push", "{'items':[{'queue':'ids','payload':1}]}").at("/0/transaction_id");
+      Await.until(
+          "the source has saved its queues",
+          () -> WriterMemory.unload(source.engine.calls(), tenant));
       target.host.skip(target.engine, Duration.ofMinutes(61));
 
       target.moveStep("expect", "", source.moveStep("describe", "", none));
@@ -255,7 +267,9 @@ class WrongClockIT {
               .stringValue());
       assertTrue(target.get("kv/n/a").get("found").booleanValue());
       assertTrue(target.get("timers/later/k").get("found").booleanValue());
+      assertEquals(204, target.api.getAs(tenant, "/api/v1/pop/queue/retried").status());
       target.host.skip(target.engine, Duration.ofMinutes(15));
+      assertEquals(1, target.get("pop/queue/retried?wait=true").get("messages").size());
       assertFalse(target.get("kv/n/a").get("found").booleanValue());
       Await.until("the timer", () -> !target.get("timers/later/k").get("found").booleanValue());
       Await.until(

@@ -83,6 +83,7 @@ final class ComparedClient {
       SQS_QUEUES.forEach(this::createSqsQueue);
       draws(6, this::send);
       draws(9, this::receive);
+      draws(1, () -> sqs().purge(sqsQueue(pick(SQS_QUEUES))));
     }
   }
 

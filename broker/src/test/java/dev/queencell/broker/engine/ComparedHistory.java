@@ -35,6 +35,11 @@ final class ComparedHistory {
 
   enum Interruption {
     UNLOADING,
+    /**
+     * An unloading, compared with a tenant whose segments stay cached. Lists and gauges are left
+     * out: for a moment they may lag behind a read.
+     */
+    UNLOADING_FROM_A_WARM_CACHE,
     RESTART
   }
 
@@ -50,6 +55,7 @@ final class ComparedHistory {
     var history = new ComparedHistory();
     var random = new SplittableRandom(seed);
     boolean restarts = interruption == Interruption.RESTART;
+    boolean isWarm = interruption == Interruption.UNLOADING_FROM_A_WARM_CACHE;
     try (var simulation = new Simulation(seed, 1 << 20, 1 << 20, config -> config)) {
       simulation.restartUnloadingAtOnce(interrupts && !restarts);
       // The errors that consumers report are deliberately never stored.
@@ -59,8 +65,9 @@ final class ComparedHistory {
       int unloaded = 0;
       for (int step = 0; step < STEPS; step++) {
         simulation.pass(Duration.ofMillis(TICK_MS));
-        // A pop that has to read segments may try other partitions than one that finds them cached.
-        simulation.evictSegments();
+        if (!isWarm) {
+          simulation.evictSegments();
+        }
         client.step();
         simulation.pass(Duration.ofMillis(TICK_MS));
         if (interrupts && restarts && !client.isWaiting()) {
@@ -68,10 +75,14 @@ final class ComparedHistory {
         }
         simulation.pass(Duration.ofMillis(3));
         unloaded += simulation.isResident(ComparedClient.TENANT) ? 0 : 1;
-        history.noteGauges(simulation.engine());
+        if (!isWarm) {
+          history.noteGauges(simulation.engine());
+        }
       }
       client.list();
       assertEquals(interrupts && !restarts, unloaded > 0, "the tenant was unloaded");
+      history.transcript.removeIf(
+          line -> isWarm && (line.startsWith("queue:") || line.startsWith("group:")));
       return List.copyOf(history.transcript);
     }
   }

@@ -1,6 +1,8 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.writer.tenant.Tenant;
 import java.lang.ref.WeakReference;
+import java.util.List;
 import java.util.UUID;
 
 /** Lets tests of other packages see and change what the writer keeps in memory. */
@@ -30,7 +32,18 @@ public final class WriterMemory {
         null,
         writer -> {
           writer.committer.flush();
-          return unload(writer, tenant);
+          return writer.tenants.state(tenant) == Tenant.State.UNLOADED || unload(writer, tenant);
+        });
+  }
+
+  /** The same for several tenants. */
+  public static void unloadAll(WriterCalls calls, List<UUID> tenants) {
+    calls.onWriter(
+        null,
+        writer -> {
+          writer.committer.flush();
+          tenants.forEach(tenant -> unload(writer, tenant));
+          return null;
         });
   }
 

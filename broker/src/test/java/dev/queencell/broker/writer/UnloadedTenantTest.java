@@ -1,0 +1,155 @@
+package dev.queencell.broker.writer;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.api.plan.PlanHeaders;
+import dev.queencell.broker.engine.AckStatus;
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.groups.TenantBacklogs;
+import dev.queencell.broker.store.Caller;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Cases of unloading that the random histories of {@code UnloadingTest} rarely or never reach. */
+class UnloadedTenantTest {
+  private final Simulation simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config);
+  private final SimulatedQueue queue = new SimulatedQueue(simulation, new UUID(1, 1), "app.jobs");
+
+  @AfterEach
+  void close() {
+    simulation.close();
+  }
+
+  private void unload() {
+    simulation.unload(queue.tenant());
+    assertFalse(simulation.isResident(queue.tenant()));
+  }
+
+  /** A pop of a named group; by namespace for a null queue. */
+  private CompletableFuture<List<String>> pop(String name, boolean conflates, long waitMs) {
+    var request =
+        new PopRequest(
+            queue.tenant(),
+            name,
+            null,
+            "app",
+            null,
+            "g",
+            1,
+            1,
+            true,
+            waitMs,
+            0,
+            false,
+            null,
+            PopRequest.Width.SENT,
+            conflates,
+            null,
+            PlanHeaders.NO_LIMIT,
+            Caller.UNKNOWN,
+            SimulatedQueue.ORDINARY);
+    return simulation
+        .engine()
+        .pop(request)
+        .result()
+        .thenApply(SimulatedQueue::messages)
+        .thenApply(SimulatedQueue::texts);
+  }
+
+  private TenantBacklogs.Sum operatorsRow() {
+    var calls = simulation.engine().calls();
+    return new TenantBacklogs(calls, _ -> Map.of()).sums(calls.term()).getFirst();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"span,true", "span,false", "shared,true", "shared,false"})
+  void theOperatorSeesTroubleOnlyOnceTheConsumerIsGoneAndHoldsNoLease(
+      String delivery, boolean completes) {
+    queue.configure("'delivery':'%s'".formatted(delivery)).push("a", "b");
+    var leased = queue.pop(1);
+    if (completes) {
+      queue.ack(leased, AckStatus.COMPLETED);
+    }
+    var loaded = operatorsRow();
+    unload();
+    assertEquals(loaded, operatorsRow());
+
+    simulation.pass(Duration.ofSeconds(31));
+    var unloaded = operatorsRow();
+    assertEquals(completes ? 1 : 0, unloaded.troubledGroups());
+    queue.view();
+    assertEquals(operatorsRow(), unloaded);
+  }
+
+  @Test
+  void aConflatingGroupWaitsForTheWindowOfAMessageThatIsNotCached() {
+    queue.configure("'windowBuffer':10").push("old");
+    unload();
+    simulation.pass(Duration.ofSeconds(6));
+    queue.push("new");
+    var waiting = pop(queue.name(), true, 60_000);
+    queue.push("newest");
+    simulation.pass(Duration.ofSeconds(3));
+    assertFalse(waiting.isDone());
+    simulation.pass(Duration.ofSeconds(2));
+    assertEquals(List.of("newest"), waiting.getNow(null));
+  }
+
+  @Test
+  void aLongPollByNamespaceCountsAsAConsumerUntilItsEnd() {
+    queue.pushTo("p", 600, "later");
+    var waiting = pop(null, false, 60_000);
+    simulation.pass(Duration.ofSeconds(61));
+    assertTrue(waiting.isDone());
+    assertFalse(operatorsRow().unattended());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"span,-400", "span,400", "shared,-400", "shared,400"})
+  void leasesAndRetryDelaysKeepTheirLengthWhenTheWallClockIsStepped(String delivery, int days) {
+    queue.configure("'delivery':'%s','leaseTime':120,'retryDelay':60000".formatted(delivery));
+    queue.push("failed");
+    queue.ack(queue.pop(1), AckStatus.FAILED);
+    queue.pushTo("q", 0, "leased");
+    queue.pop(1);
+    unload();
+    simulation.jumpWallClock(Duration.ofDays(days), true);
+    simulation.restart();
+    simulation.pass(Duration.ofSeconds(59));
+    assertEquals(List.of(), queue.pop(2));
+    simulation.pass(Duration.ofSeconds(2));
+    assertEquals(List.of("failed"), SimulatedQueue.texts(queue.pop(2)));
+  }
+
+  @Test
+  void aLoadReadsScheduledJobsOnlyAfterACrashAndThenInTheLaneForLargeTenants() {
+    int jobs = 6_000;
+    queue.configure("'delivery':'shared'").pop(1);
+    queue.pushTo("p", 86_400, Collections.nCopies(jobs, "m").toArray(String[]::new));
+    simulation.pass(Duration.ofSeconds(10));
+    unload();
+    assertEquals(jobs, queue.cursor().open().waiting());
+    assertEquals(1, usedLanes());
+    simulation.restart();
+    assertEquals(jobs, queue.cursor().open().waiting());
+    assertEquals(1, usedLanes());
+
+    simulation.kill();
+    assertEquals(jobs, queue.cursor().open().waiting());
+    assertEquals(2, usedLanes());
+  }
+
+  private int usedLanes() {
+    return simulation.engine().calls().term().parts.residency.sessions();
+  }
+}
