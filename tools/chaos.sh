@@ -109,7 +109,7 @@ bring_up_own_cell() {
   resolve_home "$home"
   if [[ -e $QUEENCELL_HOME/cell.env ]]; then die "there is a cell in $QUEENCELL_HOME already; take another --home, or leave out what --cell-cpus, --cell-mem, --cap and --port-base say to load it as it is"; fi
   if ! is_unused "$QUEENCELL_HOME" || [[ -e $QUEENCELL_HOME.img ]]; then die "$QUEENCELL_HOME or $QUEENCELL_HOME.img is there already; a cell for this run takes a new --home"; fi
-  if [[ -z $OPT_PORT_BASE ]]; then find_port_base; fi
+  if [[ -z $OPT_PORT_BASE ]]; then find_port_base; elif [[ -z $OPT_STANDBY ]]; then check_ports_before_build; fi
   mkdir -p -- "$QUEENCELL_HOME"
   MADE_CELL=1
   provide_toolchain

@@ -123,4 +123,12 @@ bare() {
   exits 1
   has "port taken: $PORT for pg"
   [[ ! -e $QUEENCELL_CACHE && ! -e home/log/build.log ]]
+  run bare "series_options ladder '' --build --home '$PWD/home' --port-base $PORT; begin_points ladder"
+  exits 1
+  has "port taken: $PORT for pg"
+  [[ ! -e $QUEENCELL_CACHE ]]
+  run "$ROOT/tools/chaos.sh" --home "$PWD/chaos" --port-base "$PORT"
+  exits 1
+  has "port taken: $PORT for pg"
+  lacks 'build the jars'
 }

@@ -94,6 +94,8 @@ write_report() {
 # begin_points NAME: makes the folder OUT and its log, sets the traps, builds the jars, and chooses the cell.
 begin_points() {
   resolve_home "$OPT_HOME"
+  # An existing home may be a live cell's, whose scratch cell gets other ports.
+  if [[ ! -e $QUEENCELL_HOME/cell.env ]]; then check_ports_before_build; fi
   provide_toolchain
   find_jdk
   make_out "${OPT_OUT:-out/$1-$(date +%Y%m%d-%H%M%S)}"

@@ -52,8 +52,8 @@ check_ports_before_build() (
   if [[ -n ${OPT_NO_BUILD:-} || -e $QUEENCELL_HOME/up || -d $(unfinished_up) ]]; then return 0; fi
   load_cell_env || true
   set_ports "${OPT_PORT_BASE:-${QUEENCELL_PORT_BASE:-}}"
-  if [[ -n ${OPT_PG:-} ]]; then parse_pg "$OPT_PG"; fi
-  if [[ -n ${OPT_STATE_PG:-} ]]; then parse_statepg "$OPT_STATE_PG"; fi
+  if [[ -n ${OPT_PG:=${QUEENCELL_PG:-}} ]]; then parse_pg "$OPT_PG"; fi
+  if [[ -n ${OPT_STATE_PG:=${QUEENCELL_STATE_PG:-}} ]]; then parse_statepg "$OPT_STATE_PG"; fi
   need_free_ports
 )
 
