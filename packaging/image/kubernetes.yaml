@@ -79,7 +79,8 @@ spec:
           ports: [{ name: http, containerPort: 6720 }]
           resources: { requests: { cpu: 100m }, limits: { cpu: "1", memory: 512Mi } }
           securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
-          startupProbe: { httpGet: { path: /live, port: http }, periodSeconds: 2, failureThreshold: 150 }
+          # A day: the port opens after the migrations, and a killed migration starts over. A failed start exits by itself.
+          startupProbe: { httpGet: { path: /live, port: http }, periodSeconds: 2, failureThreshold: 43200 }
           livenessProbe: { httpGet: { path: /live, port: http }, timeoutSeconds: 5 }
           readinessProbe: { httpGet: { path: /ready, port: http }, periodSeconds: 5, timeoutSeconds: 5 }
           volumeMounts: [{ name: data, mountPath: /var/lib/queencell }]
