@@ -181,7 +181,13 @@ systemd_property() { sd show "--property=$2" --value "$(systemd_unit "$1")" 2>/d
 
 systemd_pid() { if [[ $(systemd_property "$1" MainPID) =~ ^[1-9][0-9]*$ ]]; then printf '%s' "${BASH_REMATCH[0]}"; fi; }
 systemd_restarts() { number_or_zero "$(systemd_property "$1" NRestarts)"; }
-systemd_exit() { printf 'result and status: %s' "$(systemd_property "$1" Result,ExecMainStatus | paste -sd ' ')"; }
+
+# systemd_exit NAME: systemd resets a unit's result when it restarts the unit.
+systemd_exit() {
+  local result
+  result=$(systemd_property "$1" Result,ExecMainStatus | paste -sd ' ')
+  if [[ $result == 'success 0' ]]; then printf 'see journalctl for %s' "$(systemd_unit "$1")"; else printf 'result and status: %s' "$result"; fi
+}
 
 # systemd_stop NAME: the unit's own first signal, then the others of UNIT_STOP_STEPS to its main
 # process; systemd itself kills what is left after TimeoutStopSec.

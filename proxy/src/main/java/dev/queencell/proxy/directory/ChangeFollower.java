@@ -44,8 +44,12 @@ public final class ChangeFollower implements AutoCloseable {
   private static final Cursor FIRST_PAGE = new Cursor("", "");
   private static final long RETRY_PAUSE_MS = 250;
 
-  /** The two services start side by side. */
-  private static final long START_WAIT_MS = 10_000;
+  /**
+   * The two services start side by side, and a restart of the proxy would take CPU from a slow
+   * tenant-state service. Below the 60 s that {@code vm-cell.sh up} waits, so that it shows the
+   * reason.
+   */
+  private static final long START_WAIT_MS = 45_000;
 
   private static final long START_PAUSE_MS = 200;
 
