@@ -2,8 +2,6 @@
 # Finds out whether a cell is live: whether it has tenants that no measurement made. Tools that reset the broker's
 # database or inject faults ask first. The cell may be down, and is not started for this.
 
-# Requests without a tenant, as the loader sends them straight to the broker. This is the operator's cluster.
-DEFAULT_BROKER_TENANT=00000000-0000-0000-0000-000000000001
 LIVE_TENANTS_NAMED=3
 
 # why_live HOME: prints why the cell must be left alone; nothing for a bench cell, or with --destroy-data.
@@ -31,7 +29,7 @@ die_of_live_cell() { die "$1; measure another cell, or give up the data of all i
 # live_tenants: prints the first names. When a database does not answer, it prints the reason and fails.
 live_tenants() {
   local clusters stored named='' one rest
-  local -A slugs=() judged=(["$DEFAULT_BROKER_TENANT"]=1)
+  local -A slugs=() judged=()
   local -a live=()
   if ! clusters=$(read_database STATEPG clusters); then say "$clusters" && return 1; fi
   if ! stored=$(read_database PG stored-tenants); then say "$stored" && return 1; fi
@@ -44,7 +42,7 @@ live_tenants() {
       "${QUEENCELL_CELL_SLUG:-bench}"/*/other) judged[${rest##*/}]=1 live+=("${rest%/*}") ;;
     esac
   done
-  # A tenant that the tenant state does not place in this cell counts once it has a queue here.
+  # The operator's cluster, and a tenant that the tenant state does not place in this cell, count once they have a queue here.
   for one in $named $stored; do
     if [[ -z ${judged[$one]:-} ]]; then judged[$one]=1 live+=("${slugs[$one]:-$one}"); fi
   done

@@ -51,6 +51,9 @@ public final class RunFrame {
   /** The same with time to open the run's files and samplers on a slow machine. */
   private static final long REHEARSED_HEAD_START_MS = 500;
 
+  /** Tells the measuring tools that a reset may delete the queue (stored-tenants.sql). */
+  private static final String NAMESPACE = "queencell-loader";
+
   public final Options options;
   public final Home home;
   public final Console console;
@@ -193,6 +196,7 @@ public final class RunFrame {
             .leaseSeconds(options.get(RunOptions.LEASE_TIME))
             .completedRetentionSeconds(completedSeconds)
             .retentionSeconds(pendingSeconds)
+            .with("namespace", NAMESPACE)
             .with("retentionEnabled", completedSeconds > 0 || pendingSeconds > 0);
     return options.declares(RunOptions.DEDUP_WINDOW)
         ? queue.dedupWindowSeconds(options.get(RunOptions.DEDUP_WINDOW))
