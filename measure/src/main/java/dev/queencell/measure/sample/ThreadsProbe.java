@@ -28,6 +28,11 @@ final class ThreadsProbe implements Sampling.Probe {
   private Clock.Instant last;
 
   /**
+   * All processes of the machine; read at most once a sample, and only for a cell without groups.
+   */
+  private ProcFs processes;
+
+  /**
    * @param journalPid tells the backend's process on the database's machine
    */
   ThreadsProbe(SampledCell cell, LongSupplier journalPid, CsvFile.Writer out) {
@@ -39,6 +44,7 @@ final class ThreadsProbe implements Sampling.Probe {
   @Override
   public void sample(Clock.Instant now) throws IOException {
     var nanos = new HashMap<Path, Long>();
+    processes = null;
     for (var unit : SERVICES) {
       var usedNanos = new TreeMap<String, Long>();
       for (var thread : threadsOf(unit)) {
@@ -81,9 +87,13 @@ final class ThreadsProbe implements Sampling.Probe {
   private List<Long> processesOf(String unit) throws IOException {
     var inGroup = cell.groupProcesses(unit);
     var root = cell.pid(unit);
-    return inGroup.isEmpty() && root.isPresent()
-        ? ProcFs.read(cell.proc()).tree(root.get())
-        : inGroup;
+    if (!inGroup.isEmpty() || root.isEmpty()) {
+      return inGroup;
+    }
+    if (processes == null) {
+      processes = ProcFs.read(cell.proc());
+    }
+    return processes.tree(root.get());
   }
 
   private List<Path> threadsOf(String unit) throws IOException {
