@@ -264,10 +264,12 @@ patterns_under_refusals() {
   done
   end_unit KILL pg
   comes_through 'kill -9 of PostgreSQL'
-  # A stop in order is a wish: PostgreSQL stays away until somebody wants it again.
+  # PostgreSQL stays down while its supervisor is frozen.
+  read -r supervisor _ <"$CELL_HOME/run/pg.supervisor"
+  kill -s STOP "$supervisor"
   kill -s INT "$(pid_of pg)"
   sleep "$AWAY_S"
-  kit up
+  kill -s CONT "$supervisor"
   comes_through "$AWAY_S s without PostgreSQL"
 
   for i in "${!CLIENTS[@]}"; do
