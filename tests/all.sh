@@ -50,7 +50,7 @@ run_alone() {
   local class
   for class in $(alone_classes "$1"); do
     if ! is_reached "$1/src/test/java/$class"; then continue; fi
-    await_jobs
+    while places_taken 1; do collect_jobs; done
     start_java_job "alone-$(basename -- "$class" .java)" "$1" "$(selecting <<<"$class")" --include-tag alone
   done
 }
@@ -80,8 +80,9 @@ if [[ ${1:-} == --rest ]]; then use_jdk; else build package; fi
 
 # The checks use the CPUs while the tests wait for the seed's home and class archives.
 if reaches_services; then start_job seed tests/scripts/seed-home.sh "$TEST_RUN_FOLDER/seed"; fi
-if is_reached error-prone; then start_job error-prone tests/lint/error-prone.sh "${CHANGED_JAVA[@]}"; fi
+if is_reached error-prone; then start_idle_job error-prone tests/lint/error-prone.sh "${CHANGED_JAVA[@]}"; fi
 if is_reached spotless; then start_spotless_job "${CHANGED_JAVA[@]}"; fi
+if is_reached lint; then start_job lint tests/lint.sh; fi
 await_job seed
 if (($# == 0)); then start_job whole-cell tests/whole-cell.sh; fi
 for module in "${SLOW_MODULES[@]}"; do start_module_jobs "$module"; done
@@ -90,7 +91,6 @@ for file in "${SLOW_SCRIPT_TESTS[@]}"; do
   if [[ $file != "$WAITS_LONGEST" ]]; then start_reached_scripts "$file"; fi
 done
 for module in $(modules_but "${SLOW_MODULES[@]}"); do start_module_jobs "$module"; done
-if is_reached lint; then start_job lint tests/lint.sh; fi
 if is_reached languages; then start_job languages tests/lint/languages.sh; fi
 start_reached_scripts "${QUICK_SCRIPT_TESTS[@]}"
 for module in $(modules_but ''); do run_alone "$module"; done

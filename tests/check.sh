@@ -7,13 +7,17 @@ source tests/jobs.sh
 source tests/maven.sh
 
 SLOW_MODULES=(broker http proxy)
+# With this package, the broker's job would outlast all others.
+SIMULATIONS=/broker/engine/
 
 if (($# > 0)); then SAID_STATUS=2 die 'it takes no arguments; CONTRIBUTING.md says how to run other tests'; fi
 need_programs git
 build package
 start_job whole-cell tests/whole-cell.sh
+mapfile -t classes < <(check_classes broker | grep -F "$SIMULATIONS" | selecting)
+start_java_job check-simulations broker "${classes[@]}"
 for module in "${SLOW_MODULES[@]}" $(modules_but "${SLOW_MODULES[@]}"); do
-  mapfile -t classes < <(check_classes "$module" | selecting)
+  mapfile -t classes < <(check_classes "$module" | grep -vF "$SIMULATIONS" | selecting)
   if ((${#classes[@]} > 0)); then start_java_job "check-${module##*/}" "$module" "${classes[@]}"; fi
 done
 finish_jobs

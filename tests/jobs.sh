@@ -28,6 +28,8 @@ fi
 
 # The names of the running jobs and their first seconds, by process number.
 RUNNING=() BEGAN=()
+# The running jobs that start_idle_job started, by process number.
+IDLE_JOBS=()
 FAILED=()
 TESTS_PASSED=0 TESTS_FAILED=0 TESTS_SKIPPED=0 CPU_S=0
 
@@ -46,6 +48,9 @@ if memory_has_room; then TMPDIR=/dev/shm; fi
 TEST_RUN_FOLDER=$(mktemp -d -p "${TMPDIR:-/tmp}" tests.XXXXXX)
 chmod 1777 -- "$TEST_RUN_FOLDER"
 export TEST_RUN_FOLDER TMPDIR=$TEST_RUN_FOLDER
+# Without cached bytecode, each of the tests' many Python programs compiles its libraries anew.
+export PYTHONPYCACHEPREFIX=$TEST_RUN_FOLDER/bytecode
+unset PYTHONDONTWRITEBYTECODE
 mkdir -p -- "$JOB_LOGS"
 
 # Waiting for a line that never comes starts no process, as thousands of calls of sleep would.
@@ -74,21 +79,32 @@ start_job() {
   RUNNING[$!]=$1 BEGAN[$!]=$SECONDS
 }
 
+# start_idle_job NAME COMMAND…: a job without time-outs of its own, which gets the CPU time that the others leave and
+# takes none of their places. Where Linux shares by session, the session's priority counts, and not the process's.
+start_idle_job() {
+  start_job "$1" nice -n 19 sh -c 'echo 19 2>/dev/null >/proc/self/autogroup; exec "$@"' sh "${@:2}"
+  IDLE_JOBS[$!]=$1
+}
+
+places_taken() { ((${#RUNNING[@]} - ${#IDLE_JOBS[@]} >= $1)); }
+
 # await_place: returns when fewer than JOBS_AT_ONCE jobs run, or fewer than JOBS_MAX on CPUs that idle.
 await_place() {
   local idle total idle_before total_before since=$SECONDS
   read -r idle_before total_before < <(cpu_ticks)
-  while ((${#RUNNING[@]} >= JOBS_AT_ONCE)); do
+  while places_taken "$JOBS_AT_ONCE"; do
     collect_jobs
     if ((SECONDS - since < IDLE_WINDOW_S)); then continue; fi
     read -r idle total < <(cpu_ticks)
-    if ((${#RUNNING[@]} < JOBS_MAX && 100 * (idle - idle_before) >= IDLE_PERCENT_MIN * (total - total_before))); then return 0; fi
+    if ! places_taken "$JOBS_MAX" && ((100 * (idle - idle_before) >= IDLE_PERCENT_MIN * (total - total_before))); then return 0; fi
     idle_before=$idle total_before=$total since=$SECONDS
   done
 }
 
-# cpu_ticks: the idle time and the whole time of all CPUs so far.
-cpu_ticks() { awk '$1 == "cpu" {printf "%.0f %.0f\n", $5 + $6, $2 + $3 + $4 + $5 + $6 + $7 + $8 + $9}' /proc/stat; }
+# cpu_ticks: the idle time and the whole time of all CPUs so far. Time at a low priority counts as idle, unless this run has one.
+cpu_ticks() {
+  awk -v niceness="$(nice)" '$1 == "cpu" {printf "%.0f %.0f\n", $5 + $6 + (niceness > 0 ? 0 : $3), $2 + $3 + $4 + $5 + $6 + $7 + $8 + $9}' /proc/stat
+}
 
 await_jobs() { while ((${#RUNNING[@]} > 0)); do collect_jobs; done; }
 
@@ -103,7 +119,7 @@ collect_jobs() {
     if kill -0 "$pid" 2>/dev/null; then continue; fi
     wait "$pid" && status=0 || status=$?
     tell_job "${RUNNING[pid]}" "$status" $((SECONDS - BEGAN[pid]))
-    unset 'RUNNING[pid]'
+    unset 'RUNNING[pid]' 'IDLE_JOBS[pid]'
   done
 }
 
