@@ -5,8 +5,8 @@ ROOT=$(cd -- "${BATS_TEST_DIRNAME}/../.." && pwd -P)
 
 # What else this machine does is no matter of the tests but of those that look at it.
 export QUEENCELL_FORCE_POINT=1
-# The loads of tests are too small for the optimising compiler to pay.
-export LOADER_JAVA_OPTS=-XX:TieredStopAtLevel=1
+# The loads of tests are too small for the optimising compiler or a large young generation to pay.
+export LOADER_JAVA_OPTS='-XX:TieredStopAtLevel=1 -XX:NewSize=16m'
 export QUEENCELL_WARM_UP_MS=0
 # Only toolchain.bats installs a JDK, from its own server.
 export QUEENCELL_INSTALL=0

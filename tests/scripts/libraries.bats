@@ -20,11 +20,15 @@ setup_file() {
 
   export SSL_CERT_FILE=$FOLDER/cert.pem CURL_CA_BUNDLE=$FOLDER/cert.pem NODE_EXTRA_CA_CERTS=$FOLDER/cert.pem
   QUEEN_URL=$(setting QUEENCELL_PROXY_URL) STATE_URL=$(setting QUEENCELL_STATE_URL)
-  ADMIN_TOKEN_FILE=$(setting QUEENCELL_ADMIN_TOKEN_FILE) DRIVER_JAVA=$(setting QUEENCELL_JDK)/bin/java
-  export QUEEN_URL STATE_URL ADMIN_TOKEN_FILE DRIVER_JAVA DRIVER_CLASSPATH=$ROOT/loader/target/loader.jar:$APP/classes
+  ADMIN_TOKEN_FILE=$(setting QUEENCELL_ADMIN_TOKEN_FILE) DRIVER_JAVA=$QUICK_JDK/real/bin/java
+  export QUEEN_URL STATE_URL ADMIN_TOKEN_FILE DRIVER_JAVA DRIVER_CLASSPATH=$ROOT/loader/target/loader.jar:$APP/driver.jar
   cd "$APP" || return
   cp -- "$ROOT"/tests/scripts/libraries/*.{py,mts} .
   "${DRIVER_JAVA}c" -J-XX:TieredStopAtLevel=1 -cp "$ROOT/loader/target/loader.jar" -d classes "$ROOT/client/src/test/java/dev/queencell/client/ScenarioDriver.java"
+  "$QUICK_JDK/bin/jar" --create --file driver.jar -C classes .
+  # The scenarios start dozens of drivers, each from the class archive that this one leaves.
+  new_tenant
+  "$DRIVER_JAVA" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:ArchiveClassesAtExit=driver.jsa -cp "$DRIVER_CLASSPATH" dev.queencell.client.ScenarioDriver send 1
 
   new_tenant
   api openapi.json -O

@@ -18,8 +18,11 @@ make_quick_jdk() {
   for module in cell state-db broker proxy loader measure; do
     if [[ -f $ROOT/$module/target/$module.jar ]]; then install -m 0644 -- "$ROOT/$module/target/$module.jar" "$draft/jars/"; fi
   done
+  # Every HTTP client parses the trust store, and no test calls a public server. A store needs one entry.
+  "$real/bin/keytool" -J-XX:TieredStopAtLevel=1 -genkeypair -keyalg EC -dname CN=nobody -storetype JKS -keystore "$draft/trusted.jks" \
+    -storepass "$draft" -keypass "$draft" 2>/dev/null
   # The services' user runs it too.
-  chmod a+rx -- "$draft" "$draft"/{bin,jars}
+  chmod a+rx -- "$draft" "$draft"/{bin,jars,trusted.jks}
   chmod a+x -- "${1%/*}"
   # Another file of the run may have been first.
   mv -T -- "$draft" "$1" 2>/dev/null || rm -rf -- "$draft"

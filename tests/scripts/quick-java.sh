@@ -17,6 +17,9 @@ if [[ $* != *-XX:AOTCache* && " $* " =~ \ -(jar|cp)\ (.*/([a-z-]+\.jar))\ (([a-z
     elif [[ -s $archive.jsa ]]; then
       flags+=("-XX:SharedArchiveFile=$archive.jsa")
     fi
+    flags+=("-Djavax.net.ssl.trustStore=$jdk/trusted.jks")
+    # A command that sizes no heap would touch 100 MiB of fresh pages before its first collection.
+    if [[ $* != *-Xm[sx]* && $* != *NewSize* ]]; then flags+=(-Xmn8m); fi
     # At its own address an archive is mapped without being rewritten.
     flags+=(-XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 '-Xlog:cds*=off,aot*=off')
   fi

@@ -105,6 +105,8 @@ teardown() {
 
 @test "two ups at once on one home: one goes on, the other says who is at it" {
   OWN_HOME=$FOLDER/twice
+  copy_home "$OWN_HOME"
+  : >"$OWN_HOME/.lock"
   own up --port-base "$BASE" --cell-cpus 1 --cell-mem 1 >"$BATS_TEST_TMPDIR/out" 2>&1 &
   up=$!
   eventually 180 test -s "$OWN_HOME/.lock"

@@ -31,6 +31,8 @@ DRIVERS = {
         os.environ["DRIVER_JAVA"],
         "-XX:TieredStopAtLevel=1",
         "-XX:+UseSerialGC",
+        "-Xmn8m",
+        f"-XX:SharedArchiveFile={APP}/driver.jsa",
         "-cp",
         os.environ["DRIVER_CLASSPATH"],
         "dev.queencell.client.ScenarioDriver",

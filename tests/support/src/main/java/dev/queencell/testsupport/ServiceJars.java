@@ -52,6 +52,7 @@ final class ServiceJars {
       return Optional.empty();
     }
     var arguments = new ArrayList<>(FLAGS);
+    arguments.add("-Djavax.net.ssl.trustStore=" + Path.of(run, "jdk", "trusted.jks"));
     archive(Path.of(run, "jdk", "archives"), name)
         .ifPresent(archive -> arguments.add("-XX:SharedArchiveFile=" + archive));
     arguments.addAll(program.apply(jar));
