@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.TimeZone;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -77,6 +78,10 @@ public final class Document {
   public Document withStatus(int status) {
     this.status = status;
     return this;
+  }
+
+  Stream<Map.Entry<String, Object>> entries() {
+    return fields.entrySet().stream();
   }
 
   int status() {

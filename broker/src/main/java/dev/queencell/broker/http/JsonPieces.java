@@ -1,0 +1,80 @@
+package dev.queencell.broker.http;
+
+import dev.queencell.broker.json.JsonOut;
+import java.util.ArrayDeque;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * Writes a JSON array or object piece by piece. A {@link Stream} in a {@link Document} is an array
+ * whose elements are made when their piece is due. Used by one thread.
+ */
+final class JsonPieces {
+  private static final int FIRST_BYTES = 4_096;
+
+  /** The arrays and objects that have been begun, innermost first. */
+  private final ArrayDeque<Container> open = new ArrayDeque<>();
+
+  private static final class Container {
+    final String brackets;
+
+    /** The members of an object are map entries. */
+    final Iterator<?> members;
+
+    boolean isBegun;
+
+    Container(String brackets, Stream<?> members) {
+      this.brackets = brackets;
+      this.members = members.iterator();
+    }
+  }
+
+  private JsonPieces(Container root) {
+    open.push(root);
+  }
+
+  static JsonPieces array(Stream<?> elements) {
+    return new JsonPieces(new Container("[]", elements));
+  }
+
+  /** One object with the fields of all parts. */
+  static JsonPieces object(Stream<Document> parts) {
+    return new JsonPieces(new Container("{}", parts.flatMap(Document::entries)));
+  }
+
+  boolean hasMore() {
+    return !open.isEmpty();
+  }
+
+  /** The text up to the value that passes {@code bytesMax}. */
+  JsonOut next(long bytesMax) {
+    var out = new JsonOut(FIRST_BYTES);
+    while (hasMore() && (out.size() <= bytesMax || !open.element().members.hasNext())) {
+      var container = open.element();
+      boolean isFirst = !container.isBegun;
+      container.isBegun = true;
+      if (isFirst) {
+        out.raw(container.brackets.charAt(0));
+      }
+      if (container.members.hasNext()) {
+        write(isFirst ? out : out.raw(','), container.members.next());
+      } else {
+        out.raw(open.pop().brackets.charAt(1));
+      }
+    }
+    return out;
+  }
+
+  private void write(JsonOut out, Object value) {
+    switch (value) {
+      case Map.Entry<?, ?> field ->
+          write(out.raw(Document.bytes(field.getKey())).raw(':'), field.getValue());
+      case Stream<?> elements -> open.push(new Container("[]", elements));
+      case Document document
+          when document.entries().anyMatch(field -> field.getValue() instanceof Stream) ->
+          open.push(new Container("{}", document.entries()));
+      case null, default -> out.raw(Document.bytes(value));
+    }
+  }
+}
