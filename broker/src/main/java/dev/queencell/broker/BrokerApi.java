@@ -251,7 +251,8 @@ public final class BrokerApi implements AutoCloseable {
       ReplayRunner replays,
       Analytics analytics) {
     new ConfigureRoute(api.engine()).register(api);
-    new QueueRoutes(api.engine(), store::bytesOf, calls::sumsOf).register(api);
+    new QueueRoutes(api.engine(), new QueueCalls(calls), store::bytesOf, calls::sumsOf)
+        .register(api);
     var schedules = new Schedules(store);
     new QueueRemovals(api.engine(), new QueueCalls(calls), new DeletedNames(calls), schedules)
         .register(api);

@@ -24,6 +24,7 @@ import dev.queencell.broker.queues.QueueRoutes;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.spool.Pushes;
 import dev.queencell.broker.writer.EngineConfig;
+import dev.queencell.broker.writer.QueueCalls;
 import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.broker.writer.TermRunner;
 import dev.queencell.broker.writer.Terms;
@@ -89,7 +90,8 @@ record BrokerRehearsal(BrokerConfig config, Gates gates) implements WarmUp.Rehea
         routes -> {
           var api = new ApiRoutes(routes, engine, tenancy, bodies);
           new ConfigureRoute(engine).register(api);
-          new QueueRoutes(engine, _ -> 0, engine.calls()::sumsOf).register(api);
+          new QueueRoutes(engine, new QueueCalls(engine.calls()), _ -> 0, engine.calls()::sumsOf)
+              .register(api);
         };
     try (pops;
         var server =

@@ -137,6 +137,7 @@ class BrokerArchitectureTest {
           Map.entry(
               "residency",
               List.of("admin", "retention", "pop", "delivery", "dedup", "state", "inbox")),
+          Map.entry("paging", List.of("retention", "delivery", "dedup", "state", "inbox")),
           Map.entry("dedup", List.of("state", "inbox")),
           Map.entry("entries", List.of("state", "inbox")),
           Map.entry("intake", List.of("dedup", "entries", "state", "inbox")),

@@ -215,6 +215,9 @@ public final class FixtureEngine implements Engine {
         900,
         5,
         false,
+        1,
+        1,
+        1,
         List.of(partition));
   }
 

@@ -143,6 +143,16 @@ class PlanTermsIT {
   }
 
   @Test
+  void theRowsOfPartitionsBeyondTheCapCountAsStorage() {
+    for (int partition = 0; partition < 5; partition++) {
+      push(0, "q", "p" + partition);
+      post(0, "purge", "{'queue':'q'}");
+    }
+
+    assertEquals(3 * 768, view("q").retainedBytes());
+  }
+
+  @Test
   void aTimerGivesItsQueueTheDefaultAlsoInAnotherProcess() {
     post(600, "timers", "[" + StateFixture.schedule("t", 600_000, "x") + "]");
     close();

@@ -137,7 +137,7 @@ public interface Engine extends AutoCloseable {
   List<QueueView> queues(UUID tenant);
 
   /**
-   * One queue with its partitions.
+   * One queue with those of its partitions that are in memory.
    *
    * @param group counts pending for this group alone; null: for the slowest
    */

@@ -25,13 +25,29 @@ public record GroupState(
     int waiting,
     Instant lastPopAt,
     Instant lastAckAt,
+    PagedCursors pagedOut,
     List<Cursor> cursors) {
+
+  /** The sums of the cursors in paged-out partitions, which {@code cursors} does not list. */
+  public record PagedCursors(long count, long lagging, long lag, boolean consumed) {
+    public static final PagedCursors NONE = new PagedCursors(0, 0, 0, false);
+  }
 
   /** The same group at a later instant, with at most so many of its cursors. */
   public GroupState later(Instant then, int cursorsMax) {
     var some = cursors.stream().limit(cursorsMax).toList();
     return new GroupState(
-        name, queue, conflation, options, then, subscription, waiting, lastPopAt, lastAckAt, some);
+        name,
+        queue,
+        conflation,
+        options,
+        then,
+        subscription,
+        waiting,
+        lastPopAt,
+        lastAckAt,
+        pagedOut,
+        some);
   }
 
   /**

@@ -16,7 +16,7 @@ public record Inventory(UUID tenant, List<QueueRow> queues, long otherBytes, Hol
   /**
    * One queue, as a row of the answer to a proxy.
    *
-   * @param emptyPartitions those of its partitions that hold neither messages nor dead letters
+   * @param emptyPartitions those of its partitions that have no work, and so count against no cap
    * @param partitionNames null for a queue with more partitions than were asked for
    */
   public record QueueRow(

@@ -1,5 +1,6 @@
 package dev.queencell.broker.engine;
 
+import dev.queencell.broker.store.PagedRows.Position;
 import java.util.UUID;
 
 /**
@@ -19,7 +20,7 @@ public record PartitionWrite(
     @Override
     public int compareTo(SortKey other) {
       return micros == other.micros
-          ? name.compareTo(other.name)
+          ? Position.compareNames(name, other.name)
           : Long.compare(micros, other.micros);
     }
   }

@@ -11,7 +11,7 @@ import java.util.function.UnaryOperator;
  * request has no caps, and a broker without tenancy stores no limits. Thread-safe.
  */
 public final class QueueCaps {
-  /** With the partitions that don't count, a queue has at most so many times its cap. */
+  /** Spooled messages and the broker's own copies may fill so many times the cap on partitions. */
   public static final int PARTITIONS_FACTOR = 4;
 
   /** For a request without a plan, and for messages that were accepted earlier. */

@@ -14,7 +14,8 @@ import java.util.UUID;
  * @param segments kept, and their size as they are stored
  * @param deadLetters filed from its partitions
  * @param conflation whether it was read for a group that conflates
- * @param partitions filled by a detail read only
+ * @param ready pending messages that are not leased, and wait for no retry or delay
+ * @param partitions those in memory; filled by a detail read only
  */
 public record QueueView(
     UUID id,
@@ -31,6 +32,9 @@ public record QueueView(
     long retainedBytes,
     long deadLetters,
     boolean conflation,
+    long pendingPartitions,
+    long readyPartitions,
+    long ready,
     List<PartitionView> partitions) {
 
   /**
@@ -52,5 +56,9 @@ public record QueueView(
       long retainedBytes,
       Instant oldestMessage,
       Instant newestMessage,
-      long deadLetters) {}
+      long deadLetters) {
+    public long ready() {
+      return Math.max(0, pending - processing - waiting);
+    }
+  }
 }

@@ -52,11 +52,16 @@ public record GroupRoutes(Groups groups, GroupCalls commands, Maintenance mainte
   }
 
   private StoredPage detail(ApiRequest request) {
+    var filter = request.query().partitionFilter();
     return StoredPage.object(
         groups
             .list(request.tenant(), request.path("group"))
-            .filter(group -> !group.cursors.isEmpty())
-            .map(group -> Document.of(group.queue, group.detail())));
+            .filter(group -> group.cursorCount() > 0)
+            .map(
+                group ->
+                    Document.of(
+                        group.queue,
+                        group.detail(groups.cursors(request.tenant(), group, filter)))));
   }
 
   private Document resubscribe(ApiRequest request) {

@@ -54,11 +54,21 @@ public final class GroupView {
             state.waiting(),
             state.lastPopAt(),
             state.lastAckAt(),
+            GroupState.PagedCursors.NONE,
             List.of(cursor)));
   }
 
+  GroupState.PagedCursors pagedOut() {
+    return state.pagedOut();
+  }
+
+  /** The partitions that the group reads. */
+  long cursorCount() {
+    return cursors.size() + pagedOut().count();
+  }
+
   public long lag() {
-    return cursors.stream().mapToLong(cursor -> cursor.state.lag()).sum();
+    return pagedOut().lag() + cursors.stream().mapToLong(cursor -> cursor.state.lag()).sum();
   }
 
   /** The cursors with something left to deliver or complete. */
@@ -92,7 +102,9 @@ public final class GroupView {
     if (lagSeconds() > LAGGING_SECONDS) {
       return "Lagging";
     }
-    return cursors.stream().anyMatch(cursor -> cursor.state.consumed()) ? "Stable" : "Dead";
+    return pagedOut().consumed() || cursors.stream().anyMatch(cursor -> cursor.state.consumed())
+        ? "Stable"
+        : "Dead";
   }
 
   /** The cursor with the oldest message among some. */
@@ -139,9 +151,9 @@ public final class GroupView {
     return Document.of("name", name)
         .put("topics", List.of(queue))
         .put("queueName", queue)
-        .put("members", cursors.size())
-        .put("partitionCursors", cursors.size())
-        .put("partitionsWithLag", lagging().count())
+        .put("members", cursorCount())
+        .put("partitionCursors", cursorCount())
+        .put("partitionsWithLag", lagging().count() + pagedOut().lagging())
         .put("totalLag", lag())
         .put("maxTimeLag", lagSeconds())
         .put("state", state())
@@ -198,9 +210,7 @@ public final class GroupView {
     return lagging().anyMatch(cursor -> cursor.alarm() != null);
   }
 
-  Document detail() {
-    var sorted =
-        cursors.stream().sorted(Comparator.comparing(cursor -> cursor.state.partition())).toList();
-    return Document.of("conflation", conflation).rows("partitions", sorted, CursorView::detail);
+  Document detail(Stream<CursorView> listed) {
+    return Document.of("conflation", conflation).put("partitions", listed.map(CursorView::detail));
   }
 }

@@ -3,6 +3,8 @@ package dev.queencell.broker.groups;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.engine.PartitionFilter;
+import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.SegmentReader;
 import dev.queencell.broker.store.SegmentReader.Place;
 import dev.queencell.broker.writer.GroupCalls;
@@ -39,12 +41,37 @@ public record Groups(WriterCalls calls) {
     return new GroupCalls(calls).list(tenant, name).flatMap(this::views);
   }
 
+  /** The cursors of a listed group that a filter chooses, also in paged-out partitions. */
+  Stream<CursorView> cursors(UUID tenant, GroupView group, PartitionFilter filter) {
+    if (filter.equals(PartitionFilter.ALL) && group.pagedOut().count() == 0) {
+      return group.cursors.stream()
+          .sorted(Comparator.comparing(cursor -> cursor.state.partition(), Position::compareNames));
+    }
+    return cursorsOf(new GroupCalls(calls).pages(tenant, group.name, group.queue, filter));
+  }
+
+  private Stream<CursorView> cursorsOf(Stream<List<GroupState>> pages) {
+    return pages.flatMap(this::views).flatMap(page -> page.cursors.stream());
+  }
+
+  /** A group's lagging cursors in memory, and those of the paged-out partitions written first. */
+  private Stream<CursorView> lagging(UUID tenant, GroupView group) {
+    long pagedOut = Math.min(group.pagedOut().lagging(), Limits.LAGGING_PLACES_MAX);
+    return pagedOut == 0
+        ? group.lagging()
+        : Stream.concat(
+            group.lagging(),
+            cursorsOf(new GroupCalls(calls).pagedOutBacklog(tenant, group.name, group.queue))
+                .filter(cursor -> cursor.state.lag() > 0)
+                .limit(pagedOut));
+  }
+
   /** The cursors whose next message has been due at least this long, the oldest first. */
   public List<CursorView> lagging(UUID tenant, long minLagSeconds) {
     var byLag = Comparator.comparingLong(CursorView::lagSeconds);
     var oldest = new PriorityQueue<>(byLag);
     list(tenant, null)
-        .flatMap(GroupView::lagging)
+        .flatMap(group -> lagging(tenant, group))
         .filter(cursor -> cursor.lagSeconds() >= minLagSeconds)
         .forEach(
             cursor -> {

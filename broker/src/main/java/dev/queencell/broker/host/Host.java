@@ -43,6 +43,14 @@ public interface Host {
     return 8;
   }
 
+  /**
+   * How many idle partitions of a queue are never paged out. 0 is for tests: partitions then leave
+   * at once, and are read in tiny pages.
+   */
+  default int idlePartitionsKept() {
+    return Boolean.getBoolean("queencell.pageOutAtOnce") ? 0 : 64;
+  }
+
   /** For tests: whether a tenant is unloaded as soon as nothing of it is under way. */
   default boolean unloadsAtOnce() {
     return Boolean.getBoolean("queencell.unloadAtOnce");

@@ -1,5 +1,6 @@
 package dev.queencell.broker.http;
 
+import dev.queencell.broker.engine.PartitionFilter;
 import dev.queencell.broker.engine.Scope;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.platform.HttpProblem;
@@ -167,5 +168,12 @@ public final class Query {
   /** The queues that the parameters {@code queue}, {@code namespace} and {@code task} select. */
   public Scope scope(UUID tenant) {
     return new Scope(tenant, text("queue"), text("namespace"), text("task"));
+  }
+
+  /** The parameters {@code partitionName} and {@code partitionLimit}. */
+  public PartitionFilter partitionFilter() {
+    return new PartitionFilter(
+        text("partitionName"),
+        Math.clamp(integer("partitionLimit", 0), 0, PartitionFilter.LIMIT_MAX));
   }
 }

@@ -29,6 +29,7 @@ import java.util.UUID;
 public final class Commit {
   public final EntryRows entries = new EntryRows();
   public final OpenRows open = new OpenRows();
+  public final PagingRows paging = new PagingRows();
   public final List<Change> changes = new ArrayList<>();
 
   // New rows.
@@ -135,6 +136,7 @@ public final class Commit {
         && changedCursors.isEmpty()
         && loggedCursors.isEmpty()
         && entries.isEmpty()
+        && paging.states.isEmpty()
         && isPlain();
   }
 

@@ -125,6 +125,7 @@ final class PostgresJournal implements Journal {
       parts.add(Part.of("cursor_log/append", commit.cursorLogStamp, cursors));
     }
     commit.open.addTo(parts);
+    commit.paging.addTo(parts);
     return parts;
   }
 

@@ -4,6 +4,7 @@ import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.store.Rows.PagingRow;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Rows.RateRow;
@@ -21,6 +22,7 @@ import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Reads tenants' rows in one transaction, so that the driver fetches them in pieces. */
 final class PostgresQueues implements StoredQueues {
@@ -36,8 +38,20 @@ final class PostgresQueues implements StoredQueues {
   }
 
   @Override
-  public void queues(List<UUID> tenants, BiConsumer<QueueRow, byte[]> each) throws SQLException {
-    tx.visit("tenant/queues", row -> each.accept(queue(row), row.getBytes("saved")), tenants);
+  public void queues(
+      List<UUID> tenants, BiConsumer<QueueRow, byte[]> each, Consumer<PagingRow> paging)
+      throws SQLException {
+    Tx.Visitor visitor =
+        row -> {
+          each.accept(queue(row), row.getBytes("saved"));
+          var state = row.getBytes("paging");
+          if (state != null) {
+            var times =
+                Stream.of((Long[]) row.getArray("times").getArray()).mapToLong(Long::longValue);
+            paging.accept(new PagingRow(row.getLong("id"), state, times.toArray()));
+          }
+        };
+    tx.visit("tenant/queues", visitor, tenants);
   }
 
   private static QueueRow queue(ResultSet row) throws SQLException {
@@ -77,7 +91,7 @@ final class PostgresQueues implements StoredQueues {
     tx.each("tenant/partitions", PostgresQueues::partition, each, queueIds);
   }
 
-  private static StoredPartition partition(ResultSet row) throws SQLException {
+  static StoredPartition partition(ResultSet row) throws SQLException {
     return new StoredPartition(
         new PartitionRow(
             row.getLong("id"),
@@ -105,26 +119,29 @@ final class PostgresQueues implements StoredQueues {
       Consumer<RateRow> rates,
       Consumer<RetryRow> retries)
       throws SQLException {
-    Tx.Visitor visitor =
-        row -> {
-          var cursor = cursor(row);
-          each.accept(cursor);
-          int unanswered = row.getInt("unanswered");
-          if (!row.wasNull()) {
-            retries.accept(
-                new RetryRow(
-                    cursor.partitionId(),
-                    cursor.groupId(),
-                    unanswered,
-                    row.getLong("singly_up_to"),
-                    row.getLong("retry_at_micros")));
-          }
-          var log = row.getBytes("rate_log");
-          if (log != null) {
-            rates.accept(new RateRow(cursor.partitionId(), cursor.groupId(), log));
-          }
-        };
-    tx.visit("tenant/cursors", visitor, partitionIds);
+    tx.visit("tenant/cursors", cursorVisitor(each, rates, retries), partitionIds);
+  }
+
+  static Tx.Visitor cursorVisitor(
+      Consumer<CursorRow> each, Consumer<RateRow> rates, Consumer<RetryRow> retries) {
+    return row -> {
+      var cursor = cursor(row);
+      each.accept(cursor);
+      int unanswered = row.getInt("unanswered");
+      if (!row.wasNull()) {
+        retries.accept(
+            new RetryRow(
+                cursor.partitionId(),
+                cursor.groupId(),
+                unanswered,
+                row.getLong("singly_up_to"),
+                row.getLong("retry_at_micros")));
+      }
+      var log = row.getBytes("rate_log");
+      if (log != null) {
+        rates.accept(new RateRow(cursor.partitionId(), cursor.groupId(), log));
+      }
+    };
   }
 
   private static CursorRow cursor(ResultSet row) throws SQLException {

@@ -7,6 +7,7 @@ import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.FencedSession;
 import dev.queencell.broker.store.KeyReader;
+import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader;
@@ -62,6 +63,11 @@ public record PostgresStorage(Database database, CommitWatch watch) implements S
     @Override
     public StoredQueues queues() throws SQLException {
       return new PostgresQueues(session);
+    }
+
+    @Override
+    public PagedRows paged() {
+      return new PostgresPagedRows(new Tx(session, SQL));
     }
 
     @Override

@@ -3,6 +3,7 @@ package dev.queencell.broker.journal;
 import dev.queencell.broker.store.DeferredRows;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.SegmentReader.Source;
 import dev.queencell.broker.store.StoredKeys;
 import dev.queencell.broker.store.StoredSegments;
@@ -31,6 +32,8 @@ public interface Storage {
 
     /** The rows of absent tenants; the caller closes the result before any other read. */
     StoredQueues queues() throws SQLException;
+
+    PagedRows paged() throws SQLException;
 
     /** The transaction keys of one partition. */
     StoredKeys keys(Source partition) throws SQLException;

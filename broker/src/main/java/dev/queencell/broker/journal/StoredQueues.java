@@ -4,6 +4,7 @@ import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.store.Rows.PagingRow;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Rows.RateRow;
@@ -31,10 +32,17 @@ public interface StoredQueues extends AutoCloseable {
   record FormerId(UUID tenant, UUID formerId, UUID partitionId) {}
 
   /** Visits the queues of some tenants, oldest first, each with its saved state or null. */
-  void queues(List<UUID> tenants, BiConsumer<QueueRow, byte[]> each) throws SQLException;
+  default void queues(List<UUID> tenants, BiConsumer<QueueRow, byte[]> each) throws SQLException {
+    queues(tenants, each, _ -> {});
+  }
+
+  /** The same with the row of each queue that has paged out partitions. */
+  void queues(List<UUID> tenants, BiConsumer<QueueRow, byte[]> each, Consumer<PagingRow> paging)
+      throws SQLException;
 
   void groups(long[] queueIds, Consumer<GroupRow> each) throws SQLException;
 
+  /** Visits the partitions that are not paged out. */
   void partitions(long[] queueIds, Consumer<StoredPartition> each) throws SQLException;
 
   /**
@@ -52,6 +60,7 @@ public interface StoredQueues extends AutoCloseable {
 
   void openMessages(long[] partitionIds, Consumer<OpenRow> each) throws SQLException;
 
+  /** The paged-out partitions of a queue count together, as partition 0. */
   List<DeadLetterSum> deadLetterSums(long[] queueIds) throws SQLException;
 
   /** Visits the former ids that have not expired; each tenant's ascend. */

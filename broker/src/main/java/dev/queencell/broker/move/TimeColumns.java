@@ -20,6 +20,9 @@ final class TimeColumns {
           timestamp(column);
       // Only SQS queues set the first field, and only other queues the second.
       case "queues.options" -> inJson(column, "(?:purged|orphaned)AtMicros", "jsonb");
+
+      case "paged_queues.times" ->
+          SQL.named("tables/shifted_array").formatted(micros("micros", "micros", "true"), column);
       case "entries.attributes" -> inJson(column, "atMicros", "text");
       // The end of a stream's window is the client's time.
       case "entries.due_at_micros" -> micros(column, "updated_at_micros", "kind <> 'stream'");

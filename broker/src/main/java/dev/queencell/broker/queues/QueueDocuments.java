@@ -7,6 +7,7 @@ import dev.queencell.broker.http.MessageCounts;
 import dev.queencell.broker.http.OptionsDocument;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The documents of the management routes. A key of Queen MQ's API whose value nobody counts here is
@@ -55,17 +56,17 @@ record QueueDocuments(QueueView queue) {
     return row().put("messages", totals());
   }
 
-  Document detail() {
+  Document detail(Stream<PartitionView> partitions) {
     var options = OptionsDocument.of(queue.options());
     return identity()
         .put("options", options.put("namespace", queue.namespace()).put("task", queue.task()))
         .put("enforced", enforced())
-        .rows("partitions", queue.partitions(), QueueDocuments::detailOf)
+        .put("partitions", partitions.map(QueueDocuments::detailOf))
         .put("totals", totals())
         .putAll(storage());
   }
 
-  Document status() {
+  Document status(Stream<PartitionView> partitions) {
     var options = queue.options();
     var config =
         Document.of("leaseTime", options.leaseTime())
@@ -75,15 +76,16 @@ record QueueDocuments(QueueView queue) {
             .put("delayedProcessing", options.delayedProcessing())
             .put("windowBuffer", options.windowBuffer());
     return Document.of("queue", identity().put("config", config))
-        .rows("partitions", queue.partitions(), QueueDocuments::statusOf)
+        .put("partitions", partitions.map(QueueDocuments::statusOf))
         .put("totals", totals());
   }
 
   /** The backlog of a partition. A message that waits for its retry is pending and not ready. */
   record Depth(String partition, long pending, long processing, long ready) {
     static Depth of(PartitionView partition) {
-      long ready = Math.max(0, partition.pending() - partition.processing() - partition.waiting());
-      return new Depth(partition.name(), partition.pending(), partition.processing(), ready);
+
+      return new Depth(
+          partition.name(), partition.pending(), partition.processing(), partition.ready());
     }
   }
 
@@ -92,22 +94,18 @@ record QueueDocuments(QueueView queue) {
    *
    * @param group the group it was counted for, or null
    */
-  Document depth(String group) {
-    var partitions = queue.partitions().stream().map(Depth::of).toList();
-    long pendingPartitions = partitions.stream().filter(depth -> depth.pending > 0).count();
-    long readyPartitions = partitions.stream().filter(depth -> depth.ready > 0).count();
-    long ready = partitions.stream().mapToLong(Depth::ready).sum();
+  Document depth(String group, Stream<PartitionView> partitions) {
     return Document.of("queue", queue.name())
         .put("group", group)
         .put("pending", queue.pending())
         .put("processing", queue.processing())
-        .put("ready", ready)
-        .put("partitionsPending", pendingPartitions)
-        .put("partitionsReady", readyPartitions)
+        .put("ready", queue.ready())
+        .put("partitionsPending", queue.pendingPartitions())
+        .put("partitionsReady", queue.readyPartitions())
         .put("conflation", queue.conflation())
-        .put("effectivePending", queue.conflation() ? pendingPartitions : queue.pending())
-        .put("effectiveReady", queue.conflation() ? readyPartitions : ready)
-        .put("partitions", partitions);
+        .put("effectivePending", queue.conflation() ? queue.pendingPartitions() : queue.pending())
+        .put("effectiveReady", queue.conflation() ? queue.readyPartitions() : queue.ready())
+        .put("partitions", partitions.map(Depth::of));
   }
 
   /** The options that are stored with a default which is not enforced, and that were asked for. */

@@ -1,16 +1,22 @@
 package dev.queencell.broker.queues;
 
 import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.engine.PartitionFilter;
+import dev.queencell.broker.engine.QueueView.PartitionView;
 import dev.queencell.broker.engine.TenantTotals;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Page;
 import dev.queencell.broker.http.Query;
+import dev.queencell.broker.http.StoredPage;
 import dev.queencell.broker.http.Window;
+import dev.queencell.broker.writer.QueueCalls;
 import java.util.UUID;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 
 /**
  * {@code /api/v1/resources/queues} and {@code /api/v1/status/queues}: lists queues, and shows their
@@ -19,17 +25,21 @@ import java.util.function.ToLongFunction;
  * @param stateBytes the stored bytes of a tenant's keys, timers and streams
  */
 public record QueueRoutes(
-    Engine engine, ToLongFunction<UUID> stateBytes, Function<UUID, TenantTotals> sums) {
+    Engine engine,
+    QueueCalls commands,
+    ToLongFunction<UUID> stateBytes,
+    Function<UUID, TenantTotals> sums) {
   private static final String ONE = "/api/v1/resources/queues/{queue}";
   private static final String STATUS = "/api/v1/status/queues";
   private static final int LIMIT_DEFAULT = 100;
 
   public void register(ApiRoutes routes) {
     routes.get("/api/v1/resources/queues", request -> list(request.tenant()));
-    routes.get(ONE, request -> new QueueDocuments(request.queue(null)).detail());
+    routes.get(ONE, request -> withPartitions(request, null, QueueDocuments::detail));
     routes.get(ONE + "/depth", this::depth);
     routes.get(STATUS, request -> statuses(request.tenant(), request.query()));
-    routes.get(STATUS + "/{queue}", request -> new QueueDocuments(request.queue(null)).status());
+    routes.get(
+        STATUS + "/{queue}", request -> withPartitions(request, null, QueueDocuments::status));
   }
 
   private Document list(UUID tenant) {
@@ -59,8 +69,29 @@ public record QueueRoutes(
         .put("pagination", pagination.put("total", found.size()));
   }
 
-  private Document depth(ApiRequest request) {
+  private Object depth(ApiRequest request) {
     var group = request.query().storable("group");
-    return new QueueDocuments(request.queue(group)).depth(group);
+    return withPartitions(request, group, (queue, partitions) -> queue.depth(group, partitions));
+  }
+
+  /** A document that lists partitions. With paged-out partitions it is sent in pieces. */
+  private Object withPartitions(
+      ApiRequest request,
+      String group,
+      BiFunction<QueueDocuments, Stream<PartitionView>, Document> describe) {
+    var filter = request.query().partitionFilter();
+    var queue = request.queue(group);
+    var documents = new QueueDocuments(queue);
+    return filter.equals(PartitionFilter.ALL) && queue.partitions().size() >= queue.partitionCount()
+        ? describe.apply(documents, queue.partitions().stream())
+        : StoredPage.object(
+            Stream.of(
+                describe
+                    .apply(
+                        documents,
+                        commands.partitions(request.tenant(), queue.name(), group, filter))
+                    .putUnlessNull(
+                        "partitionCount",
+                        filter.equals(PartitionFilter.ALL) ? null : queue.partitionCount())));
   }
 }

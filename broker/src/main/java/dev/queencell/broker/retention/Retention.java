@@ -36,6 +36,9 @@ public final class Retention implements Runnable {
   /** One kind of clean-up runs for so long before retention turns to the next. */
   private static final long RECLAIM_NANOS = 1_000_000_000L;
 
+  /** The wait for the next page of partitions that are paged out and due. */
+  private static final long NEXT_PAGE_MS = 250;
+
   private static final long JOIN_MS = 3_000;
 
   /** Losing the last deletions in a crash costs nothing; waiting for the disk would. */
@@ -109,6 +112,7 @@ public final class Retention implements Runnable {
         done &= attempt(this::compact);
         boolean more = writer.hasOrphanedRows() || tracesDue || compaction.isUnderWay();
         waitMs = done && more ? 0 : config.intervalMs();
+        waitMs = writer.takePagedIn() ? Math.min(waitMs, NEXT_PAGE_MS) : waitMs;
       }
     } catch (OwnershipLostException | InterruptedException e) {
       // The next term has a retention of its own.

@@ -39,6 +39,12 @@ public final class Rows {
   /** A new partition. */
   public record PartitionRow(long id, long queueId, String name, long createdAtMicros) {}
 
+  /** A partition that leaves memory, in an epoch of its queue. */
+  public record PagedRow(long partitionId, Contents contents, long epoch, long usedMicros) {}
+
+  /** What a queue knows of its paged-out partitions; only the writer reads state and times. */
+  public record PagingRow(long queueId, byte[] state, long[] times) {}
+
   /** The highest ids in use; the owner counts on from here. */
   public record HighestIds(long queueId, long partitionId, long groupId) {}
 

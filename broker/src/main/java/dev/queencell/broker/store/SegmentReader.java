@@ -145,8 +145,9 @@ public final class SegmentReader implements StoredSegments {
   }
 
   @Override
-  public Map<Long, Long> firstOffsetsSince(long queueId, long sinceMicros) throws SQLException {
-    return tx.byId("seed_offsets", row -> row.getLong(2), queueId, sinceMicros);
+  public Map<Long, Long> firstOffsetsSince(long[] partitionIds, long sinceMicros)
+      throws SQLException {
+    return tx.byId("seed_offsets", row -> row.getLong(2), partitionIds, sinceMicros);
   }
 
   @Override

@@ -24,7 +24,7 @@ public interface StoredSegments {
   Optional<Segment> newest(long partitionId, long before, long notAfterMicros) throws SQLException;
 
   /** For each partition of a queue that got messages since an instant: the first such offset. */
-  Map<Long, Long> firstOffsetsSince(long queueId, long sinceMicros) throws SQLException;
+  Map<Long, Long> firstOffsetsSince(long[] partitionIds, long sinceMicros) throws SQLException;
 
   /**
    * The first offset of {@code [from, to)} whose segment was written at {@code sinceMicros} or

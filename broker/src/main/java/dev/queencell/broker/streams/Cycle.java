@@ -1,6 +1,7 @@
 package dev.queencell.broker.streams;
 
 import dev.queencell.broker.engine.Destination;
+import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.StreamAck;
@@ -15,6 +16,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -67,6 +70,12 @@ final class Cycle implements Rider {
   public List<EntryKey> keys() {
     return Stream.concat(Stream.of(queryKey), body.changes().stream().map(CycleBody.Change::key))
         .toList();
+  }
+
+  @Override
+  public void partitions(BiConsumer<String, String> named, Consumer<PartitionId> numbered) {
+    numbered.accept(address.partitionId());
+    body.pushes().forEach(item -> named.accept(item.queue(), item.partition()));
   }
 
   @Override

@@ -1,6 +1,7 @@
 package dev.queencell.broker.timers;
 
 import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.entries.DueEntries;
 import dev.queencell.broker.http.Meters;
 import dev.queencell.broker.maintenance.Maintenance;
@@ -14,6 +15,8 @@ import dev.queencell.broker.writer.WriterCalls;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -97,6 +100,17 @@ public final class Firing implements Rider {
     var own = timers.stream().map(due -> due.entry().key());
     return (hasSchedules ? Stream.concat(own, Stream.of(ScheduleTotals.key(tenant))) : own)
         .toList();
+  }
+
+  @Override
+  public void partitions(BiConsumer<String, String> named, Consumer<PartitionId> numbered) {
+    for (var due : timers) {
+      named.accept(due.message().queue(), due.message().partition());
+      var last = due.runs() == null ? null : due.timer().schedule().lastRun();
+      if (last != null) {
+        named.accept(due.message().queue(), last.partition());
+      }
+    }
   }
 
   @Override

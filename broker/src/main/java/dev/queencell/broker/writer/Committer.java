@@ -36,6 +36,7 @@ final class Committer {
   volatile long cacheBytes;
 
   volatile long partitionCount;
+  volatile long pagedOutCount;
 
   private boolean stopping;
 
@@ -116,6 +117,7 @@ final class Committer {
   private void followCommit(Commit rows) {
     cacheBytes = parts.cache.bytes();
     partitionCount = parts.directory.partitionCount();
+    pagedOutCount = parts.directory.pagedOutCount();
     parts.shares.ledgerHolds(parts.ledger.use().used());
     parts.dedup.budget.trim();
     parts.entries.closed(parts.stage::whenDurable);

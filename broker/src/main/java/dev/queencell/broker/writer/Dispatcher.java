@@ -52,6 +52,10 @@ final class Dispatcher implements WriterWork.Processor {
       work.refuse(refusal != null ? refusal : EngineUnavailableException.diskFull());
       return;
     }
+    if (parts.lookups.holds(work, this::lookedUp)) {
+      held.add(work);
+      return;
+    }
     try {
       if (work instanceof PopWork pop) {
         if (pop.request.leaseId() != null) {
@@ -170,6 +174,15 @@ final class Dispatcher implements WriterWork.Processor {
     processHeld(work);
   }
 
+  private void lookedUp(Work work) {
+    if (work instanceof WriterTask<?> task && task.flushes) {
+      held.remove(work);
+      repeated.add(work);
+    } else {
+      processHeld(work);
+    }
+  }
+
   private void processHeld(Work work) {
     held.remove(work);
     try {
@@ -192,9 +205,12 @@ final class Dispatcher implements WriterWork.Processor {
   }
 
   boolean isWaitedFor(UUID tenant) {
-    return parts.discovery.hasWaiting(tenant)
-        || Stream.concat(held.stream(), repeated.stream())
-            .anyMatch(work -> work.tenant.equals(tenant));
+    return parts.discovery.hasWaiting(tenant) || waitingOf(tenant).findAny().isPresent();
+  }
+
+  Stream<Work> waitingOf(UUID tenant) {
+    return Stream.concat(held.stream(), repeated.stream())
+        .filter(work -> work.tenant.equals(tenant));
   }
 
   /** Takes the first work to repeat whose tenant need not be loaded first; null for none. */

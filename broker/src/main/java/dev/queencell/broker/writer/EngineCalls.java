@@ -302,7 +302,7 @@ public abstract class EngineCalls implements Engine {
   @Override
   public List<QueueView> queues(UUID tenant) {
     var views =
-        calls.onWriter(
+        calls.onSums(
             tenant,
             writer ->
                 writer.directory.queuesOf(tenant).stream()
@@ -313,12 +313,16 @@ public abstract class EngineCalls implements Engine {
 
   @Override
   public Optional<QueueView> queue(UUID tenant, String queue, String group) {
-    return calls.onQueue(tenant, queue, found -> QueueViews.of(found, group, true, timeline()));
+    return calls.onSums(
+        tenant,
+        writer ->
+            Optional.ofNullable(writer.directory.find(tenant, queue))
+                .map(found -> QueueViews.of(found, group, true, timeline())));
   }
 
   @Override
   public boolean isUsed(UUID tenant, String queue) {
-    return calls.onQueue(tenant, queue, found -> !found.partitions.isEmpty()).orElse(false);
+    return calls.onQueue(tenant, queue, found -> found.partitionCount() > 0).orElse(false);
   }
 
   @Override

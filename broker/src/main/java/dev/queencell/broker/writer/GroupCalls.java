@@ -6,14 +6,17 @@ import dev.queencell.broker.engine.GroupCommands.ListedBacklogs;
 import dev.queencell.broker.engine.GroupCommands.Outcome;
 import dev.queencell.broker.engine.GroupCommands.QueueBacklog;
 import dev.queencell.broker.engine.GroupState;
-import dev.queencell.broker.store.SegmentReader;
+import dev.queencell.broker.engine.PartitionFilter;
+import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.store.PagedRows.Order;
+import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.TenantSummary;
 import dev.queencell.broker.writer.admin.DeferredSweep;
 import dev.queencell.broker.writer.admin.GroupStates;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.DeadLetterFiling;
+import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.state.Partition;
-import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.Seek;
 import java.time.Instant;
 import java.util.HashMap;
@@ -24,6 +27,7 @@ import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
@@ -42,8 +46,33 @@ public record GroupCalls(WriterCalls calls) {
    * @param name null for all
    */
   public Stream<List<GroupState>> list(UUID tenant, String name) {
-    return calls.onWriter(tenant, writer -> writer.groupStates.steps(tenant, name)).stream()
+    return calls.onSums(tenant, writer -> writer.groupStates.steps(tenant, name)).stream()
         .map(names -> copy(tenant, names));
+  }
+
+  /** A group once for each page of the partitions that a filter chooses, with its cursors there. */
+  public Stream<List<GroupState>> pages(
+      UUID tenant, String group, String queue, PartitionFilter filter) {
+    return new PartitionLists(calls, tenant, queue).of(filter, group, stateOf(group));
+  }
+
+  /** The same for the paged-out partitions, from the first in which the group may lag. */
+  public Stream<List<GroupState>> pagedOutBacklog(UUID tenant, String group, String queue) {
+    var after =
+        calls.onQueue(tenant, queue, found -> found.pagedOut.backlogAfter(found.groups.get(group)));
+    return new PartitionLists(calls, tenant, queue)
+        .pages(Order.LAST_WRITE, after.orElse(Position.END), stateOf(group));
+  }
+
+  private static PartitionLists.Copier<List<GroupState>> stateOf(String name) {
+    return (writer, queue, page) ->
+        Stream.ofNullable(queue.groups.get(name))
+            .map(group -> writer.groupStates.in(group, page))
+            .toList();
+  }
+
+  private static Consumer<PartitionNames> partitionOf(CursorKey key) {
+    return names -> names.add(key.queue(), key.partition());
   }
 
   private List<GroupState> copy(UUID tenant, List<GroupStates.Name> names) {
@@ -115,9 +144,11 @@ public record GroupCalls(WriterCalls calls) {
    */
   public Outcome deadLetter(CursorKey key, long offset, String cause) {
     var lookup = new DeadLetterFiling.Lookup();
-    return calls.inSteps(
-        key.tenant(),
-        (writer, work) -> writer.groupAdmin.deadLetter(key, offset, cause, lookup, work));
+    WriterTask.Steps<Outcome> steps =
+        (writer, work) -> writer.groupAdmin.deadLetter(key, offset, cause, lookup, work);
+    return WriterCalls.joined(
+        calls.submit(
+            key.tenant(), () -> new WriterTask<>(key.tenant(), steps).using(partitionOf(key))));
   }
 
   /**
@@ -126,7 +157,8 @@ public record GroupCalls(WriterCalls calls) {
    * @param leaseId null for whichever lease there is
    */
   public Outcome endLease(CursorKey key, UUID leaseId) {
-    return calls.onWriter(key.tenant(), writer -> writer.groupAdmin.endLease(key, leaseId));
+    return calls.onPartitions(
+        key.tenant(), partitionOf(key), writer -> writer.groupAdmin.endLease(key, leaseId));
   }
 
   /**
@@ -149,35 +181,57 @@ public record GroupCalls(WriterCalls calls) {
    * @return the number of partitions; 0 when the queue or the partition is missing
    */
   public int seek(CursorKey key, Instant from, int groupsMax) {
-    var tenant = key.tenant();
-    var group = key.group();
-    var queue = key.queue();
-    var partition = key.partition();
-    var ends =
-        calls.onWriter(
-            tenant, writer -> ends(writer.directory.find(tenant, queue), partition, group));
-    var starts = new HashMap<Long, Long>();
-    ends.forEach(end -> starts.put(end.partition, end.next));
     long since = from == null ? Long.MAX_VALUE : Cursors.micros(from, calls.timeline());
-    if (from != null && !ends.isEmpty()) {
-      var one = ends.getFirst();
+    return seek(
+        key,
+        since,
+        groupsMax,
+        ids -> calls.readSegments(reader -> reader.firstOffsetsSince(ids, since)));
+  }
 
-      if (partition == null) {
-        starts.putAll(calls.readSegments(reader -> reader.firstOffsetsSince(one.queue, since)));
-      } else {
-        var source = SegmentReader.Source.of(one.partition);
-        starts.put(
-            one.partition,
-            calls.readSegments(reader -> reader.firstSince(source, one.first, one.next, since)));
-      }
-    }
+  /** The same with a function that reads the first offsets of partitions since that time. */
+  int seek(CursorKey key, long since, int groupsMax, Function<long[], Map<Long, Long>> offsets) {
+    var tenant = key.tenant();
+    var found = calls.onPartitions(tenant, partitionOf(key), writer -> survey(writer, key, since));
+    var starts = starts(found, since, offsets);
     var seek =
-        new Seek(since, ends.stream().anyMatch(end -> starts.get(end.partition) <= end.passed));
-    return move(key, starts, seek, groupsMax);
+        new Seek(
+            since,
+            found.repeatsPagedOut
+                || found.ends.stream().anyMatch(end -> starts.get(end.partition) <= end.passed));
+    if (found.pagedOut == 0) {
+      return move(key, found.queueId, starts, seek, groupsMax);
+    }
+    // Partitions may have come or left since. Those in memory at this instant are moved one by one.
+    var rest =
+        calls.onWriter(
+            tenant,
+            writer ->
+                writer.groupAdmin.movePagedOut(key, seek, groupsMax)
+                    ? survey(writer, key, since)
+                    : null);
+    if (rest == null) {
+      throw GroupCommands.tooManyGroups(groupsMax);
+    }
+    return rest.pagedOut + move(key, rest.queueId, starts(rest, since, offsets), seek, groupsMax);
+  }
+
+  private static Map<Long, Long> starts(
+      Survey found, long since, Function<long[], Map<Long, Long>> offsets) {
+    var starts = new HashMap<Long, Long>();
+    found.ends.forEach(end -> starts.put(end.partition, end.next));
+    if (since != Long.MAX_VALUE) {
+      found.ends.stream()
+          .gather(Gatherers.windowFixed(PARTITIONS_PER_MOVE))
+          .forEach(
+              some ->
+                  starts.putAll(offsets.apply(some.stream().mapToLong(Ends::partition).toArray())));
+    }
+    return starts;
   }
 
   /** The steps of a seek, given the next offset to deliver for each partition's number. */
-  int move(CursorKey key, Map<Long, Long> starts, Seek seek, int groupsMax) {
+  int move(CursorKey key, long queueId, Map<Long, Long> starts, Seek seek, int groupsMax) {
     var tenant = key.tenant();
     Function<Partition, Long> committed =
         found -> starts.containsKey(found.id) ? starts.get(found.id) - 1 : null;
@@ -188,7 +242,10 @@ public record GroupCalls(WriterCalls calls) {
     for (int done = 0; done < all.size(); ) {
       var some = all.subList(done, Math.min(all.size(), done + PARTITIONS_PER_MOVE));
       var step =
-          calls.onWriter(tenant, writer -> writer.groupAdmin.move(key, some, seek, groupsMax));
+          calls.onPartitions(
+              tenant,
+              names -> some.forEach(start -> names.add(new PartitionId(queueId, start.getKey()))),
+              writer -> writer.groupAdmin.move(key, some, seek, groupsMax));
       if (step == null) {
         throw GroupCommands.tooManyGroups(groupsMax);
       }
@@ -239,25 +296,33 @@ public record GroupCalls(WriterCalls calls) {
     return copies.values().stream().mapToLong(Long::longValue).sum();
   }
 
-  /**
-   * A partition's first kept and next offset at one moment, and the last one that a group has had.
-   */
-  private record Ends(long queue, long partition, long first, long next, long passed) {}
+  /** A partition's next offset at one moment, and the last one that a group has had. */
+  private record Ends(long partition, long next, long passed) {}
 
-  private static List<Ends> ends(Queue queue, String partitionName, String groupName) {
+  /** The partitions of a seek: those in memory, and the number of the others. */
+  private record Survey(long queueId, List<Ends> ends, int pagedOut, boolean repeatsPagedOut) {}
+
+  private static Survey survey(WriterParts writer, CursorKey key, long since) {
+    var queue = writer.directory.find(key.tenant(), key.queue());
     if (queue == null) {
-      return List.of();
+      return new Survey(0, List.of(), 0, false);
     }
-
-    return queue.partitions.values().stream()
-        .filter(partition -> partitionName == null || partition.name.equals(partitionName))
-        .map(
-            found -> {
-              var cursor = found.cursor(groupName);
-              long passed = cursor == null ? -1 : cursor.passedByPops();
-              return new Ends(queue.id, found.id, found.firstOffset, found.nextOffset, passed);
-            })
-        .toList();
+    boolean isWhole = key.partition() == null;
+    var partitions =
+        isWhole
+            ? queue.partitions.values().stream()
+            : Stream.ofNullable(queue.partitions.get(key.partition()));
+    var ends =
+        partitions.map(
+            one -> {
+              var cursor = one.cursor(key.group());
+              return new Ends(one.id, one.nextOffset, cursor == null ? -1 : cursor.passedByPops());
+            });
+    return new Survey(
+        queue.id,
+        ends.toList(),
+        isWhole ? queue.partitionCount() - queue.partitions.size() : 0,
+        isWhole && queue.pagedOut.isPast(queue.groups.get(key.group()), since));
   }
 
   /**

@@ -21,9 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
-import java.util.stream.LongStream;
 
 /**
  * The views of what happens to queues, and the commands that record it: counts by minute, and
@@ -64,31 +62,9 @@ public record HistoryCalls(WriterCalls calls) {
 
   /** How alive the partitions of each queue of a scope are. */
   public List<Liveness> liveness(Scope scope) {
-    return ofEach(scope, this::liveness);
-  }
-
-  private Liveness liveness(long now, Queue queue) {
-    var timeline = calls.timeline();
-    var partitions = queue.partitions.values();
-    var created = partitions.stream().mapToLong(partition -> partition.createdAtMicros).toArray();
-    var written = partitions.stream().mapToLong(partition -> partition.newestAtMicros).toArray();
-    var writes = LongStream.of(written).filter(micros -> micros > 0).summaryStatistics();
-    return new Liveness(
-        queue.key.name(),
-        queue.namespace,
-        queue.task,
-        partitions.size(),
-        countSince(written, now - TimeUnit.HOURS.toMicros(1)),
-        countSince(written, now - TimeUnit.DAYS.toMicros(1)),
-        countSince(written, now - TimeUnit.DAYS.toMicros(7)),
-        countSince(created, now - TimeUnit.DAYS.toMicros(1)),
-        writes.getCount() == 0 ? null : timeline.instant(writes.getMin()),
-        writes.getCount() == 0 ? null : timeline.instant(writes.getMax()),
-        QueueViews.of(queue, timeline).pending());
-  }
-
-  private static long countSince(long[] times, long sinceMicros) {
-    return LongStream.of(times).filter(micros -> micros >= sinceMicros).count();
+    return ofEach(scope, (now, queue) -> new LivenessCount(queue, now, calls.timeline())).stream()
+        .map(count -> count.finish(calls))
+        .toList();
   }
 
   /**
@@ -157,8 +133,7 @@ public record HistoryCalls(WriterCalls calls) {
     if (term.disk.refuses(tenant)) {
       throw EngineUnavailableException.diskFull();
     }
-    return term.call(
-        tenant,
+    WriterTask.Body<Optional<UUID>> store =
         writer -> {
           if (owned && writer.directory.find(tenant, place) == null) {
             return Optional.empty();
@@ -166,7 +141,9 @@ public record HistoryCalls(WriterCalls calls) {
           var queue = writer.directory.find(tenant, place.queue());
           long queueId = queue == null ? 0 : queue.id;
           return Optional.of(write(writer.commit, term.tenants, tenant, trace, queueId));
-        });
+        };
+    return WriterCalls.joined(
+        term.start(WriterTask.of(tenant, store).using(names -> names.add(owned ? place : null))));
   }
 
   private static UUID write(

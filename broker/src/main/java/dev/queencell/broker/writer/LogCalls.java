@@ -1,21 +1,24 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.LogView;
+import dev.queencell.broker.engine.PartitionFilter;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PartitionState;
 import dev.queencell.broker.engine.PartitionWrite;
 import dev.queencell.broker.engine.PartitionWrite.SortKey;
 import dev.queencell.broker.engine.Readers;
 import dev.queencell.broker.engine.Scope;
+import dev.queencell.broker.store.PagedRows.Order;
+import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.intake.AppendWatch;
 import dev.queencell.broker.writer.state.FormerIds;
 import dev.queencell.broker.writer.state.Partition;
-import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.platform.sql.Statements;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -23,8 +26,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -38,10 +43,14 @@ public record LogCalls(WriterCalls calls) {
   /** Partitions that one question walks over. */
   private static final int VISITED_MAX = 100_000;
 
-  private static final Comparator<Partition> WRITTEN_LAST_FIRST =
-      Comparator.<Partition>comparingLong(partition -> partition.newestAtMicros)
-          .thenComparingLong(partition -> partition.id)
-          .reversed();
+  private static final Comparator<Written> WRITTEN_LAST_FIRST =
+      Comparator.comparingLong(Written::micros).thenComparingLong(one -> one.state.id()).reversed();
+
+  private record Written(long micros, PartitionState state) {}
+
+  /** The partitions that a listing has found, and the queues that have paged-out ones. */
+  private record Candidates(
+      TreeSet<Written> newest, List<String> pagedQueues, Readers.Mode mode, boolean complete) {}
 
   /**
    * The partitions of a scope that were written last.
@@ -49,13 +58,39 @@ public record LogCalls(WriterCalls calls) {
    * @param name of the partitions; null for all
    */
   public PartitionState.Listing partitions(Scope scope, String name, int partitionsMax) {
-    return calls.onWriter(
-        scope.tenant(), writer -> partitions(writer.directory, scope, name, partitionsMax));
+    var tenant = scope.tenant();
+    var found =
+        calls.onWriter(tenant, writer -> candidates(writer.directory, scope, name, partitionsMax));
+    PartitionLists.Copier<List<Written>> copier =
+        (_, _, page) ->
+            page.stream().filter(one -> one.retained() > 0).map(LogCalls::written).toList();
+    boolean complete = found.complete;
+    for (var queue : found.pagedQueues) {
+      var lists = new PartitionLists(calls, tenant, queue);
+      if (name == null) {
+        var page =
+            lists.page(Order.LAST_WRITE_DESCENDING, Position.END, partitionsMax + 1, false, copier);
+        page.ifPresent(one -> found.newest.addAll(one.value()));
+        complete &= page.map(PartitionLists.Copied::next).isEmpty();
+      } else {
+        lists.of(new PartitionFilter(name, 0), null, copier).forEach(found.newest::addAll);
+      }
+      for (; found.newest.size() > partitionsMax; complete = false) {
+        found.newest.removeLast();
+      }
+    }
+    return new PartitionState.Listing(
+        found.newest.stream().map(Written::state).toList(), found.mode, complete);
   }
 
-  private static PartitionState.Listing partitions(
+  private static Written written(Partition partition) {
+    return new Written(partition.newestAtMicros, stateOf(partition));
+  }
+
+  private static Candidates candidates(
       QueueDirectory directory, Scope scope, String name, int partitionsMax) {
     var found = new ArrayList<Partition>();
+    var pagedQueues = new ArrayList<String>();
     var groups = new HashSet<String>();
     int visited = 0;
     for (var queue : directory.queuesOf(scope.tenant())) {
@@ -72,19 +107,25 @@ public record LogCalls(WriterCalls calls) {
                     partition.firstOffset < partition.nextOffset || partition.retained() > 0)
             .forEach(found::add);
         visited += partitions.size();
+        if (queue.pagedOut.sums.stored().messages() > 0) {
+          pagedQueues.add(queue.key.name());
+        }
       }
     }
-    var newest = found.stream().sorted(WRITTEN_LAST_FIRST).limit(partitionsMax);
-    return new PartitionState.Listing(
-        newest.map(LogCalls::stateOf).toList(),
+    var newest =
+        found.stream().map(LogCalls::written).sorted(WRITTEN_LAST_FIRST).limit(partitionsMax);
+    return new Candidates(
+        newest.collect(Collectors.toCollection(() -> new TreeSet<>(WRITTEN_LAST_FIRST))),
+        pagedQueues,
         Readers.Mode.of(groups),
         visited <= VISITED_MAX && found.size() <= partitionsMax);
   }
 
   /** A partition with its readers; empty when it is gone or another tenant's. */
   public Optional<PartitionState.WithReaders> partition(UUID tenant, PartitionId id) {
-    return calls.onWriter(
+    return calls.onPartitions(
         tenant,
+        used -> used.add(id),
         writer ->
             Optional.ofNullable(writer.directory.find(tenant, id))
                 .map(
@@ -94,13 +135,15 @@ public record LogCalls(WriterCalls calls) {
 
   /** Whether a tenant has a partition. */
   public boolean exists(UUID tenant, PartitionId id) {
-    return calls.onWriter(tenant, writer -> writer.directory.find(tenant, id) != null);
+    return calls.onPartitions(
+        tenant, used -> used.add(id), writer -> writer.directory.find(tenant, id) != null);
   }
 
   /** The readers of partitions by their numbers; a partition that is gone is left out. */
   public Map<Long, Readers> readers(UUID tenant, List<PartitionId> ids) {
-    return calls.onWriter(
+    return calls.onPartitions(
         tenant,
+        used -> ids.forEach(used::add),
         writer -> {
           var readers = new HashMap<Long, Readers>();
           for (var id : ids) {
@@ -141,8 +184,9 @@ public record LogCalls(WriterCalls calls) {
    */
   public List<LogView> views(
       UUID tenant, List<LogView.Entry> entries, long bytesMax, CompletableFuture<Void> woken) {
-    return calls.onWriter(
+    return calls.onPartitions(
         tenant,
+        used -> entries.forEach(entry -> used.add(entry.queue(), entry.partition())),
         writer -> {
           var views = new ArrayList<LogView>();
           long bytesLeft = bytesMax;
@@ -221,18 +265,63 @@ public record LogCalls(WriterCalls calls) {
    */
   public Optional<List<PartitionWrite>> writtenSince(
       UUID tenant, String queue, long sinceMicros, SortKey after, int count) {
-    return calls.onQueue(
-        tenant, queue, found -> first(found, calls.timeline(), sinceMicros, after, count));
+    var timeline = calls.timeline();
+    boolean isByName = sinceMicros == PartitionWrite.BY_NAME;
+    var rows = new TreeMap<SortKey, PartitionWrite>();
+    var lists = new PartitionLists(calls, tenant, queue);
+    var from = storedBefore(timeline, sinceMicros, after);
+    for (int stored = 0; from != null && stored < count; ) {
+      var page =
+          lists
+              .page(
+                  isByName ? Order.NAME : Order.LAST_WRITE,
+                  from,
+                  count,
+                  false,
+                  (_, found, partitions) ->
+                      Map.entry(
+                          first(partitions, timeline, sinceMicros, after, count),
+                          first(found.partitions.values(), timeline, sinceMicros, after, count)))
+              .orElse(null);
+      if (page == null) {
+        return Optional.empty();
+      }
+      rows.putAll(page.value().getKey());
+      rows.putAll(page.value().getValue());
+      stored += page.value().getKey().size();
+      from = page.next();
+    }
+    return Optional.of(rows.values().stream().limit(count).toList());
   }
 
-  /** One pass over the partitions: an index by time would cost every push. */
-  private static List<PartitionWrite> first(
-      Queue queue, Timeline timeline, long sinceMicros, SortKey after, int count) {
+  /** A position in the stored order that no partition of a list's next page precedes. */
+  private static Position storedBefore(Timeline timeline, long sinceMicros, SortKey after) {
+    long wanted = Math.max(sinceMicros, after.micros());
+    long low = 0;
+    for (long high = Long.MAX_VALUE / 2; low < high; ) {
+      long middle = (low + high) >>> 1;
+      if (timeline.ascendingMicros(middle) < wanted) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
+    }
+    boolean isTie =
+        sinceMicros == PartitionWrite.BY_NAME || timeline.ascendingMicros(low) == after.micros();
+    // PostgreSQL takes no NUL, and no name has one.
+    return new Position(low, isTie ? after.name().split("\0", 2)[0] : "");
+  }
 
+  /** One pass over some partitions: an index by time of those in memory would cost every push. */
+  private static Map<SortKey, PartitionWrite> first(
+      Collection<Partition> partitions,
+      Timeline timeline,
+      long sinceMicros,
+      SortKey after,
+      int count) {
     var rows = new TreeMap<SortKey, PartitionWrite>();
-    for (var partition : queue.partitions.values()) {
-      long written =
-          timeline.ascendingMicros(Math.max(partition.createdAtMicros, partition.newestAtMicros));
+    for (var partition : partitions) {
+      long written = timeline.ascendingMicros(partition.writtenMicros());
       var place =
           new SortKey(
               sinceMicros == PartitionWrite.BY_NAME ? PartitionWrite.BY_NAME : written,
@@ -249,6 +338,6 @@ public record LogCalls(WriterCalls calls) {
         }
       }
     }
-    return List.copyOf(rows.values());
+    return rows;
   }
 }

@@ -3,6 +3,11 @@ package dev.queencell.broker.writer;
 import static java.util.stream.Collectors.toMap;
 
 import dev.queencell.broker.engine.Inventory;
+import dev.queencell.broker.engine.PartitionFilter;
+import dev.queencell.broker.engine.QueueView.PartitionView;
+import dev.queencell.broker.writer.admin.QueueAdmin;
+import dev.queencell.broker.writer.admin.QueueViews;
+import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.Seek;
 import dev.queencell.platform.sql.Statements;
@@ -15,6 +20,8 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * The commands on queues beyond the engine's own: purge, and the inventories of tenants.
@@ -31,6 +38,24 @@ public record QueueCalls(WriterCalls calls) {
     return calls.onQueue(tenant, queue, found -> found.id);
   }
 
+  /**
+   * A queue's partitions, read page by page as the stream is.
+   *
+   * @param group counts the backlog of this group alone; null for the slowest
+   */
+  public Stream<PartitionView> partitions(
+      UUID tenant, String queue, String group, PartitionFilter filter) {
+    return new PartitionLists(calls, tenant, queue)
+        .of(
+            filter,
+            group,
+            (writer, _, page) ->
+                page.stream()
+                    .map(one -> QueueViews.of(one, group, writer.commit.timeline()))
+                    .toList())
+        .flatMap(List::stream);
+  }
+
   /** Loads a tenant, or throws the refusal that its requests get. */
   public void requireLoadable(UUID tenant) {
     calls.tell(tenant, _ -> {});
@@ -44,42 +69,60 @@ public record QueueCalls(WriterCalls calls) {
    * @return the number of messages; empty when the queue or the partition is missing
    */
   public OptionalLong purge(UUID tenant, String queue, String partition) {
-    var names = calls.onQueue(tenant, queue, found -> names(found, partition)).orElse(null);
-    if (names == null) {
+    var begun =
+        calls.onPartitions(
+            tenant,
+            used -> used.add(queue, partition),
+            writer -> beginPurge(writer.directory.find(tenant, queue), partition));
+    if (begun == null) {
       return OptionalLong.empty();
     }
+    var names = begun.names;
     long deleted =
-        new GroupCalls(calls)
-            .sweepDeferred(
-                tenant,
-                queue,
-                null,
-                found ->
-                    partition == null || partition.equals(found.name) ? found.nextOffset - 1 : null,
-                Seek.TO_THE_END,
-                Long.MAX_VALUE);
+        begun.pagedOutMessages
+            + new GroupCalls(calls)
+                .sweepDeferred(
+                    tenant,
+                    queue,
+                    null,
+                    found ->
+                        partition == null || partition.equals(found.name)
+                            ? found.nextOffset - 1
+                            : null,
+                    Seek.TO_THE_END,
+                    Long.MAX_VALUE);
     for (int from = 0; from < names.size(); ) {
       var some = names.subList(from, Math.min(names.size(), from + PARTITIONS_PER_COMMIT));
-      var step =
-          calls.onWriter(
-              tenant,
-              writer -> {
-                // A first offset never lies inside a segment: what was pushed before is committed
-                // first.
-                writer.committer.flush();
-                return writer.queueAdmin.empty(tenant, queue, some);
-              });
+      var step = empty(tenant, queue, some);
       from += step.partitions();
       deleted += step.messages();
     }
     return OptionalLong.of(deleted);
   }
 
-  private static List<String> names(Queue queue, String partition) {
-    if (partition != null && !queue.partitions.containsKey(partition)) {
+  /** The partitions that a purge has yet to empty, and what the paged-out ones held. */
+  private record Purge(List<String> names, long pagedOutMessages) {}
+
+  /** Null when the queue or the partition is missing. */
+  private static Purge beginPurge(Queue queue, String partition) {
+    if (queue == null || (partition != null && !queue.partitions.containsKey(partition))) {
       return null;
     }
-    return partition == null ? List.copyOf(queue.partitions.keySet()) : List.of(partition);
+    return partition == null
+        ? new Purge(List.copyOf(queue.partitions.keySet()), queue.pagedOut.purge())
+        : new Purge(List.of(partition), 0);
+  }
+
+  private QueueAdmin.Emptied empty(UUID tenant, String queue, List<String> names) {
+    WriterTask.Body<QueueAdmin.Emptied> step =
+        writer -> {
+          // A first offset never lies inside a segment: what was pushed before is committed first.
+          writer.committer.flush();
+          return writer.queueAdmin.empty(tenant, queue, names);
+        };
+    Consumer<PartitionNames> used = all -> names.forEach(name -> all.add(queue, name));
+    return WriterCalls.joined(
+        calls.submit(tenant, () -> WriterTask.of(tenant, step).using(used).flushing()));
   }
 
   /**

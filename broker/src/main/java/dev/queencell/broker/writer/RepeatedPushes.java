@@ -131,8 +131,9 @@ final class RepeatedPushes implements PushWork.Tries {
     }
     // The writer answers after its commit, so all that it has appended can be read.
     var tails =
-        calls.onWriter(
+        calls.onPartitions(
             tenant,
+            names -> tags.keySet().forEach(target -> names.add(target.queue, target.partition)),
             writer -> tails(writer.directory, writer.commit.nowMicros(), tenant, tags.keySet()));
     long deadlineNanos = WriterCalls.deadlineNanos(calls.clock);
     var found = new HashMap<Long, UUID>();

@@ -39,6 +39,11 @@ public final class RetentionCalls {
     return term.parts.retention.nextMicros() <= micros;
   }
 
+  /** Whether partitions have been paged in for retention since the last call. */
+  public boolean takePagedIn() {
+    return term.parts.retention.pagedIn.getAndSet(false);
+  }
+
   /** Begins a round with partitions that have a segment old enough to go. */
   public List<Start> takeDue(int partitionsMax) {
     var due =

@@ -1,10 +1,13 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.Destination;
+import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
+import java.util.function.Consumer;
 
 /**
  * A change of entries that happens with a transaction or not at all. The writer's thread calls the
@@ -43,6 +46,9 @@ public interface Rider {
 
   /** Every key that the rider looks at or changes. */
   List<EntryKey> keys();
+
+  /** Tells every partition that the rider looks at or appends to, by queue and name or by id. */
+  default void partitions(BiConsumer<String, String> named, Consumer<PartitionId> numbered) {}
 
   /** The bytes that the rider adds to a commit, roughly. */
   default long bytes() {

@@ -125,7 +125,7 @@ public final class Term {
    * @param tenant whose turn it takes; null: the broker's own
    */
   <T> CompletableFuture<T> ask(UUID tenant, WriterTask.Body<T> body) {
-    return start(new WriterTask<T>(tenant, (self, work) -> work.finish(body.run(self))));
+    return start(WriterTask.of(tenant, body));
   }
 
   /** The same without a value. */
@@ -262,7 +262,7 @@ public final class Term {
 
   /** The partitions of all tenants, as far as memory and summaries tell. */
   public long storedPartitionCount() {
-    return partitionCount() + ofAbsent(TenantSummary::partitions);
+    return partitionCount() + parts.committer.pagedOutCount + ofAbsent(TenantSummary::partitions);
   }
 
   /** The number of tenants whose queues are not in memory. */

@@ -26,6 +26,7 @@ import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.writer.ack.AckBatch;
 import dev.queencell.broker.writer.ack.AckBatch.Step;
 import dev.queencell.broker.writer.ack.Acknowledgements;
+import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterWork;
 import dev.queencell.broker.writer.intake.Appends;
 import dev.queencell.broker.writer.intake.CapCheck;
@@ -403,5 +404,12 @@ final class TransactionWork extends WriterWork<Outcome> {
   @Override
   public void fail() {
     future.complete(Outcome.refused(Reason.DB_ERROR, Transactions.REFUSED));
+  }
+
+  @Override
+  public void namePartitions(PartitionNames names) {
+    pushes().forEach(names::addOf);
+    batches.keySet().forEach(batch -> names.add(batch.partitionId));
+    riders.forEach(rider -> rider.partitions(names::add, names::add));
   }
 }

@@ -131,7 +131,7 @@ final class Writer {
 
   private long untilAlarmNanos() {
     long now = clock.nanoTime();
-    return residency.hasNews()
+    return residency.hasNews() || parts.pager.isDue()
         ? 0
         : clock.untilAlarmNanos(now, committer.untilCheckpointNanos(now));
   }
@@ -178,6 +178,7 @@ final class Writer {
     clock.runDueAlarms(builds ? clock.nanoTime() : now);
     parts.sealer.seal();
     parts.match.run(now);
+    parts.pager.run();
     // A repeated work must meet a further refusal alone.
     committer.flush(now, gathered.size() != 1 || gathered.getFirst().strikes == 0);
     gathered.clear();

@@ -18,6 +18,7 @@ import dev.queencell.broker.store.SegmentReader;
 import dev.queencell.broker.store.SqlFunction;
 import dev.queencell.broker.store.TenantSummary;
 import dev.queencell.broker.store.Timeline;
+import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterWork;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.platform.process.BudgetUse;
@@ -222,6 +223,28 @@ public final class WriterCalls {
   /** Runs a function on the writer's thread, in a tenant's turn. */
   <T> T onWriter(UUID tenant, WriterTask.Body<T> body) {
     return joined(start(tenant, term -> term.ask(tenant, body)));
+  }
+
+  /** The same with some partitions in memory, as far as they exist. */
+  <T> T onPartitions(UUID tenant, Consumer<PartitionNames> used, WriterTask.Body<T> body) {
+    return joined(submit(tenant, () -> WriterTask.of(tenant, body).using(used)));
+  }
+
+  /** The same for a function that reads sums, after a short wait for their recount. */
+  <T> T onSums(UUID tenant, WriterTask.Body<T> body) {
+    return inSteps(
+        tenant,
+        (writer, work) -> {
+          var counting =
+              writer.directory.queuesOf(tenant).stream()
+                  .filter(queue -> queue.pagedOut.isRecountAwaited())
+                  .findAny();
+          if (counting.isPresent()) {
+            counting.get().pagedOut.afterRecount(work::resumeInTime);
+          } else {
+            work.finish(body.run(writer));
+          }
+        });
   }
 
   /** The same without a value. */

@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.IdMint;
+import dev.queencell.broker.host.Host;
 import dev.queencell.broker.journal.Journal;
 import dev.queencell.broker.journal.Snapshot;
 import dev.queencell.broker.journal.Snapshot.StoredTime;
@@ -36,6 +37,11 @@ import dev.queencell.broker.writer.intake.Appends;
 import dev.queencell.broker.writer.intake.CapCheck;
 import dev.queencell.broker.writer.intake.CellLoad;
 import dev.queencell.broker.writer.intake.Overload;
+import dev.queencell.broker.writer.paging.Lookups;
+import dev.queencell.broker.writer.paging.PageIn;
+import dev.queencell.broker.writer.paging.PageOut;
+import dev.queencell.broker.writer.paging.Pager;
+import dev.queencell.broker.writer.paging.Walks;
 import dev.queencell.broker.writer.pop.GroupPops;
 import dev.queencell.broker.writer.pop.Offers;
 import dev.queencell.broker.writer.pop.ParkedPops;
@@ -115,6 +121,8 @@ final class WriterParts {
   final Inventories inventories;
   final Residency residency;
   final Eviction eviction;
+  final Lookups lookups;
+  final Pager pager;
   final TenantUnloader unloader;
   final SegmentSealer sealer;
   final Committer committer = new Committer(this);
@@ -163,23 +171,20 @@ final class WriterParts {
     inbox = new Inbox(term.clock, counters.works, tenant -> beginTurn(tenant, shares));
     stage = new JournalStage(journal, host, inbox::commitEnded, committer::committed);
     cursorWrites = new CursorWrites(tenants, host.loggedCursorsMin());
-    commit = new OpenCommit(term::later, new IdMint(host.randomSeed()), cursorWrites);
+    commit = newCommit(term, host);
     encryption = new Encryption(config.cipher());
     history = new QueueMinutes(clock, commit, counters, term.sampler);
     var touched = new LinkedHashSet<GroupPops>();
     directory = newDirectory(ids, group -> new GroupPops(group, touched, discovery));
-    var tailBudget = shares.budget(Part.TAIL_CACHE, config.tailCacheBytes());
-    cache = new TailCache(config.tailCacheBytes(), tailBudget, shares.pushHolds.unread::waiting);
+    cache = newCache(config.tailCacheBytes());
     reader = newReader(term, storage, config, counters);
 
-    var dedupBudget = shares.budget(Part.DEDUP, config.dedupBytes());
-    dedup = new DedupWindows(commit, reader, dedupBudget);
+    dedup = new DedupWindows(commit, reader, shares.budget(Part.DEDUP, config.dedupBytes()));
     entries = newEntries(term.epoch, time, config);
     inventories = new Inventories(directory, tenants, entries);
     var quota = new StorageQuota(commit, tenants, inventories::bytesOf);
     appends = new Appends(clock, commit, encryption, directory, dedup, history, disk, quota);
-    var load = new CellLoad(host.newCpuGauge(), counters.works);
-    overload = new Overload(term.clock, clock, shares.pushHolds, load, answering, config.pace());
+    overload = newOverload(term, config);
 
     var deadLetters = new DeadLetterFiling(commit, encryption, directory, reader, history, appends);
     var errors = new RecentErrors(commit, history);
@@ -202,6 +207,8 @@ final class WriterParts {
     groupStates = new GroupStates(clock, commit, directory, cursors, discovery, errors);
     backlogs = new BacklogRanking(commit, directory, tenants, groupStates);
     sealer = newSealer();
+    lookups = new Lookups(directory, reader, newPageIn());
+    pager = newPager();
     unloader = newUnloader();
     residency = newResidency(() -> newReader(term, storage, config, new EngineCounters()));
     boolean atOnce = host.unloadsAtOnce() && !term.isScratch();
@@ -254,6 +261,40 @@ final class WriterParts {
     var server =
         new PopServer(commit, reader, offers, parked, answers, history, counters, overload);
     return new PopMatch(touched, holdMs, clock, directory, cursors, discovery, parked, server);
+  }
+
+  private OpenCommit newCommit(Term term, Host host) {
+    return new OpenCommit(
+        term::later, new IdMint(host.randomSeed()), cursorWrites, host.idlePartitionsKept());
+  }
+
+  private PageIn newPageIn() {
+    return new PageIn(commit, directory, cursors, retention, reader);
+  }
+
+  private Overload newOverload(Term term, EngineConfig config) {
+    var load = new CellLoad(config.host().newCpuGauge(), counters.works);
+    return new Overload(term.clock, clock, shares.pushHolds, load, answering, config.pace());
+  }
+
+  private Pager newPager() {
+    var pageOut = new PageOut(commit, directory, retention, dedup.budget, cache, ended);
+    var walks = new Walks(commit, reader, cursors, retention, newPageIn());
+    return new Pager(
+        clock,
+        commit,
+        directory,
+        tenants,
+        retention,
+        pageOut,
+        lookups,
+        walks,
+        dispatcher::waitingOf);
+  }
+
+  private TailCache newCache(long bytes) {
+    return new TailCache(
+        bytes, shares.budget(Part.TAIL_CACHE, bytes), shares.pushHolds.unread::waiting);
   }
 
   private SegmentSealer newSealer() {

@@ -2,9 +2,11 @@ package dev.queencell.broker.writer;
 
 import static dev.queencell.broker.share.Payer.HOUSE;
 
+import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterWork;
 import java.sql.SQLException;
 import java.util.UUID;
+import java.util.function.Consumer;
 
 /** Runs a function on the writer's thread and gives its value once what it changed is durable. */
 final class WriterTask<T> extends WriterWork<T> {
@@ -19,10 +21,34 @@ final class WriterTask<T> extends WriterWork<T> {
   }
 
   private final Steps<T> steps;
+  private Consumer<PartitionNames> partitions = _ -> {};
+
+  /** The task commits what was decided before it, so it can't run at the end of a read. */
+  boolean flushes;
+
+  static <T> WriterTask<T> of(UUID tenant, Body<T> body) {
+    return new WriterTask<T>(tenant, (writer, work) -> work.finish(body.run(writer)));
+  }
 
   WriterTask(UUID tenant, Steps<T> steps) {
     super(tenant == null ? HOUSE : tenant);
     this.steps = steps;
+  }
+
+  /** Sets the partitions that the task uses. */
+  WriterTask<T> using(Consumer<PartitionNames> used) {
+    partitions = used;
+    return this;
+  }
+
+  WriterTask<T> flushing() {
+    flushes = true;
+    return this;
+  }
+
+  @Override
+  public void namePartitions(PartitionNames names) {
+    partitions.accept(names);
   }
 
   void process(WriterParts writer) throws SQLException {

@@ -2,8 +2,9 @@
 -- A range of the index on the queues' names for each tenant.
 SELECT id, tenant, name, namespace, task, options::text AS options,
   (extract(epoch FROM created_at) * 1000000)::bigint AS created_at_micros, bucket_max, hash_bucket_max, awaited,
-  (SELECT state FROM queen.saved_queues WHERE queue_id = id) AS saved
-FROM queen.queues
+  (SELECT state FROM queen.saved_queues WHERE queue_id = id) AS saved, paged.state AS paging, paged.times
+FROM queen.queues LEFT JOIN LATERAL (
+  SELECT state, times FROM queen.paged_queues WHERE queue_id = id ORDER BY generation DESC LIMIT 1) paged ON true
 WHERE tenant = ANY (?::uuid[])
 ORDER BY id;
 
@@ -16,11 +17,11 @@ FROM queen.groups
 WHERE queue_id = ANY (?::bigint[]);
 
 -- name: partitions
--- A range of the index on the partitions' names for each queue.
+-- A range of partitions_loaded for each queue.
 SELECT id, queue_id, name, created_at_micros, first_offset, next_offset, segment_count, retained_bytes,
   CASE WHEN first_offset < next_offset THEN oldest_at_micros ELSE 0 END AS oldest_at_micros, newest_at_micros, sweep_due
 FROM queen.partitions
-WHERE queue_id = ANY (?::bigint[]);
+WHERE queue_id = ANY (?::bigint[]) AND paged_epoch IS NULL;
 
 -- name: cursors
 -- By primary key.
@@ -41,14 +42,15 @@ WHERE partition_id = ANY (?::bigint[]);
 
 -- name: dead_letters
 -- How many dead letters each partition has, and their size: the sums by primary key, and the changes that are not
--- folded in yet.
-SELECT queue_id, partition_id, sum(letters)::bigint AS count, sum(bytes)::bigint AS bytes
+-- folded in yet. The paged-out partitions of a queue count together, as partition 0.
+SELECT queue_id,
+  CASE WHEN (SELECT paged_epoch FROM queen.partitions WHERE id = partition_id LIMIT 1) IS NULL THEN partition_id ELSE 0 END,
+  sum(letters)::bigint AS count, sum(bytes)::bigint AS bytes
 FROM (
   SELECT queue_id, partition_id, letters, bytes FROM queen.dead_letter_sums WHERE queue_id = ANY (?1::bigint[])
   UNION ALL
   SELECT queue_id, partition_id, letters, bytes FROM queen.dead_letter_changes WHERE queue_id = ANY (?1::bigint[])) parts
-GROUP BY queue_id, partition_id
-HAVING sum(letters) > 0;
+GROUP BY 1, 2 HAVING sum(letters) > 0;
 
 -- name: former_ids
 -- A range of the primary key for each tenant. The order of the UUIDs is that of their queues' and partitions' numbers.

@@ -44,6 +44,9 @@ WHERE p.id = ANY ((SELECT current_setting('queen.partitions')::bigint[])::bigint
 -- Zero and null stand for no time.
 CASE WHEN %1$s > 0 AND %3$s THEN greatest(1, %1$s + %2$s) ELSE %1$s END
 
+-- name: shifted_array
+ARRAY(SELECT %s FROM unnest(%s) WITH ORDINALITY AS one (micros, place) ORDER BY place)
+
 -- name: shifted_timestamp
 CASE WHEN %1$s > 'epoch' THEN %1$s + %2$s * interval '1 microsecond' ELSE %1$s END
 

@@ -1,9 +1,9 @@
--- Where a group starts that wants messages from an instant on: one answer for each partition of a queue that has such
+-- Where a group starts that wants messages from an instant on: one answer for each given partition that has such
 -- a message. Time grows with the offset, so each partition gets a binary search in the segments' primary key.
 WITH RECURSIVE search (partition_id, low, high, found) AS (
   SELECT p.id, p.first_offset, (SELECT max(base_offset) FROM queen.segments WHERE partition_id = p.id), NULL::bigint
   FROM queen.partitions p
-  WHERE p.queue_id = ?
+  WHERE p.id = ANY (?::bigint[])
   UNION ALL
   SELECT partition_id,
     CASE WHEN s.is_since THEN low ELSE middle + 1 END,

@@ -9,6 +9,7 @@ import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.store.SqsOptions;
 import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.GroupCalls;
+import dev.queencell.broker.writer.LogCalls;
 import dev.queencell.broker.writer.QueueCalls;
 import dev.queencell.broker.writer.Simulation;
 import dev.queencell.broker.writer.SqsCalls;
@@ -16,6 +17,7 @@ import dev.queencell.broker.writer.TransactionCalls;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -49,6 +51,12 @@ final class ComparedClient {
   private final List<Batch> batches = new ArrayList<>();
   private CompletableFuture<?> longPoll = CompletableFuture.completedFuture(null);
   private int pushed;
+
+  /**
+   * A replay takes paged-out partitions in another order, and no order between partitions is
+   * promised. So each pop of a whole queue is repeated until it has had all partitions, one by one.
+   */
+  private boolean ignoresOrder;
 
   private record Batch(PopRequest pop, List<Received> messages) {
     UUID leaseId() {
@@ -89,6 +97,13 @@ final class ComparedClient {
 
   private void draws(int weight, Runnable step) {
     steps.addAll(Collections.nCopies(weight, step));
+  }
+
+  /** Draws pops whose results don't depend on the order of partitions, and more replays. */
+  void ignoreOrderOfPartitions() {
+    ignoresOrder = true;
+    draws(5, this::changeWholeQueue);
+    draws(8, this::catchUp);
   }
 
   void step() {
@@ -150,6 +165,10 @@ final class ComparedClient {
         random.nextInt(6) == 0
             ? simulation.clock().instant().plusSeconds(pick(List.of(-4, 4)))
             : null;
+    if (ignoresOrder && partition == null) {
+      popEach(queue, group, 1 + random.nextInt(4), autoAck, random.nextBoolean(), from);
+      return;
+    }
     boolean isLimited = random.nextInt(10) == 0 && waitMs == 0;
     var terms = MessageTerms.ordinary(isLimited ? 3 : PlanHeaders.NO_LIMIT);
     start(
@@ -176,6 +195,125 @@ final class ComparedClient {
     if (isLimited) {
       // A cursor that has met the limit pauses for a moment, and a restart would end that pause.
       simulation.pass(Duration.ofMillis(102));
+    }
+  }
+
+  private void catchUp() {
+    var queue = pick(QUEUES);
+    for (var group : new TreeSet<>(GROUPS)) {
+      if (random.nextInt(4) > 0) {
+        popEach(queue, group, 100, true, random.nextBoolean(), null);
+      }
+    }
+  }
+
+  private void popEach(
+      String queue, String group, int batch, boolean autoAck, boolean fromNew, Instant from) {
+    var pop =
+        new PopRequest(
+            TENANT,
+            queue,
+            null,
+            "app",
+            null,
+            group,
+            batch,
+            1,
+            autoAck,
+            0,
+            0,
+            fromNew,
+            from,
+            PopRequest.Width.SENT,
+            false,
+            null,
+            PlanHeaders.NO_LIMIT,
+            CALLER,
+            MessageTerms.ordinary(PlanHeaders.NO_LIMIT));
+    var results =
+        Stream.generate(() -> engine().pop(pop).result().getNow(null))
+            .takeWhile(result -> !result.claims().isEmpty())
+            .sorted(Comparator.comparing(result -> result.claims().getFirst().partitionId()));
+    transcript.accept(
+        "pop each " + Arrays.asList(queue, group, batch, autoAck, fromNew, from),
+        results.map(result -> keep(pop, result)).toList());
+  }
+
+  private void changeWholeQueue() {
+    var key = new GroupCommands.CursorKey(TENANT, pick(GROUPS), pick(QUEUES), null);
+    int seconds = pick(List.of(-1, 1, 4, 13, 100_000));
+    long since =
+        seconds < 0
+            ? Long.MAX_VALUE
+            : engine().calls().term().nowMicros() - seconds * 1_000_000L + 1_500;
+    switch (random.nextInt(8)) {
+      case 0 ->
+          call(
+              "purge " + key,
+              () -> new QueueCalls(engine().calls()).purge(TENANT, key.queue(), null));
+      case 1, 2 ->
+          call(
+              "delete " + key,
+              () ->
+                  new GroupCalls(engine().calls())
+                      .delete(TENANT, key.group(), key.queue(), random.nextBoolean()));
+      default -> call("seek " + key + " by " + seconds, () -> simulation.seek(key, since));
+    }
+  }
+
+  /** Lists what the routes put together from memory and pages. */
+  private void listInPages() {
+    var calls = engine().calls();
+    for (var queue : engine().queues(TENANT)) {
+      transcript.accept("queue", queue);
+      var group = pick(GROUPS);
+      var view = engine().queue(TENANT, queue.name(), group).orElseThrow();
+      transcript.accept(
+          "depth",
+          List.of(view.pending(), view.pendingPartitions(), view.ready(), view.readyPartitions()));
+      transcript.accept(
+          "partitions",
+          view.partitions().size() == view.partitionCount()
+              ? view.partitions()
+              : new QueueCalls(calls)
+                  .partitions(TENANT, queue.name(), group, PartitionFilter.ALL)
+                  .toList());
+      for (long since : List.of(PartitionWrite.BY_NAME, 0L)) {
+        var written =
+            new LogCalls(calls)
+                .writtenSince(
+                    TENANT, queue.name(), since, new PartitionWrite.SortKey(Long.MIN_VALUE, ""), 2);
+        transcript.accept(
+            "written",
+            written.orElseThrow().stream()
+                .map(one -> one.place().name() + one.lastOffset())
+                .toList());
+      }
+    }
+    transcript.accept(
+        "browse", new LogCalls(calls).partitions(new Scope(TENANT, null, null, null), null, 100));
+    var groups = new GroupCalls(calls);
+    for (var group : groups.list(TENANT, null).flatMap(List::stream).toList()) {
+      var pages =
+          group.pagedOut().count() == 0
+              ? Stream.of(group)
+              : groups
+                  .pages(TENANT, group.name(), group.queue(), PartitionFilter.ALL)
+                  .flatMap(List::stream);
+      var cursors =
+          pages
+              .flatMap(page -> page.cursors().stream())
+              .map(
+                  one ->
+                      one.partition()
+                          + Arrays.asList(one.lag(), one.nextOffset(), one.open(), one.delivery()));
+      transcript.accept(
+          "group " + group.name(),
+          List.of(
+              group.cursors().size() + group.pagedOut().count(),
+              group.cursors().stream().mapToLong(GroupState.Cursor::lag).sum()
+                  + group.pagedOut().lag(),
+              cursors.sorted().toList()));
     }
   }
 
@@ -207,7 +345,10 @@ final class ComparedClient {
   }
 
   private String keep(PopRequest pop, PopResult result) {
-    var messages = Received.of(result, stored -> stored, Timeline.STEADY);
+    var messages = new ArrayList<>(Received.of(result, stored -> stored, Timeline.STEADY));
+    if (ignoresOrder) {
+      messages.sort(Comparator.comparing(Received::partition));
+    }
     if (!messages.isEmpty() && !pop.autoAck()) {
       batches.add(new Batch(pop, messages));
     }
@@ -297,6 +438,10 @@ final class ComparedClient {
 
   void list() {
     transcript.accept("last long poll", longPoll.getNow(null));
+    if (ignoresOrder) {
+      listInPages();
+      return;
+    }
     engine()
         .queues(TENANT)
         .forEach(queue -> call("queue", () -> engine().queue(TENANT, queue.name(), null)));
@@ -336,7 +481,14 @@ final class ComparedClient {
             false,
             MessageTerms.Redrive.ofPolicy(queue.name(), queue.sqs()));
     start(
-        PopRequest.ofMessages(TENANT, queue.name(), 1 + random.nextInt(3), 0, null, CALLER, terms));
+        PopRequest.ofMessages(
+            TENANT,
+            queue.name(),
+            ignoresOrder ? 100 : 1 + random.nextInt(3),
+            0,
+            null,
+            CALLER,
+            terms));
   }
 
   private void reportToSqs(Batch batch, List<Received> some) {

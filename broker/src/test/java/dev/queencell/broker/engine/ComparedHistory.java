@@ -26,6 +26,9 @@ final class ComparedHistory {
   /** Each commit adds a microsecond to the broker's time, so no step may fall on a deadline. */
   private static final long TICK_MS = 7;
 
+  /** Longer than the pager's pauses, and no number of steps ends on a deadline. */
+  private static final long PAGING_TICK_MS = 246;
+
   private static final Pattern BELOW_MILLIS =
       Pattern.compile("(?<=:\\d\\d\\.\\d{3})\\d+|(?<=Micros=\\d{13})\\d{3}");
   private static final Pattern MINTED_ID = Pattern.compile("\\w{8}-\\w{4}-7\\w{3}-\\w{4}-\\w{12}");
@@ -83,6 +86,39 @@ final class ComparedHistory {
       assertEquals(interrupts && !restarts, unloaded > 0, "the tenant was unloaded");
       history.transcript.removeIf(
           line -> isWarm && (line.startsWith("queue:") || line.startsWith("group:")));
+      return List.copyOf(history.transcript);
+    }
+  }
+
+  /** The same with or without paging out every partition as soon as it can be. */
+  static List<String> runPaging(long seed, boolean pagesOut) {
+    var history = new ComparedHistory();
+    var random = new SplittableRandom(seed);
+    try (var simulation = new Simulation(seed, 1 << 20, 1 << 20, config -> config)) {
+      simulation.restartPagingOutAtOnce(pagesOut);
+      var client = new ComparedClient(simulation, random, false, history::note);
+      client.ignoreOrderOfPartitions();
+      simulation.pass(Duration.ofNanos(400_000));
+      long pagedOut = 0;
+      for (int step = 0; step < STEPS; step++) {
+        client.step();
+        simulation.pass(Duration.ofMillis(PAGING_TICK_MS));
+        pagedOut += simulation.pagedOutPartitions();
+        if (random.nextInt(10) == 0 && pagesOut && !client.isWaiting()) {
+          simulation.restart();
+        }
+        history.note(
+            "backlogs",
+            simulation.engine().queues(ComparedClient.TENANT).stream()
+                .map(
+                    one ->
+                        List.of(
+                            one.partitionCount(), one.retained(), one.pending(), one.deadLetters()))
+                .toList());
+        simulation.pass(Duration.ofMillis(TICK_MS));
+      }
+      client.list();
+      assertEquals(pagesOut, pagedOut > 0, "partitions were paged out");
       return List.copyOf(history.transcript);
     }
   }

@@ -76,13 +76,17 @@ class PartitionMemoryIT {
           "%d idle partitions without a group: %d bytes each%n", PARTITIONS, perPartition);
       cell.start();
       popFromEveryPartition(cell, PARTITIONS);
+      Await.until(
+          "the partitions are paged out",
+          () -> cell.engine.calls().term().partitionCount() < 1_100);
       long busy = usedAfterCollection();
       cell.engine.close();
       long perConsumedPartition = (busy - usedAfterCollection()) / PARTITIONS;
       System.out.printf(
-          "%d idle partitions with one group: %d bytes each%n", PARTITIONS, perConsumedPartition);
+          "%d finished partitions: %d bytes each%n", PARTITIONS, perConsumedPartition);
       cell.start();
-      assertTrue(perConsumedPartition <= BYTES_MAX, perConsumedPartition + " bytes");
+      assertTrue(perConsumedPartition < BYTES_MIN / 2, perConsumedPartition + " bytes");
+      assertTrue(perPartition <= BYTES_MAX, perPartition + " bytes");
       assertTrue(
           perPartition >= BYTES_MIN,
           "an ended term gives back " + perPartition + " bytes a partition");
@@ -95,7 +99,7 @@ class PartitionMemoryIT {
       cell.neighbour.push("idle", "partition-1");
       cell.neighbour.pop("idle", "g");
       pushToEveryPartition(cell, DELETED_PARTITIONS);
-      popFromEveryPartition(cell, DELETED_PARTITIONS);
+
       long made = usedAfterCollection();
       cell.engine.deleteQueue(TENANT, "idle");
       // A queue whose pops were late stays watched for overload for two more seconds.

@@ -11,7 +11,6 @@ import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.timers.TimerBatch;
-import dev.queencell.broker.writer.QueueCalls;
 import dev.queencell.broker.writer.TransactionCalls;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
@@ -40,7 +39,7 @@ class QueueCapsTest {
     var items =
         Stream.of(destinations)
             .map(to -> to.split("/", 2))
-            .map(to -> new PushItem(to[0], to[1], null, null, Slice.utf8("1")))
+            .map(to -> new PushItem(to[0], to[1], null, null, Slice.utf8("\"m\"")))
             .toList();
     items.forEach(item -> cell.neighbour.push(item.queue(), item.partition()));
     for (var outcome : cell.engine.push(TENANT, items, caps)) {
@@ -102,12 +101,34 @@ class QueueCapsTest {
   }
 
   @Test
-  void emptyPartitionsCountOnlyAgainstFourTimesTheCap() {
-    for (int i = 0; i < 4; i++) {
+  void aPartitionCountsUntilEveryGroupHasCompletedItAndAgainFromItsNextPush() throws Exception {
+    for (int i = 0; i < 10; i++) {
       push("q/a" + i, "q/b" + i);
-      new QueueCalls(cell.engine.calls()).purge(TENANT, "q", null);
+      assertEquals(1, cell.pop(EngineFixture.request("q", null, "slow", 1)).size());
+      consume(PopRequest.QUEUE_MODE);
+      assertRefused("consume some", () -> push("q/c"));
+      cell.seek("slow", "q", null, null);
     }
-    assertRefused("with its empty partitions", () -> push("q/c"));
+
+    push("q/a0", "q/b0");
+    assertRefused(PARTITIONS, () -> push("q/a1"));
+  }
+
+  private void consume(String group) throws Exception {
+    cell.pop(
+        PopRequests.plain(TENANT, "q", null, null, null, group, 100, 100, true, 0, 0, false, null));
+  }
+
+  @Test
+  void aReplayRefusesNoProducerAlsoAfterARestart() throws Exception {
+    for (int i = 0; i < 3; i++) {
+      push("q/a" + i, "q/b" + i);
+      consume(PopRequest.QUEUE_MODE);
+    }
+    assertEquals(1, cell.pop(EngineFixture.request("q", null, "audit", 1)).size());
+    cell.restart();
+
+    push("q/c", "q/d");
   }
 
   @Test

@@ -81,6 +81,9 @@ final class RandomHistory implements Simulation.Listener {
     if (random.nextInt(3) > 0) {
       simulation.restartWithOverlappingCommits();
     }
+    if (seed % 3 == 0) {
+      simulation.restartPagingOutAtOnce(true);
+    }
     startNanos = simulation.clock().nanoTime();
   }
 

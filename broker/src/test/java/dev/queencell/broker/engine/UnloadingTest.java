@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.queencell.broker.store.Option;
 import dev.queencell.broker.store.QueueOptions;
 import java.util.Arrays;
+import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -25,13 +26,27 @@ class UnloadingTest {
         seed -> {
           var expected = ComparedHistory.run(seed, interruption, false);
           var actual = ComparedHistory.run(seed, interruption, true);
-          int line = Arrays.mismatch(expected.toArray(), actual.toArray());
-          if (line >= 0) {
-            expected.subList(0, line + 1).forEach(System.out::println);
-            throw new AssertionError(difference(expected.get(line), actual.get(line)));
-          }
-          return expected;
+          return requireSame(expected, actual);
         });
+  }
+
+  @Test
+  void aHistoryGetsTheSameResponsesAndListsWhenItsPartitionsArePagedOut() {
+    Seeds.run(
+        "PAGING",
+        HISTORIES,
+        seed ->
+            requireSame(
+                ComparedHistory.runPaging(seed, false), ComparedHistory.runPaging(seed, true)));
+  }
+
+  private static List<String> requireSame(List<String> expected, List<String> actual) {
+    int line = Arrays.mismatch(expected.toArray(), actual.toArray());
+    if (line >= 0) {
+      expected.subList(0, line + 1).forEach(System.out::println);
+      throw new AssertionError(difference(expected.get(line), actual.get(line)));
+    }
+    return expected;
   }
 
   private static String difference(String expected, String actual) {

@@ -4,6 +4,7 @@ import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.DeadLetterRow;
 import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.store.Rows.PagingRow;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Rows.RateRow;
@@ -13,6 +14,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.BiConsumer;
@@ -29,10 +31,15 @@ record MemoryQueues(MemoryTables tables) implements StoredQueues {
   }
 
   @Override
-  public void queues(List<UUID> tenants, BiConsumer<QueueRow, byte[]> each) {
+  public void queues(
+      List<UUID> tenants, BiConsumer<QueueRow, byte[]> each, Consumer<PagingRow> paging) {
     tables.queues.values().stream()
         .filter(row -> tenants.contains(row.tenant()))
-        .forEach(row -> each.accept(row, tables.savedQueues.get(row.id())));
+        .forEach(
+            row -> {
+              each.accept(row, tables.savedQueues.get(row.id()));
+              Optional.ofNullable(tables.pagingStates.get(row.id())).ifPresent(paging);
+            });
   }
 
   @Override
@@ -43,7 +50,9 @@ record MemoryQueues(MemoryTables tables) implements StoredQueues {
   @Override
   public void partitions(long[] queueIds, Consumer<StoredPartition> each) {
     for (var row : only(tables.partitions.values(), PartitionRow::queueId, queueIds)) {
-      each.accept(new StoredPartition(row, tables.checkpoints.get(row.id())));
+      if (!tables.pagedOut.containsKey(row.id())) {
+        each.accept(new StoredPartition(row, tables.checkpoints.get(row.id())));
+      }
     }
   }
 
@@ -86,9 +95,11 @@ record MemoryQueues(MemoryTables tables) implements StoredQueues {
   public List<DeadLetterSum> deadLetterSums(long[] queueIds) {
     var sums = new TreeMap<Long, DeadLetterSum>();
     for (var row : only(tables.deadLetters.values(), DeadLetterRow::queueId, queueIds)) {
+      boolean isPagedOut = tables.pagedOut.containsKey(row.partitionId());
       sums.merge(
-          row.partitionId(),
-          new DeadLetterSum(row.queueId(), row.partitionId(), 1, row.storedBytes()),
+          isPagedOut ? -row.queueId() : row.partitionId(),
+          new DeadLetterSum(
+              row.queueId(), isPagedOut ? 0 : row.partitionId(), 1, row.storedBytes()),
           (a, b) ->
               new DeadLetterSum(
                   a.queueId(), a.partitionId(), a.count() + 1, a.bytes() + b.bytes()));

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /** Reads the segments of tables in memory. */
@@ -49,13 +50,12 @@ record MemorySegments(MemoryTables tables) implements StoredSegments {
   }
 
   @Override
-  public Map<Long, Long> firstOffsetsSince(long queueId, long sinceMicros) {
+  public Map<Long, Long> firstOffsetsSince(long[] partitionIds, long sinceMicros) {
     var offsets = new TreeMap<Long, Long>();
-    for (var partition : tables.partitions.values()) {
-      long id = partition.id();
+    for (long id : LongStream.of(partitionIds).filter(tables.partitions::containsKey).toArray()) {
       long first = tables.checkpoints.get(id).firstOffset();
       long offset = firstSince(Source.of(id), first, Long.MAX_VALUE, sinceMicros);
-      if (partition.queueId() == queueId && offset != Long.MAX_VALUE) {
+      if (offset != Long.MAX_VALUE) {
         offsets.put(id, offset);
       }
     }

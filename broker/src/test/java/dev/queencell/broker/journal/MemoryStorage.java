@@ -4,6 +4,7 @@ import dev.queencell.broker.store.DeferredRows;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.OwnershipLostException;
+import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.Rows.DeadLetterRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
@@ -73,6 +74,11 @@ public final class MemoryStorage implements Storage {
     return new MemoryQueues(tables);
   }
 
+  /** The segments, without a session. */
+  public StoredSegments segments() {
+    return new MemorySegments(tables);
+  }
+
   /** Changes the rows of a tenant's queues behind the writer's back. */
   public void changeQueues(UUID tenant, UnaryOperator<QueueRow> change) {
     tables.queues.replaceAll((_, row) -> row.tenant().equals(tenant) ? change.apply(row) : row);
@@ -130,6 +136,12 @@ public final class MemoryStorage implements Storage {
     public StoredQueues queues() throws SQLException {
       requireAlive();
       return MemoryStorage.this.queues();
+    }
+
+    @Override
+    public PagedRows paged() throws SQLException {
+      requireAlive();
+      return new MemoryPagedRows(tables);
     }
 
     @Override

@@ -11,6 +11,8 @@ import dev.queencell.broker.store.Rows.HashRow;
 import dev.queencell.broker.store.Rows.LimitsRow;
 import dev.queencell.broker.store.Rows.OpenKey;
 import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.store.Rows.PagedRow;
+import dev.queencell.broker.store.Rows.PagingRow;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Rows.RateRow;
@@ -44,6 +46,8 @@ final class MemoryTables {
   final Map<Long, GroupRow> groups = new TreeMap<>();
   final Map<Long, PartitionRow> partitions = new TreeMap<>();
   final Map<Long, Contents> checkpoints = new HashMap<>();
+  final Map<Long, PagedRow> pagedOut = new HashMap<>();
+  final Map<Long, PagingRow> pagingStates = new HashMap<>();
   final Map<CursorKey, CursorRow> cursors = new LinkedHashMap<>();
   final NavigableMap<Long, List<CursorRow>> cursorLog = new TreeMap<>();
   final Map<OpenKey, OpenRow> openMessages = new LinkedHashMap<>();
@@ -102,8 +106,18 @@ final class MemoryTables {
     writeCursorLog(commit);
     writeOpen(commit.open);
     writeEntries(commit.entries);
+    writePaging(commit.paging);
     commit.contents.forEach(row -> checkpoints.replace(row.partitionId(), row.contents()));
     commit.deletedPartitions.forEach(partitions::remove);
+  }
+
+  private void writePaging(PagingRows rows) {
+    rows.pagedIn.forEach(pagedOut::remove);
+    for (var row : rows.pagedOut) {
+      pagedOut.put(row.partitionId(), row);
+      checkpoints.replace(row.partitionId(), row.contents());
+    }
+    rows.states.forEach(row -> pagingStates.put(row.queueId(), row));
   }
 
   private void writeCursorLog(Commit commit) {

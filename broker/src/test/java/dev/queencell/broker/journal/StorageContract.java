@@ -18,6 +18,9 @@ import dev.queencell.broker.store.DeferredRows;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.OwnershipLostException;
+import dev.queencell.broker.store.PagedRows;
+import dev.queencell.broker.store.PagedRows.Order;
+import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.Rows.ClockRow;
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.CopyRow;
@@ -29,6 +32,8 @@ import dev.queencell.broker.store.Rows.HighestIds;
 import dev.queencell.broker.store.Rows.LimitsRow;
 import dev.queencell.broker.store.Rows.OpenKey;
 import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.store.Rows.PagedRow;
+import dev.queencell.broker.store.Rows.PagingRow;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Rows.RateRow;
@@ -45,6 +50,7 @@ import dev.queencell.broker.store.Timeline;
 import java.nio.ByteBuffer;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -450,11 +456,11 @@ abstract class StorageContract extends StorageFixture {
     assertEquals(Optional.empty(), segments.newest(id, 6, start + 9));
     for (long age = 0; age <= 31; age++) {
       var first = age > 30 ? Map.of() : Map.of(id, Math.max(0, age - 1) / 10 * 2);
-      assertEquals(first, segments.firstOffsetsSince(id, start + age), "since " + age);
+      assertEquals(first, segments.firstOffsetsSince(new long[] {id}, start + age), "since " + age);
     }
-    assertEquals(Map.of(), segments.firstOffsetsSince(neighbour, 0));
+    assertEquals(Map.of(), segments.firstOffsetsSince(new long[] {neighbour}, 0));
     write(commit -> commit.contents(id, new Contents(4, 6, 1, 1, 1, 1, true)));
-    assertEquals(Map.of(id, 4L), segments.firstOffsetsSince(id, 0));
+    assertEquals(Map.of(id, 4L), segments.firstOffsetsSince(new long[] {id}, 0));
   }
 
   @Test
@@ -601,5 +607,63 @@ abstract class StorageContract extends StorageFixture {
 
   private static List<Long> bases(List<Segment> segments) {
     return segments.stream().map(Segment::base).toList();
+  }
+
+  @Test
+  void aPagedOutPartitionIsFoundButNotLoadedUntilItIsPagedIn() throws SQLException {
+    var contents = new Contents(0, 2, 1, 8, start, start + 5, false);
+    for (long time : List.of(-1L, start)) {
+      write(
+          commit -> commit.paging.pagedOut.add(new PagedRow(id, contents, 3, start + 9)),
+          commit ->
+              commit.paging.states.add(new PagingRow(id, new byte[] {1}, new long[] {0, time})));
+    }
+    var expected = List.of(new PagedRows.Row(partition(id), contents, 3, start + 9));
+    var states = new ArrayList<String>();
+    try (var stored = reader.queues()) {
+      stored.queues(List.of(tenant), (_, _) -> {}, row -> states.add(Arrays.toString(row.times())));
+    }
+
+    assertEquals(List.of("[0, " + start + "]"), states);
+    assertEquals(null, partition());
+    assertEquals(0, reader.paged().countLoaded(id));
+    assertEquals(expected, reader.paged().named(new long[] {id, id}, List.of("p", "missing")));
+    assertEquals(expected, reader.paged().numbered(new long[] {id, -1}));
+
+    write(commit -> commit.paging.pagedIn.add(id));
+    assertEquals(contents, partition().contents());
+    assertEquals(List.of(), reader.paged().page(id, Order.LAST_WRITE, Position.START, 9));
+  }
+
+  @Test
+  void pagesFollowTheirTimeAndThenTheCodePointsOfTheNames() throws SQLException {
+    var names = List.of("\uD83D\uDE00", "\uFFFD", "a", "B", "empty");
+    for (int i = 0; i < names.size(); i++) {
+      var row = new PartitionRow(id + 2 + i, id, names.get(i), start);
+      var contents =
+          new Contents(0, i < 4 ? 1 : 0, 1, 8, start - i, i < 2 ? start : start + 1, false);
+      write(
+          commit -> commit.partitions.add(row),
+          commit -> commit.paging.pagedOut.add(new PagedRow(row.id(), contents, 1, start)));
+    }
+    var byWrite = List.of(names.get(1), names.get(0), "B", "a", "empty");
+
+    assertEquals(
+        List.of("B", "a", "empty", "p", names.get(1), names.get(0)),
+        walk(Order.NAME, Position.START));
+    assertEquals(byWrite, walk(Order.LAST_WRITE, Position.START));
+    assertEquals(byWrite.reversed(), walk(Order.LAST_WRITE_DESCENDING, Position.END));
+    assertEquals(names.subList(0, 4).reversed(), walk(Order.OLDEST_MESSAGE, Position.START));
+    assertEquals(List.of("empty"), walk(Order.LAST_USE, Position.START));
+  }
+
+  private List<String> walk(Order order, Position from) throws SQLException {
+    var names = new ArrayList<String>();
+    for (var page = reader.paged().page(id, order, from, 1);
+        !page.isEmpty();
+        page = reader.paged().page(id, order, page.getLast().positionIn(order), 1)) {
+      names.add(page.getFirst().identity().name());
+    }
+    return names;
   }
 }

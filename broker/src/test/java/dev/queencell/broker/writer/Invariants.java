@@ -56,7 +56,10 @@ final class Invariants {
                 .put(row.offset(), row));
     durable
         .deadLetterSums(queueIds)
-        .forEach(sum -> storedDeadLetters.put(sum.partitionId(), sum.count()));
+        .forEach(
+            sum ->
+                storedDeadLetters.put(
+                    sum.partitionId() == 0 ? -sum.queueId() : sum.partitionId(), sum.count()));
   }
 
   /** Checks the memory in itself, and against what the next term would load. */
@@ -143,6 +146,15 @@ final class Invariants {
         continue;
       }
       var pinned = pop.request.partition();
+      require(
+          pinned != null
+              || pop.group.readyCount() > 0
+              || pop.group.queue.options.paused().pops()
+              || pop.group.queue.pagedOut.reads.isUnderWay
+              || pop.group.seeding
+              || pop.group.queue.pagedOut.sums.backlogOf(pop.group).messages() == 0,
+          "no pop waits beside a paged-out backlog",
+          pop.group.name);
       for (var partition : pop.group.queue.partitions.values()) {
         var cursor = partition.cursor(pop.group);
         boolean wanted =
@@ -186,7 +198,14 @@ final class Invariants {
   }
 
   private void check(Queue queue) {
-    long deadLetters = 0;
+    require(
+        queue.idle.withWork()
+            == queue.partitions.values().stream()
+                .filter(one -> one.hasWork && !one.isFinished())
+                .count(),
+        "the partitions with work add up, and none of them is finished",
+        queue.key);
+    long deadLetters = storedDeadLetters.getOrDefault(-queue.id, 0L);
     for (var partition : queue.partitions.values()) {
       check(partition);
       deadLetters += partition.deadLetters;
@@ -337,6 +356,10 @@ final class Invariants {
     require(parked == writer.parkedPops().size(), "parked pops add up", parked);
     long partitions =
         writer.directory.queues().stream().mapToLong(queue -> queue.partitions.size()).sum();
+    require(
+        partitions == storedPartitions.size(),
+        "a partition is in memory unless it is paged out",
+        partitions);
     require(partitions == writer.committer.partitionCount, "partitions add up", partitions);
     require(
         writer.committer.cacheBytes >= 0 && writer.inbox.bytes() >= 0,

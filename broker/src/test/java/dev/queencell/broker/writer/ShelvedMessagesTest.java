@@ -239,7 +239,15 @@ class ShelvedMessagesTest {
     long id =
         calls.onWriter(
             queue.tenant(), writer -> writer.directory.find(queue.tenant(), "q", "p").id);
-    assertEquals(1, new GroupCalls(calls).move(place(), Map.of(id, start), seek, 1));
+    assertEquals(
+        1,
+        new GroupCalls(calls)
+            .move(
+                place(),
+                new QueueCalls(calls).idOf(queue.tenant(), queue.name()).orElseThrow(),
+                Map.of(id, start),
+                seek,
+                1));
   }
 
   private List<String> attempts(List<Received> got) {

@@ -28,6 +28,7 @@ final class SimulatedHost implements Host {
   boolean overlapsCommits;
 
   boolean unloadsAtOnce;
+  boolean pagesOutAtOnce;
 
   CpuGauge cpu = () -> false;
 
@@ -73,6 +74,11 @@ final class SimulatedHost implements Host {
   @Override
   public boolean unloadsAtOnce() {
     return unloadsAtOnce;
+  }
+
+  @Override
+  public int idlePartitionsKept() {
+    return pagesOutAtOnce ? 0 : Host.super.idlePartitionsKept();
   }
 
   @Override

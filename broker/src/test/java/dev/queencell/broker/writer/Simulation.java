@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.EngineSetup;
+import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.VirtualClock;
 import dev.queencell.broker.host.CpuGauge;
@@ -129,6 +130,32 @@ public final class Simulation implements AutoCloseable {
 
   public synchronized void listen(Listener other) {
     listener = other;
+  }
+
+  /** Restarts the broker so that it pages out every partition as soon as it can. */
+  public synchronized void restartPagingOutAtOnce(boolean atOnce) {
+    host.pagesOutAtOnce = atOnce;
+    restart();
+  }
+
+  public synchronized long pagedOutPartitions() {
+    return term.parts.directory.pagedOutCount();
+  }
+
+  /** Seeks to a broker time, for which a broker reads PostgreSQL on the request's thread. */
+  public int seek(CursorKey key, long sinceMicros) {
+    return new GroupCalls(engine().calls())
+        .seek(
+            key,
+            sinceMicros,
+            Integer.MAX_VALUE,
+            ids -> {
+              try {
+                return storage.segments().firstOffsetsSince(ids, sinceMicros);
+              } catch (SQLException e) {
+                throw new AssertionError(e);
+              }
+            });
   }
 
   /** Sets what tells the writer whether the cell is full; without this it never is. */

@@ -138,6 +138,7 @@ class UncompletedJobsTest {
     new GroupCalls(simulation.engine().calls())
         .move(
             new CursorKey(queue.tenant(), "late", "q", null),
+            new QueueCalls(simulation.engine().calls()).idOf(queue.tenant(), "q").orElseThrow(),
             Map.of(partition, 4L),
             new Seek(0, false),
             PlanHeaders.NO_LIMIT);

@@ -27,6 +27,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -353,6 +354,38 @@ class MoveIT {
         """
             .formatted(table);
     Await.until("the move stands", DEADLINE, () -> sql(database, waiters) > 0);
+  }
+
+  @Test
+  void pagedOutPartitionsComeAlongInTheMiddleOfAReplay() throws IOException {
+    var tenant = ProxiedTenant.create(cell, "entities", "left");
+    var items =
+        IntStream.range(0, 1_500)
+            .mapToObj(
+                "{'queue':'orders','partition':'o%d','transactionId':'t','payload':1}"::formatted)
+            .toList();
+    var pop = "/api/v1/pop/queue/orders?batch=100&partitions=100&autoAck=true";
+    for (var some : items.stream().gather(Gatherers.windowFixed(100)).toList()) {
+      tenant.post("/api/v1/push", "{'items':" + some + "}");
+      tenant.get(pop);
+    }
+    var replay = pop + "&consumerGroup=audit&subscriptionMode=all";
+    var replayed =
+        new ArrayList<>(tenant.get(replay).path("messages").findValuesAsString("partition"));
+
+    move("entities", "right");
+    assertTrue(sql("right", "SELECT count(paged_epoch) FROM queen.partitions") > 0);
+    Stream.generate(() -> tenant.get(replay).path("messages").findValuesAsString("partition"))
+        .takeWhile(some -> !some.isEmpty())
+        .forEach(replayed::addAll);
+    assertEquals(
+        List.of(items.size(), items.size()), List.of(replayed.size(), Set.copyOf(replayed).size()));
+    assertEquals(
+        "duplicate",
+        tenant
+            .post("/api/v1/push", "{'items':[" + items.getFirst() + "]}")
+            .at("/0/status")
+            .asString());
   }
 
   @Test

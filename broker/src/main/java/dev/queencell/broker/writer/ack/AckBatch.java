@@ -75,7 +75,7 @@ public final class AckBatch {
   public Acks acks;
 
   /** An {@link AckWork} replaces a former id by the present one. */
-  PartitionId partitionId;
+  public PartitionId partitionId;
 
   final String groupName;
   public GroupCursor cursor;

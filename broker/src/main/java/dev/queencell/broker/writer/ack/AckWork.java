@@ -6,6 +6,7 @@ import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.writer.ack.AckBatch.LeaseRule;
 import dev.queencell.broker.writer.ack.AckBatch.Step;
+import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterWork;
 import dev.queencell.broker.writer.state.FormerIds;
 import java.util.Arrays;
@@ -59,5 +60,10 @@ public final class AckWork extends WriterWork<AckOutcome[]> {
     var all = new AckOutcome[items];
     Arrays.fill(all, AckOutcome.refused(error));
     return all;
+  }
+
+  @Override
+  public void namePartitions(PartitionNames names) {
+    names.add(batch.partitionId);
   }
 }

@@ -277,7 +277,8 @@ public final class BacklogRanking {
   private void count(Queue queue, long nowMicros, List<Count> into) {
     var pending = new HashMap<Group, Long>();
     long kept = 0;
-    long pushedMicros = 0;
+    var pagedOut = queue.pagedOut.sums;
+    long pushedMicros = queue.pagedOut.newestMicros;
     for (var partition : queue.partitions.values()) {
       long here = partition.nextOffset - partition.firstOffset;
       kept += here;
@@ -296,9 +297,13 @@ public final class BacklogRanking {
       long seenMicros =
           group.consumers.count() > 0 ? nowMicros : Math.max(lastMicros, group.createdAtMicros);
       var consumer = nowMicros - seenMicros < ABSENT_MICROS ? Consumer.PRESENT : Consumer.ABSENT;
-      long messages = pending.getOrDefault(group, 0L) + (group.unread > 0 ? kept : 0);
+      long messages =
+          pending.getOrDefault(group, 0L)
+              + (group.unread > 0 ? kept : 0)
+              + pagedOut.backlogOf(group).messages();
       into.add(new Count(queue.key, group, null, messages, consumer, seenMicros, pushedMicros));
     }
+    kept += pagedOut.stored().messages();
     if (queue.groups.isEmpty() && kept > 0) {
       into.add(new Count(queue.key, null, null, kept, Consumer.NO_GROUP, 0, pushedMicros));
     }

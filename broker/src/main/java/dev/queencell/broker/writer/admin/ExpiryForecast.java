@@ -7,11 +7,14 @@ import dev.queencell.broker.journal.Storage;
 import dev.queencell.broker.rule.RetentionPolicy;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.store.Frames;
+import dev.queencell.broker.store.PagedRows.Order;
+import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.SegmentReader.Source;
 import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.PagedReads;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import java.sql.SQLException;
@@ -47,6 +50,9 @@ public final class ExpiryForecast {
   private final ArrayDeque<Read> reads = new ArrayDeque<>();
   private long count;
 
+  /** Where the paged-out partitions are to be read on; null when none is left. */
+  private Position pagedOutAfter;
+
   /** Counts some messages, and may add the read of further ones. */
   private interface Read {
     void run(Storage.Reader stored) throws SQLException;
@@ -73,13 +79,29 @@ public final class ExpiryForecast {
   public void start(Consumer<ExpiringMessages> then) {
     if (ageMicros > 0 || visibility.ttlMicros() > 0) {
       queue.partitions.values().forEach(this::plan);
+      pagedOutAfter = queue.pagedOut.sums.backlog().messages() > 0 ? Position.START : null;
     }
     step(then);
   }
 
   private void step(Consumer<ExpiringMessages> then) {
-    if (reads.isEmpty() || commit.nowMicros() > visibility.nowMicros() + COUNT_MICROS_MAX) {
-      then.accept(new ExpiringMessages(count, reads.isEmpty()));
+    boolean isComplete = reads.isEmpty() && pagedOutAfter == null;
+    if (isComplete || commit.nowMicros() > visibility.nowMicros() + COUNT_MICROS_MAX) {
+      then.accept(new ExpiringMessages(count, isComplete));
+      return;
+    }
+    if (reads.isEmpty()) {
+      queue.pagedOut.list(
+          new PagedReads.Listing(
+              Order.LAST_WRITE,
+              pagedOutAfter,
+              READ_ROWS_MAX,
+              true,
+              page -> {
+                page.partitions().forEach(this::plan);
+                pagedOutAfter = page.next();
+                step(then);
+              }));
       return;
     }
     reader.ask(

@@ -15,6 +15,7 @@ import dev.queencell.broker.writer.pop.ParkedPops;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.state.PagedGroup.Placement;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.Seek;
 import java.time.Instant;
@@ -129,6 +130,23 @@ public record GroupAdmin(
     cursors.backfill(moved.toList(), sinceMicros, then);
   }
 
+  /**
+   * Applies a seek to a queue's paged-out partitions; false when the plan allows no further group.
+   */
+  public boolean movePagedOut(CursorKey key, Seek seek, int groupsMax) {
+    var queue = directory.find(key.tenant(), key.queue());
+    boolean admits = directory.admitsGroup(key.tenant(), queue, key.group(), groupsMax);
+    if (admits && queue != null) {
+      directory.requireRoom(key.tenant(), queue.charge.ofCursors(key.group(), 0));
+      var kind =
+          seek.back() && !queue.options.leasesSpans()
+              ? Placement.Kind.SEEK_BACK
+              : Placement.Kind.SEEK;
+      queue.pagedOut.place(directory.group(queue, key.group()), kind, seek.sinceMicros());
+    }
+    return admits;
+  }
+
   /** How many partitions a step of a seek has taken, and how many of them were there. */
   public record Moved(int taken, int found) {}
 
@@ -187,7 +205,7 @@ public record GroupAdmin(
       orphan(group);
     }
     parked.endEmpty(group);
-    int deleted = 0;
+    int deleted = (int) group.queue.pagedOut.sums.readBy(group).partitions();
     for (var partition : group.queue.partitions.values()) {
       var cursor = partition.cursor(group);
       if (cursor != null) {
@@ -203,6 +221,7 @@ public record GroupAdmin(
     group.ready.clear();
     group.seeding = false;
     directory.remove(group);
+    group.queue.partitions.values().forEach(group.queue.idle::follow);
 
     if (!deleteMetadata && group.registered) {
       directory.resubscribe(group);

@@ -12,6 +12,7 @@ import dev.queencell.broker.writer.pop.PopDiscovery;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.WriterClock;
@@ -20,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.Stream;
 
@@ -98,7 +100,25 @@ public record GroupStates(
         group.consumers.count() + discovery.waitingFor(group),
         group.lastPopMicros == 0 ? null : instantOf(group.lastPopMicros),
         group.lastAckMicros == 0 ? null : instantOf(group.lastAckMicros),
+        pagedOut(group),
         cursors.stream().map(this::of).toList());
+  }
+
+  /** A group with its cursors in some partitions. */
+  public GroupState in(Group group, List<Partition> partitions) {
+    return of(
+        group,
+        partitions.stream().map(one -> cursors.view(group, one)).filter(Objects::nonNull).toList());
+  }
+
+  private static GroupState.PagedCursors pagedOut(Group group) {
+    var paged = group.queue.pagedOut;
+    long count = paged.sums.readBy(group).partitions();
+    var backlog = paged.sums.backlogOf(group);
+    return count == 0
+        ? GroupState.PagedCursors.NONE
+        : new GroupState.PagedCursors(
+            count, backlog.partitions(), backlog.messages(), paged.groups.get(group).hasConsumed);
   }
 
   private GroupState.Cursor of(GroupCursor cursor) {

@@ -33,12 +33,15 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
       long deadLetterBytes) {
     public static Size of(Queue queue) {
       var partitions = queue.partitions.values();
+      var pagedOut = queue.pagedOut.sums;
       return new Size(
           queue.key.name(),
-          partitions.size(),
-          (int) partitions.stream().filter(Partition::isEmpty).count(),
+          queue.partitionCount(),
+          queue.partitionCount() - queue.idle.withWork(),
           queue.retainedBytes(),
-          partitions.stream().mapToLong(Partition::completedBytes).sum(),
+          partitions.stream().mapToLong(Partition::completedBytes).sum()
+              + Math.max(0, pagedOut.stored().bytes() - pagedOut.backlog().bytes())
+              + queue.partitionRowBytes(),
           queue.deadLetterBytes);
     }
 
@@ -84,7 +87,8 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
   }
 
   private List<String> names(UUID tenant, Size size) {
-    return List.copyOf(directory.find(tenant, size.name).partitions.keySet());
+    var queue = directory.find(tenant, size.name);
+    return queue.pagedOut.count() > 0 ? null : List.copyOf(queue.partitions.keySet());
   }
 
   /** An absent tenant's inventory, from the JSON in its summary's row. For any thread. */
@@ -153,7 +157,10 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
   public static long fingerprintOf(Collection<Queue> queues) {
     long sum = 0;
     for (var queue : queues) {
-      long print = queue.id * MIX + queue.copyBytes;
+      long print =
+          queue.id * MIX
+              + queue.bytesBesidePartitions()
+              - MIX * queue.pagedOut.sums.backlog().bytes();
       for (var partition : queue.partitions.values()) {
         print = print * MIX + partition.id;
         print = print * MIX + partition.storedBytes();

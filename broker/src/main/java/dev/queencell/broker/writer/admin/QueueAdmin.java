@@ -67,7 +67,9 @@ public record QueueAdmin(
 
   /** Gives a queue that exists other options. */
   public void change(Queue queue, String namespace, String task, QueueOptions options) {
+    var before = queue.options;
     queue.change(namespace, task, options);
+    queue.pagedOut.optionsChanged(before);
     directory.write(queue);
     // The new options may release messages that the old ones held back.
     for (var partition : queue.partitions.values()) {

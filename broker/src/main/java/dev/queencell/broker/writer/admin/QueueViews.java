@@ -2,6 +2,7 @@ package dev.queencell.broker.writer.admin;
 
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.engine.QueueView.PartitionView;
+import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
@@ -11,7 +12,7 @@ import java.util.UUID;
 
 /**
  * Copies a queue's counts out of the writer's memory. They come from watermarks, so their cost
- * follows the number of partitions, never the number of messages.
+ * follows the number of partitions in memory, never the number of messages.
  */
 public final class QueueViews {
   private QueueViews() {}
@@ -23,12 +24,17 @@ public final class QueueViews {
 
   public static QueueView of(
       Queue queue, String groupName, boolean withPartitions, Timeline timeline) {
-    long retained = 0;
-    long pending = 0;
+    var group = groupName == null ? null : queue.groups.get(groupName);
+    var pagedOut = queue.pagedOut.sums;
+    var backlog = groupName == null ? pagedOut.backlog() : pagedOut.depthOf(group);
+    long retained = pagedOut.stored().messages();
+    long pending = backlog.messages();
     long processing = 0;
-    long segments = 0;
-    long retainedBytes = queue.copyBytes;
-    long deadLetters = 0;
+    long segments = pagedOut.stored().segments();
+    long retainedBytes = queue.bytesBesidePartitions();
+    long pendingPartitions = backlog.partitions();
+    long readyPartitions = backlog.partitions();
+    long ready = backlog.messages();
     var partitions = new ArrayList<PartitionView>();
     for (var partition : queue.partitions.values()) {
       var view = of(partition, groupName, timeline);
@@ -37,13 +43,14 @@ public final class QueueViews {
       processing += view.processing();
       segments += view.segments();
       retainedBytes += view.retainedBytes();
-      deadLetters += view.deadLetters();
+      pendingPartitions += Long.signum(view.pending());
+      readyPartitions += Long.signum(view.ready());
+      ready += view.ready();
       if (withPartitions) {
         partitions.add(view);
       }
     }
-    var group = groupName == null ? null : queue.groups.get(groupName);
-    partitions.sort(Comparator.comparing(PartitionView::name));
+    partitions.sort(Comparator.comparing(PartitionView::name, Position::compareNames));
     return new QueueView(
         new UUID(0x8000L, 0x8000_0000_0000_0000L | queue.id),
         queue.key.name(),
@@ -51,18 +58,21 @@ public final class QueueViews {
         queue.task,
         timeline.instant(queue.createdAtMicros),
         queue.options,
-        queue.partitions.size(),
+        queue.partitionCount(),
         retained,
         pending,
         processing,
         segments,
         retainedBytes,
-        deadLetters,
+        queue.deadLetters.get(),
         group != null && group.conflation,
+        pendingPartitions,
+        readyPartitions,
+        ready,
         partitions);
   }
 
-  private static PartitionView of(Partition partition, String groupName, Timeline timeline) {
+  public static PartitionView of(Partition partition, String groupName, Timeline timeline) {
     long retained = partition.retained();
     var group = groupName == null ? null : partition.queue.groups.get(groupName);
     boolean read =

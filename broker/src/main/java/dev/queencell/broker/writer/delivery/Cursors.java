@@ -7,6 +7,7 @@ import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.PagedGroup.Placement;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Seek;
 import java.time.Instant;
@@ -87,7 +88,8 @@ public record Cursors(
         .filter(Objects::nonNull);
   }
 
-  private GroupCursor view(Group group, Partition partition) {
+  /** The same for one partition; null if the group does not read it. */
+  public GroupCursor view(Group group, Partition partition) {
     var cursor = partition.cursor(group);
     return cursor == null && group.subscribes()
         ? create(group, partition, partition.firstOffset - 1)
@@ -174,6 +176,10 @@ public record Cursors(
             : Set.<GroupCursor>of();
     group.seeded = true;
     group.queue.filled.subscribe(group);
+    group.queue.pagedOut.place(
+        group,
+        Placement.Kind.SUBSCRIPTION,
+        group.mode.equals(ALL) ? 0 : group.subscribedFromMicros);
     if (group.mode.equals(ALL)) {
       group.queue.partitions.values().forEach(partition -> addIfNeeded(group, partition));
       var targets = backfillTargets(group, own);
@@ -317,9 +323,10 @@ public record Cursors(
     int seeding = begin(group);
     var _ = addCursorsAtEnds(group);
     long sinceMicros = group.subscribedFromMicros;
+    var ids = group.queue.partitionsById.keySet().stream().mapToLong(Long::longValue).toArray();
     reader.read(
         group.queue.key.tenant(),
-        reader -> reader.firstOffsetsSince(group.queue.id, sinceMicros),
+        reader -> reader.firstOffsetsSince(ids, sinceMicros),
         starts -> {
           var placed = new ArrayList<GroupCursor>();
           for (var partition : group.queue.partitions.values()) {

@@ -99,6 +99,7 @@ public record DeadLetterFiling(
     var redrive = Redrive.ofPolicy(partition.queue.key.name(), cursor.options().sqs());
     if (redrive != null
         && cursor.group.isQueueMode()
+        && !needsLookup(cursor, redrive)
         && redrive(cursor, redrive, segment, offset)) {
       return;
     }
@@ -151,8 +152,29 @@ public record DeadLetterFiling(
     return takes && hasRoom(queue, cursor.partition) ? queue : null;
   }
 
+  /** Runs a task once the partition that a redrive appends to is in memory, or known to be new. */
+  void withTarget(GroupCursor cursor, Redrive redrive, Runnable then) {
+    if (needsLookup(cursor, redrive)) {
+      directory
+          .find(cursor.tenant(), redrive.toQueue())
+          .pagedOut
+          .lookUp(List.of(targetName(cursor.partition)), List.of(), then);
+    } else {
+      then.run();
+    }
+  }
+
+  private boolean needsLookup(GroupCursor cursor, Redrive redrive) {
+    var queue = directory.find(cursor.tenant(), redrive.toQueue());
+    return queue != null && queue.pagedOut.mayHold(targetName(cursor.partition));
+  }
+
+  private static String targetName(Partition from) {
+    return RedriveHistory.partitionAfterMove(from.queue.key.name(), from.name);
+  }
+
   private boolean hasRoom(Queue target, Partition from) {
-    var name = RedriveHistory.partitionAfterMove(from.queue.key.name(), from.name);
+    var name = targetName(from);
     return target.partitions.containsKey(name)
         || directory.hasRoom(target.key.tenant(), QueueCharge.ofPartition(target, name));
   }

@@ -66,7 +66,7 @@ public final class EndedLeases {
     return budget.use();
   }
 
-  boolean keepsAnyOf(GroupCursor cursor) {
+  public boolean keepsAnyOf(GroupCursor cursor) {
     return byCursor.containsKey(cursor);
   }
 

@@ -12,6 +12,7 @@ import dev.queencell.broker.writer.state.WriterClock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.function.BiConsumer;
 
@@ -313,7 +314,14 @@ public final class MessageTimeouts {
       return false;
     }
     cursor.beginFetch();
-    read(cursor, due, (message, alone) -> move(cursor, redrive, message, alone), cursor::endFetch);
+    var found = new LinkedHashMap<OpenMessage, Segment>();
+    Runnable moveAll =
+        () -> {
+          found.forEach((message, alone) -> move(cursor, redrive, message, alone));
+          cursor.endFetch();
+          cursor.settle();
+        };
+    read(cursor, due, found::put, () -> deadLetters.withTarget(cursor, redrive, moveAll));
     return true;
   }
 

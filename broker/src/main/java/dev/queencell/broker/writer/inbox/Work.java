@@ -21,6 +21,9 @@ public abstract class Work {
   /** When the work first waited for the destinations of timers, in broker time. */
   public long awaitedTimersAtMicros = Long.MAX_VALUE;
 
+  /** Identifies the term that has looked the work's partitions up; null before. */
+  public Object lookedUpIn;
+
   /** When the work entered the inbox. */
   long arrivedNanos;
 
@@ -42,6 +45,12 @@ public abstract class Work {
   public long bytes() {
     return 0;
   }
+
+  /**
+   * Names every partition that the work finds by name or id. Those that are paged out are paged in
+   * first, and all stay in memory while the work waits.
+   */
+  public void namePartitions(PartitionNames names) {}
 
   /** Whether a disk in this state has no room for what the work would store. */
   public boolean lacksRoom(Disk disk) {

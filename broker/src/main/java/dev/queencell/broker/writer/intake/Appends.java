@@ -92,6 +92,7 @@ public record Appends(
       partition.open = new OpenSegment(partition.nextOffset);
       commit.opened.add(partition);
     }
+    queue.idle.appended(partition);
     boolean deduplicates = key != null && queue.options.dedupWindowSeconds() > 0;
     if (deduplicates) {
       dedup.add(partition, key, partition.nextOffset, commit.nowMicros());

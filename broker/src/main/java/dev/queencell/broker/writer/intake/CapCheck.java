@@ -18,8 +18,9 @@ import java.util.stream.Stream;
 
 /**
  * Holds a request to its plan's caps on queues and partitions, before the request changes anything.
- * Only new names are checked, so what exists keeps working under a lowered cap. The destination of
- * a pending timer counts as if it existed, because a timer's message is never refused.
+ * Only new queues and partitions without work are checked, so the others keep working under a
+ * lowered cap. The destination of a pending timer counts as if it existed, because a timer's
+ * message is never refused.
  */
 public record CapCheck(QueueDirectory directory, Entries entries) {
   private enum Verdict {
@@ -45,8 +46,7 @@ public record CapCheck(QueueDirectory directory, Entries entries) {
       if (queue == null) {
         newQueues.add(to.queue());
       }
-      if (to.partition() != null
-          && directory.find(work.tenant, to.queue(), to.partition()) == null) {
+      if (to.partition() != null && (queue == null || !queue.hasWorkIn(to.partition()))) {
         newPartitions.computeIfAbsent(to.queue(), _ -> new HashSet<>()).add(to.partition());
       }
     }
@@ -73,20 +73,15 @@ public record CapCheck(QueueDirectory directory, Entries entries) {
   private Verdict checkPartitions(
       WriterWork<?> work, QueueCaps caps, String queueName, Set<String> added) {
     var queue = directory.find(work.tenant, queueName);
-    int all = queue == null ? 0 : queue.partitions.size();
+    int withWork = queue == null ? 0 : queue.idle.withWork();
     int cap = caps.partitionsMax;
-    var verdict = check(work, queueName, all, countedPartitions(queue), added, cap);
+    var verdict = check(work, queueName, withWork, countedPartitions(queue), added, cap);
     if (verdict == Verdict.EXCEEDS) {
       caps.exceed(
           PlanLimit.MAX_PARTITIONS_PER_QUEUE,
-          "one more partition of this queue would exceed max_partitions_per_queue = " + cap);
-    } else if (verdict == Verdict.FITS
-        && all + added.size() > (long) QueueCaps.PARTITIONS_FACTOR * cap) {
-      caps.exceed(
-          PlanLimit.MAX_PARTITIONS_PER_QUEUE,
-          ("with its empty partitions, this queue has %d times max_partitions_per_queue = %d;"
-                  + " empty ones are removed after the queue's dedupWindowSeconds")
-              .formatted(QueueCaps.PARTITIONS_FACTOR, cap));
+          "one more partition of this queue would exceed max_partitions_per_queue = "
+              + cap
+              + "; only partitions with uncompleted messages count, so consume some and retry");
     }
     return verdict;
   }
@@ -95,28 +90,28 @@ public record CapCheck(QueueDirectory directory, Entries entries) {
   private static Stream<String> countedPartitions(Queue queue) {
     return queue == null
         ? Stream.empty()
-        : queue.partitions.values().stream().filter(one -> !one.isEmpty()).map(one -> one.name);
+        : queue.partitions.values().stream().filter(one -> one.hasWork).map(one -> one.name);
   }
 
   /**
    * Whether new names fit beside those that count already and those of pending timers.
    *
    * @param queue whose partitions the names are; null for the names of queues
-   * @param countedMax an upper bound of {@code counted}, which is evaluated only near the cap
+   * @param count the length of {@code counted}, which is evaluated only near the cap
    */
   private Verdict check(
       WriterWork<?> work,
       String queue,
-      long countedMax,
+      long count,
       Stream<String> counted,
       Set<String> added,
       long cap) {
     long timers = entries.sum(work.tenant, EntryKey.Kind.TIMER).entries();
-    if (countedMax + timers + added.size() <= cap) {
+    if (count + timers + added.size() <= cap) {
       return Verdict.FITS;
     }
     if (timers == 0) {
-      return counted.limit(cap).count() + added.size() <= cap ? Verdict.FITS : Verdict.EXCEEDS;
+      return Verdict.EXCEEDS;
     }
     var promised = entries.timerDestinations.of(work, queue);
     if (promised == null) {
@@ -124,7 +119,7 @@ public record CapCheck(QueueDirectory directory, Entries entries) {
     }
     long unpromised = added.stream().filter(promised::lacks).count();
     long free = cap - promised.size() - unpromised;
-    if (countedMax <= free || counted.filter(promised::lacks).limit(cap + 1).count() <= free) {
+    if (count <= free || counted.filter(promised::lacks).limit(cap + 1).count() <= free) {
       return Verdict.FITS;
     }
     if (promised.refresh(work)) {

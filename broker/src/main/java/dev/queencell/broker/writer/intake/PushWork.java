@@ -11,6 +11,7 @@ import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.store.Disk;
+import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterWork;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.Partition;
@@ -127,7 +128,7 @@ public final class PushWork extends WriterWork<List<PushOutcome>> {
   public void process(
       CapCheck capCheck, Appends appends, QueueDirectory directory, ColdReader reader) {
     long newBytes = directory.bytesToAppend(tenant, items);
-    if (newBytes > 0 && !capCheck.admit(this, caps, Destination.of(items))) {
+    if (!caps.isUnlimited() && !capCheck.admit(this, caps, Destination.of(items))) {
       return;
     }
     if (!asksByItem) {
@@ -278,5 +279,10 @@ public final class PushWork extends WriterWork<List<PushOutcome>> {
 
   public static List<PushOutcome> failed(List<PushItem> items, Failure why) {
     return items.stream().map(item -> PushOutcome.failed(item.transactionId(), why)).toList();
+  }
+
+  @Override
+  public void namePartitions(PartitionNames names) {
+    items.forEach(names::addOf);
   }
 }

@@ -7,6 +7,7 @@ import dev.queencell.broker.engine.Destination;
 import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.store.ReplayJob;
+import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterWork;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Queue;
@@ -14,7 +15,6 @@ import dev.queencell.broker.writer.state.QueueDirectory;
 import java.util.HashSet;
 import java.util.List;
 import java.util.UUID;
-import java.util.stream.Stream;
 
 /**
  * One step of a replay job. One commit appends the messages of some dead letters, removes the
@@ -50,7 +50,8 @@ public final class ReplayWork extends WriterWork<Step> {
       job = job.ended(ReplayJob.State.FAILED, "the queue was deleted");
     } else if (letters.isEmpty()) {
       if (job.isRunning()) {
-        if (!capCheck.admit(this, caps, destinations(source))) {
+        if (!capCheck.admit(
+            this, caps, List.of(new Destination(job.order().destination(), null)))) {
           return;
         }
         directory.requireRoom(tenant, directory.bytesToMake(tenant, job.order().destination()));
@@ -74,16 +75,6 @@ public final class ReplayWork extends WriterWork<Step> {
       }
     }
     finish(new Step(job, waitsFor));
-  }
-
-  /** A replayed message keeps the name of its partition. */
-  private List<Destination> destinations(Queue source) {
-    var queue = job.order().destination();
-    var partitions =
-        source.partitions.values().stream()
-            .filter(partition -> partition.deadLetters > 0)
-            .map(partition -> new Destination(queue, partition.name));
-    return Stream.concat(Stream.of(new Destination(queue, null)), partitions).toList();
   }
 
   /** Moves letters as far as the destination takes them; true when the job has advanced. */
@@ -144,5 +135,10 @@ public final class ReplayWork extends WriterWork<Step> {
   @Override
   public boolean again() {
     return false;
+  }
+
+  @Override
+  public void namePartitions(PartitionNames names) {
+    letters.forEach(letter -> names.addOf(letter.item()));
   }
 }

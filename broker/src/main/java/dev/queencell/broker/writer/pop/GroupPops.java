@@ -68,6 +68,11 @@ public final class GroupPops implements Group.Consumers {
   }
 
   @Override
+  public boolean awaitsAny() {
+    return !parked.isEmpty();
+  }
+
+  @Override
   public void touchAll() {
     pinnedDue.addAll(pinned.keySet());
     touch(null);

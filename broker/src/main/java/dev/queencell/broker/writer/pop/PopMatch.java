@@ -195,6 +195,10 @@ public final class PopMatch {
 
   private void matchParked(GroupPops pops, long nanoTime) {
     var group = pops.group;
+    if (pops.parked.isEmpty()
+        || group.queue.pagedOut.holdsPop(group, widthMax(pops.parked.getFirst()))) {
+      return;
+    }
     boolean held = false;
     for (int tries = pops.parked.size(); tries > 0 && !held && group.readyCount() > 0; tries--) {
       var pop = pops.parked.getFirst();
@@ -203,18 +207,27 @@ public final class PopMatch {
         serveParked(pops, pop, nanoTime);
       }
     }
+    boolean pagesIn = group.queue.pagedOut.pagesInFor(group, 1);
     for (var pop : new ArrayList<>(pops.impatient)) {
       if (held && group.readyCount() > 0) {
         serveParked(pops, pop, nanoTime);
       }
-      boolean foundNothing = !pop.isOver() && group.fetching == 0 && !parked.awaitsRoom(pop);
+      boolean reads = pagesIn || group.fetching > 0;
+      boolean foundNothing = !pop.isOver() && !reads && !parked.awaitsRoom(pop);
       if (foundNothing && pops.polls.holds(nanoTime, pollHoldNanos) && pop.mayHold()) {
         pops.impatient.remove(pop);
         parked.endAt(pop, nanoTime + pollHoldNanos);
       } else {
-        parked.endIfImpatient(pop, group.fetching > 0);
+        parked.endIfImpatient(pop, reads);
       }
     }
+  }
+
+  /** The most partitions that a pop can take. */
+  private static int widthMax(PopWork pop) {
+    var request = pop.request;
+    boolean isBound = request.width() != PopRequest.Width.AUTOPILOT && request.partitions() > 0;
+    return isBound ? Math.min(request.batch(), request.partitions()) : request.batch();
   }
 
   private void serveParked(GroupPops pops, PopWork pop, long nanoTime) {
@@ -255,7 +268,7 @@ public final class PopMatch {
         cursors.register(group, pop.request);
         group.popped();
         pop.asks(group);
-        fetching |= group.fetching > 0;
+        fetching |= group.queue.pagedOut.pagesInFor(group, 1) || group.fetching > 0;
         if (group.readyCount() > 0) {
           candidates.add(group);
         }
@@ -267,7 +280,7 @@ public final class PopMatch {
       if (claims.claimReady(group)) {
         serving.add(group.queue);
       }
-      fetching |= group.fetching > 0;
+      fetching |= group.queue.pagedOut.pagesInFor(group, 1) || group.fetching > 0;
     }
     if (server.serve(claims)) {
       serving.forEach(queue -> queue.served = ++servings);

@@ -7,6 +7,7 @@ import dev.queencell.broker.engine.PopTicket;
 import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.share.TenantShares.Share;
+import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.Work;
 import dev.queencell.broker.writer.state.Alarms;
 import dev.queencell.broker.writer.state.Group;
@@ -325,5 +326,10 @@ public final class PopWork extends Work implements PopTicket {
     } else if (state.get() == State.DONE && !future.isCompletedExceptionally()) {
       calls.giveBack(this, future.getNow(PopResult.EMPTY).leaseId());
     }
+  }
+
+  @Override
+  public void namePartitions(PartitionNames names) {
+    names.add(request.queue(), request.partition());
   }
 }

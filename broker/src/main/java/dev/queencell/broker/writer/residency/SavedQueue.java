@@ -33,6 +33,7 @@ final class SavedQueue {
     GROUP,
     UNWRITTEN_CURSOR,
     READY_CURSOR,
+    REPLAYED_PARTITION,
     END
   }
 
@@ -63,6 +64,9 @@ final class SavedQueue {
             .numbers(filled.stream().mapToLong(one -> one.id).toArray());
     var detailed = new ArrayList<GroupCursor>();
     for (var partition : queue.partitions.values()) {
+      if (!partition.hasWork && !partition.isFinished()) {
+        begin(out, Entry.REPLAYED_PARTITION).number(partition.id);
+      }
       if (partition.usedAtSeconds != 0 || partition.waitsForGroup) {
         begin(out, Entry.PARTITION)
             .number(partition.id)
@@ -122,6 +126,7 @@ final class SavedQueue {
         cursors.add(groups.get(in.number()), partition, in.number());
       }
       case READY_CURSOR -> cursor(queue, groups).lineUpBehind(in.number());
+      case REPLAYED_PARTITION -> queue.idle.add(partition(queue));
       case END -> queue.served = in.number();
     }
     return entry != Entry.END;

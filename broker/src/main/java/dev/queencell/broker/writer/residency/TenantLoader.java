@@ -64,6 +64,7 @@ public final class TenantLoader {
     boolean isBuilt =
         drain(rows.queues, row -> queues.put(row.id(), directory.load(row)))
             && drain(rows.groups, this::addGroup)
+            && drain(rows.paging, row -> directory.loadPaging(queues.get(row.queueId()), row))
             && drain(rows.partitions, this::addPartition)
             && drain(rows.cursors, this::addCursor)
             && restoreSavedEntries();
@@ -74,6 +75,7 @@ public final class TenantLoader {
     if (!isBuilt || !drain(unwatched, this::watch)) {
       return false;
     }
+    queues.values().forEach(directory::loaded);
     groups.values().stream()
         .filter(group -> group.isQueueMode() && !rows.saved.containsKey(group.queue.id))
         .forEach(group -> group.sortReady(rows.nextMicros));
@@ -141,6 +143,7 @@ public final class TenantLoader {
     var partition =
         new Partition(queue, row.id(), row.name(), row.createdAtMicros(), stored.contents());
     directory.add(partition);
+    queue.idle.addWork(partition);
     partitions.put(partition.id, partition);
     stepRowsLeft -= queue.groups.size();
     unwatched.add(partition);
@@ -150,6 +153,7 @@ public final class TenantLoader {
     var queue = queues.get(sum.queueId());
     if (queue != null && !queue.awaited) {
       directory.addDeadLetterBytes(queue, sum.bytes());
+      queue.deadLetters.addAndGet(sum.partitionId() == 0 ? sum.count() : 0);
     }
     var partition = partitions.get(sum.partitionId());
     if (partition != null) {
@@ -189,6 +193,7 @@ public final class TenantLoader {
     // The first partition of a crowded queue has had retention look at the empty ones.
     if (directory.isThere(partition)) {
       retention.watchLoaded(partition);
+      partition.queue.idle.follow(partition);
       boolean isSaved = rows.saved.containsKey(partition.queue.id);
       for (var group : partition.queue.groups.values()) {
         stepRowsLeft--;

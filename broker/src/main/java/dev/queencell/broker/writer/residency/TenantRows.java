@@ -15,6 +15,7 @@ import dev.queencell.broker.journal.StoredQueues.StoredPartition;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.store.Rows.PagingRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.store.Rows.RetryRow;
@@ -49,6 +50,7 @@ public final class TenantRows {
   final ArrayDeque<CursorRow> cursors = new ArrayDeque<>();
   final ArrayDeque<OpenRow> openMessages = new ArrayDeque<>();
 
+  final ArrayDeque<PagingRow> paging = new ArrayDeque<>();
   final List<RateRow> rates = new ArrayList<>();
   final List<RetryRow> retries = new ArrayList<>();
   final Map<CursorId, DeferredMessages.Stored> deferred = new LinkedHashMap<>();
@@ -89,7 +91,7 @@ public final class TenantRows {
       throws SQLException {
     openRowsLeft = openRowsMax;
     bytesLeft = bytesMax;
-    stored.queues(tenants, this::addQueue);
+    stored.queues(tenants, this::addQueue, paging::add);
     var queueIds = queues.stream().mapToLong(QueueRow::id).toArray();
     stored.groups(queueIds, row -> groups.add(counted(row, GROUP_BYTES + row.name().length())));
     stored.partitions(

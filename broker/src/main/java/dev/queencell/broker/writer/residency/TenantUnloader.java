@@ -50,7 +50,9 @@ public record TenantUnloader(
 
   /** The same for the objects of some of its queues. */
   public boolean isAtWork(UUID tenant, List<Queue> queues) {
-    if (reader.isReadingFor(tenant) || isWaitedFor.test(tenant)) {
+    if (reader.isReadingFor(tenant)
+        || isWaitedFor.test(tenant)
+        || queues.stream().anyMatch(queue -> queue.pagedOut.reads.isBusy())) {
       return true;
     }
     return queues.stream()
@@ -95,6 +97,7 @@ public record TenantUnloader(
       if (queue.options.sqs() != null && queue.options.sqs().runningMove() != null) {
         return 0;
       }
+      micros = Math.min(micros, retention.pagedOutDueMicros(queue));
       for (var partition : queue.partitions.values()) {
         micros = Math.min(micros, retention.wakeMicros(partition));
         for (var cursor : partition.cursors()) {
@@ -179,6 +182,7 @@ public record TenantUnloader(
   /** Removes queues from every cache and schedule, and ends their leases without writing a row. */
   public void forget(Set<Queue> queues) {
     queues.forEach(queue -> queue.partitions.values().forEach(this::forget));
+    queues.forEach(queue -> queue.idle.cancelAlarm());
     cache.drop(queues);
     retention.drop(queues);
   }

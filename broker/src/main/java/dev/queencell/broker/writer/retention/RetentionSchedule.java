@@ -4,10 +4,12 @@ import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.RetentionCommands.Head;
 import dev.queencell.broker.engine.RetentionCommands.Start;
 import dev.queencell.broker.rule.RetentionPolicy;
+import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.writer.dedup.DedupBudget;
 import dev.queencell.broker.writer.state.Alarms;
 import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.PagedOut.Expiry;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
@@ -18,6 +20,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Schedules each partition for retention, by the age of its oldest segment. A partition in which
@@ -46,6 +49,9 @@ public final class RetentionSchedule {
 
   /** Partitions that are due for the cleanup; some may be in use again. */
   public final BlockingQueue<Partition> unused = new LinkedBlockingQueue<>();
+
+  /** Partitions have been paged in for retention, and more may follow. */
+  public final AtomicBoolean pagedIn = new AtomicBoolean();
 
   private volatile long nextMicros = Long.MAX_VALUE;
 
@@ -99,13 +105,14 @@ public final class RetentionSchedule {
   private void followCrowding(Queue queue) {
     if (queue.wasCrowded != queue.isCrowded()) {
       queue.wasCrowded = !queue.wasCrowded;
+      commit.pagingDue.add(queue);
       queue.partitions.values().stream()
           .filter(partition -> queue.wasCrowded && partition.segmentCount == 0)
           .forEach(this::watch);
     }
   }
 
-  private void cancel(Partition partition) {
+  public void cancel(Partition partition) {
     if (partition.due != null) {
       partition.due.cancel();
       partition.due = null;
@@ -142,28 +149,23 @@ public final class RetentionSchedule {
       return 0;
     }
     if (partition.segmentCount == 0) {
-      return usedMicros(partition) + cleanupMicros(partition);
+      return usedMicros(partition) + cleanupMicros(partition.queue);
     }
     int seconds = partition.queue.retention.firstSeconds();
     return seconds == 0 ? Long.MAX_VALUE : expiryMicros(partition.oldestAtMicros, seconds);
   }
 
-  private long cleanupMicros(Partition partition) {
-    var options = partition.queue.options;
+  private long cleanupMicros(Queue queue) {
+    var options = queue.options;
     // The transaction keys go with their partition.
     int seconds = Math.max(options.emptyPartitionSeconds(), options.dedupWindowSeconds());
     long usual = options.emptyPartitionSeconds() == 0 ? cleanupMicros : seconds * MICROS;
     int crowdedSeconds = Math.max(CROWDED_SECONDS_MIN, options.dedupWindowSeconds());
-    return partition.queue.isCrowded() ? Math.min(usual, crowdedSeconds * MICROS) : usual;
+    return queue.isCrowded() ? Math.min(usual, crowdedSeconds * MICROS) : usual;
   }
 
   private long usedMicros(Partition partition) {
-    return commit
-        .timeline()
-        .ageFrom(
-            Math.max(
-                Math.max(partition.createdAtMicros, partition.newestAtMicros),
-                partition.usedAtSeconds * MICROS));
+    return commit.timeline().ageFrom(partition.usedMicros());
   }
 
   /** Takes due partitions off the schedule, until {@link #expire} or {@link #leave} gets them. */
@@ -225,12 +227,47 @@ public final class RetentionSchedule {
     return partition.waitsForGroup ? Long.MAX_VALUE : dueMicros(partition);
   }
 
+  /** When retention next needs one of a queue's paged-out partitions. */
+  public long pagedOutDueMicros(Queue queue) {
+    long micros = Long.MAX_VALUE;
+    if (queue.pagedOut.count() > 0) {
+      for (var rule : Expiry.values()) {
+        micros =
+            Math.min(micros, reachesMicros(queue, rule, queue.pagedOut.expiresAfter.get(rule)));
+      }
+    }
+    return micros;
+  }
+
+  /**
+   * When a rule reaches a position among the paged-out partitions; the largest number for never.
+   */
+  public long reachesMicros(Queue queue, Expiry rule, Position position) {
+    if (position.isEnd()) {
+      return Long.MAX_VALUE;
+    }
+    if (rule == Expiry.DISUSE) {
+      return commit.timeline().ageFrom(position.micros()) + cleanupMicros(queue);
+    }
+    if (rule == Expiry.AGE && position.micros() <= queue.pagedOut.purgedAtMicros) {
+      return 0;
+    }
+    int seconds =
+        rule == Expiry.AGE ? queue.retention.allSeconds() : queue.retention.completedSeconds();
+    return seconds == 0 ? Long.MAX_VALUE : expiryMicros(position.micros(), seconds);
+  }
+
+  /** Whether every group has completed a partition's oldest message. */
+  public static boolean isHeadCompleted(Partition partition) {
+    return completedBelow(partition) > partition.firstOffset;
+  }
+
   private boolean mayExpire(Partition partition, long now) {
     var policy = partition.queue.retention;
     return partition.segmentCount > 0
         && (isOlder(partition.oldestAtMicros, policy.allSeconds(), now)
             || (isOlder(partition.oldestAtMicros, policy.completedSeconds(), now)
-                && completedBelow(partition) > partition.firstOffset));
+                && isHeadCompleted(partition)));
   }
 
   private long expiryMicros(long createdAtMicros, int seconds) {
@@ -381,7 +418,7 @@ public final class RetentionSchedule {
       boolean unusedStill =
           directory.isThere(partition)
               && partition.isIdle(now)
-              && usedMicros(partition) + cleanupMicros(partition) <= now
+              && usedMicros(partition) + cleanupMicros(partition.queue) <= now
               && !stillNeeded.contains(partition.id);
       if (unusedStill) {
         remove(partition);

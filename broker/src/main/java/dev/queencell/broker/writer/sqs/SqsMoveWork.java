@@ -10,6 +10,7 @@ import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.store.SqsOptions.MoveStatus;
 import dev.queencell.broker.store.SqsOptions.MoveTask;
 import dev.queencell.broker.writer.delivery.MessageCursor;
+import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterWork;
 import dev.queencell.broker.writer.intake.Appends;
 import dev.queencell.broker.writer.state.Queue;
@@ -117,5 +118,10 @@ public final class SqsMoveWork extends WriterWork<Boolean> {
 
   private static MoveTask failed(MoveTask task, String reason) {
     return task.with(MoveStatus.FAILED, task.moved(), reason);
+  }
+
+  @Override
+  public void namePartitions(PartitionNames names) {
+    moves.forEach(move -> names.addOf(move.item()));
   }
 }

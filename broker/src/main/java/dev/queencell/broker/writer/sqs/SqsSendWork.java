@@ -13,6 +13,7 @@ import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.writer.entries.Entries;
+import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterWork;
 import dev.queencell.broker.writer.intake.Appends;
 import dev.queencell.broker.writer.intake.PushWork.Tries;
@@ -219,5 +220,10 @@ public final class SqsSendWork extends WriterWork<List<Sent>> {
       return Obstacle.PAUSED;
     }
     return appends.isFull(queue) ? Obstacle.FULL : null;
+  }
+
+  @Override
+  public void namePartitions(PartitionNames names) {
+    sends.forEach(send -> names.add(addressed.name(), send.item().partition()));
   }
 }

@@ -107,6 +107,9 @@ public final class CursorWrites {
         writeRow(rows, cursor);
       }
       changed.accept(cursor.partition);
+      if (!cursor.gone) {
+        cursor.partition.queue.idle.follow(cursor.partition);
+      }
     }
     dirty.clear();
     loggedAtClose = logged;
@@ -162,6 +165,15 @@ public final class CursorWrites {
         cursors.remove();
         catchUp(rows, cursor);
       }
+    }
+  }
+
+  /** Writes the row of an unchanged cursor that lags, or that says more than its absence would. */
+  void writeNow(Commit rows, GroupCursor cursor) {
+    boolean isImplied =
+        cursor.group.subscribes() && cursor.committed == cursor.partition.firstOffset - 1;
+    if (lagging.remove(cursor) || (cursor.revision == 0 && !isImplied)) {
+      writeRow(rows, cursor);
     }
   }
 

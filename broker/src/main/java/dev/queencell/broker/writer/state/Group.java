@@ -13,6 +13,8 @@ import java.util.function.Function;
 
 /** A consumer group on a queue: which partitions are ready for it, and who waits. */
 public final class Group {
+  private static final int READY_SWEEP_PARTS = 16;
+
   public final Queue queue;
   public final long id;
   public final String name;
@@ -53,6 +55,9 @@ public final class Group {
   /** The cursors with messages to deliver, longest ready first; an entry may be stale. */
   public final ArrayDeque<GroupCursor> ready = new ArrayDeque<>();
 
+  /** An upper bound of the entries of that list whose partitions are paged out. */
+  int pagedOutInReady;
+
   /** Numbers the cursors that pops take out of that list. */
   private long taken = Long.MIN_VALUE;
 
@@ -92,6 +97,9 @@ public final class Group {
 
     /** Whether a pop waits for this partition alone. */
     boolean awaits(String partition);
+
+    /** Whether a pop waits for whichever partition is ready. */
+    boolean awaitsAny();
 
     /** Marks the group for the next match, with the pops that are pinned to a partition or null. */
     void touch(String partition);
@@ -162,6 +170,16 @@ public final class Group {
     cursor.inReady = false;
     cursor.readyAs = cursor.readyAs < 0 ? cursor.readyAs : ++taken;
     return cursor;
+  }
+
+  /**
+   * Takes the cursors of paged-out partitions out of the ready list, once they are worth a sweep.
+   */
+  public void dropPagedOut() {
+    if (pagedOutInReady > ready.size() / READY_SWEEP_PARTS) {
+      pagedOutInReady = 0;
+      ready.removeIf(cursor -> cursor.partition.isPagedOut);
+    }
   }
 
   /** Whether an unread partition has been ready for longer than any cursor. */

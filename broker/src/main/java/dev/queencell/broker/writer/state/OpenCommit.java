@@ -3,13 +3,16 @@ package dev.queencell.broker.writer.state;
 import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.journal.Commit;
+import dev.queencell.broker.store.Rows.PagedRow;
 import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.inbox.Work;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Executor;
@@ -36,6 +39,15 @@ public final class OpenCommit {
   /** The partitions that have an {@link OpenSegment}. */
   public final List<Partition> opened = new ArrayList<>();
 
+  /** The queues that the pager has to look at. */
+  public final SequencedSet<Queue> pagingDue = new LinkedHashSet<>();
+
+  /** The queues whose {@link PagedOut} the commit stores. */
+  final Set<Queue> pagingChanged = new LinkedHashSet<>();
+
+  /** See {@code Host.idlePartitionsKept}. */
+  public final int idlePartitionsKept;
+
   private final IdMint mint;
   private final Executor later;
 
@@ -46,7 +58,8 @@ public final class OpenCommit {
   private long nowMicros;
   private Timeline timeline = Timeline.STEADY;
 
-  public OpenCommit(Executor later, IdMint mint, CursorWrites cursors) {
+  public OpenCommit(Executor later, IdMint mint, CursorWrites cursors, int idlePartitionsKept) {
+    this.idlePartitionsKept = idlePartitionsKept;
     this.mint = mint;
     this.cursors = cursors;
     this.later = later;
@@ -123,9 +136,12 @@ public final class OpenCommit {
   public void closeContents() {
     for (var partition : contentsChanged) {
       partition.contentsChanged = false;
+      partition.queue.idle.follow(partition);
       rows.contents(partition.id, partition.contents());
     }
     contentsChanged.clear();
+    pagingChanged.forEach(queue -> rows.paging.states.add(PagingState.toRow(queue)));
+    pagingChanged.clear();
   }
 
   /** Marks a partition for the next checkpoint: its row lags its segments. */
@@ -175,6 +191,24 @@ public final class OpenCommit {
     checkpointDue.removeIf(partition -> leaving.contains(partition.queue));
   }
 
+  /** Adds all that the rows of a partition lack that leaves memory. */
+  void pageOut(Partition partition) {
+    for (var cursor : partition.cursors()) {
+      cursors.writeNow(rows, cursor);
+    }
+    rows.paging.pagedOut.add(
+        new PagedRow(
+            partition.id,
+            partition.contents(),
+            partition.queue.pagedOut.epoch,
+            partition.usedMicros()));
+  }
+
+  /** Takes the partitions that were paged out off the next checkpoint. */
+  public void dropPagedOut() {
+    checkpointDue.removeIf(partition -> partition.isPagedOut);
+  }
+
   /** Takes a deleted partition out of the next checkpoint. */
   public void drop(Partition partition) {
     if (partition.checkpointDue) {
@@ -185,6 +219,7 @@ public final class OpenCommit {
   /** Takes a deleted queue out of the next checkpoint. */
   public void drop(Queue queue) {
     cursors.drop(queue);
+    pagingChanged.remove(queue);
     checkpointDue.removeIf(partition -> partition.queue == queue);
   }
 

@@ -53,8 +53,17 @@ public final class Partition {
 
   boolean checkpointDue;
 
+  // See IdlePartitions.
+  public boolean hasWork;
+  public boolean recurs;
+  public boolean isListedIdle;
+  public byte idleReviews;
+
+  /** The object has left memory, or is a copy of stored rows that is only looked at. */
+  public boolean isPagedOut;
+
   /** The open commit will write the partition's row. */
-  boolean contentsChanged;
+  public boolean contentsChanged;
 
   /** Rows below {@link #firstOffset} may still be in the database. */
   public boolean sweepDue;
@@ -104,7 +113,7 @@ public final class Partition {
   }
 
   /** The values for the partition's row; valid only while no segment is open. */
-  Contents contents() {
+  public Contents contents() {
     return new Contents(
         firstOffset,
         nextOffset,
@@ -170,7 +179,7 @@ public final class Partition {
   }
 
   /** The messages behind the slowest cursor; all stored ones where no group reads. */
-  long pending() {
+  public long pending() {
     long pending = cursors.length == 0 || isUnread() ? nextOffset - firstOffset : 0;
     for (var cursor : cursors) {
       pending = Math.max(pending, cursor.pending());
@@ -178,16 +187,38 @@ public final class Partition {
     return pending;
   }
 
+  /** The messages that a group has yet to complete; 0 if it does not read the partition. */
+  public long pendingFor(Group group) {
+    var cursor = cursor(group);
+    return cursor != null ? cursor.pending() : group.subscribes() ? nextOffset - firstOffset : 0;
+  }
+
+  /** Whether the partition is empty, or has readers that have all completed all its messages. */
+  public boolean isFinished() {
+    for (var cursor : cursors) {
+      boolean isBeingPlaced = cursor.revision == 0 && (cursor.fetching || cursor.group.seeding);
+      if (cursor.hasPending() || (isBeingPlaced && firstOffset < nextOffset)) {
+        return false;
+      }
+    }
+    return firstOffset == nextOffset || (cursors.length > 0 && !isUnread());
+  }
+
+  /** The time of the last message, or else of the partition's creation. */
+  public long writtenMicros() {
+    return Math.max(createdAtMicros, newestAtMicros);
+  }
+
+  /** The time of the last write, delivery or acknowledgement. */
+  public long usedMicros() {
+    return Math.max(writtenMicros(), usedAtSeconds * 1_000_000L);
+  }
+
   /** The part of {@link #storedBytes} that every group has completed, by the number of messages. */
   public long completedBytes() {
     long stored = nextOffset - firstOffset;
     long pending = pending();
     return pending >= stored ? 0 : Math.round(storedBytes() * (1 - (double) pending / stored));
-  }
-
-  /** Whether the partition holds neither messages nor dead letters. */
-  public boolean isEmpty() {
-    return retained() == 0 && deadLetters == 0;
   }
 
   /** The offset after the last sealed message; an open segment does not count. */
@@ -240,7 +271,9 @@ public final class Partition {
     System.arraycopy(cursors, at, grown, at + 1, cursors.length - at);
     grown[at] = cursor;
     cursors = grown;
-    queue.charge.addCursors(cursor.group, 1);
+    if (!isPagedOut) {
+      queue.charge.addCursors(cursor.group, 1);
+    }
     if (isFilled() && cursor.group.subscribes()) {
       FilledPartitions.removeUnread(cursor.group, this);
     }

@@ -20,13 +20,23 @@ import java.util.concurrent.atomic.AtomicLong;
  * identity and tenant are fixed and may be read anywhere.
  */
 public final class Queue {
+  /** What PostgreSQL takes for a partition with its indexes, and for each of its cursors. */
+  private static final int PARTITION_ROW_BYTES = 768;
+
+  private static final int CURSOR_ROW_BYTES = 192;
+
+  /** The rows of so many message groups of an SQS FIFO queue count towards no quota. */
+  private static final int FIFO_PARTITIONS_FREE = 10_000;
+
   /** A queue's identity: its name is unique only within its tenant. */
   public record Key(UUID tenant, String name) {}
 
   public final long id;
   public final Key key;
 
+  /** The partitions in memory; the others are {@link #pagedOut}. */
   public final Map<String, Partition> partitions = new HashMap<>();
+
   public final Map<Long, Partition> partitionsById = new HashMap<>();
   public final Map<String, Group> groups = new HashMap<>();
 
@@ -41,6 +51,8 @@ public final class Queue {
   public final FilledPartitions filled = new FilledPartitions(this);
   public final QueueSize size = new QueueSize(this);
   public final QueueCharge charge;
+  public final IdlePartitions idle;
+  public PagedOut pagedOut = PagedOut.NONE;
 
   /** What {@link #isCrowded} answered when retention last scheduled the partitions. */
   public boolean wasCrowded;
@@ -79,7 +91,8 @@ public final class Queue {
   final TenantMeters.Counters meters;
 
   /** Makes a queue without options; call {@link #change} before any other use. */
-  Queue(long id, Key key, TenantMeters.Counters meters, Ledger ledger) {
+  Queue(long id, Key key, TenantMeters.Counters meters, Ledger ledger, OpenCommit commit) {
+    this.idle = new IdlePartitions(this, commit);
     this.id = id;
     this.key = key;
     this.meters = meters;
@@ -131,7 +144,7 @@ public final class Queue {
 
   /** Whether the queue has more partitions than its plan's cap, which empty ones may cause. */
   public boolean isCrowded() {
-    return options.partitionsMax() > 0 && partitions.size() > options.partitionsMax();
+    return options.partitionsMax() > 0 && partitionCount() > options.partitionsMax();
   }
 
   public boolean isIn(Scope scope) {
@@ -148,11 +161,36 @@ public final class Queue {
 
   /** What the messages of all partitions count towards the tenant's storage. */
   public long retainedBytes() {
-    long bytes = copyBytes;
+    long bytes = bytesBesidePartitions();
     for (var partition : partitions.values()) {
       bytes += partition.storedBytes();
     }
     return bytes;
+  }
+
+  /** The part of {@link #retainedBytes} that no partition in memory has. */
+  public long bytesBesidePartitions() {
+    return copyBytes + pagedOut.sums.stored.bytes() + partitionRowBytes();
+  }
+
+  /** The rows of the partitions beyond the plan's cap, which only the storage quota bounds. */
+  public long partitionRowBytes() {
+    int free = isFifo() ? FIFO_PARTITIONS_FREE : options.partitionsMax();
+    return free == 0
+        ? 0
+        : Math.max(0, partitionCount() - free)
+            * (PARTITION_ROW_BYTES + (long) groups.size() * CURSOR_ROW_BYTES);
+  }
+
+  /** All partitions, in memory or paged out. */
+  public int partitionCount() {
+    return (int) Math.min(Integer.MAX_VALUE, partitions.size() + pagedOut.count());
+  }
+
+  /** Whether a message for a partition adds nothing to the partitions that a plan caps. */
+  public boolean hasWorkIn(String name) {
+    var partition = partitions.get(name);
+    return partition != null && partition.hasWork;
   }
 
   /** Whether this is a FIFO queue of SQS. */

@@ -178,6 +178,11 @@ public final class QueueCharge {
     return !ledger.isExceeded();
   }
 
+  /** See {@link Ledger#isShort}. */
+  public boolean isMemoryShort() {
+    return ledger.isShort(queue.key.tenant());
+  }
+
   /** Refunds all, for a queue that leaves memory. Later changes of the queue don't count. */
   public void release() {
     released = true;

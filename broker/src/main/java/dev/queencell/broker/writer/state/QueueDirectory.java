@@ -15,6 +15,7 @@ import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.DeadLetterRow;
 import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Rows.HighestIds;
+import dev.queencell.broker.store.Rows.PagingRow;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Timeline;
@@ -64,6 +65,7 @@ public final class QueueDirectory {
   private final TenantQueues awaited = new TenantQueues();
 
   private long partitionCount;
+  private long pagedOutCount;
   private long queueId;
   private long partitionId;
   private long groupId;
@@ -135,7 +137,12 @@ public final class QueueDirectory {
     return partitionCount;
   }
 
-  /** Whether a partition and its queue have not been deleted. */
+  /** The paged-out partitions of the queues in memory. */
+  public long pagedOutCount() {
+    return pagedOutCount;
+  }
+
+  /** Whether a partition is in memory: neither deleted nor paged out. */
   public boolean isThere(Partition partition) {
     return all.find(partition.queue.id) == partition.queue
         && partition.queue.partitionsById.get(partition.id) == partition;
@@ -322,7 +329,7 @@ public final class QueueDirectory {
       tenants.become(tenant, Tenant.State.LOADED, null);
       tenants.use(tenant, commit.nowMicros());
     }
-    return new Queue(id, new Queue.Key(tenant, name), meters.of(tenant), ledger);
+    return new Queue(id, new Queue.Key(tenant, name), meters.of(tenant), ledger, commit);
   }
 
   /** Puts a queue's row, as it is now, into the open commit. */
@@ -359,6 +366,7 @@ public final class QueueDirectory {
     delete(queue);
     queues.remove(queue);
     partitionCount -= queue.partitions.size();
+    pagedOutCount -= queue.pagedOut.count();
     all.remove(queue);
   }
 
@@ -370,6 +378,7 @@ public final class QueueDirectory {
     awaited.remove(queue);
     queues.remove(queue);
     partitionCount -= queue.partitions.size();
+    pagedOutCount -= queue.pagedOut.count();
     all.remove(queue);
   }
 
@@ -398,6 +407,7 @@ public final class QueueDirectory {
     var partition = new Partition(queue, ++partitionId, name, createdAt, Contents.NONE);
     partition.keyless = true;
     add(partition);
+    queue.idle.add(partition);
     history.add(queue, QueueCount.PARTITIONS_CREATED, 1);
     commit.rows().partitions.add(new PartitionRow(partition.id, queue.id, name, createdAt));
     noteCap(queue);
@@ -408,7 +418,7 @@ public final class QueueDirectory {
   private void noteCap(Queue queue) {
     int cap = tenants.limits(queue.key.tenant()).countOrZero(PlanLimit.MAX_PARTITIONS_PER_QUEUE);
     int noted = queue.options.partitionsMax();
-    boolean matters = noted != 0 || queue.partitions.size() > cap;
+    boolean matters = noted != 0 || queue.partitionCount() > cap;
     // The message groups of SQS have a limit and a cleanup of their own.
     if (cap != 0 && cap != noted && matters && queue.options.sqs() == null) {
       queue.options = OptionsJson.capped(queue.options, cap);
@@ -432,7 +442,53 @@ public final class QueueDirectory {
     partition.queue.partitions.remove(partition.name);
     partition.queue.partitionsById.remove(partition.id);
     partition.queue.charge.count(partition, -1);
+    partition.queue.idle.remove(partition);
     partitionCount--;
+  }
+
+  /** Takes an idle partition out of memory; its queue's sums go on counting it. */
+  public void pageOut(Partition partition) {
+    var queue = partition.queue;
+    if (!queue.pagedOut.hasBegun()) {
+      queue.pagedOut = new PagedOut(queue, commit);
+    }
+    commit.pageOut(partition);
+    queue.pagedOut.add(partition);
+    partition.isPagedOut = true;
+    for (var cursor : partition.cursors()) {
+      cursor.group.pagedOutInReady += cursor.inReady ? 1 : 0;
+      cursor.inReady = false;
+    }
+    queue.filled.follow(partition);
+    remove(partition);
+    pagedOutCount++;
+  }
+
+  /** Takes a partition into memory that was built from its paged-out rows. */
+  public void pageIn(Partition partition) {
+    partition.queue.pagedOut.remove(partition);
+    commit.rows().paging.pagedIn.add(partition.id);
+    partition.isPagedOut = false;
+    add(partition);
+    partition.queue.idle.add(partition);
+    pagedOutCount--;
+  }
+
+  /** Restores what a queue, which has its groups, knows of its paged-out partitions. */
+  public void loadPaging(Queue queue, PagingRow row) {
+    queue.pagedOut = new PagedOut(queue, commit);
+    try {
+      PagingState.restore(queue, row);
+    } finally {
+      pagedOutCount += queue.pagedOut.count();
+    }
+  }
+
+  /** Has the pager look at a queue that has been loaded. */
+  public void loaded(Queue queue) {
+    if (queue.pagedOut.count() > 0 || queue.idle.isWorthReview()) {
+      commit.pagingDue.add(queue);
+    }
   }
 
   /** A group, created without a subscription when it is new. */
@@ -454,14 +510,14 @@ public final class QueueDirectory {
         || tenants.sums(tenant).groups() < groupsMax;
   }
 
-  /** Whether a queue has this partition, or its tenant's FIFO queues may have one more. */
+  /** Whether this partition has work, or its tenant's FIFO queues may have one more. */
   public boolean admitsMessageGroup(Queue queue, String partition, long groupsMax) {
-    if (!queue.isFifo() || partitionCount < groupsMax || queue.partitions.containsKey(partition)) {
+    if (!queue.isFifo() || partitionCount < groupsMax || queue.hasWorkIn(partition)) {
       return true;
     }
     long groups = 0;
     for (var own : queuesOf(queue.key.tenant())) {
-      groups += own.isFifo() ? own.partitions.size() : 0;
+      groups += own.isFifo() ? own.idle.withWork() : 0;
     }
     return groups < groupsMax;
   }
@@ -475,8 +531,8 @@ public final class QueueDirectory {
     // A tenant at its limit still has room for each message group in a dead-letter queue.
     return queue.isFifo()
         ? admitsMessageGroup(queue, partition, 2L * plan.count(PlanLimit.MAX_MESSAGE_GROUPS))
-        : queue.partitions.containsKey(partition)
-            || queue.partitions.size()
+        : queue.hasWorkIn(partition)
+            || queue.idle.withWork()
                 < (long) QueueCaps.PARTITIONS_FACTOR
                     * plan.count(PlanLimit.MAX_PARTITIONS_PER_QUEUE);
   }
@@ -502,6 +558,7 @@ public final class QueueDirectory {
   /** Deletes a group that has no cursors. */
   public void remove(Group group) {
     group.queue.groups.remove(group.name);
+    group.queue.pagedOut.removeGroup(group);
     group.queue.charge.count(group, -1);
     if (group.subscribes()) {
       group.queue.filled.unsubscribe(group);
@@ -526,6 +583,11 @@ public final class QueueDirectory {
     var partition = queue.partitionsById.get(row.partitionId());
     if (partition != null) {
       partition.addDeadLetters(-1);
+    } else if (queue.pagedOut.count() > 0) {
+      queue.deadLetters.decrementAndGet();
+      if (queue.pagedOut.reads.isUnderWay) {
+        queue.pagedOut.reads.outdated.add(row.partitionId());
+      }
     }
   }
 

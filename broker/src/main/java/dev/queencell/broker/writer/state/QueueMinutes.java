@@ -212,7 +212,7 @@ public final class QueueMinutes {
 
   private static QueueCounts unwritten(Queue queue) {
     var counts = queue.minuteCounts.copy();
-    counts.set(QueueCount.PARTITION_COUNT, queue.partitions.size());
+    counts.set(QueueCount.PARTITION_COUNT, queue.partitionCount());
     counts.set(QueueCount.PARKED, queue.parkedPops());
     return counts;
   }

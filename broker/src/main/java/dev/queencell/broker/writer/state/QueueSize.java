@@ -28,7 +28,9 @@ public final class QueueSize {
     if (atMost >= limit) {
       long now = clock.nanoTime();
       if (atMost == Long.MAX_VALUE || now - nextCountNanos >= 0) {
-        atMost = queue.partitions.values().stream().mapToLong(Partition::pending).sum();
+        atMost =
+            queue.pagedOut.sums.backlog.messages()
+                + queue.partitions.values().stream().mapToLong(Partition::pending).sum();
         long end = clock.nanoTime();
         nextCountNanos = end + REST_FACTOR * (end - now);
       }

@@ -70,7 +70,7 @@ public final class StateInput {
     return new Caller(optional(this::text), optional(this::text));
   }
 
-  private String text() {
+  String text() {
     return new String(bytes(), StandardCharsets.UTF_8);
   }
 

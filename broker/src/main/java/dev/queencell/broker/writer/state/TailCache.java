@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /**
  * Keeps recent segments unpacked under one byte budget, so that a pop of recent messages needs no
@@ -32,6 +33,7 @@ public final class TailCache {
   private static final int UNREAD_PUSH_BYTES = 10 * 1024;
 
   private static final int SHARE_KEPT = 8;
+  private static final int SWEEP_PARTS = 16;
 
   /** The part of the budget that holds the newest segments, completed or not. */
   private static final int SHARE_YOUNG = 64;
@@ -48,6 +50,9 @@ public final class TailCache {
     }
 
     boolean isCompleted() {
+      if (partition.isPagedOut) {
+        return true;
+      }
       for (var cursor : partition.cursors()) {
         if (cursor.needs(segment)) {
           return false;
@@ -68,6 +73,9 @@ public final class TailCache {
   private final IntSupplier unreadPushes;
   private long bytes;
   private long youngBytes;
+
+  /** The partitions that were paged out since the last sweep. */
+  private int pagedOut;
 
   /**
    * @param plannedBytes tells how much of the budget the heap's plan grants now
@@ -129,16 +137,29 @@ public final class TailCache {
 
   /** Evicts the segments of queues that leave memory, which would keep their partitions in it. */
   public void drop(Set<Queue> queues) {
+    dropIf(partition -> queues.contains(partition.queue));
+  }
+
+  /** The same for paged-out partitions, once they are enough to be worth a sweep. */
+  public void pagedOut(int partitions) {
+    pagedOut += partitions;
+    if (pagedOut > (young.size() + old.size()) / SWEEP_PARTS) {
+      pagedOut = 0;
+      dropIf(partition -> partition.isPagedOut);
+    }
+  }
+
+  private void dropIf(Predicate<Partition> leaves) {
     old.stream()
-        .filter(entry -> queues.contains(entry.partition().queue))
+        .filter(entry -> leaves.test(entry.partition()))
         .forEach(entry -> countOld(entry, -cost(entry.segment())));
-    youngBytes = drop(queues, young);
-    bytes = youngBytes + drop(queues, old);
+    youngBytes = dropIf(leaves, young);
+    bytes = youngBytes + dropIf(leaves, old);
   }
 
   /** Returns the bytes that stay. */
-  private static long drop(Set<Queue> queues, ArrayDeque<Entry> entries) {
-    entries.removeIf(entry -> queues.contains(entry.partition().queue));
+  private static long dropIf(Predicate<Partition> leaves, ArrayDeque<Entry> entries) {
+    entries.removeIf(entry -> leaves.test(entry.partition()));
     return entries.stream().mapToLong(entry -> cost(entry.segment())).sum();
   }
 

@@ -35,7 +35,7 @@ class TailCacheTest {
 
   private static Partition ofNewTenant() {
     var queue =
-        new Queue(1, new Queue.Key(UUID.randomUUID(), "q"), null, new Ledger(0, _ -> false));
+        new Queue(1, new Queue.Key(UUID.randomUUID(), "q"), null, new Ledger(0, _ -> false), null);
     return new Partition(queue, 1, "p", 0, Contents.NONE);
   }
 

@@ -1,0 +1,47 @@
+package dev.queencell.broker.journal;
+
+import dev.queencell.broker.store.Rows.PagedRow;
+import dev.queencell.broker.store.Rows.PagingRow;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+
+/** A commit's part for the partitions that return to memory, and then for those that leave it. */
+public final class PagingRows {
+  public final List<Long> pagedIn = new ArrayList<>();
+  public final List<PagedRow> pagedOut = new ArrayList<>();
+
+  /** One row for each queue whose paged-out partitions have changed. */
+  public final List<PagingRow> states = new ArrayList<>();
+
+  void addTo(List<Part> parts) {
+    if (!pagedIn.isEmpty()) {
+      parts.add(Part.of("paging/in", Part.longs(pagedIn, Long::longValue)));
+    }
+    if (!pagedOut.isEmpty()) {
+      var contents =
+          pagedOut.stream()
+              .map(row -> new Commit.PartitionContents(row.partitionId(), row.contents()));
+      var columns = new ArrayList<>(Part.contents(contents.toList()).parameters());
+      columns.add(Part.longs(pagedOut, PagedRow::epoch));
+      columns.add(Part.longs(pagedOut, PagedRow::usedMicros));
+      parts.add(new Part("paging/out", columns));
+    }
+    if (!states.isEmpty()) {
+      parts.add(
+          Part.of(
+              "paging/write_states",
+              Part.longs(states, PagingRow::queueId),
+              states.stream().map(PagingRow::state).toArray(byte[][]::new),
+              states.stream().map(PagingRows::timesLiteral).toArray(String[]::new)));
+    }
+  }
+
+  /** The arrays differ in length, so they can't travel as one array of arrays. */
+  private static String timesLiteral(PagingRow row) {
+    return LongStream.of(row.times())
+        .mapToObj(Long::toString)
+        .collect(Collectors.joining(",", "{", "}"));
+  }
+}

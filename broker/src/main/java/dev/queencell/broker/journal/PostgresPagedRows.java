@@ -1,0 +1,72 @@
+package dev.queencell.broker.journal;
+
+import dev.queencell.broker.store.PagedRows;
+import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.broker.store.Rows.RateRow;
+import dev.queencell.broker.store.Rows.RetryRow;
+import dev.queencell.platform.sql.Tx;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/** Reads paged-out partitions, each call in one statement. */
+record PostgresPagedRows(Tx tx) implements PagedRows {
+  @Override
+  public List<PagedRows.Row> named(long[] queueIds, List<String> names) throws SQLException {
+    return tx.list("paging/named", PostgresPagedRows::row, queueIds, names);
+  }
+
+  @Override
+  public List<PagedRows.Row> numbered(long[] partitionIds) throws SQLException {
+    return tx.list("paging/numbered", PostgresPagedRows::row, partitionIds);
+  }
+
+  @Override
+  public List<PagedRows.Row> page(
+      long queueId, PagedRows.Order order, PagedRows.Position after, int rowsMax)
+      throws SQLException {
+    var statement =
+        switch (order) {
+          case NAME -> "paging/by_name";
+          case LAST_WRITE -> "paging/by_write";
+          case LAST_WRITE_DESCENDING -> "paging/by_write_back";
+          case OLDEST_MESSAGE -> "paging/by_oldest";
+          case LAST_USE -> "paging/by_use";
+        };
+    return order == PagedRows.Order.NAME
+        ? tx.list(statement, PostgresPagedRows::row, queueId, after.name(), rowsMax)
+        : tx.list(
+            statement, PostgresPagedRows::row, queueId, after.micros(), after.name(), rowsMax);
+  }
+
+  private static PagedRows.Row row(ResultSet row) throws SQLException {
+    var stored = PostgresQueues.partition(row);
+    return new PagedRows.Row(
+        stored.row(),
+        stored.contents(),
+        row.getLong("paged_epoch"),
+        row.getLong("paged_used_micros"));
+  }
+
+  @Override
+  public void cursors(
+      long[] partitionIds,
+      Consumer<CursorRow> each,
+      Consumer<RateRow> rates,
+      Consumer<RetryRow> retries)
+      throws SQLException {
+    tx.visit("tenant/cursors", PostgresQueues.cursorVisitor(each, rates, retries), partitionIds);
+  }
+
+  @Override
+  public Map<Long, Long> deadLetters(long queueId, long[] partitionIds) throws SQLException {
+    return tx.byId("paging/dead_letters", row -> row.getLong(2), queueId, partitionIds);
+  }
+
+  @Override
+  public long countLoaded(long queueId) throws SQLException {
+    return tx.number("paging/count_loaded", queueId);
+  }
+}

@@ -1,0 +1,106 @@
+package dev.queencell.broker.store;
+
+import dev.queencell.broker.store.Rows.Contents;
+import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.broker.store.Rows.PartitionRow;
+import dev.queencell.broker.store.Rows.RateRow;
+import dev.queencell.broker.store.Rows.RetryRow;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/** Reads the rows of paged-out partitions, always a bounded number by an index. Not thread-safe. */
+public interface PagedRows {
+  /** An order of a queue's partitions. Equal times are ordered by name. */
+  enum Order {
+    /** The only order that includes the partitions in memory. */
+    NAME,
+    LAST_WRITE,
+    LAST_WRITE_DESCENDING,
+    /** Of the partitions with messages. */
+    OLDEST_MESSAGE,
+    /** Of the empty partitions. */
+    LAST_USE
+  }
+
+  /** A position in an {@link Order}. Names compare by their code points, as in the index. */
+  record Position(long micros, String name) implements Comparable<Position> {
+    public static final Position START = before(0);
+    public static final Position END = before(Long.MAX_VALUE);
+
+    /** The position in front of all partitions with a time. */
+    public static Position before(long micros) {
+      return new Position(micros, "");
+    }
+
+    public boolean isEnd() {
+      return micros == Long.MAX_VALUE;
+    }
+
+    /** This position, unless it has passed a partition with some time. */
+    public Position rewoundTo(long otherMicros) {
+      return micros < otherMicros ? this : before(otherMicros);
+    }
+
+    @Override
+    public int compareTo(Position other) {
+      return micros == other.micros
+          ? compareNames(name, other.name)
+          : Long.compare(micros, other.micros);
+    }
+
+    public static int compareNames(String a, String b) {
+      for (int i = 0; i < Math.min(a.length(), b.length()); i++) {
+        if (a.charAt(i) != b.charAt(i)) {
+          return Integer.compare(a.codePointAt(i), b.codePointAt(i));
+        }
+      }
+      return a.length() - b.length();
+    }
+  }
+
+  /**
+   * A partition's row.
+   *
+   * @param epoch 0 unless the partition is paged out
+   */
+  record Row(PartitionRow identity, Contents contents, long epoch, long usedMicros) {
+    public Position positionIn(Order order) {
+      long micros =
+          switch (order) {
+            case NAME -> 0;
+            case LAST_WRITE, LAST_WRITE_DESCENDING ->
+                Math.max(identity.createdAtMicros(), contents.newestAtMicros());
+            case OLDEST_MESSAGE -> contents.oldestAtMicros();
+            case LAST_USE -> usedMicros;
+          };
+      return new Position(micros, identity.name());
+    }
+  }
+
+  /** The partitions that exist of some pairs of a queue and a name. */
+  List<Row> named(long[] queueIds, List<String> names) throws SQLException;
+
+  /** The partitions that exist of some numbers, whichever queue they belong to. */
+  List<Row> numbered(long[] partitionIds) throws SQLException;
+
+  List<Row> page(long queueId, Order order, Position after, int rowsMax) throws SQLException;
+
+  /** Visits the cursors of some partitions, also those of deleted groups. */
+  void cursors(
+      long[] partitionIds,
+      Consumer<CursorRow> each,
+      Consumer<RateRow> rates,
+      Consumer<RetryRow> retries)
+      throws SQLException;
+
+  /** The number of dead letters by partition; a partition without any may be missing. */
+  Map<Long, Long> deadLetters(long queueId, long[] partitionIds) throws SQLException;
+
+  /**
+   * Counts the partitions that a load would read. The scan also marks the index entries of
+   * paged-out partitions as dead, so that no load has to visit their rows before the next vacuum.
+   */
+  long countLoaded(long queueId) throws SQLException;
+}

@@ -1,0 +1,105 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.History;
+import dev.queencell.broker.engine.QueueView;
+import dev.queencell.broker.store.Timeline;
+import dev.queencell.broker.writer.admin.QueueViews;
+import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.platform.sql.Statements;
+import java.util.LongSummaryStatistics;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Counts a queue's partitions by their last writes: the writer those in memory, and then the
+ * caller's thread the paged-out ones, in steps.
+ */
+final class LivenessCount {
+  private static final Statements SQL = Statements.beside(LivenessCount.class);
+  private static final int STEP_PARTITIONS = 10_000;
+  private static final long HOUR_MICROS = TimeUnit.HOURS.toMicros(1);
+  private static final long DAY_MICROS = TimeUnit.DAYS.toMicros(1);
+  private static final long WEEK_MICROS = TimeUnit.DAYS.toMicros(7);
+
+  private final long queueId;
+  private final QueueView view;
+  private final boolean hasPagedOut;
+  private final long nowMicros;
+  private final LongSummaryStatistics writes = new LongSummaryStatistics();
+  private long inHour;
+  private long inDay;
+  private long inWeek;
+  private long createdInDay;
+
+  /** The counts of a step, and the position of its last partition. */
+  private record Step(
+      long micros,
+      String name,
+      long inHour,
+      long inDay,
+      long inWeek,
+      long createdInDay,
+      long oldestMicros,
+      long newestMicros) {}
+
+  LivenessCount(Queue queue, long nowMicros, Timeline timeline) {
+    this.nowMicros = nowMicros;
+    queueId = queue.id;
+    view = QueueViews.of(queue, timeline);
+    hasPagedOut = queue.pagedOut.count() > 0;
+    for (var partition : queue.partitions.values()) {
+      long age = nowMicros - partition.newestAtMicros;
+      inHour += age <= HOUR_MICROS ? 1 : 0;
+      inDay += age <= DAY_MICROS ? 1 : 0;
+      inWeek += age <= WEEK_MICROS ? 1 : 0;
+      createdInDay += nowMicros - partition.createdAtMicros <= DAY_MICROS ? 1 : 0;
+      addWrite(partition.newestAtMicros);
+    }
+  }
+
+  private void addWrite(long micros) {
+    if (micros > 0) {
+      writes.accept(micros);
+    }
+  }
+
+  History.Liveness finish(WriterCalls calls) {
+    for (var step = hasPagedOut ? read(calls, 0, "") : null;
+        step != null;
+        step = read(calls, step.micros, step.name)) {
+      inHour += step.inHour;
+      inDay += step.inDay;
+      inWeek += step.inWeek;
+      createdInDay += step.createdInDay;
+      addWrite(step.oldestMicros);
+      addWrite(step.newestMicros);
+    }
+    return new History.Liveness(
+        view.name(),
+        view.namespace(),
+        view.task(),
+        view.partitionCount(),
+        inHour,
+        inDay,
+        inWeek,
+        createdInDay,
+        writes.getCount() == 0 ? null : calls.timeline().instant(writes.getMin()),
+        writes.getCount() == 0 ? null : calls.timeline().instant(writes.getMax()),
+        view.pending());
+  }
+
+  private Step read(WriterCalls calls, long afterMicros, String afterName) {
+    return calls
+        .read(
+            SQL,
+            tx ->
+                tx.one(
+                    "paged_liveness",
+                    Step.class,
+                    queueId,
+                    afterMicros,
+                    afterName,
+                    STEP_PARTITIONS,
+                    nowMicros))
+        .orElse(null);
+  }
+}

@@ -1,0 +1,217 @@
+package dev.queencell.broker.writer.paging;
+
+import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.journal.Storage;
+import dev.queencell.broker.share.Payer;
+import dev.queencell.broker.store.PagedRows;
+import dev.queencell.broker.writer.inbox.PartitionNames;
+import dev.queencell.broker.writer.inbox.Work;
+import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.QueueDirectory;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Looks up the partitions that works name. The waiting works of a queue share a read, and so do the
+ * queues with few names; a queue with many gets reads of its own, in its tenant's turn.
+ */
+public final class Lookups {
+  // The bounds of a shared read, in partitions and their cursors.
+  private static final int SHARED_ROWS_OF_QUEUE_MAX = 32;
+  private static final int SHARED_ROWS_MAX = 512;
+
+  private final QueueDirectory directory;
+  private final ColdReader reader;
+  private final PageIn pageIn;
+  private final List<Asked> shared = new ArrayList<>();
+  private int sharedRows;
+
+  /** Stands for this term in a work that may outlive it, and keeps none of the term's memory. */
+  private final Object term = new Object();
+
+  /** Partitions of one queue. */
+  record Named(Set<String> names, Set<Long> ids) {
+    Named() {
+      this(new LinkedHashSet<>(), new LinkedHashSet<>());
+    }
+
+    int size() {
+      return names.size() + ids.size();
+    }
+
+    boolean contains(Partition partition) {
+      return names.contains(partition.name) || ids.contains(partition.id);
+    }
+  }
+
+  private record Asked(PartitionRead read, Named named) {}
+
+  public Lookups(QueueDirectory directory, ColdReader reader, PageIn pageIn) {
+    this.directory = directory;
+    this.reader = reader;
+    this.pageIn = pageIn;
+  }
+
+  /**
+   * Whether a work has to wait for a lookup; it is then resumed with all its partitions in memory.
+   */
+  public boolean holds(Work work, Consumer<Work> resume) {
+    if (directory.pagedOutCount() == 0 || term.equals(work.lookedUpIn)) {
+      return false;
+    }
+    var unknown = new Collector(directory, work.tenant, true);
+    work.namePartitions(unknown);
+    var left = new AtomicInteger(unknown.byQueue.size());
+    Runnable then =
+        () -> {
+          if (left.decrementAndGet() == 0) {
+            work.lookedUpIn = term;
+            resume.accept(work);
+          }
+        };
+    unknown.byQueue.forEach((queue, named) -> queue.pagedOut.lookUp(named.names, named.ids, then));
+    return !unknown.byQueue.isEmpty();
+  }
+
+  /** The partitions of a queue that some works of its tenant name. */
+  Named namedBy(Stream<Work> works, Queue queue) {
+    var all = new Collector(directory, queue.key.tenant(), false);
+    works.forEach(work -> work.namePartitions(all));
+    return all.of(queue);
+  }
+
+  /** Sorts a tenant's partitions by queue. */
+  private static final class Collector implements PartitionNames {
+    final Map<Queue, Named> byQueue = new LinkedHashMap<>(0);
+    private final QueueDirectory directory;
+    private final UUID tenant;
+    private final boolean onlyUnknown;
+    private Queue last;
+
+    Collector(QueueDirectory directory, UUID tenant, boolean onlyUnknown) {
+      this.directory = directory;
+      this.tenant = tenant;
+      this.onlyUnknown = onlyUnknown;
+    }
+
+    Named of(Queue queue) {
+      return byQueue.computeIfAbsent(queue, _ -> new Named());
+    }
+
+    @Override
+    public void add(String queue, String partition) {
+      if (queue != null && partition != null) {
+        last = last != null && last.key.name().equals(queue) ? last : directory.find(tenant, queue);
+        if (last != null && (!onlyUnknown || last.pagedOut.mayHold(partition))) {
+          of(last).names.add(partition);
+        }
+      }
+    }
+
+    @Override
+    public void add(PartitionId named) {
+      var id = directory.formerIds.present(tenant, named);
+      var queue = id == null ? null : directory.find(tenant, id.queue());
+      if (queue != null
+          && (!onlyUnknown
+              || (queue.pagedOut.count() > 0
+                  && !queue.partitionsById.containsKey(id.partition())))) {
+        of(queue).ids.add(id.partition());
+      }
+    }
+  }
+
+  /** Starts a read for the first of a queue's lookups; false without any. */
+  boolean start(Queue queue) {
+    var named = new Named();
+    int size = pageIn.pageSize(queue);
+    for (var lookups = queue.pagedOut.reads.lookups.iterator();
+        lookups.hasNext() && named.size() < size; ) {
+      var lookup = lookups.next();
+      lookup.names().stream().limit(size - named.size()).forEach(named.names::add);
+      lookup.ids().stream().limit(size - named.size()).forEach(named.ids::add);
+    }
+    if (named.size() == 0) {
+      return false;
+    }
+    var asked = new Asked(new PartitionRead(queue, true), named);
+    int rows = named.size() * (1 + queue.groups.size());
+    if (rows > SHARED_ROWS_OF_QUEUE_MAX) {
+      ask(queue.key.tenant(), List.of(asked));
+    } else {
+      shared.add(asked);
+      sharedRows += rows;
+      if (sharedRows >= SHARED_ROWS_MAX) {
+        askShared();
+      }
+    }
+    return true;
+  }
+
+  /** Asks for the read that the queues of this pass share. */
+  void askShared() {
+    if (!shared.isEmpty()) {
+      ask(Payer.HOUSE, List.copyOf(shared));
+      shared.clear();
+      sharedRows = 0;
+    }
+  }
+
+  private void ask(UUID payer, List<Asked> all) {
+    reader.ask(payer, stored -> read(stored, all), _ -> all.forEach(this::end));
+  }
+
+  private static List<Asked> read(Storage.Reader stored, List<Asked> all) throws SQLException {
+    var names = all.stream().flatMap(one -> one.named.names.stream()).toList();
+    var queueIds =
+        all.stream()
+            .flatMapToLong(one -> one.named.names.stream().mapToLong(_ -> one.read.queue.id))
+            .toArray();
+    var ids =
+        all.stream().flatMap(one -> one.named.ids.stream()).mapToLong(Long::longValue).toArray();
+    var rows =
+        new ArrayList<PagedRows.Row>(
+            names.isEmpty() ? List.of() : stored.paged().named(queueIds, names));
+    rows.addAll(ids.length == 0 ? List.of() : stored.paged().numbered(ids));
+    var byQueue = rows.stream().collect(Collectors.groupingBy(row -> row.identity().queueId()));
+    for (var one : all) {
+      one.read.rows.addAll(byQueue.getOrDefault(one.read.queue.id, List.of()));
+      one.read.complete(stored);
+    }
+    return all;
+  }
+
+  private void end(Asked asked) {
+    if (!pageIn.end(asked.read)) {
+      return;
+    }
+    pageIn.takeAll(asked.read);
+    var lookups = asked.read.queue.pagedOut.reads.lookups;
+    // A resumed work may add a lookup, which this read does not serve.
+    for (int left = lookups.size(); left > 0; left--) {
+      var first = lookups.element();
+      while (asked.named.names.contains(first.names().peek())) {
+        first.names().remove();
+      }
+      while (asked.named.ids.contains(first.ids().peek())) {
+        first.ids().remove();
+      }
+      if (!first.names().isEmpty() || !first.ids().isEmpty()) {
+        return;
+      }
+      lookups.remove().then().run();
+    }
+  }
+}

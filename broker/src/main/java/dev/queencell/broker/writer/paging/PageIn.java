@@ -1,0 +1,114 @@
+package dev.queencell.broker.writer.paging;
+
+import dev.queencell.broker.store.PagedRows.Order;
+import dev.queencell.broker.store.PagedRows.Position;
+import dev.queencell.broker.writer.delivery.Cursors;
+import dev.queencell.broker.writer.delivery.MessageCursor;
+import dev.queencell.broker.writer.retention.RetentionSchedule;
+import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.PagedReads;
+import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.QueueDirectory;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+
+/** Reads pages of paged-out partitions, and takes partitions into memory again. */
+public record PageIn(
+    OpenCommit commit,
+    QueueDirectory directory,
+    Cursors cursors,
+    RetentionSchedule retention,
+    ColdReader reader) {
+  private static final int PAGE_PARTITIONS_MAX = 256;
+  private static final int PAGE_CURSORS_MAX = 2_048;
+  private static final int TEST_PAGE_PARTITIONS = 2;
+
+  /** How many partitions one read brings with their cursors. */
+  int pageSize(Queue queue) {
+    return commit.idlePartitionsKept == 0
+        ? TEST_PAGE_PARTITIONS
+        : Math.clamp(PAGE_CURSORS_MAX / Math.max(1, queue.groups.size()), 1, PAGE_PARTITIONS_MAX);
+  }
+
+  /** Ends a read; false when its rows must not be used. */
+  boolean end(PartitionRead read) {
+    commit.pagingDue.add(read.queue);
+    return read.end() && directory.find(read.queue.key.tenant(), read.queue.id) == read.queue;
+  }
+
+  /**
+   * Reads a page with cursors. An outdated page is dropped, and the pager looks at the queue again.
+   */
+  void read(
+      Queue queue, Order order, Position after, BiConsumer<PartitionRead, PagedReads.Page> then) {
+    read(new PartitionRead(queue, true), order, after, pageSize(queue), then);
+  }
+
+  void read(
+      PartitionRead read,
+      Order order,
+      Position after,
+      int rowsMax,
+      BiConsumer<PartitionRead, PagedReads.Page> then) {
+    var queue = read.queue;
+    reader.ask(
+        queue.key.tenant(),
+        stored -> {
+          read.rows.addAll(stored.paged().page(queue.id, order, after, rowsMax));
+          return read.complete(stored);
+        },
+        _ -> {
+          if (end(read)) {
+            var partitions =
+                read.rows.stream()
+                    .map(
+                        row ->
+                            row.epoch() == 0
+                                ? queue.partitionsById.get(row.identity().id())
+                                : read.build(row, cursors))
+                    .filter(Objects::nonNull);
+            var next = read.rows.size() < rowsMax ? null : read.rows.getLast().positionIn(order);
+            then.accept(read, new PagedReads.Page(partitions.toList(), next));
+          }
+        });
+  }
+
+  /** Pages in all partitions that a read has found. */
+  void takeAll(PartitionRead read) {
+    for (var row : read.rows) {
+      if (row.epoch() != 0 && !read.queue.partitionsById.containsKey(row.identity().id())) {
+        take(read, read.build(row, cursors));
+      }
+    }
+  }
+
+  /** Pages in a partition that a read has built. */
+  void take(PartitionRead read, Partition partition) {
+    int usedAtSeconds = partition.usedAtSeconds;
+    directory.pageIn(partition);
+    if (partition.sweepDue) {
+      commit.contentsChanged(partition);
+    }
+    for (var cursor : partition.cursors()) {
+      if (cursor instanceof MessageCursor messages && read.rateOf(cursor) != null) {
+        messages.load(read.rateOf(cursor), commit.nowMicros());
+      }
+      if (cursor.dirty) {
+        cursor.dirty = false;
+        cursor.markDirty();
+      }
+      cursor.reconsider();
+    }
+    // A cursor that catches up with a seek is no use of the partition.
+    partition.usedAtSeconds = usedAtSeconds;
+    for (var group : partition.queue.groups.values()) {
+      if (partition.cursor(group) == null && partition.pendingFor(group) > 0) {
+        cursors.addIfNeeded(group, partition);
+        group.consumers.touch(partition.name);
+      }
+    }
+    retention.watch(partition);
+  }
+}

@@ -1,0 +1,183 @@
+package dev.queencell.broker.writer.paging;
+
+import dev.queencell.broker.writer.dedup.DedupBudget;
+import dev.queencell.broker.writer.delivery.EndedLeases;
+import dev.queencell.broker.writer.delivery.SpanCursor;
+import dev.queencell.broker.writer.retention.RetentionSchedule;
+import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.IdlePartitions;
+import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.QueueDirectory;
+import dev.queencell.broker.writer.state.TailCache;
+import java.util.List;
+import java.util.function.Predicate;
+
+/**
+ * Chooses the {@link IdlePartitions} that leave memory: those that some reviews in a row have found
+ * unused, and the oldest ones while a queue has too many. A partition stays while memory knows
+ * anything of it that its rows can't hold.
+ */
+public record PageOut(
+    OpenCommit commit,
+    QueueDirectory directory,
+    RetentionSchedule retention,
+    DedupBudget windows,
+    TailCache cache,
+    EndedLeases ended) {
+  /** All queues are reviewed at the same instants, so that they share commits. */
+  private static final long REVIEW_MICROS = 10_000_000;
+
+  private static final int IDLE_REVIEWS = 3;
+  private static final int IDLE_REVIEWS_IF_RECURRING = 12;
+
+  /** So many partitions leave beyond the excess, so that few commits have to page out. */
+  private static final int EXCESS_MARGIN = 128;
+
+  private static final int STEP_VISITS_MAX = 2_000;
+  private static final long BACKOFF_MICROS = 200_000;
+
+  /** When a queue needs its next {@link #step}; the largest number for never. */
+  long dueMicros(Queue queue) {
+    var idle = queue.idle;
+    if (!idle.isWorthReview()) {
+      idle.reviewAtMicros = Long.MAX_VALUE;
+    } else if (idle.reviewAtMicros == Long.MAX_VALUE) {
+      idle.reviewAtMicros = (commit.nowMicros() / REVIEW_MICROS + 1) * REVIEW_MICROS;
+    }
+    if (idle.recentToReview + idle.recurringToReview > 0) {
+      return 0;
+    }
+    return idle.excess() > 0
+        ? Math.min(idle.backoffUntilMicros, idle.reviewAtMicros)
+        : idle.reviewAtMicros;
+  }
+
+  /**
+   * Pages out some partitions of a queue that has no read under way.
+   *
+   * @param isNamed tells the partitions that waiting works use
+   * @return how many partitions and cursors have left
+   */
+  int step(Queue queue, Predicate<Partition> isNamed, int rowsMax) {
+    var idle = queue.idle;
+    if (idle.reviewAtMicros <= commit.nowMicros()) {
+      idle.reviewAtMicros = Long.MAX_VALUE;
+      idle.recentToReview = idle.recent.size();
+      idle.recurringToReview = idle.recurring.size();
+    }
+    int rowsEach = 1 + queue.groups.size();
+    int before = idle.count();
+    int floor = Math.max(commit.idlePartitionsKept, before - Math.ceilDiv(rowsMax, rowsEach));
+    boolean isSettled =
+        queue.groups.values().stream().noneMatch(group -> group.seeding || group.isBeingDeleted());
+    Predicate<Partition> mayLeave = one -> isSettled && !isNamed.test(one) && mayLeave(one);
+    if (idle.excess() > 0) {
+      trim(queue, floor, mayLeave);
+    }
+    review(idle, floor, mayLeave);
+    int left = before - idle.count();
+    if (left > 0) {
+      commit.dropPagedOut();
+      cache.pagedOut(left);
+      queue.groups.values().forEach(Group::dropPagedOut);
+      if (queue.pagedOut.sums.backlog().messages() > 0) {
+        commit.later(queue.pagedOut::touchLaggingGroups);
+      }
+    }
+    idle.backoffUntilMicros = left > 0 ? 0 : commit.nowMicros() + BACKOFF_MICROS;
+    return left * rowsEach;
+  }
+
+  private void trim(Queue queue, int floor, Predicate<Partition> mayLeave) {
+    var idle = queue.idle;
+    boolean takesRecurring = queue.charge.isMemoryShort() || commit.idlePartitionsKept == 0;
+    for (var list : takesRecurring ? List.of(idle.recurring, idle.recent) : List.of(idle.recent)) {
+      for (int visits = Math.min(list.size(), STEP_VISITS_MAX);
+          visits > 0 && idle.count() > floor && idle.excess() > -EXCESS_MARGIN;
+          visits--) {
+        visit(list.remove(), one -> (takesRecurring || !one.recurs) && mayLeave.test(one));
+      }
+    }
+  }
+
+  private void review(IdlePartitions idle, int floor, Predicate<Partition> mayLeave) {
+    Predicate<Partition> leaves =
+        one -> {
+          one.idleReviews = (byte) Math.min(IDLE_REVIEWS_IF_RECURRING, one.idleReviews + 1);
+          return one.idleReviews >= (one.recurs ? IDLE_REVIEWS_IF_RECURRING : IDLE_REVIEWS)
+              && mayLeave.test(one);
+        };
+    for (int visits = 0; visits < STEP_VISITS_MAX; visits++) {
+      boolean hasSpare = idle.count() > commit.idlePartitionsKept;
+      idle.recentToReview = hasSpare ? Math.min(idle.recentToReview, idle.recent.size()) : 0;
+      idle.recurringToReview =
+          hasSpare ? Math.min(idle.recurringToReview, idle.recurring.size()) : 0;
+      if (idle.count() <= floor || idle.recentToReview + idle.recurringToReview == 0) {
+        return;
+      }
+      if (idle.recentToReview > 0) {
+        idle.recentToReview--;
+        visit(idle.recent.remove(), leaves);
+      } else {
+        idle.recurringToReview--;
+        visit(idle.recurring.remove(), leaves);
+      }
+    }
+  }
+
+  /** Pages out a partition that was taken off its list, or lists it again if it is still idle. */
+  private void visit(Partition partition, Predicate<Partition> leaves) {
+    var idle = partition.queue.idle;
+    partition.isListedIdle = false;
+    if (partition.hasWork || !directory.isThere(partition)) {
+      return;
+    }
+    if (leaves.test(partition)) {
+      retention.cancel(partition);
+      windows.remove(partition);
+      directory.pageOut(partition);
+    } else {
+      partition.isListedIdle = true;
+      (partition.recurs ? idle.recurring : idle.recent).add(partition);
+    }
+  }
+
+  private boolean mayLeave(Partition partition) {
+    if (partition.contentsChanged
+        || partition.sweepDue
+        || partition.windowLoading
+        || partition.windowPins > 0
+        || retention.wakeMicros(partition) <= commit.nowMicros() + Walks.EXPIRY_LEAD_MICROS) {
+      return false;
+    }
+    for (var cursor : partition.cursors()) {
+      if (cursor.dirty
+          || cursor.fetching
+          || !cursor.fetched.isEmpty()
+          || cursor.suspension != null
+          || cursor.openCount() > 0
+          || (cursor instanceof SpanCursor span && span.lease != null)
+          || ended.keepsAnyOf(cursor)) {
+        return false;
+      }
+    }
+    return partition.queue.groups.values().stream().noneMatch(group -> needs(group, partition));
+  }
+
+  /** Whether a pop waits for a partition, or the group's backlog would bring it back at once. */
+  private boolean needs(Group group, Partition partition) {
+    if (group.consumers.awaits(partition.name)) {
+      return true;
+    }
+    if (partition.pendingFor(group) == 0) {
+      return false;
+    }
+    var paged = group.queue.pagedOut.groups.get(group);
+    return group.consumers.awaitsAny()
+        || (paged != null
+            && (paged.wantsPage
+                || (paged.lastPagedIn != null && paged.lastPagedIn.partition == partition)));
+  }
+}

@@ -1,0 +1,149 @@
+package dev.queencell.broker.writer.paging;
+
+import dev.queencell.broker.writer.inbox.Work;
+import dev.queencell.broker.writer.retention.RetentionSchedule;
+import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.PagedReads;
+import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.QueueDirectory;
+import dev.queencell.broker.writer.state.WriterClock;
+import dev.queencell.broker.writer.tenant.Tenant;
+import dev.queencell.broker.writer.tenant.Tenants;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Keeps the heap of a queue independent of how many finished partitions it has. At the end of a
+ * pass it looks at the queues that have asked: it pages idle partitions out, and starts the queue's
+ * next read beside the writer.
+ *
+ * <p>A queue has one such read at a time, and pages nothing out meanwhile. A read begins when all
+ * earlier decisions are durable. So the rows that it brings are exactly the partitions that are
+ * paged out when it ends, and a name that it does not find is new.
+ *
+ * @param waitingWorks gives a tenant's works that wait for any read
+ */
+public record Pager(
+    WriterClock clock,
+    OpenCommit commit,
+    QueueDirectory directory,
+    Tenants tenants,
+    RetentionSchedule retention,
+    PageOut pageOut,
+    Lookups lookups,
+    Walks walks,
+    Function<UUID, Stream<Work>> waitingWorks) {
+  /** The partitions and cursors that one commit pages out, beyond some for each of its segments. */
+  private static final int COMMIT_ROWS = 512;
+
+  private static final int ROWS_PER_SEGMENT = 2;
+  private static final long STEP_PAUSE_MICROS = 10_000;
+
+  /** The wait for retention to catch up, or for a tenant to be served again. */
+  private static final long RETRY_MICROS = 100_000;
+
+  /** Whether the next pass has something to do here. */
+  public boolean isDue() {
+    return !commit.pagingDue.isEmpty();
+  }
+
+  /** Call this when a pass has served its pops, before its commit closes. */
+  public void run() {
+    int rowsLeft = COMMIT_ROWS + ROWS_PER_SEGMENT * commit.rows().segmentCount();
+    while (isDue()) {
+      var queue = commit.pagingDue.getFirst();
+      if (!queue.pagedOut.reads.isUnderWay) {
+        rowsLeft -= visit(queue, rowsLeft);
+      }
+      commit.pagingDue.remove(queue);
+    }
+    lookups.askShared();
+  }
+
+  /** Returns the rows that were paged out. */
+  private int visit(Queue queue, int rowsMax) {
+    var tenant = queue.key.tenant();
+    long now = commit.nowMicros();
+    if (directory.find(tenant, queue.id) != queue) {
+      endWaits(queue);
+      return 0;
+    }
+
+    // A tenant that is to be unloaded or moved gets only the reads that its requests wait for.
+    boolean isLoaded =
+        tenants.state(tenant) == Tenant.State.LOADED && tenants.moveRefusal(tenant) == null;
+    int rows = 0;
+    if (isLoaded && rowsMax > 0 && pageOut.dueMicros(queue) <= now) {
+      rows =
+          pageOut.step(
+              queue, lookups.namedBy(waitingWorks.apply(tenant), queue)::contains, rowsMax);
+      walks.scanLoaded(queue);
+    }
+    if (!isLoaded && queue.pagedOut.hasBegun()) {
+      queue.pagedOut.releaseWaiting();
+    }
+    if (!startRead(queue, isLoaded)) {
+      long expiry = retention.pagedOutDueMicros(queue);
+      long due =
+          Math.min(
+              Math.max(pageOut.dueMicros(queue), now + STEP_PAUSE_MICROS),
+              expiry > now ? expiry : now + RETRY_MICROS);
+      wakeAt(queue, isLoaded ? due : now + RETRY_MICROS);
+    }
+    return rows;
+  }
+
+  /** The kinds of reads take turns, and lookups get every second one. */
+  private boolean startRead(Queue queue, boolean isLoaded) {
+    if (!queue.pagedOut.hasBegun()) {
+      return false;
+    }
+    List<Predicate<Queue>> kinds =
+        List.of(
+            walks::list,
+            one -> walks.replay(one, isLoaded),
+            one -> isLoaded && walks.recount(one),
+            one -> isLoaded && walks.expire(one));
+    int turn = queue.pagedOut.reads.turn++;
+    if (turn % 2 == 0 && lookups.start(queue)) {
+      return true;
+    }
+    for (int i = 0; i < kinds.size(); i++) {
+      if (kinds.get(Math.floorMod(turn / 2 + i, kinds.size())).test(queue)) {
+        return true;
+      }
+    }
+    return lookups.start(queue);
+  }
+
+  private void wakeAt(Queue queue, long micros) {
+    var idle = queue.idle;
+    if (micros != Long.MAX_VALUE && (idle.alarm == null || micros < idle.alarmMicros)) {
+      idle.cancelAlarm();
+      idle.alarmMicros = micros;
+      idle.alarm =
+          clock.atMicros(
+              micros,
+              () -> {
+                idle.alarm = null;
+                commit.pagingDue.add(queue);
+              });
+    }
+  }
+
+  /** Lets the requests of a deleted queue go on; they find no partition. */
+  private void endWaits(Queue queue) {
+    var reads = queue.pagedOut.reads;
+    if (queue.pagedOut.hasBegun()) {
+      reads.lookups.forEach(lookup -> commit.later(lookup.then()));
+      reads.lookups.clear();
+      reads.listings.forEach(
+          listing -> commit.later(() -> listing.then().accept(PagedReads.Page.EMPTY)));
+      reads.listings.clear();
+      queue.pagedOut.releaseWaiting();
+    }
+  }
+}

@@ -1,0 +1,180 @@
+package dev.queencell.broker.writer.paging;
+
+import dev.queencell.broker.journal.Storage;
+import dev.queencell.broker.store.PagedRows;
+import dev.queencell.broker.store.Rows.Contents;
+import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.broker.store.Rows.RateRow;
+import dev.queencell.broker.store.Rows.RetryRow;
+import dev.queencell.broker.writer.delivery.Cursors;
+import dev.queencell.broker.writer.delivery.SpanCursor;
+import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.state.PagedGroup.Placement;
+import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.state.Queue;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+
+/**
+ * One read of some partitions of a queue. The writer notes what it will need, the reader adds the
+ * rows, and the writer then builds partitions from them.
+ */
+final class PartitionRead {
+  final Queue queue;
+  final List<PagedRows.Row> rows = new ArrayList<>();
+
+  private final long epoch;
+  private final boolean readsCursors;
+  private final boolean countsDeadLetters;
+  private final Map<CursorId, CursorRow> cursorRows = new HashMap<>();
+  private final Map<CursorId, RateRow> rates = new HashMap<>();
+  private final Map<CursorId, RetryRow> retries = new HashMap<>();
+  private Map<Long, Long> deadLetters = Map.of();
+
+  /** By the time of a placement and by partition, the first offset written since that time. */
+  private final Map<Long, Map<Long, Long>> starts = new HashMap<>();
+
+  private record CursorId(long partitionId, long groupId) {}
+
+  /** Begins the queue's one read. */
+  PartitionRead(Queue queue, boolean withCursors) {
+    this.queue = queue;
+    epoch = queue.pagedOut.epoch;
+    readsCursors = withCursors && !queue.groups.isEmpty();
+    countsDeadLetters = withCursors && queue.deadLetters.get() > 0;
+    for (var group : queue.pagedOut.groups.values()) {
+      group.placements.forEach(placement -> starts.put(placement.sinceMicros(), Map.of()));
+    }
+    queue.pagedOut.reads.isUnderWay = true;
+  }
+
+  /** Reads what belongs to the {@link #rows}, on the reader's thread. */
+  PartitionRead complete(Storage.Reader stored) throws SQLException {
+    var ids = pagedOutIds(_ -> true);
+    if (ids.length > 0 && countsDeadLetters) {
+      deadLetters = stored.paged().deadLetters(queue.id, ids);
+    }
+    if (ids.length > 0 && readsCursors) {
+      stored
+          .paged()
+          .cursors(
+              ids,
+              row -> cursorRows.put(new CursorId(row.partitionId(), row.groupId()), row),
+              row -> rates.put(new CursorId(row.partitionId(), row.groupId()), row),
+              row -> retries.put(new CursorId(row.partitionId(), row.groupId()), row));
+      for (var start : starts.entrySet()) {
+        long since = start.getKey();
+        var divided =
+            pagedOutIds(one -> one.oldestAtMicros() < since && since <= one.newestAtMicros());
+        if (divided.length > 0) {
+          start.setValue(stored.segments().firstOffsetsSince(divided, since));
+        }
+      }
+    }
+    return this;
+  }
+
+  private long[] pagedOutIds(Predicate<Contents> wanted) {
+    return rows.stream()
+        .filter(row -> row.epoch() != 0 && wanted.test(row.contents()))
+        .mapToLong(row -> row.identity().id())
+        .toArray();
+  }
+
+  /**
+   * Ends the read; false when the queue has changed meanwhile, so that the read must be repeated.
+   */
+  boolean end() {
+    var reads = queue.pagedOut.reads;
+    boolean isTrue = rows.stream().noneMatch(row -> reads.outdated.contains(row.identity().id()));
+    reads.isUnderWay = false;
+    reads.outdated.clear();
+    return isTrue && epoch == queue.pagedOut.epoch;
+  }
+
+  /**
+   * A paged-out partition as it is now, with the purge and the placements of later epochs. Cursors
+   * that differ from their rows are dirty.
+   */
+  Partition build(PagedRows.Row row, Cursors cursors) {
+    var identity = row.identity();
+    var stored = row.contents();
+    boolean isPurged =
+        row.epoch() < queue.pagedOut.purgedEpoch && stored.firstOffset() < stored.nextOffset();
+    var contents =
+        isPurged
+            ? new Contents(
+                stored.nextOffset(), stored.nextOffset(), 0, 0, 0, stored.newestAtMicros(), true)
+            : stored;
+    var partition =
+        new Partition(queue, identity.id(), identity.name(), identity.createdAtMicros(), contents);
+    partition.isPagedOut = true;
+    partition.usedAtSeconds = (int) TimeUnit.MICROSECONDS.toSeconds(row.usedMicros());
+    partition.deadLetters = deadLetters.getOrDefault(partition.id, 0L);
+    if (readsCursors) {
+      queue.pagedOut.groups.forEach(
+          (group, paged) ->
+              addCursor(
+                  cursors,
+                  partition,
+                  isPurged,
+                  group,
+                  paged.placements.stream().filter(one -> one.epoch() > row.epoch()).toList()));
+    }
+    return partition;
+  }
+
+  private void addCursor(
+      Cursors cursors,
+      Partition partition,
+      boolean isPurged,
+      Group group,
+      List<Placement> placements) {
+    var id = new CursorId(partition.id, group.id);
+    var row = cursorRows.get(id);
+    boolean isMoved = row != null && isPurged;
+    long next = row == null || isMoved ? partition.nextOffset : row.committed() + 1;
+    for (var placement : placements) {
+      if (placement.kind() != Placement.Kind.SUBSCRIPTION || (row == null && !isMoved)) {
+        long start = startOf(partition, placement.sinceMicros());
+        next = placement.kind() == Placement.Kind.SEEK_BACK ? Math.min(next, start) : start;
+        isMoved = true;
+      }
+    }
+    if (row == null && (!isMoved || (group.subscribes() && next == partition.firstOffset))) {
+      return;
+    }
+    var cursor = cursors.add(group, partition, next - 1);
+    if (row != null) {
+      cursor.revision = row.revision();
+      cursor.load(row);
+    }
+    if (cursor instanceof SpanCursor span && retries.containsKey(id)) {
+      span.load(retries.get(id));
+      span.singlyUpTo = isMoved ? -1 : span.singlyUpTo;
+    }
+    if (isMoved) {
+      cursor.pass(next - 1);
+      cursor.dirty = true;
+    }
+  }
+
+  private long startOf(Partition partition, long sinceMicros) {
+    return sinceMicros <= partition.oldestAtMicros
+        ? partition.firstOffset
+        : Math.max(
+            partition.firstOffset,
+            starts.get(sinceMicros).getOrDefault(partition.id, partition.nextOffset));
+  }
+
+  /** The recent deliveries of a cursor that was built here; null without any. */
+  RateRow rateOf(GroupCursor cursor) {
+    return rates.get(new CursorId(cursor.partition.id, cursor.group.id));
+  }
+}

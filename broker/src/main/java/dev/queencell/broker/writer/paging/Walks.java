@@ -1,0 +1,168 @@
+package dev.queencell.broker.writer.paging;
+
+import dev.queencell.broker.store.PagedRows.Order;
+import dev.queencell.broker.store.PagedRows.Position;
+import dev.queencell.broker.writer.delivery.Cursors;
+import dev.queencell.broker.writer.retention.RetentionSchedule;
+import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.PagedGroup;
+import dev.queencell.broker.writer.state.PagedOut.Expiry;
+import dev.queencell.broker.writer.state.PagedReads;
+import dev.queencell.broker.writer.state.Queue;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * Goes through a queue's paged-out partitions, a page at a time. Each method starts one read if
+ * that is due, and returns whether it did.
+ */
+public record Walks(
+    OpenCommit commit,
+    ColdReader reader,
+    Cursors cursors,
+    RetentionSchedule retention,
+    PageIn pageIn) {
+  /** Retention's partitions are paged in so much ahead, so that they share reads and commits. */
+  static final long EXPIRY_LEAD_MICROS = 10_000_000;
+
+  /** No further page is read for retention while so many partitions wait for it. */
+  private static final int EXPIRING_MAX = 512;
+
+  /** The index of loaded partitions is scanned after so many have left it. */
+  private static final int UNSCANNED_MAX = 5_000;
+
+  boolean list(Queue queue) {
+    var listings = queue.pagedOut.reads.listings;
+    var first = listings.peek();
+    if (first != null) {
+      int rowsMax =
+          first.withCursors() ? Math.min(first.rowsMax(), pageIn.pageSize(queue)) : first.rowsMax();
+      pageIn.read(
+          new PartitionRead(queue, first.withCursors()),
+          first.order(),
+          first.after(),
+          rowsMax,
+          (_, page) -> listings.remove().then().accept(page));
+    }
+    return first != null;
+  }
+
+  /**
+   * Pages in the next partitions with a backlog of a group whose pop asks, or that lacks a sample.
+   */
+  boolean replay(Queue queue, boolean withSamples) {
+    var paged = queue.pagedOut;
+    for (var entry : paged.groups.entrySet()) {
+      var group = entry.getKey();
+      var own = entry.getValue();
+      if (paged.recountAfter() == null && paged.sums.backlogOf(group).messages() == 0) {
+        own.backlogAfter = Position.END;
+      }
+      if (own.wantsPage || (withSamples && own.lacksSample())) {
+        // The groups take turns.
+        paged.groups.put(group, paged.groups.remove(group));
+        pageIn.read(
+            queue,
+            Order.LAST_WRITE,
+            own.backlogAfter,
+            (read, page) -> takeBacklog(group, own, read, page));
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private void takeBacklog(Group group, PagedGroup own, PartitionRead read, PagedReads.Page page) {
+    var paged = group.queue.pagedOut;
+    own.backlogAfter = Objects.requireNonNullElse(page.next(), Position.END);
+    own.foundNothing = true;
+    for (var partition : page.partitions()) {
+      if (partition.pendingFor(group) > 0) {
+        pageIn.take(read, partition);
+        own.lastPagedIn = cursors.need(partition, group.name);
+        own.foundNothing = false;
+        if (!own.wantsPage) {
+          own.backlogAfter = new Position(partition.writtenMicros(), partition.name);
+          break;
+        }
+      }
+    }
+    own.wantsPage = false;
+    group.consumers.touch(null);
+    if (own.backlogAfter.isEnd()
+        && paged.recountAfter() == null
+        && paged.sums.backlogOf(group).messages() > 0) {
+      // A move can reorder times that lie around a step of the clock. The recount finds the rest.
+      paged.beginRecount(true);
+    }
+  }
+
+  boolean recount(Queue queue) {
+    var after = queue.pagedOut.recountAfter();
+    if (after != null) {
+      pageIn.read(queue, Order.LAST_WRITE, after, (_, page) -> queue.pagedOut.recount(page));
+    }
+    return after != null;
+  }
+
+  /**
+   * Pages in the next partitions that are due for retention, which then treats them like any other.
+   */
+  boolean expire(Queue queue) {
+    var paged = queue.pagedOut;
+    long now = commit.nowMicros();
+    if (retention.pagedOutDueMicros(queue) > now) {
+      paged.expiring.clear();
+      return false;
+    }
+    paged.expiring.removeIf(
+        one -> queue.partitionsById.get(one.id) != one || retention.wakeMicros(one) > now);
+    if (paged.expiring.size() >= EXPIRING_MAX) {
+      return false;
+    }
+    var rule =
+        Collections.min(
+            List.of(Expiry.values()),
+            Comparator.comparingLong(
+                one -> retention.reachesMicros(queue, one, paged.expiresAfter.get(one))));
+    pageIn.read(
+        queue, rule.order, paged.expiresAfter.get(rule), (read, page) -> takeDue(rule, read, page));
+    return true;
+  }
+
+  private void takeDue(Expiry rule, PartitionRead read, PagedReads.Page page) {
+    var paged = read.queue.pagedOut;
+    var after = Objects.requireNonNullElse(page.next(), Position.END);
+    for (int i = 0; i < read.rows.size(); i++) {
+      var position = read.rows.get(i).positionIn(rule.order);
+      var partition = page.partitions().get(i);
+      if (retention.reachesMicros(read.queue, rule, position)
+          > commit.nowMicros() + EXPIRY_LEAD_MICROS) {
+        after = Position.before(position.micros());
+        break;
+      }
+      if (rule != Expiry.COMPLETION || RetentionSchedule.isHeadCompleted(partition)) {
+        pageIn.take(read, partition);
+        paged.expiring.add(partition);
+        retention.pagedIn.set(true);
+      }
+    }
+    paged.expiresAfter.put(rule, after);
+    if (rule == Expiry.AGE && after.micros() > paged.purgedAtMicros) {
+      paged.purgedAtMicros = 0;
+    }
+    paged.changed();
+  }
+
+  /** Keeps loads quick, see {@link PagedRows#countLoaded}. This read excludes no other. */
+  void scanLoaded(Queue queue) {
+    if (queue.pagedOut.unscanned >= Math.max(UNSCANNED_MAX, queue.partitions.size())) {
+      queue.pagedOut.unscanned = 0;
+      reader.ask(queue.key.tenant(), stored -> stored.paged().countLoaded(queue.id), _ -> {});
+    }
+  }
+}

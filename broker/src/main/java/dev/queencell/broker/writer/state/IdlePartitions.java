@@ -1,0 +1,146 @@
+package dev.queencell.broker.writer.state;
+
+import java.util.ArrayDeque;
+
+/**
+ * Counts the partitions of a queue that have work, and lists the other partitions in memory, which
+ * may be paged out.
+ *
+ * <p>A partition <em>has work</em> from an append until every group that reads it has completed all
+ * its messages. A later seek or subscription does not change that: what it replays is paged in and
+ * out as it is read, so it takes little heap, and no producer is refused for it.
+ */
+public final class IdlePartitions {
+  /** So many idle partitions may wait for their time to leave; further ones leave at once. */
+  private static final int WAITING_MAX = 1_000;
+
+  /** The same while memory is short. */
+  private static final int WAITING_MAX_WHEN_SHORT = 300;
+
+  /** No page of a backlog is read while so many times as many partitions can't leave. */
+  private static final int OVERFLOW_FACTOR = 8;
+
+  /** Longest idle first. A listed partition may have work again, or be deleted. */
+  public final ArrayDeque<Partition> recent = new ArrayDeque<>(0);
+
+  /** The same for partitions that have had work more than once, and so are likely to again. */
+  public final ArrayDeque<Partition> recurring = new ArrayDeque<>(0);
+
+  // How many partitions of each list the review under way has yet to visit.
+  public int recentToReview;
+  public int recurringToReview;
+
+  /** When the next review begins; the largest number while none is planned. */
+  public long reviewAtMicros = Long.MAX_VALUE;
+
+  /** No partition could leave at the last try, so none is tried before this time. */
+  public long backoffUntilMicros;
+
+  /** Has the pager look at the queue at {@link #alarmMicros}; null for none. */
+  public Alarms.Alarm<Runnable> alarm;
+
+  public long alarmMicros;
+
+  private final Queue queue;
+  private final OpenCommit commit;
+  private int withWork;
+
+  IdlePartitions(Queue queue, OpenCommit commit) {
+    this.queue = queue;
+    this.commit = commit;
+  }
+
+  /** The partitions that count against the plan's cap. */
+  public int withWork() {
+    return withWork;
+  }
+
+  /** The idle partitions in memory. */
+  public int count() {
+    return queue.partitions.size() - withWork;
+  }
+
+  /** Counts a partition that gets a message. */
+  public void appended(Partition partition) {
+    if (!partition.hasWork) {
+      partition.recurs = partition.nextOffset > 0;
+      addWork(partition);
+    }
+  }
+
+  /** Counts a partition as one with work, until {@link #follow} finds it finished. */
+  public void addWork(Partition partition) {
+    partition.hasWork = true;
+    withWork++;
+  }
+
+  /** Follows a change of a partition's cursors or messages. */
+  public void follow(Partition partition) {
+    partition.idleReviews = 0;
+    if (!partition.hasWork || partition.isFinished()) {
+      add(partition);
+    }
+  }
+
+  /** Takes a partition as idle, whatever its backlog. */
+  public void add(Partition partition) {
+    endWork(partition);
+    // A standard queue of SQS has a few partitions, and chooses among them by their number.
+    if (!partition.isListedIdle && (queue.options.sqs() == null || queue.isFifo())) {
+      partition.isListedIdle = true;
+      recent.add(partition);
+    }
+    if ((reviewAtMicros == Long.MAX_VALUE && isWorthReview())
+        || excess() > 0
+        || queue.pagedOut.sums.backlog.messages() > 0) {
+      commit.pagingDue.add(queue);
+    }
+  }
+
+  private void endWork(Partition partition) {
+    withWork -= partition.hasWork ? 1 : 0;
+    partition.hasWork = false;
+  }
+
+  /** Forgets a partition that has left its queue. */
+  void remove(Partition partition) {
+    endWork(partition);
+    if (partition.isListedIdle && recent.size() + recurring.size() > 2 * queue.partitions.size()) {
+      recent.removeIf(one -> queue.partitionsById.get(one.id) != one);
+      recurring.removeIf(one -> queue.partitionsById.get(one.id) != one);
+    }
+  }
+
+  /** Whether enough partitions could leave to be worth a commit. */
+  public boolean isWorthReview() {
+    return Math.min(count(), recent.size() + recurring.size()) > commit.idlePartitionsKept * 3 / 2;
+  }
+
+  /** How many partitions have to leave before their time. */
+  public int excess() {
+    if (commit.idlePartitionsKept == 0) {
+      return Math.min(count(), recent.size() + recurring.size());
+    }
+    if (count() <= WAITING_MAX_WHEN_SHORT) {
+      return 0;
+    }
+    int waiting = recent.size() + (queue.charge.isMemoryShort() ? recurring.size() : 0);
+    return Math.min(count(), waiting) - waitingMax();
+  }
+
+  private int waitingMax() {
+    return queue.charge.isMemoryShort() ? WAITING_MAX_WHEN_SHORT : WAITING_MAX;
+  }
+
+  /** Whether more partitions may be paged in that no request names. */
+  public boolean admitsPage() {
+    return Math.min(count(), recent.size()) < OVERFLOW_FACTOR * waitingMax();
+  }
+
+  public void cancelAlarm() {
+    if (alarm != null) {
+      alarm.cancel();
+      alarm = null;
+    }
+  }
+}

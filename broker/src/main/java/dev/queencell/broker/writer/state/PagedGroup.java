@@ -1,0 +1,67 @@
+package dev.queencell.broker.writer.state;
+
+import dev.queencell.broker.store.PagedRows.Position;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Where a consumer group stands in the {@link PagedOut} partitions of its queue. */
+public final class PagedGroup {
+  /** Beyond so many, the two newest seeks back are merged, which may repeat more messages. */
+  private static final int PLACEMENTS_MAX = 16;
+
+  /**
+   * A subscription or seek that the partitions of earlier epochs have yet to see.
+   *
+   * @param sinceMicros the first message written since then is the next one
+   */
+  public record Placement(Kind kind, long epoch, long sinceMicros) {
+    /** Which cursors are placed. The constants are stored by name. */
+    public enum Kind {
+      /** Only the missing cursors. */
+      SUBSCRIPTION,
+      SEEK,
+      /** Moves no cursor forward. */
+      SEEK_BACK
+    }
+  }
+
+  /** Oldest first. */
+  public final List<Placement> placements = new ArrayList<>(0);
+
+  /** Up to here, in the order of their last writes, no partition has a backlog of the group. */
+  public Position backlogAfter = Position.END;
+
+  /** The group has completed a message that was delivered from one of the partitions. */
+  public boolean hasConsumed;
+
+  /** A pop has asked for the next page of the backlog. */
+  public boolean wantsPage;
+
+  /** The last page had no backlog, so the search may take long, and pops take what is ready. */
+  public boolean foundNothing;
+
+  /**
+   * The cursor that was last paged in for the backlog, or null. It stays in memory while it lags,
+   * so that the lag has an age. The next page is due once it has had its turn.
+   */
+  public GroupCursor lastPagedIn;
+
+  /** Whether the group has a paged-out backlog of which no partition is in memory. */
+  public boolean lacksSample() {
+    return !backlogAfter.isEnd()
+        && (lastPagedIn == null || lastPagedIn.gone || !lastPagedIn.hasPending());
+  }
+
+  void add(Placement next) {
+    long sinceMicros = next.sinceMicros;
+    if (next.kind == Placement.Kind.SEEK) {
+      placements.clear();
+      backlogAfter = Position.END;
+    } else if (placements.size() >= PLACEMENTS_MAX && placements.getLast().kind == next.kind) {
+      sinceMicros = Math.min(sinceMicros, placements.removeLast().sinceMicros);
+    }
+    placements.add(new Placement(next.kind, next.epoch, sinceMicros));
+    backlogAfter = backlogAfter.rewoundTo(sinceMicros);
+    foundNothing = false;
+  }
+}

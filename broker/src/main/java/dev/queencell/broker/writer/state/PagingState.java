@@ -1,0 +1,98 @@
+package dev.queencell.broker.writer.state;
+
+import dev.queencell.broker.store.PagedRows.Position;
+import dev.queencell.broker.store.Rows.PagingRow;
+import dev.queencell.broker.writer.state.PagedGroup.Placement;
+import dev.queencell.broker.writer.state.PagedSums.Tally;
+import java.util.Objects;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+import java.util.stream.LongStream;
+
+/**
+ * The stored form of {@link PagedOut}. It names groups by name and keeps times apart, so it stays
+ * true when a move changes numbers and times. Nothing can rebuild it, so every released format must
+ * stay readable.
+ */
+final class PagingState {
+  private static final int FORMAT = 1;
+
+  /** Stands for the end of time, which a move must not shift. */
+  private static final long NEVER = -1;
+
+  private PagingState() {}
+
+  static PagingRow toRow(Queue queue) {
+    var paged = queue.pagedOut;
+    var times = LongStream.builder().add(paged.purgedAtMicros).add(paged.newestMicros);
+    paged.expiresAfter.values().forEach(position -> times.add(position.micros()));
+    var out = new StateOutput().number(FORMAT).number(paged.epoch).number(paged.purgedEpoch);
+    out.text(paged.lastName);
+    paged.sums.stored.save(out);
+    paged.sums.backlog.save(out);
+    out.each(paged.groups.keySet(), group -> saveGroup(paged, group, out, times));
+    out.optional(paged.recount, recount -> out.flag(recount.isWhole));
+    return new PagingRow(
+        queue.id,
+        out.toBytes(),
+        times
+            .build()
+            .map(micros -> micros == Long.MAX_VALUE ? NEVER : Math.max(0, micros))
+            .toArray());
+  }
+
+  private static void saveGroup(PagedOut paged, Group group, StateOutput out, LongConsumer times) {
+    var own = paged.of(group);
+    out.text(group.name);
+    paged.sums.readBy(group).save(out);
+    paged.sums.backlogOf(group).save(out);
+    times.accept(own.backlogAfter.micros());
+    out.flag(own.hasConsumed)
+        .each(
+            own.placements,
+            placement -> {
+              out.text(placement.kind().name());
+              out.number(placement.epoch());
+              times.accept(placement.sinceMicros());
+            });
+  }
+
+  /** Fills the empty state of a queue that has its groups. A recount begins anew. */
+  static void restore(Queue queue, PagingRow row) {
+    var paged = queue.pagedOut;
+    var in = new StateInput(row.state());
+    if (in.number() != FORMAT) {
+      throw new IllegalStateException("paged_queues has an unknown format for queue " + queue.id);
+    }
+    LongSupplier times =
+        LongStream.of(row.times())
+                .map(micros -> micros == NEVER ? Long.MAX_VALUE : micros)
+                .iterator()
+            ::nextLong;
+    paged.purgedAtMicros = times.getAsLong();
+    paged.newestMicros = times.getAsLong();
+    paged.expiresAfter.replaceAll((_, _) -> Position.before(times.getAsLong()));
+    paged.epoch = in.number();
+    paged.purgedEpoch = in.number();
+    paged.lastName = in.text();
+    paged.sums.stored = Tally.restore(in);
+    paged.sums.backlog = Tally.restore(in);
+    in.each(
+        () -> restoreGroup(paged, Objects.requireNonNull(queue.groups.get(in.text())), in, times));
+    if (in.flag()) {
+      paged.beginRecount(in.flag());
+    }
+  }
+
+  private static void restoreGroup(PagedOut paged, Group group, StateInput in, LongSupplier times) {
+    var own = paged.of(group);
+    paged.sums.readByGroup.put(group, Tally.restore(in));
+    paged.sums.backlogByGroup.put(group, Tally.restore(in));
+    own.backlogAfter = Position.before(times.getAsLong());
+    own.hasConsumed = in.flag();
+    in.each(
+        () ->
+            own.placements.add(
+                new Placement(Placement.Kind.valueOf(in.text()), in.number(), times.getAsLong())));
+  }
+}

@@ -1,0 +1,86 @@
+-- name: out
+-- Reads the primary key backwards to each row's newest version. Writes the partition's checkpoint too.
+UPDATE queen.partitions p
+SET first_offset = n.first_offset, next_offset = n.next_offset, segment_count = n.segment_count,
+  retained_bytes = n.retained_bytes, oldest_at_micros = n.oldest_at_micros, newest_at_micros = n.newest_at_micros,
+  sweep_due = n.sweep_due, paged_epoch = n.epoch, paged_used_micros = n.used_micros,
+  paged_written_micros = greatest(p.created_at_micros, n.newest_at_micros),
+  paged_oldest_micros = CASE WHEN n.first_offset < n.next_offset THEN n.oldest_at_micros END,
+  generation = queen.next_generation(p.generation, p.ctid)
+FROM unnest(?::bigint[], ?::bigint[], ?::bigint[], ?::integer[], ?::bigint[], ?::bigint[], ?::bigint[], ?::boolean[],
+    ?::bigint[], ?::bigint[])
+  AS n (id, first_offset, next_offset, segment_count, retained_bytes, oldest_at_micros, newest_at_micros, sweep_due,
+    epoch, used_micros)
+WHERE p.ctid = (SELECT ctid FROM queen.partitions WHERE id = n.id ORDER BY generation DESC LIMIT 1);
+
+-- name: in
+-- The same index.
+UPDATE queen.partitions p
+SET paged_epoch = NULL, paged_written_micros = NULL, paged_oldest_micros = NULL, paged_used_micros = NULL,
+  generation = queen.next_generation(p.generation, p.ctid)
+FROM unnest(?::bigint[]) AS n (id)
+WHERE p.ctid = (SELECT ctid FROM queen.partitions WHERE id = n.id ORDER BY generation DESC LIMIT 1);
+
+-- name: write_states
+-- Reads the primary key backwards to each row's newest version, and inserts the rows that are missing.
+WITH n AS MATERIALIZED (
+  SELECT queue_id, state, times::bigint[],
+    (SELECT ctid FROM queen.paged_queues WHERE queue_id = sent.queue_id ORDER BY generation DESC LIMIT 1) AS place
+  FROM unnest(?::bigint[], ?::bytea[], ?::text[]) AS sent (queue_id, state, times)
+), changed AS (
+  UPDATE queen.paged_queues p
+  SET state = n.state, times = n.times, generation = queen.next_generation(p.generation, p.ctid)
+  FROM n WHERE p.ctid = n.place
+)
+INSERT INTO queen.paged_queues (queue_id, state, times) SELECT queue_id, state, times FROM n WHERE place IS NULL;
+
+-- name: named
+-- One step of the unique index for each name.
+SELECT p.* FROM unnest(?::bigint[], ?::text[]) AS n (queue_id, name), LATERAL (
+  SELECT * FROM queen.partitions WHERE queue_id = n.queue_id AND name = n.name ORDER BY generation DESC LIMIT 1) p;
+
+-- name: numbered
+-- One step of the primary key for each number.
+SELECT p.* FROM unnest(?::bigint[]) AS n (id), LATERAL (
+  SELECT * FROM queen.partitions WHERE id = n.id ORDER BY generation DESC LIMIT 1) p;
+
+-- name: by_name
+-- A range of the unique index.
+SELECT * FROM queen.partitions WHERE queue_id = ? AND name > ? ORDER BY name LIMIT ?;
+
+-- name: by_write
+-- A range of partitions_by_write.
+SELECT * FROM queen.partitions
+WHERE queue_id = ? AND paged_written_micros IS NOT NULL AND (paged_written_micros, name) > (?, ?::text)
+ORDER BY paged_written_micros, name LIMIT ?;
+
+-- name: by_write_back
+-- The same backwards.
+SELECT * FROM queen.partitions
+WHERE queue_id = ? AND paged_written_micros IS NOT NULL AND (paged_written_micros, name) < (?, ?::text)
+ORDER BY paged_written_micros DESC, name DESC LIMIT ?;
+
+-- name: by_oldest
+-- A range of partitions_by_oldest.
+SELECT * FROM queen.partitions
+WHERE queue_id = ? AND paged_oldest_micros IS NOT NULL AND (paged_oldest_micros, name) > (?, ?::text)
+ORDER BY paged_oldest_micros, name LIMIT ?;
+
+-- name: by_use
+-- A range of partitions_by_use.
+SELECT * FROM queen.partitions
+WHERE queue_id = ? AND paged_used_micros IS NOT NULL AND paged_oldest_micros IS NULL
+  AND (paged_used_micros, name) > (?, ?::text)
+ORDER BY paged_used_micros, name LIMIT ?;
+
+-- name: dead_letters
+-- The sums by primary key, and the changes that are not folded in yet.
+SELECT partition_id, sum(letters)::bigint FROM (
+  SELECT partition_id, letters FROM queen.dead_letter_sums WHERE queue_id = ?1 AND partition_id = ANY (?2::bigint[])
+  UNION ALL
+  SELECT partition_id, letters FROM queen.dead_letter_changes WHERE queue_id = ?1 AND partition_id = ANY (?2::bigint[])) parts
+GROUP BY partition_id;
+
+-- name: count_loaded
+-- A range of partitions_loaded.
+SELECT count(*) FROM queen.partitions WHERE queue_id = ? AND paged_epoch IS NULL;

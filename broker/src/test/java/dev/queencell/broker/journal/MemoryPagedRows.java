@@ -1,0 +1,100 @@
+package dev.queencell.broker.journal;
+
+import dev.queencell.broker.store.PagedRows;
+import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.broker.store.Rows.PartitionRow;
+import dev.queencell.broker.store.Rows.RateRow;
+import dev.queencell.broker.store.Rows.RetryRow;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/** The rows of paged-out partitions, from tables in memory. */
+record MemoryPagedRows(MemoryTables tables) implements PagedRows {
+  private PagedRows.Row row(PartitionRow identity) {
+    var paged = tables.pagedOut.get(identity.id());
+    return new PagedRows.Row(
+        identity,
+        tables.checkpoints.get(identity.id()),
+        paged == null ? 0 : paged.epoch(),
+        paged == null ? 0 : paged.usedMicros());
+  }
+
+  private Stream<PartitionRow> of(long queueId) {
+    return tables.partitions.values().stream().filter(one -> one.queueId() == queueId);
+  }
+
+  @Override
+  public List<PagedRows.Row> named(long[] queueIds, List<String> names) {
+    return IntStream.range(0, queueIds.length)
+        .boxed()
+        .flatMap(i -> of(queueIds[i]).filter(one -> one.name().equals(names.get(i))))
+        .map(this::row)
+        .toList();
+  }
+
+  @Override
+  public List<PagedRows.Row> numbered(long[] partitionIds) {
+    return LongStream.of(partitionIds)
+        .mapToObj(tables.partitions::get)
+        .filter(Objects::nonNull)
+        .map(this::row)
+        .toList();
+  }
+
+  @Override
+  public List<PagedRows.Row> page(
+      long queueId, PagedRows.Order order, PagedRows.Position after, int rowsMax) {
+    Comparator<PagedRows.Position> direction =
+        order == PagedRows.Order.LAST_WRITE_DESCENDING
+            ? Comparator.reverseOrder()
+            : Comparator.naturalOrder();
+    var from = order == PagedRows.Order.NAME ? new PagedRows.Position(0, after.name()) : after;
+    return of(queueId)
+        .map(this::row)
+        .filter(row -> isIn(order, row) && direction.compare(row.positionIn(order), from) > 0)
+        .sorted(Comparator.comparing(row -> row.positionIn(order), direction))
+        .limit(rowsMax)
+        .toList();
+  }
+
+  private static boolean isIn(PagedRows.Order order, PagedRows.Row row) {
+    boolean isFilled = row.contents().firstOffset() < row.contents().nextOffset();
+    return switch (order) {
+      case NAME -> true;
+      case LAST_WRITE, LAST_WRITE_DESCENDING -> row.epoch() != 0;
+      case OLDEST_MESSAGE -> row.epoch() != 0 && isFilled;
+      case LAST_USE -> row.epoch() != 0 && !isFilled;
+    };
+  }
+
+  @Override
+  public void cursors(
+      long[] partitionIds,
+      Consumer<CursorRow> each,
+      Consumer<RateRow> rates,
+      Consumer<RetryRow> retries) {
+    new MemoryQueues(tables).cursors(partitionIds, each, rates, retries);
+  }
+
+  @Override
+  public Map<Long, Long> deadLetters(long queueId, long[] partitionIds) {
+    return tables.deadLetters.values().stream()
+        .filter(
+            row ->
+                row.queueId() == queueId
+                    && LongStream.of(partitionIds).anyMatch(id -> id == row.partitionId()))
+        .collect(Collectors.groupingBy(row -> row.partitionId(), Collectors.counting()));
+  }
+
+  @Override
+  public long countLoaded(long queueId) {
+    return of(queueId).map(this::row).filter(row -> row.epoch() == 0).count();
+  }
+}

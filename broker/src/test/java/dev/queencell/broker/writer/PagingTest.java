@@ -1,0 +1,220 @@
+package dev.queencell.broker.writer;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.api.plan.PlanHeaders;
+import dev.queencell.broker.engine.AckStatus;
+import dev.queencell.broker.engine.GroupCommands.CursorKey;
+import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.PushOutcome;
+import dev.queencell.broker.store.Caller;
+import dev.queencell.broker.store.Slice;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Finished partitions leave memory, and what spans their queue never brings them all back. */
+class PagingTest {
+  private static final UUID TENANT = new UUID(1, 1);
+  private static final int ORDERS = 1_600;
+  private static final int BATCH = 200;
+
+  /** The idle partitions that may wait in memory, and a page. */
+  private static final int IN_MEMORY_MAX = 1_000 + 256 + BATCH;
+
+  private final Simulation simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config);
+  private final SimulatedQueue queue = new SimulatedQueue(simulation, TENANT, "orders");
+
+  @AfterEach
+  void stop() {
+    simulation.close();
+  }
+
+  private List<PushOutcome> push(int from, int to) {
+    var items =
+        IntStream.range(from, to)
+            .mapToObj(
+                n ->
+                    new PushItem(
+                        "orders", "order-" + n, Slice.utf8("paid-" + n), null, Slice.utf8("" + n)));
+    return simulation.engine().push(TENANT, items.toList());
+  }
+
+  private List<String> pop(String group, boolean fromNew) {
+    var request =
+        new PopRequest(
+            TENANT,
+            "orders",
+            null,
+            null,
+            null,
+            group,
+            BATCH,
+            BATCH,
+            true,
+            0,
+            0,
+            fromNew,
+            null,
+            PopRequest.Width.SENT,
+            false,
+            null,
+            PlanHeaders.NO_LIMIT,
+            Caller.UNKNOWN,
+            SimulatedQueue.ORDINARY);
+    var result = simulation.engine().pop(request).result();
+    assertTrue(result.isDone());
+    assertTrue(inMemory() <= IN_MEMORY_MAX, inMemory() + " partitions are in memory");
+    return SimulatedQueue.texts(SimulatedQueue.messages(result.join()));
+  }
+
+  private List<Integer> drain(String group) {
+    return Stream.generate(() -> pop(group, false))
+        .takeWhile(some -> !some.isEmpty())
+        .flatMap(List::stream)
+        .map(Integer::valueOf)
+        .sorted()
+        .toList();
+  }
+
+  private static List<Integer> range(int from, int to) {
+    return IntStream.range(from, to).boxed().toList();
+  }
+
+  private void handle(int from, int to) {
+    for (int first = from; first < to; first += BATCH) {
+      push(first, first + BATCH);
+      assertEquals(range(first, first + BATCH), drain("billing"));
+    }
+    simulation.pass(Duration.ofMinutes(1));
+  }
+
+  private long inMemory() {
+    return simulation.engine().calls().term().partitionCount();
+  }
+
+  private long lag(String group) {
+    return simulation.engine().queue(TENANT, "orders", group).orElseThrow().pending();
+  }
+
+  private static CursorKey all(String group) {
+    return new CursorKey(TENANT, group, "orders", null);
+  }
+
+  @Test
+  void finishedPartitionsAreNotLoadedAndStillKnowTheirDuplicates() {
+    var first = push(-1, 0).getFirst();
+    drain("billing");
+    handle(0, ORDERS);
+    long bytes = queue.view().retainedBytes();
+    simulation.kill();
+
+    assertEquals(ORDERS + 1, queue.view().partitionCount());
+    assertEquals(ORDERS + 1, queue.view().retained());
+    assertEquals(bytes, queue.view().retainedBytes());
+    assertEquals(64, inMemory());
+    var again = push(-1, 0).getFirst();
+    assertEquals(PushOutcome.Status.DUPLICATE, again.status());
+    assertEquals(first.messageId(), again.messageId());
+    queue.pushTo("order-7", 0, "-7");
+    assertEquals(List.of(-7), drain("billing"));
+  }
+
+  @Test
+  void aReplayGoesInPagesBesideAGroupThatNeverReadsAndThroughACrash() {
+    handle(0, ORDERS);
+    assertEquals(ORDERS, simulation.seek(all("abandoned"), 0));
+    var seen = new ArrayList<>(pop("audit", false).stream().map(Integer::valueOf).toList());
+    assertEquals(ORDERS - seen.size(), lag("audit"));
+    simulation.kill();
+    seen.addAll(drain("audit"));
+
+    assertEquals(range(0, ORDERS), seen.stream().sorted().toList());
+    assertEquals(
+        List.of(0L, 0L, (long) ORDERS), List.of(lag("audit"), lag("billing"), lag("abandoned")));
+  }
+
+  @Test
+  void aSeekToATimeRepeatsExactlyTheLaterMessagesAndANewGroupSkipsAll() {
+    handle(0, 2 * BATCH);
+    long since = simulation.engine().calls().term().nowMicros();
+    queue.pushTo("order-3", 0, "-3");
+    drain("billing");
+    handle(2 * BATCH, 3 * BATCH);
+    simulation.pass(Duration.ofMinutes(3));
+    handle(3 * BATCH, 4 * BATCH);
+    assertEquals(List.of(), pop("fresh", true));
+    simulation.seek(all("billing"), since);
+
+    assertEquals(List.of(2L * BATCH + 1, 0L), List.of(lag("billing"), lag("fresh")));
+    assertEquals(
+        Stream.concat(Stream.of(-3), range(2 * BATCH, 4 * BATCH).stream()).toList(),
+        drain("billing"));
+    assertEquals(0, queue.view().pending());
+  }
+
+  @Test
+  void retentionWaitsForAReplayAndThenRemovesMessagesAndPartitions() {
+    queue.configure(
+        "'retentionEnabled':true,'completedRetentionSeconds':600,'emptyPartitionSeconds':3600");
+    handle(0, 3 * BATCH);
+    simulation.seek(all("audit"), 0);
+    simulation.pass(Duration.ofMinutes(11));
+    assertEquals(3 * BATCH, queue.view().retained());
+
+    new GroupCalls(simulation.engine().calls()).delete(TENANT, "audit", "orders", true);
+    runRetention();
+    assertEquals(List.of(0L, 0L), List.of(queue.view().retained(), queue.view().retainedBytes()));
+    simulation.pass(Duration.ofMinutes(50));
+    runRetention();
+    assertEquals(0, queue.view().partitionCount());
+  }
+
+  private void runRetention() {
+    for (int round = 0; round < 3; round++) {
+      simulation.pass(Duration.ofSeconds(1));
+    }
+  }
+
+  @Test
+  void aPurgeEmptiesPagedOutPartitionsAtOnceAndDeletesTheirRowsLater() {
+    handle(0, 4 * BATCH);
+    assertEquals(
+        4 * BATCH,
+        new QueueCalls(simulation.engine().calls()).purge(TENANT, "orders", null).orElseThrow());
+    simulation.kill();
+
+    assertEquals(0, queue.view().retained());
+    assertEquals(List.of(), drain("audit"));
+    runRetention();
+    assertEquals(
+        0,
+        LongStream.rangeClosed(1, 4 * BATCH)
+            .map(id -> simulation.storage.segmentsOf(id).size())
+            .sum());
+  }
+
+  @Test
+  void aPartitionIdUnderAnotherTenantsQueueFindsNothing() {
+    handle(0, BATCH);
+    var stranger = new SimulatedQueue(simulation, new UUID(2, 2), "own");
+    simulation.restartPagingOutAtOnce(true);
+    stranger.push("m");
+    stranger.ack(stranger.pop(1), AckStatus.COMPLETED);
+    var logs = new LogCalls(simulation.engine().calls());
+
+    assertFalse(logs.exists(stranger.tenant(), new PartitionId(2, 1)));
+    assertFalse(logs.exists(stranger.tenant(), new PartitionId(1, 1)));
+    assertTrue(logs.exists(TENANT, new PartitionId(1, 1)));
+  }
+}

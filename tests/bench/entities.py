@@ -1,0 +1,75 @@
+#!/usr/bin/env python3
+"""Gives one queue of a running cell millions of finished partitions; prints the broker's live heap and a first push's time.
+
+Usage: tests/bench/entities.py [COUNT]    default 5000000; the cell is that of QUEENCELL_HOME, and jcmd must be on the PATH.
+
+The script restarts the cell, and leaves its messages there: take a cell that you can purge.
+"""
+
+import http.client
+import json
+import subprocess
+import sys
+import time
+from pathlib import Path
+from typing import Any
+
+CELL = Path(__file__).resolve().parents[2] / "vm-cell.sh"
+BATCH = 1000
+RESTARTS = 3
+
+
+def run(*command: str | Path) -> str:
+    return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
+
+
+class Broker:
+    def __init__(self) -> None:
+        status = json.loads(run(CELL, "status", "--json"))
+        self.process = next(one for one in status["processes"] if one["name"] == "broker")
+        self.connection = http.client.HTTPConnection("127.0.0.1", status["ports"]["broker"])
+
+    def call(self, path: str, body: object = None) -> Any:
+        self.connection.request("POST" if body else "GET", "/api/v1/" + path, json.dumps(body).encode() if body else None)
+        response = self.connection.getresponse()
+        text = response.read()
+        if response.status >= 300:
+            sys.exit(f"{path}: {response.status} {text!r}")
+        return json.loads(text or "{}")
+
+    def push(self, numbers: range, event: str) -> None:
+        items = [{"queue": "orders", "partition": f"order-{n}", "transactionId": event, "payload": n} for n in numbers]
+        if any(outcome["status"] != "queued" for outcome in self.call("push", {"items": items})):
+            sys.exit("a message was not queued; the queue 'orders' must be new")
+
+    def handle(self, start: int, end: int) -> None:
+        for first in range(start, end, BATCH):
+            numbers = range(first, min(end, first + BATCH))
+            self.push(numbers, "paid")
+            left = len(numbers)
+            while left > 0:
+                left -= len(self.call(f"pop/queue/orders?batch={BATCH}&partitions={BATCH}&autoAck=true").get("messages", []))
+
+    def live_heap_mb(self) -> float:
+        return int(run("jcmd", str(self.process["pid"]), "GC.class_histogram").split()[-1]) / 1e6
+
+
+def main(count: int) -> None:
+    broker = Broker()
+    for start, end in ((0, count // 10), (count // 10, count)):
+        began = time.monotonic()
+        broker.handle(start, end)
+        rate = (end - start) / (time.monotonic() - began)
+        stored = broker.call("resources/queues/orders?partitionLimit=1")["totals"]["total"]
+        print(f"{end} partitions, {stored} messages stored, {rate:.0f} a second, live heap {broker.live_heap_mb():.1f} MB", flush=True)
+    for restart in range(RESTARTS):
+        run(CELL, "down")
+        run(CELL, "up", "--no-build")
+        broker = Broker()
+        began = time.monotonic()
+        broker.push(range(restart, restart + 1), "shipped")
+        print(f"first push after a restart, to a finished partition: {(time.monotonic() - began) * 1000:.0f} ms", flush=True)
+
+
+if __name__ == "__main__":
+    main(int(sys.argv[1]) if sys.argv[1:] else 5_000_000)
