@@ -9,6 +9,8 @@ usage() {
 Usage: tools/queue.sh COMMAND … [--json]
 
   list                       queues with backlog, dead letters and pauses
+  partitions QUEUE [--partition NAME] [--limit N]
+                             those with a backlog first, then the newest (20, at most 250); or one by name
   groups [QUEUE]             consumer groups, why each stands still, its holder and last error
   peek QUEUE [--partition NAME] [--contains TEXT] [--id TRANSACTION-ID] [--limit N]
                              the newest messages (20); takes no lease

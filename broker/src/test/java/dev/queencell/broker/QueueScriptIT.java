@@ -53,6 +53,18 @@ class QueueScriptIT {
   }
 
   @Test
+  void partitionsWithABacklogComeFirstAndAnyOtherIsFoundByName() throws InterruptedException {
+    client.push("q", "waiting", "m");
+    client.push("q", "done", "m");
+    client.popPath("/api/v1/pop/queue/q/partition/done?autoAck=true");
+
+    var first = queue(client, "partitions", "q", "--limit", "1");
+    assertHas("waiting 1 0 1 0", first);
+    assertFalse(first.contains("done"), first);
+    assertHas("done 0 0 1 0", queue(client, "partitions", "q", "--partition", "done"));
+  }
+
+  @Test
   void aQueueIsConfiguredAndAMessagePushedPoppedAndAcknowledged() throws InterruptedException {
     assertHas("retryLimit 7", queue(client, "configure", "a b", "--options", "{\"retryLimit\":7}"));
     assertHas("queued t1", queue(client, "push", "a b", "--payload", "[1.10]", "--id", "t1"));

@@ -280,7 +280,8 @@ public final class QueenClient {
 
   /** One queue; a missing one is a {@link QueenStatusException} with status 404. */
   public QueueInfo queue(String name) {
-    return QueueInfo.of(document("GET", QUEUES + "/" + PopRequest.encode(name), null));
+    return QueueInfo.of(
+        document("GET", QUEUES + "/" + PopRequest.encode(name) + "?partitionLimit=1", null));
   }
 
   /** Deletes a queue with everything under it; false when there was none. */

@@ -31,7 +31,9 @@ public record QueueInfo(
         node.path("name").asText(""),
         node.path("namespace").asText(""),
         node.path("task").asText(""),
-        partitions.isArray() ? partitions.size() : partitions.asLong(0),
+        partitions.isArray()
+            ? node.path("partitionCount").asLong(partitions.size())
+            : partitions.asLong(0),
         counts.path("total").asLong(0),
         counts.path("pending").asLong(0),
         options);

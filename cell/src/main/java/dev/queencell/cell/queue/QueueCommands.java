@@ -32,6 +32,7 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
   void run() throws InterruptedException {
     switch (options.command) {
       case "list" -> list();
+      case "partitions" -> partitions();
       case "groups" -> groups();
       case "peek" -> peek();
       case "push" -> new MessageCommands(this, options).push();
@@ -74,6 +75,28 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
                 queue.at("/messages/processing"),
                 queue.at("/messages/deadLetter"),
                 pauses(queue.path("paused"))));
+  }
+
+  private void partitions() throws InterruptedException {
+    var answer =
+        get(
+            "resources/queues/" + encode(options.name),
+            "partitionLimit",
+            rows(),
+            "partitionName",
+            options.partition);
+    show(
+        answer.body(),
+        "PARTITION BACKLOG LEASED STORED DEAD LAST-PUSH",
+        answer.json().path("partitions"),
+        (table, one) ->
+            table.row(
+                one.path("name"),
+                one.at("/stats/pending"),
+                one.at("/stats/processing"),
+                one.at("/stats/total"),
+                one.at("/stats/deadLetter"),
+                one.path("newestMessage")));
   }
 
   private void groups() throws InterruptedException {
@@ -340,7 +363,7 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
 
   /** A mistyped name must neither look like an empty queue nor create one. */
   void requireQueue() throws InterruptedException {
-    get("resources/queues/" + encode(options.name) + "/depth");
+    get("resources/queues/" + encode(options.name) + "/depth", "partitionLimit", "1");
   }
 
   private String rows() {

@@ -30,6 +30,7 @@ final class QueueOptions {
       Map.ofEntries(
           Map.entry("list", Set.of()),
           Map.entry("groups", Set.of()),
+          Map.entry("partitions", Set.of("--partition", "--limit")),
           Map.entry("peek", Set.of("--partition", "--contains", "--id", "--limit")),
           Map.entry("push", Set.of("--payload", "--partition", "--id")),
           Map.entry("pop", Set.of("--group", "--partition", "--limit", "--wait")),

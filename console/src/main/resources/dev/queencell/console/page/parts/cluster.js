@@ -58,3 +58,6 @@ export const NoQueues = () => html`
     command=${curl("/api/v1/push", '{"items":[{"queue":"orders","payload":{"n":1}}]}')}>
     The first push makes its queue:
   <//>`;
+
+/** The highest `partitionLimit` that the API takes. */
+export const PARTITIONS_LISTED = 250;

@@ -7,7 +7,7 @@ export const LIMITS = {
   monthly_msgs_quota: ["Messages a month", count],
   max_retained_bytes: ["Stored data", bytes, "bytes"],
   max_queues: ["Queues", count],
-  max_partitions_per_queue: ["Partitions of a queue", count],
+  max_partitions_per_queue: ["Partitions with work in a queue", count],
   max_req_per_sec: ["Requests a second", count],
   max_msgs_per_sec: ["Messages a second", count],
   req_burst: ["Requests in a burst", count],

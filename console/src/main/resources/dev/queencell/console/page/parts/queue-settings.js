@@ -118,6 +118,7 @@ function Options({ name: queue, options, enforced, hasGroups }) {
 }
 
 export function Settings({ queue }) {
-  const detail = useLoad(() => get(route`/api/v1/resources/queues/${queue.name}`), [queue.name]);
+  const load = () => get(route`/api/v1/resources/queues/${queue.name}`, { partitionLimit: 1 });
+  const detail = useLoad(load, [queue.name]);
   return html`<${Loaded} from=${detail}>${(data) => html`<${Options} ...${data} hasGroups=${queue.groups.length > 0} />`}<//>`;
 }

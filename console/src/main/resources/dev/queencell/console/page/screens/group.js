@@ -4,6 +4,7 @@ import {
   Dialog,
   Empty,
   Field,
+  Filters,
   Loaded,
   Opens,
   Refresh,
@@ -29,7 +30,7 @@ import {
   useLoad,
   useState,
 } from "../kit.js";
-import { QueueLink, useCluster } from "../parts/cluster.js";
+import { PARTITIONS_LISTED, QueueLink, useCluster } from "../parts/cluster.js";
 import { BacklogTiles, isWorkQueue } from "../parts/delivery.js";
 import { Interventions, callerText } from "../parts/interventions.js";
 import { Standing, groupName } from "../parts/standing.js";
@@ -78,8 +79,10 @@ function Delete({ group }) {
     <//>`;
 }
 
-function Partitions({ group }) {
-  const detail = useLoad(() => get(route`/api/v1/consumer-groups/${group.name}`), [group.name]);
+function Partitions({ group, named }) {
+  const filter = named ? { partitionName: named } : { partitionLimit: PARTITIONS_LISTED };
+  const load = () => get(route`/api/v1/consumer-groups/${group.name}`, filter);
+  const detail = useLoad(load, [group.name, named]);
   const name = ({ partition }) =>
     html`<a href=${link("messages", { queue: group.queueName, partition })}>${partition}</a>`;
   const buttons = (head) => html`
@@ -104,13 +107,16 @@ function Partitions({ group }) {
     },
   ];
   function show(queues) {
-    const rows = (queues[group.queueName]?.partitions ?? []).filter((row) => row.offsetLag > 0);
+    const listed = queues[group.queueName]?.partitions ?? [];
+    const rows = listed.filter((row) => named || row.offsetLag > 0);
     rows.sort((a, b) => b.timeLagSeconds - a.timeLagSeconds);
     return html`<${Table} label="Partitions" columns=${columns} rows=${rows} id=${(row) => row.partition} />`;
   }
   return html`
     <${Section} title="Partitions with a backlog" actions=${html`<${Refresh} />`}>
       ${isWorkQueue(group) && html`<p class="quiet">Deliveries, failures, lease and buttons concern each partition's oldest open message.</p>`}
+      <${Filters}><${Field} label="Find a partition by name" name="named" value=${named} /><//>
+      ${!named && group.partitionsWithLag > PARTITIONS_LISTED && html`<p class="quiet">Of ${some(group.partitionsWithLag, "partition")} with a backlog, up to ${PARTITIONS_LISTED} are listed.</p>`}
       <${Loaded} from=${detail}>${show}<//>
     <//>`;
 }
@@ -142,7 +148,7 @@ export default function Group({ query }) {
           <${Tile} label="Last pop" value=${relative(group.lastPopAt)} />
           <${Tile} label="Last ack" value=${relative(group.lastAckAt)} />
         <//>
-        <${Partitions} group=${group} />
+        <${Partitions} group=${group} named=${query.named} />
       <//>`;
   }
   return html`<${Loaded} from=${useCluster()}>${show}<//>`;

@@ -20,7 +20,7 @@ import {
   some,
   useLoad,
 } from "../kit.js";
-import { matches, useCluster } from "../parts/cluster.js";
+import { PARTITIONS_LISTED, matches, useCluster } from "../parts/cluster.js";
 import { isWorkQueue } from "../parts/delivery.js";
 import { PushButton } from "../parts/push.js";
 import { Delete, Pause, Purge, Resume } from "../parts/queue-actions.js";
@@ -33,6 +33,7 @@ import { GroupTable, NoGroups } from "./groups.js";
 import { MessageList } from "./messages.js";
 
 const STANDINGS_MAX = 4;
+const PARTITIONS_LOADED_MAX = 2_000;
 
 function Now({ queue }) {
   const standing = (group) => html`
@@ -46,8 +47,19 @@ function Now({ queue }) {
     <${Traffic} queue=${queue.name} queues=${[queue]} groups=${queue.groups} />`;
 }
 
-function Partitions({ queue: { name: queue }, query }) {
-  const detail = useLoad(() => get(route`/api/v1/resources/queues/${queue}`), [queue]);
+/** All partitions of a small queue. Of a large one, the first ones and the one with the searched name. */
+async function loadPartitions(queue, isLarge, search) {
+  const list = async (filter) =>
+    (await get(route`/api/v1/resources/queues/${queue}`, filter)).partitions;
+  if (!isLarge) return list();
+  const first = await list({ partitionLimit: PARTITIONS_LISTED });
+  if (!search || first.some((row) => row.name === search)) return first;
+  return [...(await list({ partitionName: search })), ...first];
+}
+
+function Partitions({ queue: { name: queue, partitions: total }, query }) {
+  const isLarge = total > PARTITIONS_LOADED_MAX;
+  const detail = useLoad(() => loadPartitions(queue, isLarge, query.search), [queue, query.search]);
   const name = ({ name: partition }) =>
     html`<a href=${link("queue", { queue, tab: "messages", partition })}>${partition}</a>`;
   const buttons = ({ name: partition }) => html`
@@ -66,13 +78,14 @@ function Partitions({ queue: { name: queue }, query }) {
     },
     session.may("consume") && { title: "Actions", kind: "buttons", cell: buttons },
   ];
-  function show({ partitions }) {
+  function show(partitions) {
     const rows = partitions.filter((row) => matches(row.name, query.search));
     rows.sort((a, b) => b.stats.pending - a.stats.pending);
     return html`<${Table} label="Partitions" columns=${columns} rows=${rows} />`;
   }
   return html`
     <${Filters}><${Field} label="Name contains" name="search" value=${query.search} /><//>
+    ${isLarge && html`<p class="quiet">Of ${some(total, "partition")}, up to ${PARTITIONS_LISTED} are listed: those with a backlog, then the newest. Enter a whole name to find any other.</p>`}
     <${Loaded} from=${detail}>${show}<//>`;
 }
 

@@ -25,7 +25,7 @@ const MEASURES = {
   monthly_msgs_quota: "Pushed and delivered this month",
   max_retained_bytes: "Measured about once a minute",
   max_queues: "Now",
-  max_partitions_per_queue: "Of the queue with the most, without empty ones",
+  max_partitions_per_queue: "Of the queue with the most; finished partitions do not count",
   max_req_per_sec: BUSIEST,
   max_msgs_per_sec: BUSIEST,
 };
