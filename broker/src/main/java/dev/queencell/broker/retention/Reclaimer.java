@@ -33,23 +33,21 @@ public final class Reclaimer {
   private final Consumer<List<Entry>> writer;
 
   private final Walk queueWalk = new Walk();
-  private final Walk groupWalk = new Walk();
+  final GroupReclaimer groups;
   private long partitionsDoneTo;
 
   /** Read anew after each time that nothing was left. */
   private List<TenantTable> tables = List.of();
 
-  private record GoneGroup(long groupId, long queueId) {}
-
-  /** The position among a queue's partitions, for one deleted queue or group. */
+  /** The position among a queue's partitions, for one deleted queue. */
   private static final class Walk {
     private long id;
     private String name = "";
 
-    /** The next partitions; starts anew for another deleted queue or group. */
-    PartitionIds next(Connection session, long goneId, long queueId) throws SQLException {
-      name = id == goneId ? name : "";
-      id = goneId;
+    /** The next partitions; starts anew for another deleted queue. */
+    PartitionIds next(Connection session, long queueId) throws SQLException {
+      name = id == queueId ? name : "";
+      id = queueId;
       return PartitionIds.read(session, queueId, name, PARTITIONS_MAX);
     }
 
@@ -64,6 +62,7 @@ public final class Reclaimer {
   public Reclaimer(int batchSize, Consumer<List<Entry>> writer) {
     this.writer = writer;
     this.batchSize = batchSize;
+    this.groups = new GroupReclaimer(batchSize);
   }
 
   /** Takes one step; false when nothing is left. */
@@ -87,12 +86,10 @@ public final class Reclaimer {
       stepOfQueue(session, tx, queue.get());
       return true;
     }
-    var group = tx.one("reclaim_group", GoneGroup.class);
-    if (group.isPresent()) {
-      stepOfGroup(session, tx, group.get());
-      return true;
-    }
-    return stepOfPartitions(tx, new RetentionStore(session));
+    var ofGroups =
+        tables(
+            one -> one.has("group_id") && (one.has("queue_id") || one.owner() == Owner.PARTITION));
+    return groups.step(session, ofGroups) || stepOfPartitions(tx, new RetentionStore(session));
   }
 
   private void stepOfQueue(Connection session, Tx tx, long queueId) throws SQLException {
@@ -103,29 +100,10 @@ public final class Reclaimer {
         return;
       }
     }
-    var partitions = queueWalk.next(session, queueId, queueId);
+    var partitions = queueWalk.next(session, queueId);
     tx.change("reclaim_partitions", partitions.toArray());
     if (!queueWalk.goesOn(partitions)) {
       tx.change("reclaim_queue_done", queueId);
-    }
-  }
-
-  private void stepOfGroup(Connection session, Tx tx, GoneGroup group) throws SQLException {
-    var partitions = groupWalk.next(session, group.groupId(), group.queueId());
-    for (var table :
-        tables(
-            one ->
-                one.has("group_id") && (one.has("queue_id") || one.owner() == Owner.PARTITION))) {
-      var column = table.has("queue_id") ? "queue_id" : "partition_id";
-      var ids = table.has("queue_id") ? new long[] {group.queueId()} : partitions.toArray();
-      if (tx.onTables(table.name(), column)
-              .change("reclaim_group_rows", group.groupId(), ids, batchSize)
-          == batchSize) {
-        return;
-      }
-    }
-    if (!groupWalk.goesOn(partitions)) {
-      tx.change("reclaim_group_done", group.groupId());
     }
   }
 

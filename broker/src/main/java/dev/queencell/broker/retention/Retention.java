@@ -64,6 +64,7 @@ public final class Retention implements Runnable {
   private volatile Connection connection;
 
   private long nextCleanupNanos;
+  private long nextSlowTurnNanos;
 
   /** Some traces may have outlived their retention. */
   private boolean tracesDue;
@@ -71,6 +72,7 @@ public final class Retention implements Runnable {
   private Retention(Term term, EngineConfig engine) {
     this.term = term;
     this.nextCleanupNanos = term.clock.nanoTime();
+    this.nextSlowTurnNanos = nextCleanupNanos;
     this.config = engine.retention();
     this.slots = new Slots(term, config.batchSize());
     this.writer = new RetentionCalls(term);
@@ -175,6 +177,12 @@ public final class Retention implements Runnable {
   }
 
   private void reclaim(Connection session) throws SQLException, InterruptedException {
+    if (reclaimer.groups.hasSlowWalks() && term.clock.nanoTime() - nextSlowTurnNanos >= 0) {
+      nextSlowTurnNanos = term.clock.nanoTime() + config.intervalMs() * 1_000_000L;
+      // Further groups of the queue may have been deleted since the walk began.
+      writer.orphanedRowsRemain();
+      reclaimer.groups.takeSlowTurn(session);
+    }
     if (writer.takeOrphanedRows()) {
       boolean left = true;
       try {

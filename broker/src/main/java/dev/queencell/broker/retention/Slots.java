@@ -36,6 +36,10 @@ final class Slots {
   private static final Statements SQL = Statements.beside(Slots.class);
   private static final long MICROS = 1_000_000L;
   private static final int SCAN_PARTITIONS_MAX = 1_000;
+
+  /** A slot with more partitions is scanned over several cycles. */
+  private static final int SCANS_MAX = 20;
+
   private static final String LOCK_NOT_AVAILABLE = "55P03";
 
   private final Term term;
@@ -182,7 +186,7 @@ final class Slots {
     boolean overdue =
         age > (ring.longestLifeSeconds() + ring.periodSeconds) * MICROS && !term.isDiskShort();
     int moved = 0;
-    while (true) {
+    for (int scans = 0; scans < SCANS_MAX; scans++) {
       var found = scan(tx, slot.number, slot.liveFrom, SCAN_PARTITIONS_MAX);
       for (var partition : found) {
         if (partition.isLive()) {
@@ -199,6 +203,7 @@ final class Slots {
       }
       slot.liveFrom = found.getLast().partitionId() + 1;
     }
+    return false;
   }
 
   private static boolean stays(Tx tx, Closed slot, SlotRows partition) throws SQLException {

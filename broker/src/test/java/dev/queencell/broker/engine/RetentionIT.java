@@ -367,6 +367,32 @@ class RetentionIT {
   }
 
   @Test
+  void deletedGroupsOfAHugeQueueDelayNoOtherGroupAndGoInTheEnd() throws Exception {
+    cell.engine.close();
+    execute(
+        """
+        INSERT INTO queen.partitions (id, queue_id, name, created_at_micros)
+        SELECT -n, CASE n WHEN 1 THEN -2 ELSE -1 END, 'p' || n, 0 FROM generate_series(1, 12000) n;
+        INSERT INTO queen.cursors
+          (partition_id, group_id, revision, committed, lease_high, lease_low, lease_end, attempts, attempt_base, retries)
+        SELECT p, g, 1, 0, 0, 0, 0, 0, 0, 0 FROM (VALUES (-9999, -3), (-9999, -2), (-1, -1)) v (p, g);
+        INSERT INTO queen.group_reclaims VALUES (-3, -1), (-2, -1), (-1, -2)
+        """);
+    var left = "SELECT count(*) FROM queen.cursors WHERE group_id < 0";
+    try (var connection = DATABASE.connect()) {
+      var reclaimer = new Reclaimer(1_000, removal -> fail("no stream has state here"));
+      while (reclaimer.step(connection)) {
+        // There may be more.
+      }
+    }
+    assertEquals(2, number(left));
+
+    cell.start();
+    Await.until("the slow walk has ended", () -> DATABASE.number(left) == 0);
+    execute("DELETE FROM queen.partitions WHERE id < 0");
+  }
+
+  @Test
   void whatOnlyADeletedGroupHeldGoes() throws Exception {
     cell.push("held", "p", "1");
     cell.push("held", "p", "2");

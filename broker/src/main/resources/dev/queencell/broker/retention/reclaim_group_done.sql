@@ -1,1 +1,0 @@
-DELETE FROM queen.group_reclaims WHERE group_id = ?
