@@ -120,6 +120,7 @@ tutorial_worker() {
 @test "a job that outlasts its lease time runs once" { scenario long_job; }
 @test "a partition's jobs run in order, and a slow one holds up no other partition" { scenario partition_order ordered; }
 @test "at SIGTERM a worker finishes its job, and gives back the rest" { scenario sigterm shared ordered span; }
+@test "a job that is on its way to a stopping worker is given back" { scenario stop_during_pop; }
 @test "only the running job of a killed worker runs again" { scenario killed_worker; }
 @test "a batch beyond the plan is split, and producer and worker wait at the rate limit" { scenario rate_limit; }
 @test "a revoked key is reported by worker and producer" { scenario revoked_key; }

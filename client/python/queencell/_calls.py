@@ -10,7 +10,7 @@ from ._errors import LeaseLost, error_of
 from ._lease import Job
 from ._messages import Message, encode, push_item
 from ._options import QueueOptions, ScheduleOptions, camel_case, check_names
-from ._producer import Producer
+from ._producer import Producer, uuid7
 from ._transport import Backoff, Transport
 
 KvOperations = Sequence[Mapping[str, Any]]
@@ -41,15 +41,16 @@ class Calls:
         if delivery is None or delivery.settling:
             raise ValueError("a job can be completed once, and only while its handler runs")
         ack = {"type": "ack", "consumerGroup": delivery.group, **completed(delivery)}
-        pushes = [{"type": "push", **push_item(message)} for message in results]
+        pushes = [
+            {"type": "push", **push_item(each), "transactionId": each.transaction_id or uuid7()} for each in results
+        ]
         body = {"operations": [ack, *pushes], **({"kv": list(kv)} if kv else {})}
         backoff = Backoff(self.transport.retry_seconds)
         delivery.settling = True
         try:
             # Only one transaction can commit for a delivery, so a retry is safe.
             result = await self.transport.request("POST", "transaction", body, backoff=backoff)
-            code = result.get("code")
-            if result["success"] or code == "already_committed" or (code == "maybe_committed" and backoff.in_doubt):
+            if _has_committed(result, results, backoff.in_doubt):
                 delivery.committed = True
                 return
         finally:
@@ -61,3 +62,11 @@ class Calls:
         if isinstance(error, LeaseLost):
             job.lease_lost.set()
         raise error
+
+
+def _has_committed(response: Mapping[str, Any], results: Sequence[Message], in_doubt: bool) -> bool:
+    if response.get("reason") == "duplicate":
+        # Only this transaction can have stored an id that `complete` has generated. Operation 0 is the acknowledgement.
+        return not results[response["failedIndex"] - 1].transaction_id
+    code = response.get("code")
+    return bool(response["success"]) or code == "already_committed" or (code == "maybe_committed" and in_doubt)

@@ -32,7 +32,7 @@ class Producer:
 
     async def send(self, messages: Sequence[Message]) -> list[Receipt]:
         entries = [
-            _Entry(replace(each, transaction_id=each.transaction_id or _uuid7()), len(encode(push_item(each))))
+            _Entry(replace(each, transaction_id=each.transaction_id or uuid7()), len(encode(push_item(each))))
             for each in messages
         ]
         try:
@@ -85,7 +85,7 @@ class Producer:
             raise min(errors.values(), key=lambda error: error.temporary)
 
 
-def _uuid7() -> str:
+def uuid7() -> str:
     """The cell rules out old duplicates by the time in a UUIDv7, where any other id may cost an index lookup."""
     return str(uuid.UUID(f"{time.time_ns() // 1_000_000:012x}7{uuid.uuid4().hex[13:]}"))
 

@@ -5,6 +5,7 @@ import logging
 import random
 import ssl
 import time
+from collections.abc import Callable
 from typing import Any
 
 import httpx
@@ -73,15 +74,24 @@ class Transport:
                     raise
                 await backoff.wait_or_raise(error)
 
-    async def attempt(self, method: str, path: str, body: Any = None, seconds: float = RESPONSE_SECONDS) -> Any:
+    async def attempt(
+        self,
+        method: str,
+        path: str,
+        body: Any = None,
+        seconds: float = RESPONSE_SECONDS,
+        on_headers: Callable[[], None] = lambda: None,
+    ) -> Any:
         """Sends one request, and returns the JSON of the response, or None if the response has no body."""
         try:
-            response = await self._http.request(
+            async with self._http.stream(
                 method,
                 self._url + (path if path.startswith("/") else f"/api/v1/{path}"),
                 content=None if body is None else encode(body),
                 timeout=httpx.Timeout(seconds, connect=min(seconds, CONNECT_SECONDS)),
-            )
+            ) as response:
+                on_headers()
+                await response.aread()
         except (httpx.RequestError, OSError) as cause:
             error = error_of(0, {"code": "connection_failed", "error": f"no response from {self._url}: {cause!r}"})
             error.in_doubt = not isinstance(cause, httpx.ConnectError | httpx.ConnectTimeout)

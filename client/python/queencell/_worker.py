@@ -48,6 +48,8 @@ class Worker:
         self._fatal: Exception | None = None
         self._lane_ended = asyncio.Event()
         self._stopped = asyncio.Event()
+        self._between_responses = asyncio.Event()
+        self._between_responses.set()
         self._tasks = asyncio.TaskGroup()
         self._acks = Acks(transport, self._tasks, self._group, self._lease_seconds)
 
@@ -61,6 +63,7 @@ class Worker:
             await self._stopped.wait()
             self._lane_ended.set()
             await asyncio.wait([polling], timeout=STOP_GRACE_SECONDS)
+            await self._between_responses.wait()  # A response that has begun may hold leased jobs.
             polling.cancel()
         if self._fatal:
             raise self._fatal
@@ -103,11 +106,14 @@ class Worker:
         path = self._pop_path(wait=len(encode(acks)) <= LONG_POLL_BODY_BYTES_MAX)
         sent_at = time.monotonic()
         try:
-            result = await self._transport.attempt("POST" if acks else "GET", path, acks)
+            method = "POST" if acks else "GET"
+            result = await self._transport.attempt(method, path, acks, on_headers=self._between_responses.clear)
         except (QueenError, asyncio.CancelledError):
             if acks:
                 self._acks.send_again(acks)
             raise
+        finally:
+            self._between_responses.set()
         if acks and not result["acknowledged"].get("repeated"):
             log_refused(result["acknowledged"]["refused"])
         if result and result["messages"]:

@@ -4,7 +4,7 @@ import { completed } from "./acks.js";
 import { LeaseLostError, errorOf } from "./errors.js";
 import { Delivery } from "./lease.js";
 import { checkNames, encode, pushItem } from "./messages.js";
-import { Producer } from "./producer.js";
+import { Producer, uuid7 } from "./producer.js";
 import { Backoff, Transport } from "./transport.js";
 import { Worker } from "./worker.js";
 
@@ -73,9 +73,16 @@ export class Queen {
       throw new TypeError("a job can be completed once, and only while its handler runs");
     }
     const ack = { type: "ack", consumerGroup: delivery.group, ...completed(delivery) };
-    const pushes = [...results].map((message) => ({ type: "push", ...pushItem(message) }));
+    const items = [...results].map(pushItem);
+    const pushes = items.map((item) => ({
+      ...item,
+      type: "push",
+      transactionId: item.transactionId || uuid7(),
+    }));
+    const hasNewId = [false, ...items.map((item) => !item.transactionId)];
+    const body = { operations: [ack, ...pushes], ...options };
     delivery.settling = true;
-    delivery.transaction = this.#commit(delivery, { operations: [ack, ...pushes], ...options });
+    delivery.transaction = this.#commit(delivery, body, hasNewId);
     try {
       await delivery.transaction;
     } finally {
@@ -94,12 +101,14 @@ export class Queen {
    * Only one transaction can commit for a delivery, so a retry is safe.
    * @param {Delivery} delivery
    * @param {object} body
+   * @param {boolean[]} hasNewId by operation: only this transaction can have stored its id
    */
-  async #commit(delivery, body) {
+  async #commit(delivery, body, hasNewId) {
     const backoff = new Backoff(this.#transport);
     const result = await this.#transport.request("POST", "transaction", body, { backoff });
     delivery.committed =
       result.success ||
+      (result.reason === "duplicate" && hasNewId[result.failedIndex]) ||
       result.code === "already_committed" ||
       (result.code === "maybe_committed" && backoff.inDoubt);
     if (delivery.committed) return;

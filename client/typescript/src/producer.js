@@ -109,7 +109,7 @@ export class Producer {
 }
 
 /** The cell rules out old duplicates by the time in a UUIDv7; other ids may cost an index lookup. */
-function uuid7() {
+export function uuid7() {
   const time = Date.now().toString(16).padStart(12, "0");
   return `${time.slice(0, 8)}-${time.slice(8)}-7${crypto.randomUUID().slice(15)}`;
 }

@@ -117,6 +117,8 @@ export class Transport {
     let response, text;
     try {
       response = await fetch(request, { signal: controller.signal });
+      // A response that has begun may hold leased jobs, so only the time-out ends it.
+      signal?.removeEventListener("abort", abort);
       text = await response.text();
     } catch (failure) {
       throw connectionError(this.#url, failure);

@@ -22,6 +22,7 @@ const LONG_POLL_BODY_BYTES_MAX = 2048;
 const EMPTY_POLL_INTERVAL_MS = 500;
 // At a stop, a pop gets this long to respond, so that jobs that are on their way can be given back.
 const STOP_GRACE_MS = 1000;
+const LAST_READ_MS = 20;
 
 export class Worker {
   #transport;
@@ -85,7 +86,10 @@ export class Worker {
 
   #stop = () => {
     this.#stopped.abort();
-    this.#grace ??= setTimeout(() => this.#hangUp.abort(), STOP_GRACE_MS);
+    this.#grace ??= setTimeout(() => {
+      // Timers run before I/O: after a blocking handler, a response may still lie unread.
+      this.#grace = setTimeout(() => this.#hangUp.abort(), LAST_READ_MS);
+    }, STOP_GRACE_MS);
   };
 
   get #idle() {

@@ -75,6 +75,7 @@ class Relay(ThreadingHTTPServer):
         self.url = f"http://127.0.0.1:{self.server_port}"
         self.drop = {f"/api/v1/{path}" for path in drop}
         self.requests = []
+        self.before_body = lambda _response: None
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
 
@@ -93,6 +94,7 @@ class Forwarder(BaseHTTPRequestHandler):
             self.send_header(name, value)
         self.send_header("Connection", "close")
         self.end_headers()
+        self.server.before_body(response)
         self.wfile.write(response.content)
 
     do_GET = do_POST = forward

@@ -14,6 +14,7 @@ import subprocess
 import sys
 import tempfile
 import threading
+import time
 import traceback
 import uuid
 from concurrent.futures import ThreadPoolExecutor
@@ -145,6 +146,23 @@ def sigterm(trial, mode):
     equal([(job["data"], job["deliveryAttempt"]) for job in trial.pop()], [("c", 1), ("d", 1)])
 
 
+def stop_during_pop(trial):
+    """The body of a pop's response arrives later than a stopping worker waits for a long poll."""
+
+    def stop_and_stall(response):
+        if "/pop/" in response.url.path and response.status_code == 200:
+            worker.terminate()
+            time.sleep(2)
+
+    trial.configure(delivery="shared")
+    relay = Relay()
+    relay.before_body = stop_and_stall
+    worker = trial.work(url=relay.url)
+    trial.push("a")
+    worker.ends()
+    equal([(job["data"], job["deliveryAttempt"]) for job in trial.pop()], [("a", 1)])
+
+
 def killed_worker(trial):
     trial.configure(delivery="shared")
     trial.push("done", "hold")
@@ -225,7 +243,7 @@ def lost_transaction_response(trial, mode):
     trial.drains()
     equal(relay.drop, set())
     equal(worker.jobs("start"), ["a", "b", "chain", "c"])
-    assert "chain" in worker.jobs("end") or any("may have committed" in line for line in worker.lines())
+    equal(worker.jobs("end"), ["a", "b", "chain", "c"])
     equal(trial.stored("results"), ["chain"])
 
 
@@ -241,8 +259,9 @@ def lost_lease(trial, mode):
     assert "purged" not in worker.jobs("start")
 
 
-# A handler of the Java library has no notice of a lost lease, and no transaction on its own job.
-WITHOUT_JAVA = (lost_transaction_response, lost_lease)
+# A handler of the Java library has no notice of a lost lease, and no transaction on its own job. A stopping Java
+# worker half-closes its long poll instead, and waits 2 s for the response.
+WITHOUT_JAVA = (lost_transaction_response, lost_lease, stop_during_pop)
 
 
 def passes(scenario, library, arguments):
