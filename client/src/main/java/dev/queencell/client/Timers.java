@@ -64,6 +64,8 @@ public final class Timers {
 
   private record Count(long count) {}
 
+  private record LastError(String lastError) {}
+
   private final Documents documents;
 
   Timers(Documents documents) {
@@ -105,6 +107,14 @@ public final class Timers {
   public Optional<Schedule> getSchedule(String queue, String key) {
     return Optional.of(documents.get(path(queue, key), Schedule.class))
         .filter(schedule -> schedule.cron() != null);
+  }
+
+  /**
+   * Why a schedule skipped its latest run, or why a timer failed to fire. Empty if neither
+   * happened, and for an unknown key.
+   */
+  public Optional<String> lastError(String queue, String key) {
+    return Optional.ofNullable(documents.get(path(queue, key), LastError.class).lastError());
   }
 
   /**

@@ -132,6 +132,7 @@ class FamiliesAgainstBrokerIT {
         set.nextRuns().stream().map(run -> LocalTime.ofInstant(run, berlin)).toList());
     assertEquals(0, set.runs() + set.skipped().total());
     assertNull(set.lastRunAt());
+    assertEquals(Optional.empty(), timers.lastError("q", "leap day"));
 
     var once = TimerOperation.schedule("q", "a timer", DAY_MS, json("1"));
     timers.apply(List.of(once, TimerOperation.schedule("q", "leap day", cron, json("2"))));

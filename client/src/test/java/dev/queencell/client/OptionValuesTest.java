@@ -93,6 +93,18 @@ class OptionValuesTest {
     }
   }
 
+  /** A real schedule would take a minute to skip a run. */
+  @Test
+  void theCauseOfASkippedRunIsRead() {
+    var reply = new Reply(200, "{\"found\":true,\"lastError\":\"pushes are paused\"}", Map.of());
+    try (var server = new ScriptedServer(request -> reply);
+        var transport = new QueenTransport(server.url())) {
+      assertEquals(
+          "pushes are paused",
+          transport.client(Caller.ANONYMOUS).timers().lastError("q", "k").orElseThrow());
+    }
+  }
+
   @Test
   void eachIgnoredFieldIsLoggedOnceForATransport() {
     var log = (Logger) LoggerFactory.getLogger(QueenClient.class);
