@@ -151,7 +151,7 @@ public final class Edge implements ChangeFollower.Listener {
   }
 
   private long overflowBytes() {
-    return OWN.overflowBytes(connections.use(), directory.clusters());
+    return OWN.overflowBytes(connections.use(), directory.clusters(), cell.clusters());
   }
 
   private void showBudgets() {

@@ -5,13 +5,16 @@ import dev.queencell.platform.process.ServerHeapPlan;
 
 /**
  * The plan of a proxy's heap: a half for connections, a third for the directory, and an eighth for
- * bodies. The overflow of bodies gets what connections and directory leave unused.
+ * bodies. The overflow of bodies gets what connections, directory and rate limits leave unused.
  */
 public record ProxyHeapPlan(long heapBytes) {
   public static final ProxyHeapPlan OWN = new ProxyHeapPlan(Runtime.getRuntime().maxMemory());
 
   /** A cluster with two keys. */
   private static final int CLUSTER_BYTES = 1_700;
+
+  /** What a cluster adds while it sends requests: its rate limits and counters. */
+  private static final int ACTIVE_CLUSTER_BYTES = 2_000;
 
   /** A waiting pop takes 6 KiB by a heap histogram, and 24 KiB with a TLS session and a record. */
   public int connectionsMax(boolean tls) {
@@ -26,9 +29,10 @@ public record ProxyHeapPlan(long heapBytes) {
     return heapBytes / 8;
   }
 
-  public long overflowBytes(BudgetUse connections, long clusters) {
+  public long overflowBytes(BudgetUse connections, long clusters, long activeClusters) {
     long unused = heapBytes / 2 - heapBytes / 2 * connections.used() / connections.capacity();
-    return Math.min(heapBytes / 4, unused + (clustersMax() - clusters) * CLUSTER_BYTES);
+    unused += (clustersMax() - clusters) * CLUSTER_BYTES - activeClusters * ACTIVE_CLUSTER_BYTES;
+    return Math.clamp(unused, 0, heapBytes / 4);
   }
 
   /** One line for the log of a start. */

@@ -19,7 +19,7 @@ class ProxyHeapPlanTest {
             plan.heapBytes() / 2 * open / 100
                 + plan.heapBytes() / 3 * known / 100
                 + plan.bodyBytes()
-                + plan.overflowBytes(new BudgetUse(open, 100), clusters);
+                + plan.overflowBytes(new BudgetUse(open, 100), clusters, 0);
         assertTrue(sum < plan.heapBytes(), open + "% of connections, " + known + "% of clusters");
       }
     }
@@ -28,6 +28,12 @@ class ProxyHeapPlanTest {
   @Test
   void twentyThousandClustersAndHalfOfTheConnectionsLeaveTheWholeOverflow() {
     assertTrue(plan.clustersMax() >= 20_000);
-    assertEquals(2 * plan.bodyBytes(), plan.overflowBytes(new BudgetUse(50, 100), 20_000));
+    assertEquals(2 * plan.bodyBytes(), plan.overflowBytes(new BudgetUse(50, 100), 20_000, 5_000));
+  }
+
+  @Test
+  void theRateLimitsOfActiveClustersShrinkTheOverflow() {
+    assertTrue(plan.overflowBytes(new BudgetUse(50, 100), 20_000, 20_000) < plan.bodyBytes());
+    assertEquals(0, plan.overflowBytes(new BudgetUse(100, 100), 20_000, 20_000));
   }
 }
