@@ -40,6 +40,7 @@ final class Answers {
           if (answer instanceof BrokerNamespace.Answer(int status, byte[] body)) {
             HttpServer.json(ctx, status, body);
           } else {
+            UnreadInputs.of(ctx).report(ctx);
             HttpServer.json(ctx, ctx.statusCode(), Json.snakeCase().writeValueAsBytes(answer));
           }
         });
@@ -93,7 +94,7 @@ final class Answers {
 
   /** The text that a list is searched for; null for none. */
   static String search(Context ctx) {
-    var text = ctx.queryParam("search");
+    var text = Field.queryText(ctx, "search");
     return text == null || text.isBlank() ? null : Field.of("search", text).label();
   }
 

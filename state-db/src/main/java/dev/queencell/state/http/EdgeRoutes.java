@@ -141,7 +141,8 @@ record EdgeRoutes(
   }
 
   private static long number(Context ctx, String name) {
-    return Numbers.parse(Objects.requireNonNullElse(ctx.queryParam(name), "0"), 0, Long.MAX_VALUE)
+    return Numbers.parse(
+            Objects.requireNonNullElse(Field.queryText(ctx, name), "0"), 0, Long.MAX_VALUE)
         .orElseThrow(() -> Refusal.invalid(name + " takes a whole number from 0"));
   }
 

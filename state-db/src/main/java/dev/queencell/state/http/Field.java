@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -28,8 +29,10 @@ import tools.jackson.databind.node.StringNode;
  * One named value of a request: the body, a field of it, a part of the path or of the query. Every
  * read has a bound and answers either a clean value or a refusal that names the field and what it
  * takes. An absent field reads as null unless it is required; JSON null counts as absent.
+ *
+ * @param onRead is told the name of each member that is read
  */
-record Field(String name, JsonNode value, boolean isRequired) {
+record Field(String name, JsonNode value, boolean isRequired, Consumer<String> onRead) {
   private static final int NAME_CHARS_MAX = 200;
   private static final int EMAIL_BYTES_MAX = 254;
   private static final int SECRET_CHARS_MAX = 4096;
@@ -47,12 +50,16 @@ record Field(String name, JsonNode value, boolean isRequired) {
   private static final Pattern KEY_TEXT = Pattern.compile("qk_[\\w-]+");
   private static final Pattern CONTROL = Pattern.compile("\\p{Cntrl}");
 
+  Field(String name, JsonNode value, boolean isRequired) {
+    this(name, value, isRequired, _ -> {});
+  }
+
   /**
    * Reads the body: 413 over the cap, 400 when it is not one JSON object or has {@code grants}. A
    * key that is issued without its grants would open more than its owner meant.
    */
   static Field body(Context ctx) {
-    var body = new Field("", object(bytes(ctx)), true);
+    var body = UnreadInputs.of(ctx).track(object(bytes(ctx)));
     var grants = body.optional("grants");
     if (grants.asksForSomething()) {
       throw grants.refusal(
@@ -90,7 +97,13 @@ record Field(String name, JsonNode value, boolean isRequired) {
   }
 
   static Field query(Context ctx, String name) {
-    return Field.of(name, ctx.queryParam(name));
+    return Field.of(name, queryText(ctx, name));
+  }
+
+  /** A query parameter as it was sent, or null. */
+  static String queryText(Context ctx, String name) {
+    UnreadInputs.of(ctx).noteParameter(name);
+    return ctx.queryParam(name);
   }
 
   /** A text from anywhere, which may be null. */
@@ -107,6 +120,7 @@ record Field(String name, JsonNode value, boolean isRequired) {
   }
 
   private Field member(String member, boolean required) {
+    onRead.accept(member);
     return new Field(name.isEmpty() ? member : name + "." + member, value.path(member), required);
   }
 

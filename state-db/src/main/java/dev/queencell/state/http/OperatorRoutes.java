@@ -69,7 +69,7 @@ record OperatorRoutes(
   }
 
   private Object samples(Context ctx) {
-    var after = ctx.queryParam("after_ms");
+    var after = Field.queryText(ctx, "after_ms");
     if (after != null && !after.matches("[0-9]{1,15}")) {
       throw Refusal.invalid("after_ms takes the at_ms of a sample");
     }

@@ -38,7 +38,7 @@ record PlanRoutes(Ledger ledger, MonthlyQuotas quotas) {
     var named = ((ObjectNode) body.value()).without(List.of("like", "cell_class"));
     var wanted =
         new Plans.Definition(
-            code, like, cellClass, LimitOverrides.check(new Field("", named, true)));
+            code, like, cellClass, LimitOverrides.check(new Field("", named, true, body.onRead())));
     var defined = ledger.write(tx -> Plans.define(tx, wanted));
     if (!defined.created() && wanted.terms().has(PlanLimit.MONTHLY_MSGS_QUOTA.column())) {
       quotas.judgeAll();
