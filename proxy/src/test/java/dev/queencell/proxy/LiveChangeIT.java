@@ -2,9 +2,11 @@ package dev.queencell.proxy;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Ports;
 import java.io.ByteArrayOutputStream;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -119,6 +121,34 @@ class LiveChangeIT extends EdgeFixture {
         .json()
         .path("enforce")
         .asBoolean();
+  }
+
+  @Test
+  void theTenantStateNamesTheInputsThatItIgnores() {
+    assertNull(call("GET", "/api/v1/account").send().header("x-queen-ignored"));
+    assertEquals("?a_b", call("GET", "/api/v1/account?a,b=1").send().header("x-queen-ignored"));
+    var created =
+        new EdgeClient(state.url().getPort())
+            .post("/api/cp/bootstrap")
+            .host("127.0.0.1")
+            .header("x-queen-cp-token", TenantState.ADMIN_TOKEN)
+            .body("{\"tenant_slug\":\"misspelt\",\"plna\":\"pro\",\"unset\":null}")
+            .send();
+    assertEquals("plna", created.header("x-queen-ignored"), created::text);
+  }
+
+  @Test
+  void aCallWaitsForARestartOfTheTenantState() throws Exception {
+    int port = Ports.free();
+    try (var first = TenantState.start(DATABASE, port)) {
+      restart(Map.of("QUEENCELL_STATE_URL", first.url().toString()));
+      assertEquals(200, call("GET", "/api/v1/account").send().status());
+    }
+    try (var socket = call("GET", "/api/v1/account").open();
+        var _ = TenantState.start(DATABASE, port)) {
+      var account = EdgeClient.read(socket.getInputStream(), "GET");
+      assertEquals(200, account.status(), account::text);
+    }
   }
 
   @Test

@@ -50,7 +50,11 @@ final class TenantState implements AutoCloseable {
 
   /** Starts it on a free port in this JVM, which spares a JVM its start. */
   static TenantState start(TestDatabase database) {
-    var service = StateMain.start(new Settings(settings(database, 0, SQS_SECRET)));
+    return start(database, 0);
+  }
+
+  static TenantState start(TestDatabase database, int port) {
+    var service = StateMain.start(new Settings(settings(database, port, SQS_SECRET)));
     return new TenantState(null, service::close, URI.create("http://127.0.0.1:" + service.port()));
   }
 
@@ -94,7 +98,8 @@ final class TenantState implements AutoCloseable {
         "POST",
         "/api/cp/cells",
         """
-        {"slug": "test", "base_url": "http://127.0.0.1:%d", "cell_secret": "%s"}"""
+        {"slug": "test", "base_url": "http://127.0.0.1:%d", "cell_secret": "%s"}\
+        """
             .formatted(port, CELL_SECRET));
   }
 

@@ -87,6 +87,7 @@ public final class StateClient {
   private final AtomicLong requests;
   private final AtomicLong requestsFailed;
   private final AtomicBoolean feedAnswers;
+  private final AtomicLong feedLostNanos;
 
   /**
    * @param base the service's address, such as {@code http://127.0.0.1:6720}
@@ -98,6 +99,7 @@ public final class StateClient {
     this.requests = new AtomicLong();
     this.requestsFailed = new AtomicLong();
     this.feedAnswers = new AtomicBoolean();
+    this.feedLostNanos = new AtomicLong(System.nanoTime());
   }
 
   /** The same client over other connections, for calls that must not queue behind the rest. */
@@ -108,6 +110,7 @@ public final class StateClient {
     this.requests = same.requests;
     this.requestsFailed = same.requestsFailed;
     this.feedAnswers = same.feedAnswers;
+    this.feedLostNanos = same.feedLostNanos;
   }
 
   /** The 200 fullest quotas of all clusters. */
@@ -228,9 +231,17 @@ public final class StateClient {
           DatabaseAges.of(page.path("ages")),
           page.path("mail"));
     } catch (StateAwayException e) {
+      if (feedAnswers.get()) {
+        feedLostNanos.set(System.nanoTime());
+      }
       feedAnswers.set(false);
       throw e;
     }
+  }
+
+  /** For how long the change feed has been unavailable; 0 while it responds. */
+  public long outageNanos() {
+    return feedAnswers.get() ? 0 : System.nanoTime() - feedLostNanos.get();
   }
 
   /** Says that a follower stops, so that no change waits for it. */

@@ -62,7 +62,12 @@ public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
     this.edge = edge;
     this.sqs = sqs;
     this.knowsTenants = knowsTenants;
-    this.frontDoor = new FrontDoor(edge.state, edge.gatekeeper, edge.policy.trustedProxies());
+    this.frontDoor =
+        new FrontDoor(
+            edge.state,
+            edge.gatekeeper,
+            edge.policy.trustedProxies(),
+            new StateRestart(edge.state));
     // Before every route: the paths are classified here, not by the server's router.
     this.server =
         HttpServer.start(

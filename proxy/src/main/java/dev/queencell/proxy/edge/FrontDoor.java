@@ -25,7 +25,8 @@ import org.apache.hc.core5.http.message.BasicHeader;
  *
  * <p>Thread-safe.
  */
-record FrontDoor(StateClient state, Gatekeeper gatekeeper, TrustedProxies trusted) {
+record FrontDoor(
+    StateClient state, Gatekeeper gatekeeper, TrustedProxies trusted, StateRestart restart) {
   private static final String PREFIX = "/api/edge/front";
   private static final String CONTROL_PLANE = "/api/cp/";
   private static final String PROTOCOL = "X-Forwarded-Proto";
@@ -58,6 +59,7 @@ record FrontDoor(StateClient state, Gatekeeper gatekeeper, TrustedProxies truste
           "content-security-policy",
           "x-content-type-options",
           "referrer-policy",
+          "x-queen-ignored",
           "www-authenticate");
 
   /** True for the paths that go this way. An odd spelling is none of them. */
@@ -85,8 +87,10 @@ record FrontDoor(StateClient state, Gatekeeper gatekeeper, TrustedProxies truste
     var query = request.getQueryString() == null ? "" : "?" + request.getQueryString();
     var target = prefix + request.getRequestURI() + query;
     try {
-      var answer = state.carry(request.getMethod(), target, headers(ctx), body, TIMEOUT_MS);
-      send(ctx, answer);
+      var headers = headers(ctx);
+      send(
+          ctx,
+          restart.retry(() -> state.carry(request.getMethod(), target, headers, body, TIMEOUT_MS)));
     } catch (StateAwayException e) {
       throw Refusals.notConfigured();
     }
