@@ -97,6 +97,8 @@ class SqsRedriveIT extends SqsCase {
     planned.sendInGroup(FIFO, "g", "m");
     assertEquals(List.of("m"), planned.bodies(FIFO, AT_ONCE));
     assertEquals(List.of(), planned.bodies(FIFO, AT_ONCE));
+    // The finished group of the first queue does not count, so another group takes its place.
+    sqs.sendInGroup(FIFO, "h", "waits");
 
     for (int receive = 0; receive < 3; receive++) {
       assertEquals(List.of("m"), planned.bodies("second.fifo", AT_ONCE));
