@@ -1,5 +1,6 @@
 package dev.queencell.broker.browse;
 
+import dev.queencell.api.header.InternalHeader;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.TransactionKey;
@@ -26,7 +27,7 @@ public record BrowseRoutes(WriterCalls calls, PayloadCipher cipher) {
     var page = browser.list();
     if (browser.scannedBytes() > 0) {
       // The proxy adds it to the tenant's usage.
-      request.ctx.header("x-queen-scanned-bytes", Long.toString(browser.scannedBytes()));
+      request.ctx.header(InternalHeader.SCANNED_BYTES.field, Long.toString(browser.scannedBytes()));
     }
     return page;
   }

@@ -1,5 +1,7 @@
 package dev.queencell.broker.engine;
 
+import dev.queencell.api.header.InternalHeader;
+import dev.queencell.api.header.InternalHeader.Use;
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.platform.Json;
@@ -22,13 +24,8 @@ public final class TenantLimits {
   private static final String PLAN = "plan";
 
   /** The limits that a proxy sends together. A further row needs no migration. */
-  private static final List<Header> HEADERS =
-      List.of(
-          new Header(PlanLimit.DEFAULT_RETENTION_SECONDS, PlanHeaders.DEFAULT_RETENTION_SECONDS),
-          new Header(PlanLimit.MAX_QUEUES, PlanHeaders.QUEUES_MAX),
-          new Header(PlanLimit.MAX_PARTITIONS_PER_QUEUE, PlanHeaders.PARTITIONS_MAX),
-          new Header(PlanLimit.MAX_MESSAGE_GROUPS, PlanHeaders.MESSAGE_GROUPS_MAX),
-          new Header(PlanLimit.MAX_RETAINED_BYTES, PlanHeaders.RETAINED_BYTES_MAX));
+  private static final List<InternalHeader> HEADERS =
+      InternalHeader.ALL.stream().filter(header -> header.use == Use.STORED_LIMIT).toList();
 
   /** The limits of a tenant for which no proxy has named any. */
   public static final TenantLimits UNKNOWN = new TenantLimits("", _ -> NOT_NAMED);
@@ -38,17 +35,7 @@ public final class TenantLimits {
   /** In the order of {@link #HEADERS}. */
   private final long[] values = new long[HEADERS.size()];
 
-  private record Header(PlanLimit limit, String name) {
-    long read(UnaryOperator<String> headers) {
-      if (limit == PlanLimit.MAX_RETAINED_BYTES) {
-        return retainedBytesMax(headers);
-      }
-      int value = PlanHeaders.limit(headers, name);
-      return value == PlanHeaders.NO_LIMIT ? UNLIMITED : value;
-    }
-  }
-
-  private TenantLimits(String plan, ToLongFunction<Header> value) {
+  private TenantLimits(String plan, ToLongFunction<InternalHeader> value) {
     this.plan = plan;
     for (int i = 0; i < values.length; i++) {
       values[i] = value.applyAsLong(HEADERS.get(i));
@@ -62,7 +49,15 @@ public final class TenantLimits {
     }
     var code = headers.apply(PlanHeaders.CODE);
     boolean hasCode = code != null && code.length() <= PlanHeaders.CODE_CHARS_MAX;
-    return new TenantLimits(hasCode ? code : "", header -> header.read(headers));
+    return new TenantLimits(hasCode ? code : "", header -> read(header, headers));
+  }
+
+  private static long read(InternalHeader header, UnaryOperator<String> headers) {
+    if (header.limit == PlanLimit.MAX_RETAINED_BYTES) {
+      return retainedBytesMax(headers);
+    }
+    int value = PlanHeaders.limit(headers, header.field);
+    return value == PlanHeaders.NO_LIMIT ? UNLIMITED : value;
   }
 
   /** The storage quota in a request's headers; {@link Long#MAX_VALUE} for none. */

@@ -1,5 +1,6 @@
 package dev.queencell.broker.http;
 
+import dev.queencell.api.header.InternalHeader;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.platform.HttpProblem;
@@ -18,7 +19,7 @@ import tools.jackson.databind.node.ObjectNode;
  * ?group}. Not thread-safe.
  */
 public final class IgnoredFields {
-  public static final String HEADER = "x-queen-ignored";
+  public static final String HEADER = InternalHeader.IGNORED.field;
   public static final String FIELD = "ignoredFields";
 
   private static final int NAMES_MAX = 20;

@@ -1,6 +1,7 @@
 package dev.queencell.broker.http;
 
-import dev.queencell.api.plan.PlanHeaders;
+import dev.queencell.api.header.InternalHeader;
+import dev.queencell.api.header.InternalHeader.Use;
 import dev.queencell.api.route.Operation;
 import dev.queencell.api.route.Repeat;
 import dev.queencell.api.route.Route;
@@ -8,7 +9,6 @@ import dev.queencell.api.sqs.SqsHeaders;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.http.BodyBudget.Body;
-import dev.queencell.broker.store.Caller;
 import dev.queencell.http.TraceContext;
 import dev.queencell.http.selector.ClientWatch;
 import dev.queencell.http.server.HttpServer;
@@ -56,41 +56,21 @@ public record OwnerForward(
    * the same id, and the broker first releases the messages that are leased under it. The tries of
    * a push are named in the same way.
    */
-  public static final String LEASE_HEADER = "x-queen-lease";
-
-  /** Marks a forwarded request, so that two standbys don't forward it in a loop. */
-  private static final String FORWARDED = "x-queen-forwarded";
+  public static final String LEASE_HEADER = InternalHeader.LEASE.field;
 
   private static final List<String> REQUEST_HEADERS =
-      List.of(
-          "Authorization",
-          "Content-Type",
-          "Accept",
-          Tenancy.HEADER,
-          PlanHeaders.GROUPS_MAX,
-          PlanHeaders.OPEN_MESSAGES_MAX,
-          PlanHeaders.RETAINED_BYTES_MAX,
-          PlanHeaders.CODE,
-          PlanHeaders.DEFAULT_RETENTION_SECONDS,
-          PlanHeaders.QUEUES_MAX,
-          PlanHeaders.PARTITIONS_MAX,
-          PlanHeaders.MESSAGE_GROUPS_MAX,
-          PlanHeaders.SCHEDULES_MAX);
+      InternalHeader.fields(Use::isOfRequest, "Authorization", "Content-Type", "Accept");
   private static final List<String> RESPONSE_HEADERS =
-      List.of(
+      InternalHeader.fields(
+          Use::isOfResponse,
           "Content-Type",
           "Content-Length",
           "Cache-Control",
           "Retry-After",
-          IgnoredFields.HEADER,
           "WWW-Authenticate",
           "ETag",
-          HttpProblem.DONE_HEADER,
           SqsHeaders.REQUEST_ID,
-          SqsHeaders.QUERY_ERROR,
-          SqsHeaders.MESSAGES,
-          SqsHeaders.LIMIT,
-          SqsHeaders.DELETED);
+          SqsHeaders.QUERY_ERROR);
 
   private static final String MORE_HEADERS = "queencell.forwarded-headers";
 
@@ -127,7 +107,7 @@ public record OwnerForward(
 
   /** Whether another broker has handed this request on. */
   static boolean isForwarded(Context ctx) {
-    return ctx.req().getHeader(FORWARDED) != null;
+    return ctx.req().getHeader(InternalHeader.FORWARDED.field) != null;
   }
 
   /**
@@ -307,18 +287,24 @@ public record OwnerForward(
       var request =
           HttpRequest.newBuilder(URI.create(ownerUrl + target))
               .timeout(Duration.ofMillis(answerMs + MARGIN_MS))
-              .header(FORWARDED, "true")
               .method(
                   ctx.req().getMethod(),
                   body.bytes().length == 0
                       ? BodyPublishers.noBody()
                       : BodyPublishers.ofByteArray(body.bytes()));
+      for (var name : REQUEST_HEADERS) {
+        var value = ctx.req().getHeader(name);
+        if (value != null) {
+          request.header(name, ascii(value));
+        }
+      }
+      request.setHeader(InternalHeader.FORWARDED.field, "true");
       if (leaseId != null) {
-        request.header(LEASE_HEADER, leaseId);
+        request.setHeader(LEASE_HEADER, leaseId);
       }
       var exchange = new ThreadExchange(ctx, bodies);
       var caller = exchange.caller();
-      request.header(Caller.HEADER, ascii(caller.origin()));
+      request.setHeader(InternalHeader.CALLER.field, ascii(caller.origin()));
       if (caller.userAgent() != null) {
         request.header("User-Agent", ascii(caller.userAgent()));
       }
@@ -327,12 +313,7 @@ public record OwnerForward(
         request.header(TraceContext.PARENT, trace.parent());
         request.header(TraceContext.STATE, trace.state());
       }
-      for (var name : REQUEST_HEADERS) {
-        var value = ctx.req().getHeader(name);
-        if (value != null) {
-          request.header(name, value);
-        }
-      }
+
       Supplier<Map<String, String>> more = ctx.attribute(MORE_HEADERS);
       if (more != null) {
         more.get().forEach((name, value) -> request.setHeader(name, ascii(value)));

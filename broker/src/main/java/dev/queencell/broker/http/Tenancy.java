@@ -1,5 +1,6 @@
 package dev.queencell.broker.http;
 
+import dev.queencell.api.header.InternalHeader;
 import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.platform.HttpProblem;
@@ -14,7 +15,7 @@ import java.util.function.UnaryOperator;
  * a tenant; with it, the proxy in front is trusted to set it.
  */
 public final class Tenancy {
-  static final String HEADER = "x-queen-tenant";
+  static final String HEADER = InternalHeader.TENANT.field;
 
   /** The tenant of requests that name none. */
   public static final UUID DEFAULT_TENANT = new UUID(0, 1);

@@ -1,5 +1,6 @@
 package dev.queencell.broker.spool;
 
+import dev.queencell.api.header.InternalHeader;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PushItem;
@@ -92,7 +93,7 @@ public final class OwnerClient implements AutoCloseable {
     items.forEach(i -> records.add(new SpoolRecord(tenant, i).encode(PayloadCipher.NONE)));
     var request =
         BlockingClient.request(ownerUrl + PATH, TIMEOUT, token)
-            .header("x-queen-tenant", tenant.toString())
+            .header(InternalHeader.TENANT.field, tenant.toString())
             .POST(BodyPublishers.ofByteArrays(records));
     pushes.acquireUninterruptibly();
     try {

@@ -56,17 +56,9 @@ public record SqsFront(
   /** SDKs can't send a bearer token, but send their session token in this field. */
   private static final String SESSION_TOKEN = "X-Amz-Security-Token";
 
+  /** The headers of AWS's clients that a standby forwards. */
   private static final List<String> FORWARDED =
-      List.of(
-          SESSION_TOKEN,
-          SqsHeaders.TARGET,
-          SqsHeaders.TRACE_ID,
-          SqsHeaders.REGION,
-          SqsHeaders.SENDER,
-          SqsHeaders.BATCH_MAX,
-          SqsHeaders.WAIT_MS_MAX,
-          SqsHeaders.PAYLOAD_BYTES_MAX,
-          SqsHeaders.RETENTION_SECONDS_MAX);
+      List.of(SESSION_TOKEN, SqsHeaders.TARGET, SqsHeaders.TRACE_ID);
 
   /** The routes without a thread: those of the native API, and then those of SQS. */
   public AsyncRoutes<AsyncExchange> beside(AsyncRoutes<AsyncExchange> nativeRoutes) {

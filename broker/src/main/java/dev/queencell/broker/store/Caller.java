@@ -1,5 +1,6 @@
 package dev.queencell.broker.store;
 
+import dev.queencell.api.header.InternalHeader;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
@@ -13,7 +14,7 @@ import java.util.regex.Pattern;
  */
 public record Caller(String origin, String userAgent) {
   /** The header in which a proxy or a standby tells the origin. */
-  public static final String HEADER = "x-queen-caller";
+  public static final String HEADER = InternalHeader.CALLER.field;
 
   public static final Caller UNKNOWN = new Caller(null, null);
 

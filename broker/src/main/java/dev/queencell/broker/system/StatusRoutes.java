@@ -1,5 +1,6 @@
 package dev.queencell.broker.system;
 
+import dev.queencell.api.header.InternalHeader;
 import dev.queencell.api.json.JsonGrammar;
 import dev.queencell.api.warmup.WarmUp;
 import dev.queencell.broker.engine.Engine;
@@ -34,7 +35,7 @@ public record StatusRoutes(
 
   /** A broker is healthy when it can serve or stand by, and not while it loads. */
   private void health(Context ctx) throws IOException {
-    var tenant = ctx.header("x-queen-tenant");
+    var tenant = ctx.header(InternalHeader.TENANT.field);
     boolean connected = databaseAnswers(tenant == null ? null : Uuids.parse(tenant));
     var role = engine.role();
     boolean ready = connected && role != Engine.Role.LOADING;

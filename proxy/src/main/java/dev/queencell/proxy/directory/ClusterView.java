@@ -1,5 +1,6 @@
 package dev.queencell.proxy.directory;
 
+import dev.queencell.api.header.InternalHeader;
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.api.route.Feature;
 import dev.queencell.proxy.upstream.CellBrokers;
@@ -98,7 +99,7 @@ public record ClusterView(
   /** Gives the headers by which a broker knows the tenant and trusts the proxy. */
   public void identify(boolean tenantHeader, BiConsumer<String, String> header) {
     if (tenantHeader) {
-      header.accept("x-queen-tenant", brokerTenantUuid);
+      header.accept(InternalHeader.TENANT.field, brokerTenantUuid);
     }
     if (cellAuthorization != null) {
       header.accept("Authorization", cellAuthorization);

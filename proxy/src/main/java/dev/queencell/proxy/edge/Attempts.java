@@ -1,7 +1,6 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.api.plan.PlanHeaders;
-import dev.queencell.api.plan.PlanLimit;
+import dev.queencell.api.header.InternalHeader;
 import dev.queencell.api.route.Operation;
 import dev.queencell.api.route.Repeat;
 import dev.queencell.api.route.Route;
@@ -160,22 +159,22 @@ final class Attempts {
     head.lines(tenant.ofAll());
     if (leaseId != null) {
       head.lines(tenant.ofPlan());
-      head.header(ForwardedHeaders.LEASE, leaseId);
+      head.header(InternalHeader.LEASE.field, leaseId);
     } else if (!exchange.reads() && !exchange.route.is(Operation.ACK)) {
       head.lines(tenant.ofPlan());
     }
     if (exchange.route.is(Operation.TIMERS_BATCH) || exchange.route.is(Operation.TRANSACTION)) {
-      edge.tellLimit(cluster, PlanLimit.MAX_SCHEDULES, PlanHeaders.SCHEDULES_MAX, head);
+      edge.tellLimits(cluster, InternalHeader.Use.TIMER_LIMIT, head);
     }
     if (pushName != null && (!inDoubt || isByName() || exchange.elapsedMs() < NAME_MS_MAX)) {
       head.header(
-          ForwardedHeaders.LEASE, inDoubt && isByName() ? pushName + Repeat.AGAIN : pushName);
+          InternalHeader.LEASE.field, inDoubt && isByName() ? pushName + Repeat.AGAIN : pushName);
     }
     // The broker shows who holds a lease, and who paused a queue.
     if (leaseId != null || exchange.route.is(Operation.CONFIGURE)) {
       var address = policy.trustedProxies().clientOf(exchange.http);
       var name = exchange.callerName;
-      head.header(ForwardedHeaders.CALLER, name.isEmpty() ? address : address + " " + name);
+      head.header(InternalHeader.CALLER.field, name.isEmpty() ? address : address + " " + name);
     }
     if (uploads()) {
       upload.announce(head::header);

@@ -1,5 +1,6 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.api.header.InternalHeader;
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.api.route.Operation;
 import dev.queencell.api.route.Route;
@@ -19,7 +20,7 @@ import java.nio.ByteBuffer;
  * <p>Not thread-safe; one use.
  */
 final class Bill {
-  private static final String SCANNED_HEADER = "x-queen-scanned-bytes";
+  private static final String SCANNED_HEADER = InternalHeader.SCANNED_BYTES.field;
 
   private final Edge edge;
   private final Exchange exchange;

@@ -2,7 +2,8 @@ package dev.queencell.proxy.edge;
 
 import static dev.queencell.proxy.heap.ProxyHeapPlan.OWN;
 
-import dev.queencell.api.plan.PlanHeaders;
+import dev.queencell.api.header.InternalHeader;
+import dev.queencell.api.header.InternalHeader.Use;
 import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.http.link.AsyncClient;
 import dev.queencell.http.link.RequestBytes;
@@ -121,27 +122,30 @@ public final class Edge implements ChangeFollower.Listener {
 
   private void tellTenant(ClusterView cluster, RequestBytes head) {
     cluster.identify(policy.tenantHeader(), head::header);
-    // On every call: the broker knows which of them make a group.
-    tellLimit(cluster, PlanLimit.MAX_GROUPS, ForwardedHeaders.GROUPS_MAX, head);
+
+    tellLimits(cluster, Use.LIMIT, head);
   }
 
   private void tellPlan(ClusterView cluster, RequestBytes head) {
-    long seconds = Math.max(0, cluster.limits().get(PlanLimit.DEFAULT_RETENTION_SECONDS));
-    head.header(PlanHeaders.CODE, cluster.planCode());
-    head.header(PlanHeaders.DEFAULT_RETENTION_SECONDS, seconds);
-    tellLimit(cluster, PlanLimit.MAX_PARTITIONS_PER_QUEUE, PlanHeaders.PARTITIONS_MAX, head);
-    tellLimit(cluster, PlanLimit.MAX_QUEUES, PlanHeaders.QUEUES_MAX, head);
-    tellLimit(cluster, PlanLimit.MAX_MESSAGE_GROUPS, PlanHeaders.MESSAGE_GROUPS_MAX, head);
-    tellLimit(cluster, PlanLimit.MAX_OPEN_MESSAGES, PlanHeaders.OPEN_MESSAGES_MAX, head);
-    tellLimit(cluster, PlanLimit.MAX_RETAINED_BYTES, PlanHeaders.RETAINED_BYTES_MAX, head);
+    head.header(InternalHeader.PLAN.field, cluster.planCode());
+    tellLimits(cluster, Use.STORED_LIMIT, head);
+    tellLimits(cluster, Use.SHADOW_LIMIT, head);
   }
 
-  /** Tells a broker a limit that it applies, if the cluster has the limit and it is in force. */
-  public void tellLimit(ClusterView cluster, PlanLimit limit, String header, RequestBytes head) {
-    long value = cluster.limits().get(limit);
-    if (value != ClusterLimits.UNLIMITED
-        && (limit.type() == PlanLimit.Type.SIZE || enforcement.isOn())) {
-      head.header(header, value);
+  /** Sends those limits of one use that the cluster has, and that apply in the present mode. */
+  public void tellLimits(ClusterView cluster, Use use, RequestBytes head) {
+    boolean fitsMode = enforcement.isOn() != (use == Use.SHADOW_LIMIT);
+    for (var header : InternalHeader.ALL) {
+      if (header.use != use) {
+        continue;
+      }
+      long value = cluster.limits().get(header.limit);
+      var type = header.limit.type();
+      if (type == PlanLimit.Type.DEFAULT) {
+        head.header(header.field, Math.max(0, value));
+      } else if (value != ClusterLimits.UNLIMITED && (fitsMode || type == PlanLimit.Type.SIZE)) {
+        head.header(header.field, value);
+      }
     }
   }
 

@@ -1,6 +1,6 @@
 package dev.queencell.proxy.sqs;
 
-import dev.queencell.api.plan.PlanLimit;
+import dev.queencell.api.header.InternalHeader;
 import dev.queencell.api.route.RouteClass;
 import dev.queencell.api.sqs.SqsAction;
 import dev.queencell.api.sqs.SqsException;
@@ -205,13 +205,10 @@ final class SqsWire implements Wire {
       head.header(SqsHeaders.WAIT_MS_MAX, Math.max(0, leftMs));
       head.header(SqsHeaders.BATCH_MAX, batchMax);
     } else if (!call.action().settles()) {
-      var cluster = exchange.cluster();
       if (signature != null) {
         head.header(SqsHeaders.SENDER, signature.accessKeyId());
       }
-      edge.tellLimit(cluster, PlanLimit.MAX_PAYLOAD_BYTES, SqsHeaders.PAYLOAD_BYTES_MAX, head);
-      edge.tellLimit(
-          cluster, PlanLimit.MAX_RETENTION_SECONDS, SqsHeaders.RETENTION_SECONDS_MAX, head);
+      edge.tellLimits(exchange.cluster(), InternalHeader.Use.SQS_LIMIT, head);
     }
   }
 
