@@ -18,21 +18,25 @@ final class SampleCell implements AsyncRoutes<AsyncExchange> {
 
   private static final String CLUSTER =
       """
-  {"id":"ID","slug":"sample","broker_tenant_uuid":"ID","status":"active",
-   "limits":{"max_req_per_sec":100000,"req_burst":100000,"max_msgs_per_sec":1000000,
-    "msgs_burst":1000000,"max_queues":100,"max_partitions_per_queue":100,"max_parked_pops":100,
-    "max_payload_bytes":65536,"max_batch_items":1000,"max_retained_bytes":1000000000,
-    "max_bytes_per_sec":1000000000},
-   "cell":{"slug":"sample","base_url":"http://HOST"}}""";
+      {"id":"ID","slug":"sample","broker_tenant_uuid":"ID","status":"active",
+       "limits":{"max_req_per_sec":100000,"req_burst":100000,"max_msgs_per_sec":1000000,
+        "msgs_burst":1000000,"max_queues":100,"max_partitions_per_queue":100,"max_parked_pops":100,
+        "max_payload_bytes":65536,"max_batch_items":1000,"max_retained_bytes":1000000000,
+        "max_bytes_per_sec":1000000000},
+       "cell":{"slug":"sample","base_url":"http://HOST"}}\
+      """;
   private static final String KEY =
       """
-  {"id":"ID","cluster_id":"ID","scopes":["produce","consume","read","admin"]}""";
+      {"id":"ID","cluster_id":"ID","scopes":["produce","consume","read","admin"]}\
+      """;
   private static final String QUEUED =
       """
-  {"index":0,"messageId":"ID","transactionId":"ID","queueName":"sample","status":"queued"}""";
+      {"index":0,"messageId":"ID","transactionId":"ID","queueName":"sample","status":"queued"}\
+      """;
   private static final String MESSAGE =
       """
-  {"transactionId":"ID","partitionId":"ID","leaseId":"ID","data":%s,"offset":1}"""
+      {"transactionId":"ID","partitionId":"ID","leaseId":"ID","data":%s,"offset":1}\
+      """
           .formatted(SampleTraffic.PAYLOAD);
 
   private final byte[] queued = json("[" + QUEUED + "]");
@@ -44,7 +48,7 @@ final class SampleCell implements AsyncRoutes<AsyncExchange> {
     routes.get(
         "/api/edge/clusters/*", ctx -> ctx.result(json(CLUSTER.replace("HOST", ctx.host()))));
     routes.get("/api/edge/keys/*", ctx -> ctx.result(json(KEY)));
-    routes.get("/api/v1/resources/*", ctx -> ctx.result("{\"queues\":[],\"partitions\":[]}"));
+
     routes.post("/*", ctx -> ctx.result("{}"));
   }
 

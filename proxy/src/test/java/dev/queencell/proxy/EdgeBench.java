@@ -121,6 +121,12 @@ final class EdgeBench implements AutoCloseable {
             .formatted(column, tenant.clusterId(), opClass));
   }
 
+  long refusals(TenantState.Tenant tenant, String reason) {
+    return number(
+        "SELECT coalesce(sum(amount), 0) FROM queen_proxy.tally_days WHERE cluster_id = '%s' AND name = 'refused_%s'"
+            .formatted(tenant.clusterId(), reason));
+  }
+
   /** The value of a gauge or counter of a proxy. */
   static double metric(ProxyMain proxy, String nameAndLabels) {
     var text = new EdgeClient(proxy.adminPort()).get("/metrics/prometheus").host("x").send().text();

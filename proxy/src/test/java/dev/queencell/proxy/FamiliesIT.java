@@ -2,6 +2,7 @@ package dev.queencell.proxy;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.platform.Json;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -165,6 +167,68 @@ class FamiliesIT extends EdgeFixture {
     return done(get(tenant, "/api/v1/account"));
   }
 
+  /** One call for each route that creates a queue; each call names another one. */
+  private List<Supplier<EdgeClient.Answer>> creatingCalls() {
+    done(push(tenant, ONE));
+    done(push(tenant, ONE));
+    var query = done(post("/streams/v1/queries", QUERY)).get("query_id");
+    var message = done(get(tenant, "/api/v1/pop/queue/orders?batch=1")).at("/messages/0");
+    var partition = message.get("partitionId");
+    done(
+        post(
+            "ack",
+            "{'partitionId':%s,'transactionId':%s,'leaseId':%s,'status':'dlq'}"
+                .formatted(partition, message.get("transactionId"), message.get("leaseId"))));
+    var letter = done(get(tenant, "/api/v1/dlq?queue=orders")).at("/messages/0/id").asString();
+    var cycle =
+        "{'query_id':%s,'partition_id':%s,'push_items':[{'queue':'f','data':1}]}"
+            .formatted(query, partition);
+    return List.of(
+        () -> pushTo("a", "p"),
+        () -> post("configure", "{'queue':'b'}"),
+        () -> post("transaction", "{'operations':[{'type':'push','queue':'c','payload':1}]}"),
+        () -> batch("timers", SCHEDULE.replace("'q'", "'d'")),
+        () -> riders("", YEARLY.replace("'q'", "'e'")),
+        () -> post("/streams/v1/cycle", cycle),
+        () -> post("dlq/" + letter + "/replay", "{'queue':'g','partition':'p'}"),
+        () -> post("dlq/replay", "{'queue':'orders','toQueue':'h'}"));
+  }
+
+  @Test
+  void everyRouteThatCreatesAQueueIsRefusedAndCountedOrInShadowModeNoted() {
+    var calls = creatingCalls();
+    override("{'max_queues':1}");
+    for (var call : calls) {
+      var refused = call.get();
+      assertRefused(403, "quota_exceeded", refused);
+      assertEquals("one more queue would exceed max_queues = 1", refused.error());
+      assertEquals(2, refused.json().size());
+    }
+    done(post("ephemeral/push", TWO));
+    Await.until("refusals count", () -> bench.refusals(tenant, "queues") == calls.size());
+
+    restart(Map.of("QUEEN_PROXY_ENFORCE", "false"));
+    for (var call : calls) {
+      var admitted = call.get();
+      done(admitted);
+      assertNull(admitted.header("x-queen-limited"));
+    }
+    assertEquals(
+        calls.size(),
+        (int) EdgeBench.metric(proxy, "queencell_proxy_would_block_total{limit=\"queues\"}"));
+  }
+
+  @Test
+  void aPushThatACapRefusesTakesNoMessageTokens() {
+    override("{'max_partitions_per_queue':1,'max_msgs_per_sec':1,'msgs_burst':2}");
+    done(pushTo("q", "a"));
+    for (int i = 0; i < 10; i++) {
+      assertRefused(403, "quota_exceeded", pushTo("q", "b"));
+    }
+    done(pushTo("q", "a"));
+    Await.until("refusals count", () -> bench.refusals(tenant, "partitions") == 10);
+  }
+
   @Test
   void anEmptyPartitionLeavesItsPlaceToANewOne() {
     override("{'max_partitions_per_queue':2}");
@@ -234,7 +298,7 @@ class FamiliesIT extends EdgeFixture {
     var overBurst = post("ephemeral/push", TWO);
     assertRefused(413, "payload_too_large", overBurst);
     assertEquals("too_many_messages", overBurst.json().path("reason").asString());
-    done(push(tenant, ONE));
+    done(post("configure", "{'queue':'orders'}"));
     assertRefused(403, "quota_exceeded", batch("timers", SCHEDULE));
     var known = SCHEDULE.replace("'q'", "'orders'");
     assertRefused(413, "payload_too_large", batch("timers", known, known.replace("'k'", "'l'")));

@@ -91,7 +91,7 @@ class LiveChangeIT extends EdgeFixture {
 
   @Test
   void enforcementIsSwitchedLive() {
-    state.overrides(tenant, "{\"max_queues\": 0}");
+    state.overrides(tenant, "{\"max_req_per_sec\": 1, \"req_burst\": 0}");
     var push = "{\"items\":[{\"queue\":\"q\",\"payload\":1}]}";
     Await.until(
         "the cap is there", () -> call("POST", "/api/v1/push").body(push).send().status() == 403);

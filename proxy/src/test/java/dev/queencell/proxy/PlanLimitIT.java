@@ -147,31 +147,6 @@ class PlanLimitIT extends EdgeFixture {
   }
 
   @Test
-  void queuesAndPartitionsAreCapped() {
-    var tenant = state.tenant("bench");
-    state.overrides(tenant, "{\"max_queues\": 2, \"max_partitions_per_queue\": 2}");
-    // A change of the cluster starts the counting over, so it must not arrive in the middle.
-    restart(Map.of("QUEEN_PROXY_ENFORCE", "true"));
-    assertEquals(201, push(tenant, item("q1", "a")).status());
-    assertEquals(201, push(tenant, item("q1", "b")).status());
-    assertRefused(403, "quota_exceeded", push(tenant, item("q1", "c")));
-    assertEquals(201, push(tenant, item("q2", "a")).status());
-    assertRefused(403, "quota_exceeded", push(tenant, item("q3", "a")));
-    assertEquals(201, push(tenant, item("q1", "a")).status(), "existing partitions keep working");
-    client
-        .call("DELETE", "/api/v1/resources/queues/q2")
-        .host(tenant.host())
-        .key(tenant.key())
-        .send();
-    assertEquals(201, push(tenant, item("q3", "a")).status());
-  }
-
-  private static String item(String queue, String partition) {
-    return "{\"items\":[{\"queue\":\"%s\",\"partition\":\"%s\",\"payload\":1}]}"
-        .formatted(queue, partition);
-  }
-
-  @Test
   void retentionBeyondTheCeilingIsRefusedByName() {
     var tenant = state.tenant("bench");
     state.overrides(tenant, "{\"max_retention_seconds\": 100}");

@@ -214,43 +214,6 @@ class QuotaIT extends EdgeFixture {
   }
 
   @Test
-  void aRestartForgetsNoQueueAndNoPartition() {
-    tenant = state.tenant("bench");
-    state.overrides(tenant, "{\"max_queues\": 2, \"max_partitions_per_queue\": 2}");
-    queues = queue("q1", 2, 1L) + "," + queue("q2", 1, 1L);
-    bench.broker.answerWith(
-        (ctx, seen) -> {
-          if (seen.pathAndQuery().startsWith("/api/v1/resources/queues?")) {
-            RecordingBroker.json(ctx, 200, "{\"queues\":[" + queues + "]}");
-          } else if (seen.pathAndQuery().equals("/api/v1/resources/queues/q1")) {
-            RecordingBroker.json(ctx, 200, "{\"partitions\":[{\"name\":\"a\"},{\"name\":\"b\"}]}");
-          } else if (seen.pathAndQuery().equals("/api/v1/resources/queues/q2")) {
-            RecordingBroker.json(ctx, 200, "{\"partitions\":[{\"name\":\"a\"}]}");
-          } else {
-            usual(ctx, seen);
-          }
-        });
-    proxy = bench.proxy(Map.of());
-    assertEquals(201, pushTo("q1", "b").status());
-    assertEquals(403, pushTo("q1", "c").status());
-    assertEquals(201, pushTo("q2", "b").status());
-    assertEquals(403, pushTo("q2", "c").status());
-    assertEquals(403, pushTo("q3", "a").status());
-    assertEquals(403, call("POST", "/api/v1/configure").body("{\"queue\":\"q4\"}").send().status());
-    assertEquals(200, call("DELETE", "/api/v1/resources/queues/q2").send().status());
-    queues = queue("q1", 2, 1L);
-    assertEquals(201, pushTo("q3", "a").status());
-  }
-
-  private EdgeClient.Answer pushTo(String queue, String partition) {
-    return call("POST", "/api/v1/push")
-        .body(
-            "{\"items\":[{\"queue\":\"%s\",\"partition\":\"%s\",\"payload\":1}]}"
-                .formatted(queue, partition))
-        .send();
-  }
-
-  @Test
   void everyAnswerTellsTheRateThatAppliesAndWhatIsLeft() {
     tenant = state.tenant("bench");
     state.overrides(

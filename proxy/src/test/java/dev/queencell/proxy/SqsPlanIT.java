@@ -405,9 +405,7 @@ class SqsPlanIT extends EdgeFixture {
   }
 
   private long refusals(String reason) {
-    return bench.number(
-        "SELECT coalesce(sum(amount), 0) FROM queen_proxy.tally_days WHERE cluster_id = '%s' AND name = 'refused_%s'"
-            .formatted(tenant.clusterId(), reason));
+    return bench.refusals(tenant, reason);
   }
 
   private void send(String body) {

@@ -44,7 +44,10 @@ public final class SqsHeaders {
   /** Of an {@code OverLimit}: {@code queues} or {@code message_groups}. */
   public static final String LIMIT = "x-queen-sqs-limit";
 
-  /** Of an answer: the name of the queue that was deleted. */
+  /**
+   * Of an answer: the name of the queue that was deleted. Only a proxy of release 0.4 or older
+   * reads it.
+   */
   public static final String DELETED = "x-queen-sqs-deleted";
 
   private SqsHeaders() {}

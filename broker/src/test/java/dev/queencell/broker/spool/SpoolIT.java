@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.EngineSetup;
@@ -22,6 +23,7 @@ import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.PostgresServer;
 import java.io.IOException;
+import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -123,6 +125,37 @@ class SpoolIT {
   private void comeBack() {
     postgres.start();
     Await.until("all is replayed", DOUBT_DEADLINE, () -> pending() == 0);
+  }
+
+  /**
+   * Pushes under a plan of two queues; returns the status of the item, or the code of a refusal.
+   */
+  private String pushCapped(String queue) {
+    var body = "{\"items\":[{\"queue\":\"%s\",\"payload\":1}]}".formatted(queue);
+    var json =
+        api.send(
+                api.request("/api/v1/push")
+                    .header("x-queen-tenant", ANN.toString())
+                    .header(PlanHeaders.QUEUES_MAX, "2")
+                    .POST(BodyPublishers.ofString(body)))
+            .json();
+    return json.at(json.isArray() ? "/0/status" : "/code").asString();
+  }
+
+  @Test
+  void theCapOnQueuesHoldsForWhatIsSpooled() {
+    assertEquals("queued", pushCapped("a"));
+    assertEquals(200, api.post("/api/v1/system/maintenance", "{\"enabled\":true}").status());
+    assertEquals("buffered", pushCapped("b"));
+    assertEquals("quota_exceeded", pushCapped("c"));
+    assertEquals(200, api.post("/api/v1/system/maintenance", "{\"enabled\":false}").status());
+    Await.until("all is replayed", () -> pending() == 0);
+    assertEquals("quota_exceeded", pushCapped("c"));
+
+    crash();
+    var statuses = List.of(pushCapped("a"), pushCapped("b"), pushCapped("c"), pushCapped("a"));
+    comeBack();
+    assertEquals(List.of("buffered", "buffered", "failed", "buffered"), statuses);
   }
 
   private int pending() {

@@ -4,16 +4,13 @@ import dev.queencell.api.json.BinaryPush;
 import dev.queencell.api.json.JsonScan;
 import dev.queencell.api.json.JsonScan.Kind;
 import dev.queencell.platform.HttpProblem;
-import dev.queencell.proxy.body.Messages.Target;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
 import java.util.Set;
 
 /**
- * One pass over a produce body: counts the pushed messages, measures each payload in bytes as it
- * stands in the body, and notes which queues and partitions are named. It reads with the broker's
- * own {@link JsonScan}, so a body that it can't read is one that the broker refuses.
+ * One pass over a produce body: counts the pushed messages, and measures each payload in bytes as
+ * it stands in the body. It reads with the broker's own {@link JsonScan}, so a body that it can't
+ * read is one that the broker refuses.
  *
  * <p>Of a repeated field or list the last one counts, as at the broker. So each list is counted by
  * an instance of its own, which is not thread-safe.
@@ -75,53 +72,41 @@ public final class PushScan {
   /** The broker keeps no more of a message's headers. */
   private static final int HEADERS_BYTES_MAX = 4_096;
 
-  /** Five times the largest batch of a plan; the pairs of a whole body would fill the heap. */
-  private static final int PAIRS_MAX = 50_000;
-
-  private static final String PARTITION_DEFAULT = "Default";
-
   /** The {@code {}} that the broker stores where a payload may be left out. */
   private static final int EMPTY_PAYLOAD_BYTES = 2;
 
   private static final String[] ITEM_FIELDS = {
-    "queue", "partition", "payload", "headers", "traceparent", "tracestate", "data", "type", "items"
+    "queue", "payload", "headers", "traceparent", "tracestate", "data", "type", "items"
   };
-  private static final String[] STATE_FIELDS = {"op", "queue", "partition", "payload"};
+  private static final String[] STATE_FIELDS = {"op", "payload"};
 
   private final JsonScan scan;
   private final Shape shape;
-  private final boolean wantsPairs;
-  private final List<Target> pairs = new ArrayList<>(1);
+
   private State state = State.NONE;
   private long items;
   private int largestIndex = -1;
   private long largestBytes = -1;
   private long payloadBytes;
 
-  // Neighbours mostly repeat their names, and share one string.
-  private String lastQueue;
-  private String lastPartition;
-
-  private PushScan(JsonScan scan, Shape shape, boolean wantsPairs) {
+  private PushScan(JsonScan scan, Shape shape) {
     this.scan = scan;
     this.shape = shape;
-    this.wantsPairs = wantsPairs;
   }
 
   /**
    * Scans a body.
    *
-   * @param wantsPairs whether the partitions are needed; leaving them out saves their strings
    * @return what was found, or null when the body is not JSON and the broker has to say so
    * @throws HttpProblem 400 for a body in UTF-16 or UTF-32, 415 for a binary push
    */
-  public static Found scan(byte[] body, Shape shape, boolean wantsPairs) {
+  public static Found scan(byte[] body, Shape shape) {
     if (shape == Shape.PUSH) {
       BinaryPush.refuse(body);
     }
     refuseWideEncodings(body);
     try {
-      return body(new JsonScan(body), shape, wantsPairs);
+      return body(new JsonScan(body), shape);
     } catch (HttpProblem refusal) {
       if (refusal.status() == 400) {
         return null;
@@ -130,10 +115,10 @@ public final class PushScan {
     }
   }
 
-  private static Found body(JsonScan scan, Shape shape, boolean wantsPairs) {
+  private static Found body(JsonScan scan, Shape shape) {
     if (scan.kind() != Kind.OBJECT) {
       boolean mayBeBare = shape == Shape.KV || shape == Shape.TIMERS;
-      return new PushScan(scan, shape, wantsPairs).list(mayBeBare ? "operations" : "");
+      return new PushScan(scan, shape).list(mayBeBare ? "operations" : "");
     }
     var names = shape.lists;
     var lists = new Found[names.length];
@@ -143,8 +128,7 @@ public final class PushScan {
       if (name.isEmpty()) {
         scan.skip();
       } else {
-        lists[Arrays.asList(names).indexOf(name)] =
-            new PushScan(scan, shape, wantsPairs).list(name);
+        lists[Arrays.asList(names).indexOf(name)] = new PushScan(scan, shape).list(name);
       }
     }
     var found = lists[0];
@@ -167,7 +151,7 @@ public final class PushScan {
     } else {
       items(shape == Shape.TRANSACTION);
     }
-    return new Found(new Messages(items, payloadBytes, largestIndex, largestBytes, pairs), state);
+    return new Found(new Messages(items, payloadBytes, largestIndex, largestBytes), state);
   }
 
   /**
@@ -182,7 +166,7 @@ public final class PushScan {
         item(areOperations);
       } else {
         scan.skip();
-        note(0, null, null);
+        note(0);
       }
     }
   }
@@ -196,12 +180,12 @@ public final class PushScan {
     boolean isAck = false;
     int nested = -1;
     String queue = null;
-    String partition = null;
+
     scan.open();
     for (var name = scan.nextField(ITEM_FIELDS); name != null; name = scan.nextField(ITEM_FIELDS)) {
       switch (name) {
-        case "queue" -> queue = shape == Shape.CYCLE ? text(lastQueue) : name(lastQueue);
-        case "partition" -> partition = name(lastPartition);
+        case "queue" -> queue = queueOfCycle();
+
         case "payload" -> payload = measure();
         case "data" -> data = measure();
         case "headers" -> headers = measure();
@@ -236,7 +220,7 @@ public final class PushScan {
     long bytes = Math.max(0, payload);
     // Headers take room, but the limit on a payload's size leaves them out.
     payloadBytes += bytes + Math.min(headers + traceparent + tracestate, HEADERS_BYTES_MAX);
-    note(bytes, queue, partition);
+    note(bytes);
   }
 
   /** The state of a stream takes room, but is no growth that a push block refuses. */
@@ -280,8 +264,7 @@ public final class PushScan {
     }
     String op = null;
     long bytes = 0;
-    String queue = null;
-    String partition = null;
+
     scan.open();
     for (var name = scan.nextField(STATE_FIELDS);
         name != null;
@@ -289,15 +272,14 @@ public final class PushScan {
       switch (name) {
         case "op" -> op = text(null);
         case "payload" -> bytes = decodedBytes(text(null));
-        case "queue" -> queue = name(lastQueue);
-        case "partition" -> partition = name(lastPartition);
+
         default -> scan.skip();
       }
     }
     boolean grows = op == null || !(timers ? TIMERS_NOT_GROWING : KV_NOT_GROWING).contains(op);
     if (timers && grows) {
       // The room that a timer takes is counted as state.
-      note(bytes, queue, partition);
+      note(bytes);
     }
     return grows;
   }
@@ -318,10 +300,10 @@ public final class PushScan {
     return scan.mark() - start;
   }
 
-  /** The next value as a name; null when it is no string, or names are not wanted. */
-  private String name(String guess) {
-    if (wantsPairs) {
-      return text(guess);
+  /** The next value as a name; null outside a cycle, where no count depends on it. */
+  private String queueOfCycle() {
+    if (shape == Shape.CYCLE) {
+      return text(null);
     }
     scan.skip();
     return null;
@@ -335,28 +317,12 @@ public final class PushScan {
     return null;
   }
 
-  private void note(long bytes, String queue, String partition) {
+  private void note(long bytes) {
     if (bytes > largestBytes) {
       largestBytes = bytes;
       largestIndex = (int) items;
     }
     items++;
-    lastQueue = queue;
-    lastPartition = partition;
-    if (wantsPairs && queue != null) {
-      var pair =
-          new Target(
-              queue, partition == null || partition.isEmpty() ? PARTITION_DEFAULT : partition);
-      if (pairs.isEmpty() || !pairs.getLast().equals(pair)) {
-        if (pairs.size() == PAIRS_MAX) {
-          throw new HttpProblem(
-              413,
-              "the request changes its partition more than %d times".formatted(PAIRS_MAX),
-              "payload_too_large");
-        }
-        pairs.add(pair);
-      }
-    }
   }
 
   /** Names the encoding as the fault of a body in UTF-16 or UTF-32. */

@@ -25,7 +25,7 @@ import java.util.function.Supplier;
  *
  * <p>Pushes, pops and acknowledgements are mostly judged on the selector's thread. Everything else
  * takes a thread of its own, which may wait: for the tenant state, for a large body or one of
- * unknown length, for the broker's list of queues, for the cluster's byte rate.
+ * unknown length, for a queue's options, for the cluster's byte rate.
  *
  * <p>Serves one request, one step at a time.
  */
@@ -229,22 +229,11 @@ public final class Admission {
 
   private void inspectAtOnce(byte[] body) {
     exchange.bytesIn = body.length;
-    var limits = exchange.limits;
     var messages = exchange.route.is(Operation.PUSH) ? new Inspection(exchange).pushed(body) : null;
-    if (messages == null) {
-      forward(body);
-    } else if (limits.knows(messages.targets())) {
-      limits.admit(messages, true);
-      forward(body);
-    } else {
-      // The broker may have to be asked about a new partition.
-      Supplier<byte[]> asking =
-          () -> {
-            limits.admit(messages, false);
-            return body;
-          };
-      Thread.ofVirtual().name("admit").start(() -> forwardAfter(asking));
+    if (messages != null) {
+      exchange.limits.admit(messages);
     }
+    forward(body);
   }
 
   /**

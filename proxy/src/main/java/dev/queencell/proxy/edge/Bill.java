@@ -44,7 +44,8 @@ final class Bill {
 
   /**
    * Opens the bill of an answer, and meters what its headers name: the stored bytes that the broker
-   * has searched, and a pop that the bound of open messages has left empty.
+   * has searched, a cap that was exceeded in shadow mode, and a pop that the bound of open messages
+   * has left empty.
    */
   static Bill of(Exchange exchange, int status, Headers answer) {
     var meter = exchange.edge.meter;
@@ -56,6 +57,10 @@ final class Bill {
     }
     if (exchange.route.pops() && answer.contains(PlanHeaders.LIMITED)) {
       meter.add(cluster, UsageClass.REFUSED_OPEN_MESSAGES, 1, 0, 0, 0);
+    }
+    var cap = Status.isSuccess(status) ? BrokerRefusal.exceededCap(answer) : null;
+    if (cap != null) {
+      exchange.limits.notedByBroker(cap);
     }
     var counter = Status.isSuccess(status) ? exchange.wire.counter(exchange, answer) : null;
     return new Bill(exchange, counter);

@@ -1,8 +1,12 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.api.json.Members;
+import dev.queencell.api.plan.PlanHeaders;
+import dev.queencell.api.plan.PlanLimit;
+import dev.queencell.http.Headers;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Numbers;
+import dev.queencell.proxy.limit.Denial;
 import java.util.Objects;
 import java.util.Set;
 
@@ -27,6 +31,17 @@ record BrokerRefusal(Trouble trouble, HttpProblem problem) {
 
   static boolean isOne(int status) {
     return status == UNAVAILABLE || status == ELSEWHERE;
+  }
+
+  /** The cap on queues or partitions that a response names as exceeded; null for none. */
+  static Denial.Reason exceededCap(Headers answer) {
+    var limit = answer.get(PlanHeaders.LIMITED);
+    if (PlanLimit.MAX_QUEUES.column().equals(limit)) {
+      return Denial.Reason.QUEUES;
+    }
+    return PlanLimit.MAX_PARTITIONS_PER_QUEUE.column().equals(limit)
+        ? Denial.Reason.PARTITIONS
+        : null;
   }
 
   /**

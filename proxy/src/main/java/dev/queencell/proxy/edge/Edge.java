@@ -94,9 +94,7 @@ public final class Edge implements ChangeFollower.Listener {
     if (kind.equals("settings") || kind.equals(ALL)) {
       enforcement.read(state::enforce);
     }
-    if (kind.equals("cluster")) {
-      cell.clusterChanged(clusterId);
-    }
+
     if (!kind.equals("settings")) {
       parkedPops.reauthorize(clusterId);
     }

@@ -330,11 +330,16 @@ final class Forwarding implements AnswerReceiver {
     if (!(state instanceof Answering(_, var answer))) {
       return;
     }
+    var denial = answer.denial();
     if (answer.isRefusal()) {
       var refusal = answer.refusal();
       guarded(() -> failed(refusal.trouble(), refusal.problem()));
     } else if (answer.isInOnePiece() && answer.status() >= 400 && attempts.mayHaveStored()) {
       guarded(() -> giveUp(Trouble.IN_DOUBT, Refusals.brokerBrokeOff()));
+    } else if (denial != null) {
+      enter(Phase.OVER);
+      exchange.limits.refusedByBroker(denial.reason());
+      reply.refuse(denial);
     } else if (crossesClientEnd(answer)) {
       withhold();
     } else {

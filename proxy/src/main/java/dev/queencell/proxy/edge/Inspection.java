@@ -11,8 +11,8 @@ import dev.queencell.proxy.body.PushScan;
 import java.util.function.Supplier;
 
 /**
- * Reads from the JSON body of a request what the request would store or make, and asks the
- * cluster's allowance for that. Serves one request.
+ * Reads from the JSON body of a request what the request would store, and asks the cluster's
+ * allowance for that. Serves one request.
  */
 record Inspection(Exchange exchange) {
   /** Whether a request of this operation may do nothing but settle, as its body says. */
@@ -60,7 +60,7 @@ record Inspection(Exchange exchange) {
       case FETCH -> exchange.waiting = PopQuery.ofFetch(body.get());
       case CONFIGURE -> new ManagementBodies(limits).configure(body.get());
       case DLQ_REPLAY -> new ManagementBodies(limits).replay(body.get());
-      case DLQ_REPLAY_JOB -> new ManagementBodies(limits).replayJob(body.get());
+
       case EPHEMERAL_POP, POP -> {
         // A pop's body is read first, since the watch for a disconnect reads the connection.
         var _ = body.get();
@@ -80,7 +80,7 @@ record Inspection(Exchange exchange) {
   private void push(byte[] body) {
     var messages = pushed(body);
     if (messages != null) {
-      exchange.limits.admit(messages, false);
+      exchange.limits.admit(messages);
     }
   }
 
@@ -104,8 +104,8 @@ record Inspection(Exchange exchange) {
 
   private PushScan.Found scan(byte[] body, PushScan.Shape shape) {
     var cluster = exchange.cluster();
-    boolean wantsPairs = cluster.limits().capsQueues() && shape != PushScan.Shape.EPHEMERAL;
-    var found = PushScan.scan(body, shape, wantsPairs);
+
+    var found = PushScan.scan(body, shape);
     if (found == null) {
       exchange.edge.notes.unreadable(cluster);
     }
@@ -149,7 +149,7 @@ record Inspection(Exchange exchange) {
       Gatekeeper.require(exchange.cluster(), Feature.TIMERS);
     }
     if (found.messages().count() > 0) {
-      exchange.limits.admit(messages, false);
+      exchange.limits.admit(messages);
     }
     exchange.limits.addState(state.bytes());
   }

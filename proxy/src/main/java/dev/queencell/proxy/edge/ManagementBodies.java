@@ -2,23 +2,21 @@ package dev.queencell.proxy.edge;
 
 import dev.queencell.api.json.Members;
 import dev.queencell.api.plan.PlanLimit;
-import dev.queencell.proxy.body.Messages.Target;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.limit.Allowance;
 import dev.queencell.proxy.limit.Denial;
 import java.math.BigDecimal;
 import java.util.List;
-import java.util.Set;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.MissingNode;
 
 /**
  * The management bodies with limits on what they say: {@code /configure} may not keep messages or
- * their ids beyond the plan's ceiling, and it and a dead-letter replay may create a queue. What is
- * no JSON object passes: the broker says its own 400.
+ * their ids beyond the plan's ceiling, and a dead-letter replay names all of its destination or
+ * none. What is no JSON object passes: the broker says its own 400.
  */
 record ManagementBodies(Allowance quota) {
-  private static final String PARTITION_DEFAULT = "Default";
+
   private static final String WINDOW = "dedupWindowSeconds";
   private static final List<String> RETENTION_OPTIONS =
       List.of("retentionSeconds", "completedRetentionSeconds", WINDOW);
@@ -39,37 +37,18 @@ record ManagementBodies(Allowance quota) {
     if (excess != null) {
       quota.deny(new Denial(Denial.Reason.RETENTION, excess));
     }
-    if (queue != null) {
-      quota.admitTargets(List.of(new Target(queue, null)));
-    }
   }
 
   void replay(byte[] bytes) {
     var body = Members.of(bytes, "queue", "partition");
     var queue = nameOrNull(body.text("queue"));
     var partition = nameOrNull(body.text("partition"));
-    if (queue == null && partition == null) {
-      return;
-    }
-    if (queue == null || partition == null) {
+    if ((queue == null) != (partition == null)) {
       quota.deny(
           new Denial(
               Denial.Reason.REPLAY_DEST,
               "a replay elsewhere names queue and partition; %s is missing"
                   .formatted(queue == null ? "queue" : "partition")));
-      return;
-    }
-    quota.admitTargets(List.of(new Target(queue, partition)));
-  }
-
-  /** A job that replays into another queue keeps the names of the partitions. */
-  void replayJob(byte[] bytes) {
-    var body = Members.of(bytes, "queue", "toQueue");
-    var toQueue = nameOrNull(body.text("toQueue"));
-    var queue = body.text("queue");
-    if (toQueue != null && queue != null) {
-      var partitions = quota.partitionsOf(queue).orElse(Set.of(PARTITION_DEFAULT));
-      quota.admitTargets(partitions.stream().map(name -> new Target(toQueue, name)).toList());
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.api.route.Operation;
 import dev.queencell.http.Headers;
 import dev.queencell.http.link.RequestBytes;
@@ -67,7 +68,13 @@ enum NativeWire implements Wire {
 
   @Override
   public void toClient(Exchange exchange, Headers answer) {
-    exchange.http.answerHeaders(answer, ForwardedHeaders::isForClient);
+    // Shadow mode changes nothing that a client sees.
+    boolean hidesLimit = exchange.limits.isShadowDenied() && !exchange.route.pops();
+    exchange.http.answerHeaders(
+        answer,
+        hidesLimit
+            ? name -> ForwardedHeaders.isForClient(name) && !name.equals(PlanHeaders.LIMITED)
+            : ForwardedHeaders::isForClient);
   }
 
   @Override

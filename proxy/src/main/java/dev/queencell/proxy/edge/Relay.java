@@ -1,10 +1,13 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.api.json.Members;
 import dev.queencell.api.route.Operation;
 import dev.queencell.http.Headers;
+import dev.queencell.http.Status;
 import dev.queencell.http.server.HttpExchange;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.body.MemberCount;
+import dev.queencell.proxy.limit.Denial;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -178,6 +181,20 @@ final class Relay {
 
   boolean isRefusal() {
     return inOnePiece && exchange.wire.isRefusal(status, headers);
+  }
+
+  /**
+   * The broker's refusal for a cap, as the proxy's own limits word one; null for another response.
+   */
+  Denial denial() {
+    var cap =
+        inOnePiece && Status.isClientError(status) ? BrokerRefusal.exceededCap(headers) : null;
+    if (cap == null) {
+      return null;
+    }
+    var body = new byte[unsent().remaining()];
+    unsent().duplicate().get(body);
+    return new Denial(cap, Members.of(body, "error").text("error"));
   }
 
   /** Reads the answer as a broker's refusal. */

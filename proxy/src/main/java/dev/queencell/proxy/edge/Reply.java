@@ -6,7 +6,6 @@ import dev.queencell.http.server.HttpExchange;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.limit.Denial;
 import dev.queencell.proxy.meter.UsageClass;
-import dev.queencell.proxy.route.RouteClassifier;
 import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -65,9 +64,7 @@ public final class Reply {
       http.abandon();
       return;
     }
-    if (exchange.route.is(Operation.QUEUE_DELETE) && Status.isSuccess(answer.status())) {
-      exchange.limits.use().queues().remove(RouteClassifier.deletedQueue(http.path()));
-    }
+
     count(answer.status());
     answer.end(
         () -> {

@@ -10,23 +10,16 @@ import dev.queencell.proxy.directory.ClusterStatus;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.limit.Inventory;
 import dev.queencell.proxy.limit.StorageUse;
-import dev.queencell.proxy.upstream.Batcher;
 import dev.queencell.proxy.upstream.HttpCalls;
 import dev.queencell.proxy.upstream.Owners;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.apache.hc.client5.http.classic.methods.HttpGet;
 import org.apache.hc.client5.http.classic.methods.HttpPost;
 import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
@@ -38,8 +31,8 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Asks brokers for inventories. The first pushes of clusters that come together share one call. A
- * lone cluster, and every cluster of a broker that has no such call, is asked for in its own name.
+ * Asks brokers for inventories. A broker without the call for many clusters is asked in the name of
+ * each.
  *
  * <p>Thread-safe.
  */
@@ -68,7 +61,6 @@ public final class BrokerInventory implements Inventory {
   private final HttpCalls calls;
   private final Owners owners;
   private final boolean tenantHeader;
-  private final Map<Cell, Batcher<ClusterView, Queues>> firstPushes = new ConcurrentHashMap<>();
 
   /**
    * @param tenantHeader whether brokers are told the tenant
@@ -77,23 +69,6 @@ public final class BrokerInventory implements Inventory {
     this.calls = calls;
     this.owners = owners;
     this.tenantHeader = tenantHeader;
-  }
-
-  @Override
-  public Optional<Queues> queues(ClusterView cluster) {
-    var batcher =
-        firstPushes.computeIfAbsent(
-            Cell.of(cluster),
-            cell -> new Batcher<>("inventories", BATCH_MAX, batch -> together(cell, batch)::get));
-    try {
-      var found = batcher.ask(cluster).get(TIMEOUT_MS, TimeUnit.MILLISECONDS);
-      return found == null ? ofOne(cluster) : Optional.of(found);
-    } catch (ExecutionException | TimeoutException e) {
-      LOG.debug("no inventory of {}: {}", cluster.slug(), e.toString());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-    return Optional.empty();
   }
 
   /** The inventory of one cluster, asked in its name; nothing without a usable answer. */
@@ -129,12 +104,11 @@ public final class BrokerInventory implements Inventory {
    * The inventories of some clusters, without those of which the broker tells nothing. The call
    * also tells the broker which of the clusters are blocked.
    */
-  Map<ClusterView, Queues> ofAll(Cell cell, List<ClusterView> clusters, boolean partitionNames)
-      throws IOException {
+  Map<ClusterView, Queues> ofAll(Cell cell, List<ClusterView> clusters) throws IOException {
     var found = new HashMap<ClusterView, Queues>();
     // The broker answers in the order asked, and may end early.
     for (int done = 0; done < clusters.size(); ) {
-      var body = Json.object().put("partitionNames", partitionNames);
+      var body = Json.object();
       var rest = clusters.subList(done, clusters.size());
       rest.stream().map(ClusterView::brokerTenantUuid).forEach(body.putArray("tenants")::add);
       rest.stream().map(ClusterView::planCode).forEach(body.putArray("plans")::add);
@@ -156,14 +130,6 @@ public final class BrokerInventory implements Inventory {
     return found;
   }
 
-  private Map<ClusterView, Queues> together(Cell cell, List<ClusterView> clusters) {
-    try {
-      return clusters.size() == 1 ? Map.of() : ofAll(cell, clusters, true);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
   /** Asks in no tenant's name; an empty object from a broker that does not offer the call. */
   private JsonNode askCell(Cell cell, HttpUriRequestBase request) throws IOException {
     if (!tenantHeader) {
@@ -180,17 +146,6 @@ public final class BrokerInventory implements Inventory {
   }
 
   @Override
-  public Optional<Partitions> partitions(ClusterView cluster, String queue) {
-    return get(cluster, ONE + inPath(queue)).flatMap(BrokerInventory::partitions);
-  }
-
-  @Override
-  public Optional<Set<String>> timerPartitions(ClusterView cluster, String queue) {
-    return get(cluster, "/api/v1/timers/" + inPath(queue) + "?mode=partitions")
-        .map(document -> texts(document.path("partitions")));
-  }
-
-  @Override
   public Optional<JsonNode> options(ClusterView cluster, String queue) {
     return get(cluster, ONE + inPath(queue)).map(document -> document.path("options"));
   }
@@ -201,14 +156,6 @@ public final class BrokerInventory implements Inventory {
 
   private static String inPath(String queue) {
     return URLEncoder.encode(queue, StandardCharsets.UTF_8).replace("+", "%20");
-  }
-
-  @Override
-  public Set<String> timerQueues(ClusterView cluster) {
-    return get(cluster, "/api/v1/timers").stream()
-        .flatMap(document -> document.path("queues").valueStream())
-        .map(row -> row.path("queue").asString(""))
-        .collect(toSet());
   }
 
   private static Optional<Queues> queues(JsonNode document) {
@@ -222,16 +169,14 @@ public final class BrokerInventory implements Inventory {
     retained += document.path("deadLetterBytes").asLong(0) + document.path("traceBytes").asLong(0);
     // The call for many tenants has all of these in one number.
     retained += document.path("otherBytes").asLong(0);
-    var names = new HashMap<String, Set<String>>();
+
     var empty = new HashMap<String, Long>();
     boolean known = true;
     for (var queue : list) {
       var name = queue.path("name").asString("");
       partitions.put(name, queue.path("partitions").asLong(0));
       empty.put(name, queue.path("emptyPartitions").asLong(0));
-      if (queue.has("partitionNames")) {
-        names.put(name, texts(queue.get("partitionNames")));
-      }
+
       var bytes = queue.path("retainedBytes");
       known &= bytes.isNumber();
       retained += bytes.asLong(0);
@@ -239,26 +184,7 @@ public final class BrokerInventory implements Inventory {
     var holdings = Holdings.of(document.path("holdings"));
     var runs = ScheduledRuns.of(document.path("scheduledRuns"));
     return Optional.of(
-        new Queues(
-            partitions, known ? retained : StorageUse.UNKNOWN, names, empty, holdings, runs));
-  }
-
-  private static Optional<Partitions> partitions(JsonNode document) {
-    var list = document.path("partitions");
-    if (!list.isArray() && !document.isMissingNode()) {
-      return Optional.empty();
-    }
-    var names = new HashSet<String>();
-    var empty = new HashSet<String>();
-    for (var partition : list) {
-      var name = partition.path("name").asString("");
-      var stats = partition.path("stats");
-      names.add(name);
-      if (stats.path("total").asLong(1) == 0 && stats.path("deadLetter").asLong(1) == 0) {
-        empty.add(name);
-      }
-    }
-    return Optional.of(new Partitions(names, empty));
+        new Queues(partitions, known ? retained : StorageUse.UNKNOWN, empty, holdings, runs));
   }
 
   /** The document; a missing node where there is none. */

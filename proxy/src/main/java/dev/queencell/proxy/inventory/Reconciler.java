@@ -181,7 +181,7 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
         return;
       }
       long beganNs = System.nanoTime();
-      take(together ? inventory.ofAll(cell, batch, false) : oneByOne(batch));
+      take(together ? inventory.ofAll(cell, batch) : oneByOne(batch));
       long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs);
       pauseMs = Math.min(PAUSE_MS_MAX, PAUSE_FACTOR * tookMs);
     }

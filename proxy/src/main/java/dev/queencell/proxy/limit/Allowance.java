@@ -2,14 +2,10 @@ package dev.queencell.proxy.limit;
 
 import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.proxy.body.Messages;
-import dev.queencell.proxy.body.Messages.Target;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.limit.Denial.Reason;
-import dev.queencell.proxy.limit.QueueRegistry.Verdict;
-import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import tools.jackson.databind.JsonNode;
@@ -18,8 +14,8 @@ import tools.jackson.databind.node.MissingNode;
 /**
  * What a cluster's plan allows one request: may it be made, store n messages of b bytes, take m
  * messages, wait? The questions take plain values and know no wire protocol; a no is a {@link
- * Denial}. Sizes and storage are always enforced; rates, waiting pops and the number of queues only
- * when the operator said so, and noted otherwise.
+ * Denial}. Sizes and storage are always enforced; rates and waiting pops only when the operator
+ * said so, and noted otherwise.
  *
  * <p>In shadow mode a request that would have been denied is only noted: it goes on, but takes no
  * more tokens and counts for no cap. So shadow mode decides as enforcing would.
@@ -91,6 +87,8 @@ public final class Allowance {
   // The messages for which storage quota was reserved.
   private long pushItems;
   private long pushBytes;
+
+  private long stateBytes;
 
   public Allowance(Rules rules, ClusterView cluster, ClusterUse use, Deadline deadline) {
     this.rules = rules;
@@ -225,31 +223,15 @@ public final class Allowance {
     }
   }
 
-  /** True when all targets are known, so that the broker need not be asked. */
-  public boolean knows(List<Target> targets) {
-    for (var target : targets) {
-      if (!use.queues().isKnown(target.queue(), target.partition(), limits)) {
-        return false;
-      }
-    }
-    return true;
-  }
-
-  /**
-   * Admits messages that are to be stored: reserves storage quota, partitions and tokens.
-   *
-   * @param targetsAreKnown from {@link #knows}; false may wait for the broker
-   */
-  public void admit(Messages messages, boolean targetsAreKnown) {
+  /** Admits messages that are to be stored: reserves storage quota and tokens. */
+  public void admit(Messages messages) {
     if (messages.count() > 0
         && !use.storage().take(messages.bytes(), limits.get(PlanLimit.MAX_RETAINED_BYTES))) {
       rules.notes.blocked(cluster, Reason.STORAGE.label());
       throw use.storageDenial();
     }
     try {
-      if (!targetsAreKnown) {
-        admitTargets(messages.targets());
-      }
+
       takeMessages(messages.count());
     } catch (RuntimeException e) {
       use.storage().giveBack(messages.bytes());
@@ -268,6 +250,7 @@ public final class Allowance {
 
   /** Counts values, timers or traces that are on their way to the broker. */
   public void addState(long bytes) {
+    stateBytes += bytes;
     use.storage().addState(bytes, limits.get(PlanLimit.MAX_RETAINED_BYTES));
   }
 
@@ -287,18 +270,6 @@ public final class Allowance {
   }
 
   /**
-   * The partitions of a queue that hold anything; empty when the plan does not cap them, or the
-   * broker does not say.
-   */
-  public Optional<Set<String>> partitionsOf(String queue) {
-    return !limits.has(PlanLimit.MAX_PARTITIONS_PER_QUEUE)
-        ? Optional.empty()
-        : deadline
-            .await(() -> rules.inventory.partitions(cluster, queue))
-            .map(Inventory.Partitions::holding);
-  }
-
-  /**
    * A queue's options as {@link Inventory#options} gives them. In shadow mode, which must refuse
    * nothing, an unavailable broker counts as one without the queue.
    */
@@ -309,45 +280,23 @@ public final class Allowance {
         : Optional.of(MissingNode.getInstance());
   }
 
-  /** Admits queues and partitions that a request is about to make. May wait for the broker. */
-  public void admitTargets(List<Target> targets) {
-    if (shadowDenied || knows(targets)) {
-      return;
-    }
-    switch (deadline.await(() -> firstRefusal(targets))) {
-      case ADMITTED -> {}
-      case TOO_MANY_QUEUES ->
-          deny(
-              new Denial(
-                  Reason.QUEUES,
-                  "one more queue would exceed max_queues = " + limits.get(PlanLimit.MAX_QUEUES)));
-      case TOO_MANY_PARTITIONS ->
-          deny(
-              new Denial(
-                  Reason.PARTITIONS,
-                  "one more partition of this queue would exceed max_partitions_per_queue = "
-                      + limits.get(PlanLimit.MAX_PARTITIONS_PER_QUEUE)));
-      case TOO_MANY_EMPTY_PARTITIONS -> {
-        var text =
-            ("with its empty partitions, this queue has %d times max_partitions_per_queue = %d;"
-                    + " empty ones are removed after the queue's dedupWindowSeconds")
-                .formatted(
-                    QueueRegistry.CAPS_WITH_EMPTY, limits.get(PlanLimit.MAX_PARTITIONS_PER_QUEUE));
-        deny(new Denial(Reason.PARTITIONS, text));
-      }
+  /** The broker has refused the request for a cap: returns what its messages have taken. */
+  public void refusedByBroker(Reason reason) {
+    rules.notes.blocked(cluster, reason.label());
+    stored(0);
+    use.storage().giveBackState(stateBytes);
+    if (!shadowDenied) {
+      use.giveBackMessages(pushItems);
     }
   }
 
-  /** Records targets until a cap refuses one. */
-  private Verdict firstRefusal(List<Target> targets) {
-    for (var target : targets) {
-      var verdict =
-          use.queues().admit(target.queue(), target.partition(), cluster, rules.inventory);
-      if (verdict != Verdict.ADMITTED) {
-        return verdict;
-      }
+  /** The broker would have refused the request for a cap outside shadow mode. */
+  public void notedByBroker(Reason reason) {
+    if (!shadowDenied) {
+      shadowDenied = true;
+      rules.notes.wouldBlock(cluster, reason.label());
+      use.giveBackMessages(pushItems);
     }
-    return Verdict.ADMITTED;
   }
 
   /** True when {@link #takeBatch} may answer less than was wanted. */

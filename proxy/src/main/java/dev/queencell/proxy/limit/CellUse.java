@@ -59,14 +59,6 @@ public final class CellUse {
     return clusters.get(clusterId);
   }
 
-  /** Invalidates the known queues of a cluster that has changed. */
-  public void clusterChanged(String clusterId) {
-    var use = clusters.get(clusterId);
-    if (use != null) {
-      use.queues().doubt();
-    }
-  }
-
   /** The clusters in use, each as it was last seen. */
   public List<ClusterView> inUse() {
     return clusters.values().stream().map(ClusterUse::cluster).toList();

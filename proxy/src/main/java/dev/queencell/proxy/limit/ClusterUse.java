@@ -6,7 +6,6 @@ import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.share.Pace;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
-import java.lang.ref.SoftReference;
 import java.util.UUID;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -54,7 +53,7 @@ public final class ClusterUse {
   private final ConsumerCredit credit = new ConsumerCredit();
   private final AtomicInteger parked = new AtomicInteger();
   private final AtomicInteger over = new AtomicInteger();
-  private SoftReference<QueueRegistry> queues = new SoftReference<>(null);
+
   private final StorageUse storage = new StorageUse();
   private final UUID uuid;
   private volatile ClusterView cluster;
@@ -174,6 +173,15 @@ public final class ClusterUse {
   public boolean isOutOfMessages(long count) {
     var bucket = messages;
     return bucket != null && bucket.remaining() < count;
+  }
+
+  /** Undoes {@link #takeMessages}. */
+  void giveBackMessages(long count) {
+    var bucket = messages;
+    if (bucket != null && count > 0) {
+      bucket.giveBack(count);
+      credit.spendMessages(count);
+    }
   }
 
   /** A consumer may need a pop for each pushed message. */
@@ -306,32 +314,22 @@ public final class ClusterUse {
     (own ? cell.parked : cell.over).decrementAndGet();
   }
 
-  /** The names of all clusters may not fit into the heap; the broker can list them again. */
-  public synchronized QueueRegistry queues() {
-    var known = queues.get();
-    if (known == null) {
-      known = new QueueRegistry();
-      queues = new SoftReference<>(known);
-    }
-    return known;
-  }
-
   public StorageUse storage() {
     return storage;
   }
 
   /** True while the broker's inventory is needed even if it has not changed. */
   public boolean holdsEstimate() {
-    return queues().isUnsettled() || storage.countsState();
+    return storage.countsState();
   }
 
   /**
-   * Takes in the queues and bytes that the broker reports.
+   * Takes in the bytes that the broker reports.
    *
    * @param current may be newer than the limits of the cluster's last request
    */
   public void take(Inventory.Queues found, ClusterLimits current) {
-    queues().take(found);
+
     if (found.retainedBytes() != StorageUse.UNKNOWN) {
       storage.measured(found.retainedBytes(), current.get(PlanLimit.MAX_RETAINED_BYTES));
       holdings = !current.has(PlanLimit.MAX_RETAINED_BYTES) ? null : found.holdings();

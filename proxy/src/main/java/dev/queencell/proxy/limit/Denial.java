@@ -15,7 +15,7 @@ public final class Denial extends RuntimeException {
     QUEUES,
     PARTITIONS,
     RETENTION,
-    /** A replay names only half of its destination, so that no cap can be checked. */
+    /** A replay names only half of its destination. */
     REPLAY_DEST,
     STORAGE,
     /** A request carries more messages than the plan ever takes at once. */
@@ -58,7 +58,8 @@ public final class Denial extends RuntimeException {
     var held = holdings == null ? "" : holdings.inWords();
     return new Denial(
         Reason.STORAGE,
-        "the cluster keeps as much as max_retained_bytes allows; consuming and deleting still work. "
+        "the cluster keeps as much as max_retained_bytes allows; consuming and deleting still work."
+            + " "
             + (held.isEmpty()
                 ? "GET /api/v1/account tells what holds the space"
                 : "At the last measurement: " + held));

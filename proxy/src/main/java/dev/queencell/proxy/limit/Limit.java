@@ -27,6 +27,9 @@ interface Limit {
   /** Takes tokens even if the bucket goes below zero. */
   void takeRegardless(long tokens);
 
+  /** Returns tokens that were taken and not used. */
+  void giveBack(long tokens);
+
   /** A higher capacity brings no tokens, a lower one clamps what is there. */
   void change(Rate rate);
 

@@ -67,7 +67,8 @@ final class LocalLimit implements Limit {
   }
 
   /** Returns unused tokens to the bucket, up to the burst. */
-  void giveBack(long tokens) {
+  @Override
+  public void giveBack(long tokens) {
     var current = bucket;
     if (tokens > 0 && current != null) {
       current.addTokens(tokens);

@@ -88,6 +88,12 @@ final class SharedLimit implements Limit {
     shared.inUse(this);
   }
 
+  /** The tokens go to the reserve. Takes no lock, since the selector calls this. */
+  @Override
+  public void giveBack(long tokens) {
+    takeRegardless(-tokens);
+  }
+
   /** Takes delivered messages off the reserve, and owes the rest. The caller holds the lock. */
   private void takeDelivered() {
     long tokens = delivered.getAndSet(0);

@@ -57,6 +57,11 @@ public final class StorageUse {
     }
   }
 
+  /** Undoes {@link #addState} for a request that was refused. */
+  synchronized void giveBackState(long bytes) {
+    stateBytes = Math.max(0, stateBytes - bytes);
+  }
+
   /** False until the first measurement. */
   public synchronized boolean isMeasured() {
     return measuredBytes != UNKNOWN;

@@ -68,11 +68,6 @@ public final class RouteClassifier {
     return segments == null || (!segments.isEmpty() && API_ROOTS.contains(segments.getFirst()));
   }
 
-  /** The queue that a {@link Operation#QUEUE_DELETE} names. */
-  public static String deletedQueue(String rawPath) {
-    return PathSegments.read(rawPath).getLast();
-  }
-
   /** Only names under the API may hold a slash or the like; the rest of the paths has no names. */
   private static boolean meansTheSameResplit(String method, List<String> segments, Route route) {
     var resplit = PathSegments.resplit(segments);

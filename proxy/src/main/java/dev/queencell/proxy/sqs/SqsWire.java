@@ -168,10 +168,9 @@ final class SqsWire implements Wire {
     if (call.action().sends()) {
       // The broker checks the size of each message. The body's length stands for their sum.
       var messages =
-          new Messages(
-              call.messages(), call.messages() == 0 ? 0 : exchange.bytesIn, 0, 0, List.of());
+          new Messages(call.messages(), call.messages() == 0 ? 0 : exchange.bytesIn, 0, 0);
       limits.checkSizes(messages, true);
-      limits.admit(messages, true);
+      limits.admit(messages);
     } else if (call.waitSeconds() > 0) {
       exchange.waiting = new PopQuery(true, TimeUnit.SECONDS.toMillis(call.waitSeconds()));
     } else if (call.waitSeconds() == SqsCall.QUEUES_WAIT
@@ -233,8 +232,8 @@ final class SqsWire implements Wire {
 
   @Override
   public void toClient(Exchange exchange, Headers answer) {
-    if (!call.action().isFrequent()) {
-      noteQueues(exchange, answer);
+    if (call.action() == SqsAction.START_MESSAGE_MOVE_TASK && messages(answer) > 0) {
+      meter(exchange, UsageClass.PUSH, 0, messages(answer));
     }
     var limit = answer.get(SqsHeaders.LIMIT);
     if (limit != null) {
@@ -248,19 +247,6 @@ final class SqsWire implements Wire {
     exchange.http.answerHeader("Content-Type", protocol.contentType());
     if (exchange.reads()) {
       exchange.http.answerHeader("Cache-Control", "no-store");
-    }
-  }
-
-  /** Updates the count of queues for their cap, and meters a move task's messages as pushed. */
-  private void noteQueues(Exchange exchange, Headers answer) {
-    var queues = exchange.limits.use().queues();
-    var deleted = answer.get(SqsHeaders.DELETED);
-    if (deleted != null) {
-      queues.remove(deleted);
-    } else if (call.action() == SqsAction.CREATE_QUEUE) {
-      queues.doubt();
-    } else if (call.action() == SqsAction.START_MESSAGE_MOVE_TASK && messages(answer) > 0) {
-      meter(exchange, UsageClass.PUSH, 0, messages(answer));
     }
   }
 

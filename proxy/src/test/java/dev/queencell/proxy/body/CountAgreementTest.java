@@ -13,12 +13,9 @@ import dev.queencell.broker.message.ParsedPushes;
 import dev.queencell.broker.streams.ParsedCycle;
 import dev.queencell.broker.timers.ParsedTimers;
 import dev.queencell.platform.HttpProblem;
-import dev.queencell.proxy.body.Messages.Target;
 import dev.queencell.proxy.body.PushScan.Shape;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -51,7 +48,7 @@ class CountAgreementTest {
       var taken = keysTakenByBroker(shape, body);
       if (taken != null) {
         var shown = "seed " + seed + ": " + new String(body, UTF_8);
-        var found = PushScan.scan(body, shape, false);
+        var found = PushScan.scan(body, shape);
         assertNotNull(found, shown);
         var state = found.state();
         assertEquals(taken.operations() > 0, state.hasKv(), shown);
@@ -76,7 +73,7 @@ class CountAgreementTest {
 
   private static void assertCounted(
       List<PushItem> taken, Shape shape, byte[] body, Supplier<String> shown) {
-    var found = PushScan.scan(body, shape, true);
+    var found = PushScan.scan(body, shape);
     assertNotNull(found, shown);
     var sizes = taken.stream().mapToLong(item -> item.payload().length()).summaryStatistics();
     assertEquals(taken.size(), found.messages().count(), shown);
@@ -84,13 +81,6 @@ class CountAgreementTest {
     if (shape != Shape.TIMERS && !found.state().hasTimers()) {
       assertEquals(sizes.getSum(), found.messages().bytes(), shown);
     }
-    if (shape != Shape.EPHEMERAL) {
-      var pairs = taken.stream().map(item -> new Target(item.queue(), item.partition()));
-      assertEquals(
-          pairs.collect(Collectors.toSet()), Set.copyOf(found.messages().targets()), shown);
-    }
-    assertEquals(
-        found.messages().count(), PushScan.scan(body, shape, false).messages().count(), shown);
   }
 
   /** Null when the broker refuses the body. */

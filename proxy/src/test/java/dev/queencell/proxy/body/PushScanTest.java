@@ -38,16 +38,11 @@ class PushScanTest {
               {"queue": "q", "payload": "ab"},
               {"queue": "q", "partition": "p", "payload": {"a":  [1, 2 ] } },
               {"queue": "r", "payload": 12345}
-            ]}""");
+            ]}\
+            """);
     assertEquals(3, found.messages().count());
     assertEquals(1, found.messages().largestIndex());
     assertEquals("{\"a\":  [1, 2 ] }".length(), found.messages().largestBytes());
-    assertEquals(
-        List.of(
-            new Messages.Target("q", "Default"),
-            new Messages.Target("q", "p"),
-            new Messages.Target("r", "Default")),
-        found.messages().targets());
   }
 
   @ParameterizedTest
@@ -127,14 +122,12 @@ class PushScanTest {
               {"type": "ack", "transactionId": "t", "partitionId": "p"},
               {"type": "push", "items": [{"queue": "r", "data": "longest"}, {"queue": "s"}]},
               {"queue": "untyped", "payload": 22}
-            ]}""",
+            ]}\
+            """,
             PushScan.Shape.TRANSACTION);
     assertEquals(4, found.messages().count());
     assertEquals(1, found.messages().largestIndex());
     assertEquals(9, found.messages().largestBytes());
-    assertEquals(
-        List.of("q", "r", "s", "untyped"),
-        found.messages().targets().stream().map(Messages.Target::queue).toList());
   }
 
   @Test
@@ -169,7 +162,7 @@ class PushScanTest {
             StandardCharsets.UTF_32BE)) {
       var body = "{\"items\":[{\"payload\":1}]}".getBytes(charset);
       assertThrows(
-          HttpProblem.class, () -> PushScan.scan(body, PushScan.Shape.PUSH, false), charset.name());
+          HttpProblem.class, () -> PushScan.scan(body, PushScan.Shape.PUSH), charset.name());
     }
   }
 
@@ -177,12 +170,6 @@ class PushScanTest {
   void nestingBeyondTheBoundIsRefusedAndUpToItIsNot() {
     assertEquals(1, push(nested(JsonGrammar.NESTING_MAX)).messages().count());
     assertNull(push(nested(JsonGrammar.NESTING_MAX + 1)));
-  }
-
-  @Test
-  void pairsAreOnlyGatheredWhenAskedFor() {
-    var body = "{\"items\":[{\"queue\":\"q\",\"payload\":1}]}".getBytes(StandardCharsets.UTF_8);
-    assertTrue(PushScan.scan(body, PushScan.Shape.PUSH, false).messages().targets().isEmpty());
   }
 
   @Test
@@ -221,9 +208,9 @@ class PushScanTest {
     var body =
         ("{\"items\":[" + (item + ",").repeat(999) + item + "]}").getBytes(StandardCharsets.UTF_8);
     var thread = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-    assertEquals(1_000, PushScan.scan(body, PushScan.Shape.PUSH, false).messages().count());
+    assertEquals(1_000, PushScan.scan(body, PushScan.Shape.PUSH).messages().count());
     long before = thread.getCurrentThreadAllocatedBytes();
-    assertEquals(1_000, PushScan.scan(body, PushScan.Shape.PUSH, false).messages().count());
+    assertEquals(1_000, PushScan.scan(body, PushScan.Shape.PUSH).messages().count());
     long bytes = thread.getCurrentThreadAllocatedBytes() - before;
     assertTrue(bytes < 2_000, "bytes: " + bytes);
   }
@@ -242,6 +229,6 @@ class PushScanTest {
   }
 
   private static PushScan.Found scan(String body, PushScan.Shape shape) {
-    return PushScan.scan(body.getBytes(StandardCharsets.UTF_8), shape, true);
+    return PushScan.scan(body.getBytes(StandardCharsets.UTF_8), shape);
   }
 }

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.proxy.body.Messages;
-import dev.queencell.proxy.body.Messages.Target;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterStatus;
 import dev.queencell.proxy.directory.ClusterView;
@@ -33,38 +32,11 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
-import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.MissingNode;
 
 /** The same traffic with and without enforcement: the same decisions. */
 class ShadowModeTest {
-  private static final Inventory NOTHING =
-      new Inventory() {
-        @Override
-        public Optional<Queues> queues(ClusterView cluster) {
-          return Optional.empty();
-        }
-
-        @Override
-        public Optional<Set<String>> timerPartitions(ClusterView cluster, String queue) {
-          return Optional.empty();
-        }
-
-        @Override
-        public Optional<JsonNode> options(ClusterView cluster, String queue) {
-          return Optional.of(MissingNode.getInstance());
-        }
-
-        @Override
-        public Set<String> timerQueues(ClusterView cluster) {
-          return Set.of();
-        }
-
-        @Override
-        public Optional<Partitions> partitions(ClusterView cluster, String queue) {
-          return Optional.empty();
-        }
-      };
+  private static final Inventory NOTHING = (_, _) -> Optional.of(MissingNode.getInstance());
 
   /** Time that both worlds share. */
   private static final class Clock implements LongSupplier {
@@ -94,7 +66,7 @@ class ShadowModeTest {
       try {
         quota.takeRequest(PURPOSES.get(step.kind()));
         switch (step.kind()) {
-          case 0 -> quota.admit(step.messages(), false);
+          case 0 -> quota.admit(step.messages());
           case 1 -> {
             quota.park();
             parked.addLast(quota);
@@ -121,9 +93,8 @@ class ShadowModeTest {
     static Step random(Random random) {
       int kind = random.nextInt(4);
       var queue = "q" + random.nextInt(6);
-      var partition = "p" + random.nextInt(4);
-      var messages =
-          new Messages(1 + random.nextInt(3), 3, 0, 1, List.of(new Target(queue, partition)));
+
+      var messages = new Messages(1 + random.nextInt(3), 3, 0, 1);
       var body = "{\"queue\":\"%s\",\"retentionSeconds\":%d}".formatted(queue, random.nextInt(200));
       return new Step(
           kind,
@@ -150,8 +121,6 @@ class ShadowModeTest {
                 .with(PlanLimit.REQ_BURST, burst)
                 .with(PlanLimit.MAX_MSGS_PER_SEC, rate)
                 .with(PlanLimit.MSGS_BURST, burst)
-                .with(PlanLimit.MAX_QUEUES, cap)
-                .with(PlanLimit.MAX_PARTITIONS_PER_QUEUE, cap)
                 .with(PlanLimit.MAX_PARKED_POPS, cap)
                 .with(PlanLimit.MAX_RETENTION_SECONDS, 100)
                 .build());

@@ -13,9 +13,7 @@ import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.directory.TestLimits;
-import java.lang.ref.WeakReference;
 import java.time.Duration;
-import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
@@ -64,22 +62,6 @@ class ClusterUseTest {
     clock.pass(Duration.ofHours(1));
     cell.of(cluster("other", limits));
     assertNotSame(owing, cell.of(cluster("owing", limits)));
-  }
-
-  @Test
-  void aFullHeapDropsTheNamesOfQueuesAndKeepsTheDebts() {
-    var limits = limits(UNLIMITED, 1, UNLIMITED, UNLIMITED);
-    var use = cell.of(cluster("a", limits));
-    use.debitDelivered(3600);
-    var names = new WeakReference<>(use.queues());
-    System.gc();
-    assertSame(names.get(), use.queues(), "kept while there is room");
-
-    assertThrows(OutOfMemoryError.class, () -> Arrays.fill(new long[Integer.MAX_VALUE - 8], 1));
-
-    assertNull(names.get());
-    assertFalse(use.queues().isKnown("orders", null, limits));
-    assertEquals(60, use.takeMessages(1));
   }
 
   @Test

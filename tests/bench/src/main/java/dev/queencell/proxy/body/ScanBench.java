@@ -41,11 +41,6 @@ public class ScanBench {
 
   @Benchmark
   public PushScan.Found counted() {
-    return PushScan.scan(body, PushScan.Shape.PUSH, false);
-  }
-
-  @Benchmark
-  public PushScan.Found withPartitions() {
-    return PushScan.scan(body, PushScan.Shape.PUSH, true);
+    return PushScan.scan(body, PushScan.Shape.PUSH);
   }
 }
