@@ -21,6 +21,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /** The stock plans, what a key is told of its plan, and the operator's lists and export. */
@@ -83,11 +85,11 @@ class BillingIT {
         : Long.toString(Long.parseLong(words[0]) * UNITS.get(words[1]));
   }
 
-  @Test
-  void aDatabaseThatKnowsACellKeepsItsPlans() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"V8__plans_and_billing.sql", "V20__stock_partitions.sql"})
+  void aDatabaseThatKnowsACellKeepsItsPlans(String file) throws Exception {
     var migration =
-        Files.readString(
-            Path.of("src/main/resources/dev/queencell/state/schema/V8__plans_and_billing.sql"));
+        Files.readString(Path.of("src/main/resources/dev/queencell/state/schema", file));
     state.execute("UPDATE queen_proxy.plans SET max_partitions_per_queue = 8");
     state.execute(
         "SET search_path = queen_proxy; " + migration.substring(0, migration.indexOf(';')));

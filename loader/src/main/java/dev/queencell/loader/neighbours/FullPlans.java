@@ -4,8 +4,8 @@ import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
- * The neighbours that keep all the queues, partitions and groups that their plan allows. A plan
- * bounds one tenant, so this kind is a crowd of tenants.
+ * The neighbours that keep all the queues and groups that their plan allows. A plan bounds one
+ * tenant, so this kind is a crowd of tenants.
  */
 final class FullPlans {
   static final Kind KIND =

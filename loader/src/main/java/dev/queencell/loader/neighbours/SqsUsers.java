@@ -163,6 +163,7 @@ final class SqsUsers {
 
   private static Runnable delays(Trial trial) {
     var tenant = trial.tenant("free");
+    tenant.limit("max_partitions_per_queue", 200);
     var sqs = Sqs.of(tenant);
     tenant.withoutRateLimits(
         () -> {

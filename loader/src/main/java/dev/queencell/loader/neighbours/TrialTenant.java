@@ -53,7 +53,7 @@ final class TrialTenant implements AutoCloseable {
 
   /** Gives the tenant a limit of its own. */
   void limit(String name, long value) {
-    override(features.deepCopy().put(name, value));
+    override(features.put(name, value));
   }
 
   /** Sends the same push so many times. */
