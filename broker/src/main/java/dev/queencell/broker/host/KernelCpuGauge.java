@@ -1,5 +1,10 @@
 package dev.queencell.broker.host;
 
+import static dev.queencell.platform.process.KernelText.lines;
+import static dev.queencell.platform.process.KernelText.number;
+import static dev.queencell.platform.process.KernelText.words;
+
+import dev.queencell.platform.process.CgroupFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -42,34 +47,11 @@ final class KernelCpuGauge implements CpuGauge {
 
   /** A control group, with the CPU time that it had used at the last reading. */
   private static final class Group {
-    final Path cpu;
-
-    /** Its folder in the hierarchy {@code cpuacct}; null in version 2. */
-    final Path account;
-
+    final CgroupFiles files;
     double usedMicros = Double.NaN;
 
-    Group(Path cpu, Path account) {
-      this.cpu = cpu;
-      this.account = account;
-    }
-
-    /** NaN without a cap. */
-    double capCpus() {
-      if (account == null) {
-        var max = words(cpu.resolve("cpu.max"));
-        return number(max, 0) / number(max, 1);
-      }
-      double quota = number(words(cpu.resolve("cpu.cfs_quota_us")), 0);
-      return quota > 0 ? quota / number(words(cpu.resolve("cpu.cfs_period_us")), 0) : Double.NaN;
-    }
-
-    double readUsedMicros() {
-      if (account == null) {
-        var stat = words(cpu.resolve("cpu.stat"));
-        return number(stat, stat.indexOf("usage_usec") + 1);
-      }
-      return number(words(account.resolve("cpuacct.usage")), 0) / 1_000;
+    Group(CgroupFiles files) {
+      this.files = files;
     }
   }
 
@@ -126,8 +108,8 @@ final class KernelCpuGauge implements CpuGauge {
     double highest = 0;
     for (var group : groups) {
       // The cap is read each time, since an operator may change it while the cell runs.
-      double capCpus = group.capCpus();
-      double usedMicros = Double.isNaN(capCpus) ? Double.NaN : group.readUsedMicros();
+      double capCpus = group.files.capCpus();
+      double usedMicros = Double.isNaN(capCpus) ? Double.NaN : group.files.usedCpuMicros();
       double share = (usedMicros - group.usedMicros) / (capCpus * passedMicros);
       highest = Double.isNaN(share) ? highest : Math.max(highest, share);
       group.usedMicros = usedMicros;
@@ -186,27 +168,11 @@ final class KernelCpuGauge implements CpuGauge {
       if (fields.length == 3 && List.of(fields[1].split(",", -1)).contains(unified ? "" : "cpu")) {
         for (var path = Path.of(fields[2]); path != null; path = path.getParent()) {
           var name = path.toString().substring(1);
-          found.add(
-              unified
-                  ? new Group(mount.resolve(name), null)
-                  : new Group(mount.resolve("cpu", name), mount.resolve("cpuacct", name)));
+          found.add(new Group(new CgroupFiles(mount, name, unified)));
         }
       }
     }
     return found;
-  }
-
-  /** NaN for a word that is missing or no number, such as {@code max}. */
-  private static double number(List<String> words, int index) {
-    try {
-      return index < words.size() ? Long.parseLong(words.get(index)) : Double.NaN;
-    } catch (NumberFormatException e) {
-      return Double.NaN;
-    }
-  }
-
-  private static List<String> words(Path file) {
-    return List.of(String.join(" ", lines(file)).split(" +", -1));
   }
 
   private List<List<String>> cpuRows() {
@@ -216,14 +182,6 @@ final class KernelCpuGauge implements CpuGauge {
           .map(line -> List.of(line.split(" +", -1)))
           .toList();
     } catch (IOException | UncheckedIOException e) {
-      return List.of();
-    }
-  }
-
-  private static List<String> lines(Path file) {
-    try {
-      return Files.readAllLines(file);
-    } catch (IOException e) {
       return List.of();
     }
   }

@@ -1,0 +1,56 @@
+package dev.queencell.platform.process;
+
+import static dev.queencell.platform.process.KernelText.number;
+import static dev.queencell.platform.process.KernelText.words;
+
+import java.nio.file.Path;
+
+/**
+ * Reads use and caps of a control group, in version 1 or 2. Every user may read the files. A cap
+ * that is not set, and a value whose file is missing, are NaN.
+ *
+ * @param mount where the hierarchies are mounted
+ * @param name of the group below the top of a hierarchy
+ * @param isUnified true for version 2
+ */
+public record CgroupFiles(Path mount, String name, boolean isUnified) {
+  /** Version 1 writes "no limit" as a number near the largest long. */
+  private static final double UNLIMITED_BYTES = 0x1p62;
+
+  public double capCpus() {
+    if (isUnified) {
+      var max = words(file("cpu.max"));
+      return number(max, 0) / number(max, 1);
+    }
+    double quota = read("cpu.cfs_quota_us");
+    return quota > 0 ? quota / read("cpu.cfs_period_us") : Double.NaN;
+  }
+
+  public double usedCpuMicros() {
+    return isUnified ? cpuStat("usage_usec") : read("cpuacct.usage") / 1_000;
+  }
+
+  /** A counter of {@code cpu.stat}. */
+  public double cpuStat(String key) {
+    var stat = words(file("cpu.stat"));
+    return stat.contains(key) ? number(stat, stat.indexOf(key) + 1) : Double.NaN;
+  }
+
+  public double memoryBytes() {
+    return read(isUnified ? "memory.current" : "memory.usage_in_bytes");
+  }
+
+  public double capMemoryBytes() {
+    double limit = read(isUnified ? "memory.max" : "memory.limit_in_bytes");
+    return limit < UNLIMITED_BYTES ? limit : Double.NaN;
+  }
+
+  private double read(String file) {
+    return number(words(file(file)), 0);
+  }
+
+  /** In version 1, a file's name begins with that of its hierarchy. */
+  private Path file(String file) {
+    return mount.resolve(isUnified ? "" : file.substring(0, file.indexOf('.')), name, file);
+  }
+}
