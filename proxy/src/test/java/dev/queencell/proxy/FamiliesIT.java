@@ -167,18 +167,25 @@ class FamiliesIT extends EdgeFixture {
     return done(get(tenant, "/api/v1/account"));
   }
 
-  /** One call for each route that creates a queue; each call names another one. */
-  private List<Supplier<EdgeClient.Answer>> creatingCalls() {
+  /** Makes a dead letter in the queue {@code orders}; returns the id of its partition. */
+  private JsonNode deadLetter() {
     done(push(tenant, ONE));
-    done(push(tenant, ONE));
-    var query = done(post("/streams/v1/queries", QUERY)).get("query_id");
-    var message = done(get(tenant, "/api/v1/pop/queue/orders?batch=1")).at("/messages/0");
+    var message = done(get(tenant, "/api/v1/pop/queue/orders")).at("/messages/0");
     var partition = message.get("partitionId");
     done(
         post(
             "ack",
             "{'partitionId':%s,'transactionId':%s,'leaseId':%s,'status':'dlq'}"
                 .formatted(partition, message.get("transactionId"), message.get("leaseId"))));
+    return partition;
+  }
+
+  /** One call for each route that creates a queue; each call names another one. */
+  private List<Supplier<EdgeClient.Answer>> creatingCalls() {
+    // One dead letter for each kind of replay.
+    deadLetter();
+    var partition = deadLetter();
+    var query = done(post("/streams/v1/queries", QUERY)).get("query_id");
     var letter = done(get(tenant, "/api/v1/dlq?queue=orders")).at("/messages/0/id").asString();
     var cycle =
         "{'query_id':%s,'partition_id':%s,'push_items':[{'queue':'f','data':1}]}"

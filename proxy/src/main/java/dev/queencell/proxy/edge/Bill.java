@@ -58,7 +58,8 @@ final class Bill {
     if (exchange.route.pops() && answer.contains(PlanHeaders.LIMITED)) {
       meter.add(cluster, UsageClass.REFUSED_OPEN_MESSAGES, 1, 0, 0, 0);
     }
-    var cap = Status.isSuccess(status) ? BrokerRefusal.exceededCap(answer) : null;
+    boolean mayBeNoted = Status.isSuccess(status) && !exchange.edge.enforcement.isOn();
+    var cap = mayBeNoted ? BrokerRefusal.exceededCap(answer) : null;
     if (cap != null) {
       exchange.limits.notedByBroker(cap);
     }
