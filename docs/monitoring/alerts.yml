@@ -90,6 +90,13 @@ groups:
         annotations:
           summary: "The database's disk of {{ $labels.instance }} has passed water mark {{ $value }}, and tenants are refused"
 
+      - alert: QueenCellDeletionLate
+        expr: max by (cell) (queencell_tenant_deletion_age_seconds) > 12 * 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A tenant that was deleted {{ $value | humanizeDuration }} ago still has rows; vm-cell.sh status shows why"
+
       - alert: QueenCellDiskLow
         expr: >
           queencell_database_disk_free_bytes / queencell_database_disk_size_bytes < 0.15

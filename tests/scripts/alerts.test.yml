@@ -13,6 +13,19 @@ tests:
             exp_annotations: {summary: "The last 4 attempts to send mail have failed; tools/tenant.sh mail shows the error"}
       - {eval_time: 32m, alertname: QueenCellMailFailing, exp_alerts: []}
 
+  # A deletion that is stuck for 14 hours.
+  - interval: 1m
+    input_series:
+      - {series: 'queencell_tenant_deletion_age_seconds{cell="c",instance="a"}', values: "0+60x840 0+0x9"}
+    alert_rule_test:
+      - {eval_time: 11h, alertname: QueenCellDeletionLate, exp_alerts: []}
+      - eval_time: 13h
+        alertname: QueenCellDeletionLate
+        exp_alerts:
+          - exp_labels: {severity: warning, cell: c}
+            exp_annotations: {summary: "A tenant that was deleted 13h 0m 0s ago still has rows; vm-cell.sh status shows why"}
+      - {eval_time: 845m, alertname: QueenCellDeletionLate, exp_alerts: []}
+
   # A take-over with three minutes without an owner, and later one new dead letter.
   - interval: 1m
     input_series:

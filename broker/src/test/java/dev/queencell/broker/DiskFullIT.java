@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The water marks, the reserve and the compaction, on a database whose size is stated. */
 @Timeout(120)
@@ -41,6 +43,8 @@ class DiskFullIT {
   private static final long MIB = 1 << 20;
   private static final String REFUSED = "507 disk_full";
   private static final String PUSH = "{'items':[{'queue':'q','payload':1}]}";
+  private static final String IN_RINGS =
+      "{'queue':'q','options':{'retentionEnabled':true,'retentionSeconds':86400,'dedupWindowSeconds':3600}}";
   private static final String EPOCH = "SELECT epoch FROM queen.owner";
   private static final String SEGMENT_BYTES =
       "SELECT sum(pg_table_size(relid)) FROM pg_partition_tree('queen.segments')";
@@ -105,8 +109,8 @@ class DiskFullIT {
   }
 
   /**
-   * Stores less than the 1 MiB from which a table is compacted. Compaction begins at the first
-   * mark, and would change the database's size between the two readings of {@link #leaveFree}.
+   * Stores less than the 1 MiB from which a table is compacted. Compaction would change the
+   * database's size between the two readings of {@link #leaveFree}.
    */
   private void fillBelowCompaction(DocumentedClient tenant) {
     push(tenant, 3, 200_000);
@@ -273,6 +277,91 @@ class DiskFullIT {
     large.delete("resources/queues/q");
     Await.until(
         "the rows are gone", () -> DATABASE.number("SELECT count(*) FROM queen.segments") == 0);
+  }
+
+  /** The old snapshot keeps compaction from returning anything. */
+  @ParameterizedTest
+  @ValueSource(strings = {"deleted", "purged", "overwritten"})
+  void deadBytesAreHeldAgainstTheirTenant(String how) throws SQLException {
+    fillBelowCompaction(neighbour);
+    leaveFree(1_000 * MIB);
+    try (var session = DATABASE.connect();
+        var snapshot = session.createStatement()) {
+      snapshot.execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
+      for (int i = 0; i < 30; i++) {
+        if (how.equals("overwritten")) {
+          large.post(
+              "kv",
+              "[{'op':'put','ns':'n','key':'k','value':'%s','forever':true}]"
+                  .formatted(noise(50_000)));
+        } else {
+          push(large, 1, 50_000);
+        }
+      }
+      if (how.equals("deleted")) {
+        large.delete("resources/queues/q");
+      } else if (how.equals("purged")) {
+        large.post("purge", "{'queue':'q'}");
+      }
+
+      leaveFree(9 * MIB);
+
+      assertEquals(REFUSED, large.refusal("push", PUSH));
+      neighbour.post("push", PUSH);
+    }
+  }
+
+  @Test
+  void compactionBeginsBeforeTheFirstMarkAndCountsTheKeysThatOutliveTheirMessages() {
+    large.post("configure", IN_RINGS);
+    push(large, 10, 400_000);
+    large.post("purge", "{'queue':'q'}");
+    sql(
+        """
+        INSERT INTO queen.transaction_keys
+        SELECT (SELECT min(id) FROM queen.partitions), uuid_send(gen_random_uuid()), 1, 0, 1 FROM generate_series(1, 20000)\
+        """);
+    fillBelowCompaction(neighbour);
+
+    leaveFree(50 * MIB);
+
+    assertEquals(0, engine.disk().marksPassed());
+    Await.value("the files shrink", () -> DATABASE.number(SEGMENT_BYTES), bytes -> bytes < 2 * MIB);
+    Await.until(
+        "the keys count",
+        () -> {
+          leaveFree(9 * MIB);
+          return engine.disk().level().refused().equals(Set.of(large.tenant()));
+        });
+  }
+
+  @Test
+  void aDeletedTenantLeavesTheTableSlotsOrTheOperatorLearnsWhyNot() throws SQLException {
+    for (var tenant : List.of(large, neighbour)) {
+      tenant.post("configure", IN_RINGS);
+      tenant.post("push", "{'items':[{'queue':'q','transactionId':'t','payload':'kept'}]}");
+    }
+    var rows =
+        "SELECT (SELECT count(*) FROM queen.segments) + (SELECT count(*) FROM"
+            + " queen.transaction_hashes)";
+    assertEquals(4, DATABASE.number(rows));
+    try (var session = DATABASE.connect();
+        var lock = session.createStatement()) {
+      lock.execute("BEGIN; LOCK queen.segments_7 IN SHARE MODE");
+      assertTrue(large.delete("system/state?all=true").get("complete").asBoolean());
+      sql("UPDATE queen.tenant_reclaims SET deleted_at = now() - interval '1 day'");
+      Await.until(
+          "the reason is stored",
+          () ->
+              DATABASE.number(
+                      "SELECT count(*) FROM queen.tenant_reclaims WHERE last_error LIKE"
+                          + " 'queen.segments_7: %lock%'")
+                  == 1);
+      Await.until("the age shows", () -> engine.disk().deletionAgeSeconds.get() >= 86_400);
+    }
+    neighbour.awaitMetric("queencell_tenant_deletion_age_seconds", 0);
+    assertEquals(2, DATABASE.number(rows));
+    assertEquals(List.of("kept"), drain(neighbour));
   }
 
   /** An update that leaves its page gives a row a new place, and leaves its value where it is. */

@@ -200,6 +200,7 @@ public final class ProxyMain implements AutoCloseable {
       EdgeMetrics metrics, Tls tls, Directory directory, ChangeFollower follower) {
     metrics.stateAges(follower::ages);
     metrics.stateMail(follower::mailCount);
+    metrics.statePurges(follower::purgeAgeSeconds);
     metrics.gauge(
         "change_feed_connected",
         "1 while the tenant state's changes are followed",

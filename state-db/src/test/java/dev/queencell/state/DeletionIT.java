@@ -117,6 +117,9 @@ class DeletionIT {
     assertTrue(lastError("acme").contains("503"), lastError("acme"));
     assertFalse(lastError("acme").contains("s3cret"), lastError("acme"));
     assertEquals(3, queues.get(acme).size());
+    state.execute("UPDATE queen_proxy.purges SET started_at = now() - interval '1 day'");
+    assertTrue(client.edge("/api/edge/changes").body().get("purge_age_seconds").asLong() >= 86_400);
+
     state.restart();
     client = state.client();
     failures.set(1);

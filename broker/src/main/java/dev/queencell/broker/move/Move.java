@@ -273,6 +273,7 @@ final class Move implements AutoCloseable {
       writer.deleteQueues(tenant);
       refresh();
     } while (storedRows.exist());
+    storedRows.leaveRestToRetention(term);
   }
 
   /** Has the writer and the broker's other parts take the tenant's rows as they are now. */

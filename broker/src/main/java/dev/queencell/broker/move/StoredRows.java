@@ -4,6 +4,8 @@ import static dev.queencell.broker.move.MovedTable.SQL;
 
 import dev.queencell.broker.store.TenantTable;
 import dev.queencell.broker.store.TenantTable.Owner;
+import dev.queencell.broker.writer.RetentionCalls;
+import dev.queencell.broker.writer.Term;
 import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -43,6 +45,12 @@ record StoredRows(Connection session, MovePace pace) {
       }
     }
     return true;
+  }
+
+  /** Has retention delete the rows under the deleted queues from all table slots. */
+  void leaveRestToRetention(Term term) throws SQLException {
+    new Tx(session, SQL).change("tables/leave_to_retention");
+    new RetentionCalls(term).orphanedRowsRemain();
   }
 
   private Tx on(TenantTable table) {

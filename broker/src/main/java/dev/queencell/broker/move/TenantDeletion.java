@@ -96,7 +96,10 @@ public record TenantDeletion(WriterCalls calls, Consumer<UUID> onDeleted, Set<UU
       tx.change("moves/name_tenant", tenant.toString());
       var writer = new MoveCalls(term);
       writer.shut(tenant, false);
-      return step.take(writer, new StoredRows(session, new MovePace(calls.shares().pace, 0)));
+      var rows = new StoredRows(session, new MovePace(calls.shares().pace, 0));
+      var result = step.take(writer, rows);
+      rows.leaveRestToRetention(term);
+      return result;
     } catch (SQLException e) {
       // Further lines of PostgreSQL's text quote a tenant's row.
       var why = String.valueOf(e.getMessage()).lines().findFirst().orElse("");

@@ -4,11 +4,14 @@ import dev.queencell.broker.engine.Engine.Role;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.Disk.Level;
+import dev.queencell.broker.store.DiskUsage;
 import dev.queencell.broker.store.Reserve;
 import dev.queencell.broker.store.WaterMarks;
 import dev.queencell.broker.writer.QueueCalls;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
@@ -27,11 +30,15 @@ public final class DiskWatch implements AutoCloseable {
   /** An attempt to fill the reserve may take the disk's last block for a moment. */
   private static final int LOOKS_BETWEEN_FILLS = 10;
 
+  /** Unless the disk is between the marks, the tenants' bytes are read only so often. */
+  private static final int LOOKS_BETWEEN_FITS = 300;
+
   private final OwnerEngine engine;
   private final Extent extent;
   private final Disk disk;
   private final CountDownLatch closing = new CountDownLatch(1);
   private int looksUntilFill;
+  private int looksUntilFit;
   private int marksTold;
   private String failureTold;
 
@@ -100,18 +107,26 @@ public final class DiskWatch implements AutoCloseable {
         new Level(Math.max(0, room), size, passed, passed == 1 ? refused(marks, room) : Set.of()));
     if (passed == 2) {
       disk.reserve.release();
+    } else if (--looksUntilFit < 0 && uses().isPresent()) {
+      looksUntilFit = LOOKS_BETWEEN_FITS;
+      disk.usage.fitInto(disk.databaseBytes() - disk.reserve.heldBytes(), marks.firstBytes());
     }
   }
 
   private Set<UUID> refused(WaterMarks marks, long room) {
+    return uses().map(uses -> marks.refused(room, uses)).orElse(disk.level().refused());
+  }
+
+  /** Measures what the tenants store; empty while this broker can't tell. */
+  private Optional<Map<UUID, DiskUsage.Use>> uses() {
     try {
       if (engine.role() == Role.OWNER) {
-        return marks.largestHolders(room, new QueueCalls(engine.calls()).storedBytes());
+        return Optional.of(disk.usage.measured(new QueueCalls(engine.calls()).storedBytes()));
       }
     } catch (EngineUnavailableException | IllegalStateException e) {
       LOG.debug("the tenants' bytes can't be read now: {}", e.getMessage());
     }
-    return disk.level().refused();
+    return Optional.empty();
   }
 
   private void tendReserve() throws SQLException {

@@ -2,18 +2,30 @@ package dev.queencell.broker.retention;
 
 import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.retention.TableCompaction.Table;
+import dev.queencell.broker.store.Disk;
+import dev.queencell.broker.store.Ring;
 import dev.queencell.broker.store.SqlFunction;
+import dev.queencell.broker.store.WaterMarks;
+import dev.queencell.broker.writer.QueueCalls;
+import dev.queencell.broker.writer.Term;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.UUID;
 import java.util.regex.Pattern;
 
 /**
- * Gives space back to a disk that is nearly full. With room, dead segments wait for their slot's
- * end, and deleted rows leave gaps for later rows. A round deletes the dead segments of all slots,
- * and then shrinks the tables of tenants' data. Used by retention's thread.
+ * Gives space back to a disk that is filling. With room, dead segments wait for their slot's end,
+ * and deleted rows leave gaps for later rows. A round deletes the dead rows of all slots, shrinks
+ * the tables of tenants' data, and tells {@link DiskUsage}.
+ *
+ * <p>Beyond the first water mark, rounds follow each other. Before it, a round begins only when the
+ * free space has fallen further, so a disk that stays at its level costs nothing. Used by
+ * retention's thread.
  */
 final class Compaction {
   private static final Statements SQL = Statements.beside(Compaction.class);
@@ -24,6 +36,13 @@ final class Compaction {
   /** The pause between two rounds is so many times as long as the last round. */
   private static final int PAUSE_FACTOR = 4;
 
+  /**
+   * Before the first mark, a round is due when the free space has fallen by this part of the mark.
+   */
+  private static final int FALL_DIVISOR = 4;
+
+  private final Term term;
+  private final Disk disk;
   private final Clock clock;
   private final int batchSize;
 
@@ -33,25 +52,54 @@ final class Compaction {
   private long beganNanos;
   private long nextRoundNanos;
 
-  Compaction(Clock clock, int batchSize) {
-    this.clock = clock;
+  /** The most free space since the last round began. */
+  private long freeBytesMax = Long.MAX_VALUE;
+
+  /** Whether this round reaches all rows that were dead at its start. */
+  private boolean isComplete;
+
+  Compaction(Term term, Disk disk, int batchSize) {
+    this.term = term;
+    this.disk = disk;
+    this.clock = term.clock;
     this.batchSize = batchSize;
     this.nextRoundNanos = clock.nanoTime();
   }
 
-  /** Takes one step; false between two rounds. A table whose step fails waits for the next one. */
-  boolean step(Connection session) throws SQLException {
-    if (round.isEmpty() && clock.nanoTime() - nextRoundNanos >= 0) {
+  /**
+   * Takes one step; false between two rounds. A table whose step fails waits for the next one.
+   *
+   * @param isReclaimed whether retention has caught up with the deleted queues
+   */
+  boolean step(Connection session, boolean isReclaimed) throws SQLException {
+    if (round.isEmpty() && isDue()) {
+      isComplete = isReclaimed;
       begin(session);
     }
     var task = round.poll();
     if (task != null) {
       nextRoundNanos = clock.nanoTime() + pauseNanos();
-      if (task.apply(session)) {
-        round.push(task);
+      try {
+        if (task.apply(session)) {
+          round.push(task);
+        }
+      } catch (SQLException e) {
+        isComplete = false;
+        throw e;
       }
     }
     return !round.isEmpty();
+  }
+
+  /** Notes the free space, and returns whether a round should begin. */
+  boolean isDue() {
+    var level = disk.level();
+    var marks = WaterMarks.of(level.sizeBytes());
+    freeBytesMax = Math.max(freeBytesMax, level.freeBytes());
+    boolean isFilling =
+        level.freeBytes()
+            < Math.min(marks.compactionBytes(), freeBytesMax - marks.firstBytes() / FALL_DIVISOR);
+    return (isFilling || disk.marksPassed() > 0) && clock.nanoTime() - nextRoundNanos >= 0;
   }
 
   /** Whether a round has begun and not ended. */
@@ -66,32 +114,31 @@ final class Compaction {
 
   private void begin(Connection session) throws SQLException {
     beganNanos = clock.nanoTime();
-    for (var table : new Tx(session, SQL).list("compaction/tables", Table.class)) {
+    freeBytesMax = disk.level().freeBytes();
+    disk.usage.compactionBegins(QueueCalls.storedBytes(term));
+    var tx = new Tx(session, SQL);
+    long firstXid = tx.number("slots/next_xid");
+    var keyBytes = new HashMap<UUID, Long>();
+    var tables = new ArrayList<TableCompaction>();
+    for (var table : tx.list("compaction/tables", Table.class)) {
       var slot = RING_SLOT.matcher(table.name());
       if (slot.matches()) {
-        round.add(new Sweep(Short.parseShort(slot.group(1)))::step);
+        round.add(new SegmentSweep(Short.parseShort(slot.group(1)), batchSize, true)::step);
+      } else if (Ring.Kind.HASHES.tables().stream().anyMatch(table.name()::startsWith)) {
+        round.add(
+            new KeySweep(table.name(), (tenant, bytes) -> keyBytes.merge(tenant, bytes, Long::sum))
+                ::step);
       }
-      round.add(new TableCompaction(table)::step);
+      tables.add(new TableCompaction(table));
+      round.add(tables.getLast()::step);
     }
-  }
-
-  /** Deletes the dead segments of a ring's slot. */
-  private final class Sweep {
-    private final short slot;
-    private long fromPartition = Long.MIN_VALUE;
-
-    Sweep(short slot) {
-      this.slot = slot;
-    }
-
-    /** Takes the next step; false when nothing is left to do. */
-    boolean step(Connection session) throws SQLException {
-      var starts = Slots.starts(session, slot, fromPartition);
-      if (!starts.isEmpty()
-          && new RetentionStore(session).sweep(slot, starts, batchSize) < batchSize) {
-        fromPartition = starts.getLast().partitionId() + 1;
-      }
-      return !starts.isEmpty();
-    }
+    round.add(
+        last -> {
+          boolean isHeldBack =
+              tables.stream().anyMatch(TableCompaction::isHeldBack)
+                  || new Tx(last, SQL).holds("slots/older_snapshot", firstXid);
+          disk.usage.compactionEnded(keyBytes, isComplete && !isHeldBack);
+          return false;
+        });
   }
 }

@@ -102,6 +102,8 @@ public final class Reclaimer {
     }
     var partitions = queueWalk.next(session, queueId);
     tx.change("reclaim_partitions", partitions.toArray());
+    // These may have lower numbers than the partitions that are done.
+    partitionsDoneTo = 0;
     if (!queueWalk.goesOn(partitions)) {
       tx.change("reclaim_queue_done", queueId);
     }

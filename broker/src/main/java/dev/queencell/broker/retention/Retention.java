@@ -55,6 +55,7 @@ public final class Retention implements Runnable {
   private final OldHashes oldHashes = new OldHashes();
   private final Disk disk;
   private final Compaction compaction;
+  private final DeletedTenants deletedTenants;
   private final HistoryPruner pruner;
   private final Thread thread = Thread.ofPlatform().name("retention").unstarted(this);
 
@@ -69,6 +70,9 @@ public final class Retention implements Runnable {
   /** Some traces may have outlived their retention. */
   private boolean tracesDue;
 
+  /** The reclaimer's last run has left nothing. */
+  private boolean isReclaimed;
+
   private Retention(Term term, EngineConfig engine) {
     this.term = term;
     this.nextCleanupNanos = term.clock.nanoTime();
@@ -79,7 +83,8 @@ public final class Retention implements Runnable {
     this.reclaimer = new Reclaimer(config.batchSize(), writer::removeEntries);
     this.pruner = new HistoryPruner(term, engine.database());
     this.disk = engine.database().disk();
-    this.compaction = new Compaction(term.clock, config.batchSize());
+    this.compaction = new Compaction(term, disk, config.batchSize());
+    this.deletedTenants = new DeletedTenants(term, disk, config.batchSize());
   }
 
   /** Opens the session of a term that is being loaded, and tells the writer where to write. */
@@ -112,7 +117,12 @@ public final class Retention implements Runnable {
         boolean done = attempt(this::cycle);
         done &= attempt(this::reclaim);
         done &= attempt(this::compact);
-        boolean more = writer.hasOrphanedRows() || tracesDue || compaction.isUnderWay();
+        done &= attempt(this::sweepDeletedTenants);
+        boolean more =
+            writer.hasOrphanedRows()
+                || tracesDue
+                || compaction.isUnderWay()
+                || deletedTenants.isUnderWay();
         waitMs = done && more ? 0 : config.intervalMs();
         waitMs = writer.takePagedIn() ? Math.min(waitMs, NEXT_PAGE_MS) : waitMs;
       }
@@ -184,12 +194,18 @@ public final class Retention implements Runnable {
       reclaimer.groups.takeSlowTurn(session);
     }
     if (writer.takeOrphanedRows()) {
-      boolean left = true;
+      isReclaimed = false;
       try {
-        left = inSteps(() -> reclaimer.step(session));
+        deletedTenants.read(session);
+        isReclaimed = !inSteps(() -> reclaimer.step(session));
+      } catch (SQLException e) {
+        deletedTenants.failed(session, "the rows of deleted queues", e);
+        throw e;
       } finally {
         // The flag is only ever set here, since the writer may have set it again meanwhile.
-        if (left) {
+        if (isReclaimed) {
+          deletedTenants.reclaimed();
+        } else {
           writer.orphanedRowsRemain();
         }
       }
@@ -197,8 +213,15 @@ public final class Retention implements Runnable {
   }
 
   private void compact(Connection session) throws SQLException, InterruptedException {
-    if (disk.marksPassed() > 0 || compaction.isUnderWay()) {
-      inSteps(() -> compaction.step(session));
+    if (compaction.isDue() || compaction.isUnderWay()) {
+      inSteps(() -> compaction.step(session, isReclaimed));
+    }
+  }
+
+  private void sweepDeletedTenants(Connection session) throws SQLException, InterruptedException {
+    if (deletedTenants.arePending()) {
+      deletedTenants.measure(session);
+      inSteps(() -> deletedTenants.step(session));
     }
   }
 
@@ -271,5 +294,6 @@ public final class Retention implements Runnable {
   public void close() {
     Database.abort(connection);
     Interrupts.await(() -> thread.isAlive() && thread.join(Duration.ofMillis(JOIN_MS)));
+    disk.deletionAgeSeconds.set(0);
   }
 }

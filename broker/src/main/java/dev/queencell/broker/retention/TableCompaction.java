@@ -89,6 +89,11 @@ final class TableCompaction {
     return endPage > 0 && !shape.isHeldBack() && (hasGaps || shape.hasToastGaps());
   }
 
+  /** Whether the last vacuum had to keep deleted values for an old snapshot. */
+  boolean isHeldBack() {
+    return shape != null && shape.isHeldBack();
+  }
+
   private void move(Connection session) throws SQLException {
     var tx = new Tx(session, SQL).onTables(table.name(), table.content(), table.columns());
     long fromPage = Math.max(0, endPage - STEP_PAGES);

@@ -5,6 +5,7 @@ import dev.queencell.platform.sql.Statements;
 import java.sql.SQLException;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,6 +26,10 @@ public final class Disk implements AutoCloseable {
   private static final long SCARCE_BYTES = 8L << 30;
 
   public final Reserve reserve;
+  public final DiskUsage usage = new DiskUsage();
+
+  /** The age of the oldest deletion of a tenant that may still have rows; else 0. */
+  public final AtomicLong deletionAgeSeconds = new AtomicLong();
 
   /** Requests that were refused for the disk. */
   public final LongAdder refusals = new LongAdder();
@@ -62,6 +67,13 @@ public final class Disk implements AutoCloseable {
 
   public void measured(Level now) {
     level = now;
+  }
+
+  /** Counts a tenant's new rows, where the disk is measured. */
+  public void wrote(UUID tenant, long bytes) {
+    if (level.sizeBytes() > 0) {
+      usage.wrote(tenant, bytes);
+    }
   }
 
   /** As measured; 2 from a "disk full" of PostgreSQL until the reserve is held again. */

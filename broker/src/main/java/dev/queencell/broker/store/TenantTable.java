@@ -32,6 +32,7 @@ public record TenantTable(String name, List<String> columns, List<String> types)
           "reclaims",
           "queue_reclaims",
           "group_reclaims",
+          "tenant_reclaims",
           "cursor_log",
           "entry_marks",
           "safe_time",

@@ -1,5 +1,6 @@
 package dev.queencell.broker.store;
 
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
@@ -7,7 +8,7 @@ import java.util.stream.Collectors;
 
 /**
  * The two levels of free space at which a disk stops taking new data. Between them the refusal
- * spreads from the tenant that stores most to all tenants.
+ * spreads from the tenant that takes most to all tenants.
  *
  * @param firstBytes with less free space the largest holders are refused
  * @param secondBytes with less free space everybody is refused
@@ -35,11 +36,31 @@ public record WaterMarks(long firstBytes, long secondBytes) {
     return freeBytes < firstBytes + (passedBefore > 0 ? firstBytes / 16 : 0) ? 1 : 0;
   }
 
+  /** Compaction begins with less free space than this. */
+  public long compactionBytes() {
+    return 4 * firstBytes;
+  }
+
   /**
-   * The tenants that are refused between the marks. Halfway between the marks, these are the
+   * The tenants that are refused between the marks. On the first half of the way, only the holders
+   * of dead bytes are refused, if compacting those would end the shortage. Otherwise all of a
+   * tenant's bytes count.
+   */
+  public Set<UUID> refused(long freeBytes, Map<UUID, DiskUsage.Use> uses) {
+    long halfwayBytes = (firstBytes + secondBytes) / 2;
+    long deadBytes = uses.values().stream().mapToLong(DiskUsage.Use::deadBytes).sum();
+    boolean onlyDead = freeBytes > halfwayBytes && halfwayBytes + deadBytes >= firstBytes;
+    var bytes = new HashMap<UUID, Long>();
+    uses.forEach((tenant, use) -> bytes.put(tenant, onlyDead ? use.deadBytes() : use.totalBytes()));
+    return (onlyDead ? new WaterMarks(firstBytes, halfwayBytes) : this)
+        .largestHolders(freeBytes, bytes);
+  }
+
+  /**
+   * The largest holders, more of them the less is free. Halfway between the marks, these are the
    * tenants that store at least half as much as the largest holder.
    */
-  public Set<UUID> largestHolders(long freeBytes, Map<UUID, Long> storedBytes) {
+  Set<UUID> largestHolders(long freeBytes, Map<UUID, Long> storedBytes) {
     long room = Math.min(freeBytes, firstBytes) - secondBytes;
     long largest = storedBytes.values().stream().max(Long::compare).orElse(0L);
     double wayLeft = (double) room / (firstBytes - secondBytes);

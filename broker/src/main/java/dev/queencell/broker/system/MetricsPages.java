@@ -260,6 +260,10 @@ public final class MetricsPages {
     meters.gauge(
         "queencell.database.disk.marks", "Water marks passed: 0, 1 or 2", disk::marksPassed);
     meters.gauge(
+        "queencell.tenant.deletion.age.seconds",
+        "Age of the oldest deletion of a tenant that may still have rows",
+        disk.deletionAgeSeconds::get);
+    meters.gauge(
         "queencell.database.disk.reserve.bytes", "Held in reserve", disk.reserve::heldBytes);
     meters.counter(
         "queencell.database.disk.refusals", "Requests refused for a full disk", disk.refusals::sum);

@@ -163,6 +163,7 @@ public record HistoryCalls(WriterCalls calls) {
             trace.names(),
             commit.nowMicros());
     commit.rows().traces.add(row);
+    commit.countRow(tenant, row.storedBytes());
     tenants.addTraceBytes(tenant, row.storedBytes());
     return row.id();
   }

@@ -13,6 +13,7 @@ import dev.queencell.broker.writer.state.Seek;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,6 +22,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
@@ -32,6 +34,9 @@ public record QueueCalls(WriterCalls calls) {
 
   /** A purge of more partitions, or of many open messages, is several commits. */
   private static final int PARTITIONS_PER_COMMIT = 1_000;
+
+  /** The writer serves requests after it has summed up so many tenants. */
+  private static final int TENANTS_PER_CALL = 500;
 
   /** The number under which a queue's rows are stored; empty without such a queue. */
   public Optional<Long> idOf(UUID tenant, String queue) {
@@ -185,9 +190,23 @@ public record QueueCalls(WriterCalls calls) {
 
   /** The bytes that each tenant stores. */
   public Map<UUID, Long> storedBytes() {
-    var tenants = tenants(calls.term());
-    return calls.onWriter(
-        null, writer -> tenants.stream().collect(toMap(one -> one, writer.inventories::bytesOf)));
+    return calls.inOneTerm(QueueCalls::storedBytes);
+  }
+
+  /** The same in one term. */
+  public static Map<UUID, Long> storedBytes(Term term) {
+    var bytes = new HashMap<UUID, Long>();
+    tenants(term).stream()
+        .gather(Gatherers.windowFixed(TENANTS_PER_CALL))
+        .forEach(
+            some ->
+                bytes.putAll(
+                    term.call(
+                        null,
+                        writer ->
+                            some.stream()
+                                .collect(toMap(one -> one, writer.inventories::bytesOf)))));
+    return bytes;
   }
 
   /** The tenants that store anything, as a new set. Does not wait for the writer. */

@@ -78,10 +78,12 @@ final class SegmentSealer implements AutoCloseable {
                 slots.slot(partition.queue.segmentRing),
                 createdAt,
                 packed.bytes()));
+    commit.countRow(partition.queue.key.tenant(), packed.bytes().length);
     var keys = open.keyBytes();
     if (keys != null) {
       short slot = slots.slot(partition.queue.hashRing);
       commit.rows().hashes.add(new HashRow(partition.id, segment.base(), slot, createdAt, keys));
+      commit.countRow(partition.queue.key.tenant(), keys.length);
     }
     cache.add(partition, segment);
     partition.sealed(createdAt, packed.bytes().length);

@@ -265,7 +265,11 @@ final class WriterParts {
 
   private OpenCommit newCommit(Term term, Host host) {
     return new OpenCommit(
-        term::later, new IdMint(host.randomSeed()), cursorWrites, host.idlePartitionsKept());
+        term::later,
+        new IdMint(host.randomSeed()),
+        cursorWrites,
+        host.idlePartitionsKept(),
+        term.disk);
   }
 
   private PageIn newPageIn() {

@@ -66,3 +66,8 @@ DELETE FROM queen.%1$s t WHERE ctid = ANY (ARRAY(SELECT ctid FROM queen.%1$s t W
 
 -- name: of_page
 t.id = ANY ((SELECT current_setting('queen.partitions')::bigint[])::bigint[])
+
+-- name: leave_to_retention
+-- Primary key.
+INSERT INTO queen.tenant_reclaims (tenant) VALUES (current_setting('queen.tenant')::uuid)
+ON CONFLICT (tenant) DO UPDATE SET revision = tenant_reclaims.revision + 1;

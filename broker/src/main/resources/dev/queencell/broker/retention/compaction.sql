@@ -8,7 +8,7 @@ FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid
 WHERE c.relnamespace = 'queen'::regnamespace AND c.relkind = 'r'
   AND (regexp_replace(c.relname, '_\d+$', ''), a.attname) IN (
     ('segments', 'frames'), ('transaction_hashes', 'hashes'), ('dead_letters', 'payload'), ('traces', 'data'),
-    ('entries', 'value'), ('open_messages', 'frame'))
+    ('entries', 'value'), ('open_messages', 'frame'), ('transaction_keys', 'key'))
   AND pg_table_size(c.oid) > 1048576
 ORDER BY pg_table_size(c.oid) DESC;
 

@@ -138,6 +138,7 @@ record CellStatus(
    *     state does not tell, or the messages are on another disk
    * @param plansWithoutRetention the codes of plans that have no default retention
    * @param raisedQuotas the clusters whose storage quota an upgrade has raised
+   * @param lateDeletions deleted tenants that still have rows, each with the reason
    */
   record Disk(
       long pgBytes,
@@ -147,7 +148,8 @@ record CellStatus(
       long freeBytes,
       Long promisedBytes,
       List<String> plansWithoutRetention,
-      List<String> raisedQuotas) {
+      List<String> raisedQuotas,
+      List<String> lateDeletions) {
     /** What the messages take already, and may take yet. */
     long roomBytes() {
       return pgBytes + freeBytes;

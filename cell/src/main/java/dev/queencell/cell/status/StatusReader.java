@@ -151,23 +151,27 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration answerDea
         sizeBytes(folder),
         freeBytes,
         home.get("PG_MODE").equals("external") ? null : promisedBytes(),
-        askState("plans-without-retention.sql", String.class),
-        askState("raised-quotas.sql", String.class));
+        ask("STATEPG", "plans-without-retention.sql", String.class),
+        ask("STATEPG", "raised-quotas.sql", String.class),
+        Stream.concat(
+                ask("STATEPG", "late-purges.sql", String.class).stream(),
+                ask("PG", "late-reclaims.sql", String.class).stream())
+            .toList());
   }
 
   private Long promisedBytes() {
-    return askState("promised-bytes.sql", Long.class, home.get("BROKER_URL")).stream()
+    return ask("STATEPG", "promised-bytes.sql", Long.class, home.get("BROKER_URL")).stream()
         .findFirst()
         .orElse(null);
   }
 
-  /** A query's first column; empty when the tenant state's database does not tell. */
-  private <T> List<T> askState(String file, Class<T> type, String... parameters) {
-    var passwordFile = Path.of(home.get("STATEPG_PASSWORD_FILE"));
+  /** A query's first column; empty when the database does not tell. */
+  private <T> List<T> ask(String database, String file, Class<T> type, String... parameters) {
+    var passwordFile = Path.of(home.get(database + "_PASSWORD_FILE"));
     try (var connection =
             PostgresView.connect(
-                home.get("STATEPG_JDBC_URL"),
-                home.get("STATEPG_USER"),
+                home.get(database + "_JDBC_URL"),
+                home.get(database + "_USER"),
                 passwordFile,
                 answerDeadline);
         var query = connection.prepareStatement(Resource.text(StatusReader.class, file))) {

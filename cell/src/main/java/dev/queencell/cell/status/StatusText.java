@@ -27,6 +27,10 @@ final class StatusText {
     text.append("proxy  %s; admin port %d%n".formatted(mode(status), status.proxyAdminPort()));
     text.append("disk   %s%n".formatted(disk(status.disk())));
     text.append(overPromise(status.disk()));
+    status
+        .disk()
+        .lateDeletions()
+        .forEach(late -> text.append(line("a deleted tenant still has rows: " + late, true)));
     text.append(raisedQuotas(status.disk().raisedQuotas()));
     text.append(retentionAdvice(status.disk().plansWithoutRetention()));
     status.clocks().map(Clocks::text).ifPresent(text::append);

@@ -78,6 +78,7 @@ public final class ChangeFollower implements AutoCloseable {
   private volatile long lostAtNanos = System.nanoTime();
   private volatile DatabaseAges ages = DatabaseAges.NONE;
   private volatile JsonNode mail = Json.object();
+  private volatile long purgeAgeSeconds;
   private Cursor loading = FIRST_PAGE;
 
   /** What the last page took. The first guess lets the clients of a restart go first. */
@@ -153,6 +154,11 @@ public final class ChangeFollower implements AutoCloseable {
     return mail.path(name).asLong(0);
   }
 
+  /** The age of the oldest unfinished purge, as of the feed's last response. */
+  public long purgeAgeSeconds() {
+    return purgeAgeSeconds;
+  }
+
   /** Stops following; the interrupt cuts the connection of a running poll. */
   @Override
   public void close() {
@@ -220,6 +226,7 @@ public final class ChangeFollower implements AutoCloseable {
   private void take(StateClient.Feed page) {
     ages = page.ages();
     mail = page.mail();
+    purgeAgeSeconds = page.purgeAgeSeconds();
     var changed = new Names();
     var endedSessions = new HashSet<String>();
     boolean all = page.reset();

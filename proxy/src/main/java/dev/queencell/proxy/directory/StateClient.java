@@ -69,7 +69,8 @@ public final class StateClient {
       JsonNode changes,
       boolean complete,
       DatabaseAges ages,
-      JsonNode mail) {}
+      JsonNode mail,
+      long purgeAgeSeconds) {}
 
   /** The time for an answer while the change feed answers: the service is then slow, not away. */
   static final long PATIENT_MS = 8_000;
@@ -229,7 +230,8 @@ public final class StateClient {
           page.get("changes"),
           page.path("complete").asBoolean(false),
           DatabaseAges.of(page.path("ages")),
-          page.path("mail"));
+          page.path("mail"),
+          page.path("purge_age_seconds").asLong(0));
     } catch (StateAwayException e) {
       if (feedAnswers.get()) {
         feedLostNanos.set(System.nanoTime());

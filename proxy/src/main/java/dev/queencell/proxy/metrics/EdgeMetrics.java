@@ -21,6 +21,7 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
@@ -102,6 +103,14 @@ public final class EdgeMetrics implements AutoCloseable {
       tagged(
           age.name(), age.help(), () -> age.value().applyAsLong(ages.get()), "database", "state");
     }
+  }
+
+  /** Shows the age of the tenant state's oldest unfinished purge. */
+  public void statePurges(LongSupplier ageSeconds) {
+    tagged(
+        "queencell_tenant_deletion_age_seconds",
+        "Age of the oldest deletion of a tenant that may still have rows",
+        ageSeconds::getAsLong);
   }
 
   /** Shows the tenant state's counts of mails, which the function gives by name. */

@@ -35,6 +35,7 @@ public final class ChangeFeed implements AutoCloseable {
    * @param complete false while the database can't commit: the end of a key is not announced then
    * @param ages of the database, for the metrics of the proxy
    * @param mail the counts of sent and failed mails, for the same metrics
+   * @param purgeAgeSeconds of the oldest unfinished purge, likewise; 0 without one
    */
   public record Page(
       UUID epoch,
@@ -43,7 +44,8 @@ public final class ChangeFeed implements AutoCloseable {
       List<ObjectNode> changes,
       boolean complete,
       JsonNode ages,
-      JsonNode mail) {}
+      JsonNode mail,
+      long purgeAgeSeconds) {}
 
   private record Position(UUID epoch, long firstSeq, long lastSeq) {}
 
@@ -147,16 +149,17 @@ public final class ChangeFeed implements AutoCloseable {
     boolean complete = primary.unwritable() == null;
     var ages = primary.ages().json();
     var mail = MailHealth.read(tx).counts();
+    long purgeAge = tx.number("purges/age");
     var now = tx.one("edge/feed_position", Position.class).orElseThrow();
     var current = sqsPairs.feedEpoch(now.epoch());
     if (!current.equals(epoch) || seq > now.lastSeq() || seq < now.firstSeq() - 1) {
-      return new Page(current, now.lastSeq(), true, List.of(), complete, ages, mail);
+      return new Page(current, now.lastSeq(), true, List.of(), complete, ages, mail, purgeAge);
     }
     if (seq == now.lastSeq()) {
-      return new Page(current, seq, false, List.of(), complete, ages, mail);
+      return new Page(current, seq, false, List.of(), complete, ages, mail, purgeAge);
     }
     var changes = tx.list("edge/changes_after", ObjectNode.class, seq, PAGE_ROWS_MAX);
     long next = changes.isEmpty() ? seq : changes.getLast().get("seq").longValue();
-    return new Page(current, next, false, changes, complete, ages, mail);
+    return new Page(current, next, false, changes, complete, ages, mail, purgeAge);
   }
 }

@@ -74,3 +74,7 @@ SET tenant_id = coalesce((
   SELECT c.tenant_id FROM queen_proxy.cluster_roles r JOIN queen_proxy.clusters c ON c.id = r.cluster_id
   WHERE r.user_id = u.id AND c.tenant_id <> ?1 ORDER BY c.created_at LIMIT 1), tenant_id)
 WHERE tenant_id = ?1;
+
+-- name: age
+-- purges_due. The seconds since the oldest unfinished purge began.
+SELECT coalesce(extract(epoch FROM now() - min(started_at)), 0)::bigint FROM queen_proxy.purges WHERE finished_at IS NULL;

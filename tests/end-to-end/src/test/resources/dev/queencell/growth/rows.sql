@@ -51,6 +51,7 @@ INSERT INTO queen.buckets VALUES ('7', 7, 7, NULL);
 INSERT INTO queen.cursor_log VALUES (7, now(), '');
 INSERT INTO queen.entry_marks VALUES (7, 7);
 INSERT INTO queen.reclaims VALUES (7), (8);
+INSERT INTO queen.tenant_reclaims (tenant) VALUES (id(7));
 INSERT INTO queen.queue_reclaims VALUES (30001);
 INSERT INTO queen.group_reclaims VALUES (30001, 7);
 INSERT INTO queen.segments VALUES (7, 1000, 1, 0, 7, 1000, ''), (7, 1001, 1, 0, 6, 1000001, '');

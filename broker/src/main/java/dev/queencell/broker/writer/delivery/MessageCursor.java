@@ -475,6 +475,7 @@ public final class MessageCursor extends GroupCursor {
 
   void writeCopy(long offset, Segment alone) {
     commit.rows().open.copies.add(new CopyRow(partition.id, group.id, offset, alone.frames()));
+    commit.countRow(partition.queue.key.tenant(), alone.frames().length);
     markDirty();
   }
 

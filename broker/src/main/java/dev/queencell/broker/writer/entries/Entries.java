@@ -206,6 +206,9 @@ public final class Entries {
 
   private void write(Entry entry, int moreEntries, int moreBytes) {
     commit.rows().entries.add(entry, moreEntries, moreBytes);
+    if (moreEntries >= 0) {
+      commit.countRow(entry.key().tenant(), entry.bytes());
+    }
     count(entry.key().tenant(), entry.key().kind(), new EntrySum(moreEntries, moreBytes));
     if (entry.key().kind() == EntryKey.Kind.TIMER) {
       // A replaced timer may have named another partition.

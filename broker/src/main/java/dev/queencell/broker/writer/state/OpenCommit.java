@@ -3,6 +3,7 @@ package dev.queencell.broker.writer.state;
 import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.journal.Commit;
+import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.Rows.PagedRow;
 import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.inbox.Work;
@@ -24,6 +25,9 @@ import java.util.concurrent.Executor;
 public final class OpenCommit {
   /** A commit that has copied so many bytes of stored messages takes no more from the cache. */
   public static final long COPIED_BYTES_MAX = 1024 * 1024;
+
+  /** About what a row takes beside its values, with its index. */
+  private static final int ROW_BYTES = 128;
 
   /** The bytes of stored messages that the commit files as dead letters, or moves. */
   public long copiedBytes;
@@ -48,6 +52,7 @@ public final class OpenCommit {
   /** See {@code Host.idlePartitionsKept}. */
   public final int idlePartitionsKept;
 
+  private final Disk disk;
   private final IdMint mint;
   private final Executor later;
 
@@ -58,7 +63,9 @@ public final class OpenCommit {
   private long nowMicros;
   private Timeline timeline = Timeline.STEADY;
 
-  public OpenCommit(Executor later, IdMint mint, CursorWrites cursors, int idlePartitionsKept) {
+  public OpenCommit(
+      Executor later, IdMint mint, CursorWrites cursors, int idlePartitionsKept, Disk disk) {
+    this.disk = disk;
     this.idlePartitionsKept = idlePartitionsKept;
     this.mint = mint;
     this.cursors = cursors;
@@ -67,6 +74,11 @@ public final class OpenCommit {
 
   public Commit rows() {
     return rows;
+  }
+
+  /** Counts a row with so many bytes of values towards its tenant's use of the disk. */
+  public void countRow(UUID tenant, long bytes) {
+    disk.wrote(tenant, ROW_BYTES + bytes);
   }
 
   /** Adds a statement on rows that the writer does not keep in memory. */

@@ -570,6 +570,7 @@ public final class QueueDirectory {
   /** Puts a dead letter into the open commit, and counts it. */
   public void file(Partition partition, DeadLetterRow letter) {
     commit.rows().deadLetters.add(letter);
+    commit.countRow(partition.queue.key.tenant(), letter.storedBytes());
     partition.addDeadLetters(1);
     addDeadLetterBytes(partition.queue, letter.storedBytes());
     history.deadLettered(partition.queue);
