@@ -145,6 +145,7 @@ public final class Mover {
     requireNoLoss(move, source);
     String after = null;
     long describedMicros = 0;
+    long lastNanos = Long.MAX_VALUE;
     for (int round = 0; round < COPIES_AHEAD_MAX; round++) {
       long beganNanos = System.nanoTime();
       var description = source.describe(describedMicros);
@@ -156,9 +157,12 @@ public final class Mover {
       var stored = source.copyAhead(target, after);
       after = stored.remove("after").asString();
       add(copied, stored);
-      if (System.nanoTime() - beganNanos < SHORT_COPY_NANOS) {
+      long tookNanos = System.nanoTime() - beganNanos;
+      // Each round visits every partition, so with many of them the rounds stop getting shorter.
+      if (tookNanos < SHORT_COPY_NANOS || tookNanos > lastNanos - lastNanos / 8) {
         break;
       }
+      lastNanos = tookNanos;
     }
     return after;
   }
@@ -166,7 +170,8 @@ public final class Mover {
   private static void requireNoLoss(Move move, MoveCalls source) throws IOException {
     if (!move.dropEphemeral() && source.hasEphemeralQueues()) {
       throw new IOException(
-          "the cluster has ephemeral queues, whose messages a move loses; --drop-ephemeral accepts that");
+          "the cluster has ephemeral queues, whose messages a move loses; --drop-ephemeral accepts"
+              + " that");
     }
     source.awaitEmptySpools();
   }
