@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.AckStatus;
+import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PopRequest;
@@ -17,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -216,5 +218,26 @@ class PagingTest {
     assertFalse(logs.exists(stranger.tenant(), new PartitionId(2, 1)));
     assertFalse(logs.exists(stranger.tenant(), new PartitionId(1, 1)));
     assertTrue(logs.exists(TENANT, new PartitionId(1, 1)));
+  }
+
+  @Test
+  void lookupsPageInNoFasterThanPartitionsLeave() {
+    int orders = 3_000;
+    simulation.skipInvariants();
+    handle(0, orders);
+    IntStream.range(0, 7).forEach(n -> pop("group-" + n, true));
+    simulation.hold();
+    var calls = simulation.engine().calls();
+    var found = new ArrayList<CompletableFuture<Long>>();
+    for (int first = 1; first <= orders; first += BATCH) {
+      var ids =
+          LongStream.range(first, first + BATCH).mapToObj(n -> new PartitionId(1, n)).toList();
+      var task = WriterTask.of(TENANT, writer -> writer.directory.partitionCount());
+      found.add(calls.term().start(task.using(names -> ids.forEach(names::add))));
+    }
+    simulation.release();
+
+    long most = found.stream().mapToLong(Answers::await).max().orElseThrow();
+    assertTrue(most <= 2_000 + 256, most + " partitions were in memory");
   }
 }

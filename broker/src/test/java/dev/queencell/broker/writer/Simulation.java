@@ -90,6 +90,7 @@ public final class Simulation implements AutoCloseable {
   private boolean held;
   private boolean readsHeld;
   private boolean stepping;
+  private boolean checksPasses = true;
 
   public Simulation(
       long seed, long tailCacheBytes, long dedupBytes, UnaryOperator<EngineSetup> settings) {
@@ -136,6 +137,11 @@ public final class Simulation implements AutoCloseable {
   public synchronized void restartPagingOutAtOnce(boolean atOnce) {
     host.pagesOutAtOnce = atOnce;
     restart();
+  }
+
+  /** Leaves out the check after each pass, which is too slow for thousands of partitions. */
+  synchronized void skipInvariants() {
+    checksPasses = false;
   }
 
   public synchronized long pagedOutPartitions() {
@@ -313,7 +319,7 @@ public final class Simulation implements AutoCloseable {
           if (pending != null) {
             handedOver = pending.rows();
             handedOverNanos = clock.nanoTime();
-          } else if (!term.parts.residency.isBuilding()) {
+          } else if (checksPasses && !term.parts.residency.isBuilding()) {
             Invariants.check(term, storage);
           }
           absent.stream().filter(this::isResident).sorted().forEach(this::loaded);

@@ -85,7 +85,10 @@ public record Pager(
     if (!isLoaded && queue.pagedOut.hasBegun()) {
       queue.pagedOut.releaseWaiting();
     }
-    if (!startRead(queue, isLoaded)) {
+    if (isLoaded && rows >= rowsMax && queue.idle.isOverfull()) {
+      // One read may page in more than one commit pages out, so the next commit pages out first.
+      commit.later(() -> commit.pagingDue.add(queue));
+    } else if (!startRead(queue, isLoaded)) {
       long expiry = retention.pagedOutDueMicros(queue);
       long due =
           Math.min(

@@ -128,6 +128,11 @@ public final class IdlePartitions {
     return Math.min(count(), waiting) - waitingMax();
   }
 
+  /** Whether more than twice as many partitions wait to leave as may. */
+  public boolean isOverfull() {
+    return excess() > waitingMax();
+  }
+
   private int waitingMax() {
     return queue.charge.isMemoryShort() ? WAITING_MAX_WHEN_SHORT : WAITING_MAX;
   }
