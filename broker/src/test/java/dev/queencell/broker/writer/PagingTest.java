@@ -240,4 +240,23 @@ class PagingTest {
     long most = found.stream().mapToLong(Answers::await).max().orElseThrow();
     assertTrue(most <= 2_000 + 256, most + " partitions were in memory");
   }
+
+  @Test
+  void batchesAcknowledgedByTheirLastMessageDoNotKeepTheirPartitionsInMemory() {
+    simulation.skipInvariants();
+    simulation.restartWithLedger(1L << 30);
+    for (int first = 0; first < 2_400; first += BATCH) {
+      var items =
+          IntStream.range(2 * first, 2 * (first + BATCH))
+              .mapToObj(n -> new PushItem("orders", "order-" + n / 2, null, null, Slice.utf8("m")));
+      simulation.engine().push(TENANT, items.toList());
+      var last = queue.pop(2 * BATCH).stream().filter(one -> one.handle().offset() == 1).toList();
+      assertEquals(BATCH, last.size());
+      queue.ack(last, AckStatus.COMPLETED);
+    }
+    simulation.pass(Duration.ofSeconds(1));
+
+    assertEquals(0, queue.view().pending());
+    assertTrue(inMemory() <= 2_001, inMemory() + " partitions are in memory");
+  }
 }

@@ -70,6 +70,11 @@ public final class EndedLeases {
     return byCursor.containsKey(cursor);
   }
 
+  /** Whether a transaction has acknowledged a message of one of a cursor's kept leases. */
+  public boolean hasTransactions(GroupCursor cursor) {
+    return of(cursor).stream().anyMatch(Lease::hasTransactions);
+  }
+
   /** A cursor's kept leases, oldest first; a copy. */
   public List<Lease> of(GroupCursor cursor) {
     return byCursor.getOrDefault(cursor, List.of()).stream().map(Kept::lease).toList();

@@ -5,6 +5,7 @@ import dev.queencell.broker.writer.delivery.EndedLeases;
 import dev.queencell.broker.writer.delivery.SpanCursor;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.IdlePartitions;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Partition;
@@ -159,11 +160,20 @@ public record PageOut(
           || cursor.suspension != null
           || cursor.openCount() > 0
           || (cursor instanceof SpanCursor span && span.lease != null)
-          || ended.keepsAnyOf(cursor)) {
+          || needsEndedLease(cursor)) {
         return false;
       }
     }
     return partition.queue.groups.values().stream().noneMatch(group -> needs(group, partition));
+  }
+
+  /**
+   * A consumer that acknowledges only the last message of each batch leaves an ended lease on every
+   * partition, for minutes. An overfull queue drops those leases, or its replays would stall.
+   */
+  private boolean needsEndedLease(GroupCursor cursor) {
+    return ended.keepsAnyOf(cursor)
+        && (!cursor.partition.queue.idle.isOverfull() || ended.hasTransactions(cursor));
   }
 
   /** Whether a pop waits for a partition, or the group's backlog would bring it back at once. */
