@@ -259,4 +259,22 @@ class PagingTest {
     assertEquals(0, queue.view().pending());
     assertTrue(inMemory() <= 2_001, inMemory() + " partitions are in memory");
   }
+
+  @Test
+  void emptyPartitionsThatDeadLettersKeepAreNotPagedInOverAndOver() {
+    simulation.skipInvariants();
+    queue.configure("'emptyPartitionSeconds':60,'dedupWindowSeconds':0");
+    for (int first = 0; first < 4 * BATCH; first += BATCH) {
+      push(first, first + BATCH);
+      queue.ack(queue.pop(BATCH), AckStatus.DLQ);
+    }
+    new QueueCalls(simulation.engine().calls()).purge(TENANT, "orders", null);
+    runRetention();
+    simulation.pass(Duration.ofMinutes(1));
+    runRetention();
+    simulation.pass(Duration.ofMinutes(2));
+
+    assertEquals(4 * BATCH, queue.view().partitionCount());
+    assertEquals(64, inMemory());
+  }
 }

@@ -40,6 +40,9 @@ public final class RetentionSchedule {
   /** An empty partition of a crowded queue stays at least so long after its last use. */
   private static final int CROWDED_SECONDS_MIN = 60;
 
+  /** For one queue, on average; see {@link #backoffMicros}. */
+  private static final int RECHECKS_PER_SECOND = 4;
+
   private final OpenCommit commit;
   private final QueueDirectory directory;
   private final QueueMinutes history;
@@ -424,11 +427,21 @@ public final class RetentionSchedule {
         remove(partition);
         removed++;
       } else if (directory.isThere(partition)) {
-        partition.usedAtSeconds = (int) (now / MICROS);
+        long backoff = stillNeeded.contains(partition.id) ? backoffMicros(partition.queue) : 0;
+        partition.usedAtSeconds = (int) ((now + backoff) / MICROS);
         watch(partition);
       }
     }
     return removed;
+  }
+
+  /**
+   * Delays the next check of an empty partition that dead letters or a stream's state keep. Each
+   * check pages the partition in and out, so a larger queue checks each partition less often.
+   */
+  private long backoffMicros(Queue queue) {
+    return Math.max(
+        0, queue.partitionCount() * MICROS / RECHECKS_PER_SECOND - cleanupMicros(queue));
   }
 
   /** Removes an empty, idle partition. */

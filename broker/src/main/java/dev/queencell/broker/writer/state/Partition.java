@@ -71,7 +71,10 @@ public final class Partition {
   /** Old segments stay because a group has not completed them. */
   public boolean waitsForGroup;
 
-  /** When a group last took or completed something, seconds since the epoch; 0 for unknown. */
+  /**
+   * When a group last took or completed something, seconds since the epoch; 0 for unknown.
+   * Retention sets a later time to postpone the partition's cleanup.
+   */
   public int usedAtSeconds;
 
   /** The stored segments, saturating at the largest integer, and their packed size. */
