@@ -12,11 +12,15 @@ import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
+import dev.queencell.broker.engine.SqsCommands;
 import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.store.SqsOptions;
+import dev.queencell.platform.Json;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -276,5 +280,38 @@ class PagingTest {
 
     assertEquals(4 * BATCH, queue.view().partitionCount());
     assertEquals(64, inMemory());
+  }
+
+  @Test
+  void aNativeConsumersFailuresAreRedrivenToPagedOutAndNewMessageGroups() {
+    simulation.restartPagingOutAtOnce(true);
+    var target = fifo("dead.fifo", null);
+    var source = fifo("jobs.fifo", new SqsOptions.Redrive(target.name(), 5));
+    target.pushTo("z", 0, "earlier");
+    target.ack(target.pop(1), AckStatus.COMPLETED);
+
+    source.pushTo("a", 0, "failed");
+    source.ack(source.pop(1), AckStatus.DLQ);
+    source.pushTo("b", 0, "expired");
+    source.pop(1);
+    simulation.pass(Duration.ofMinutes(10));
+    source.pushTo("z", 0, "skipped");
+    new GroupCalls(simulation.engine().calls())
+        .deadLetter(new CursorKey(TENANT, PopRequest.QUEUE_MODE, source.name(), "z"), 0, "stuck");
+
+    assertEquals(0, source.view().deadLetters());
+    assertEquals(3, target.view().pending());
+  }
+
+  private SimulatedQueue fifo(String name, SqsOptions.Redrive redrive) {
+    var options =
+        Json.object()
+            .put("delivery", "ordered")
+            .put("retryLimit", 0)
+            .put("retryLimitCounts", "deliveries");
+    var sqs = SqsOptions.NONE.withAttributes(Map.of(), redrive, 0);
+    new SqsCalls(simulation.engine().calls())
+        .create(TENANT, name, new SqsCommands.Change(options, sqs), PlanHeaders.NO_LIMIT);
+    return new SimulatedQueue(simulation, TENANT, name);
   }
 }

@@ -63,6 +63,7 @@ final class MessageAcks implements Acks {
   private final BitSet notInRows = new BitSet(0);
 
   private long letterBytes;
+  private boolean hasLookedUpTarget;
 
   /** In an ordered partition, the offset of the first message that fails in this call. */
   private long firstFailure;
@@ -142,7 +143,7 @@ final class MessageAcks implements Acks {
             firstFailure = Math.min(firstFailure, message.offset);
           }
         });
-    if (readsLetters(waiter) || waitsForNextCommit(waiter)) {
+    if (readsLetters(waiter) || waitsForNextCommit(waiter) || looksUpTarget(waiter)) {
       return Step.READING;
     }
     for (int i = 0; i < messages.length; i++) {
@@ -318,6 +319,15 @@ final class MessageAcks implements Acks {
   private boolean lacksLetter(OpenMessage message) {
     var letter = letters.get(message.offset);
     return becomesLetter(message) && (letter == null || letter.count() == 0);
+  }
+
+  /** Looks up the target of a redrive, once, so that a transaction with many targets ends. */
+  private boolean looksUpTarget(WriterWork<?> waiter) {
+    if (letters.isEmpty() || hasLookedUpTarget) {
+      return false;
+    }
+    hasLookedUpTarget = deadLetters.looksUpTarget(cursor, waiter::resume);
+    return hasLookedUpTarget;
   }
 
   /** Collects the messages that become dead letters; true when the work waits for a read. */

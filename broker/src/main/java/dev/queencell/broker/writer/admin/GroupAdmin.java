@@ -54,7 +54,8 @@ public record GroupAdmin(
       work.finish(Outcome.OVER_QUOTA);
     } else if (cursor instanceof MessageCursor messages && messages.isInRowAlone(offset)) {
       messages.loadAt(List.of(offset), work::resume);
-    } else if (!deadLetters.reads(lookup, cursor, offset, work::resume)) {
+    } else if (!deadLetters.reads(lookup, cursor, offset, work::resume)
+        && !deadLetters.looksUpTarget(cursor, work::resume)) {
       if (lookup.holds(offset)) {
         giveUp(cursor, lookup.segment, offset, cause);
       }

@@ -96,11 +96,8 @@ public record DeadLetterFiling(
   public void file(GroupCursor cursor, Segment segment, long offset, String cause, int failures) {
 
     var partition = cursor.partition;
-    var redrive = Redrive.ofPolicy(partition.queue.key.name(), cursor.options().sqs());
-    if (redrive != null
-        && cursor.group.isQueueMode()
-        && !needsLookup(cursor, redrive)
-        && redrive(cursor, redrive, segment, offset)) {
+    var redrive = policyOf(cursor);
+    if (redrive != null && redrive(cursor, redrive, segment, offset)) {
       return;
     }
     var frame = segment.frameAt(offset);
@@ -152,16 +149,39 @@ public record DeadLetterFiling(
     return takes && hasRoom(queue, cursor.partition) ? queue : null;
   }
 
-  /** Runs a task once the partition that a redrive appends to is in memory, or known to be new. */
-  void withTarget(GroupCursor cursor, Redrive redrive, Runnable then) {
-    if (needsLookup(cursor, redrive)) {
-      directory
-          .find(cursor.tenant(), redrive.toQueue())
-          .pagedOut
-          .lookUp(List.of(targetName(cursor.partition)), List.of(), then);
-    } else {
-      then.run();
+  /** The redrive of the messages that a cursor gives up on; null for none. */
+  static Redrive policyOf(GroupCursor cursor) {
+    return cursor.group.isQueueMode()
+        ? Redrive.ofPolicy(cursor.partition.queue.key.name(), cursor.options().sqs())
+        : null;
+  }
+
+  /**
+   * Call this before {@link #file}, which can't redrive to a partition that may be paged out. True
+   * when that partition must be looked up, after which {@code then} runs.
+   */
+  public boolean looksUpTarget(GroupCursor cursor, Runnable then) {
+    return looksUpTarget(cursor, policyOf(cursor), then);
+  }
+
+  /**
+   * The same for any redrive, or null. A missing partition is created, to need no second lookup.
+   */
+  boolean looksUpTarget(GroupCursor cursor, Redrive redrive, Runnable then) {
+    var queue = redrive != null && needsLookup(cursor, redrive) ? target(cursor, redrive) : null;
+    if (queue != null) {
+      var name = targetName(cursor.partition);
+      queue.pagedOut.lookUp(
+          List.of(name),
+          List.of(),
+          () -> {
+            if (target(cursor, redrive) == queue) {
+              directory.partition(queue, name);
+            }
+            then.run();
+          });
     }
+    return queue != null;
   }
 
   private boolean needsLookup(GroupCursor cursor, Redrive redrive) {
@@ -186,7 +206,7 @@ public record DeadLetterFiling(
    */
   boolean redrive(GroupCursor cursor, Redrive redrive, Segment segment, long offset) {
     var target = target(cursor, redrive);
-    if (target == null) {
+    if (target == null || needsLookup(cursor, redrive)) {
       return false;
     }
     var source = cursor.partition.queue;

@@ -12,9 +12,9 @@ import dev.queencell.broker.writer.state.WriterClock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /**
  * What happens to open messages without an acknowledgement: leases and waits end, a spent message
@@ -218,19 +218,23 @@ public final class MessageTimeouts {
     }
     if (!due.isEmpty()) {
       cursor.awaitsRead = true;
-      read(cursor, due, action, () -> cursor.awaitsRead = false);
+      var redrive = cursor.open.spent().isEmpty() ? null : DeadLetterFiling.policyOf(cursor);
+      read(cursor, due, redrive, action, () -> cursor.awaitsRead = false);
     }
   }
 
-  /** Reads messages, runs an action on those still open, and closes those that were deleted. */
+  /**
+   * Reads messages, runs an action on those still open, and closes those that were deleted.
+   *
+   * @param redrive by which the action moves messages; null for none
+   */
   private void read(
       MessageCursor cursor,
       List<OpenMessage> messages,
+      Redrive redrive,
       BiConsumer<OpenMessage, Segment> action,
       Runnable then) {
-    reader.messages(
-        cursor,
-        messages.stream().map(message -> message.offset).toList(),
+    Consumer<List<Segment>> act =
         found -> {
           for (int i = 0; i < found.size(); i++) {
             var message = messages.get(i);
@@ -244,6 +248,14 @@ public final class MessageTimeouts {
           }
           then.run();
           cursor.settle();
+        };
+    reader.messages(
+        cursor,
+        messages.stream().map(message -> message.offset).toList(),
+        found -> {
+          if (!deadLetters.looksUpTarget(cursor, redrive, () -> act.accept(found))) {
+            act.accept(found);
+          }
         });
   }
 
@@ -314,14 +326,12 @@ public final class MessageTimeouts {
       return false;
     }
     cursor.beginFetch();
-    var found = new LinkedHashMap<OpenMessage, Segment>();
-    Runnable moveAll =
-        () -> {
-          found.forEach((message, alone) -> move(cursor, redrive, message, alone));
-          cursor.endFetch();
-          cursor.settle();
-        };
-    read(cursor, due, found::put, () -> deadLetters.withTarget(cursor, redrive, moveAll));
+    read(
+        cursor,
+        due,
+        redrive,
+        (message, alone) -> move(cursor, redrive, message, alone),
+        cursor::endFetch);
     return true;
   }
 
