@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  * queues with few names; a queue with many gets reads of its own, in its tenant's turn.
  */
 public final class Lookups {
-  // The bounds of a shared read, in partitions and their cursors.
+  // The bounds of a shared read, in partitions, their cursors and their searches by time.
   private static final int SHARED_ROWS_OF_QUEUE_MAX = 32;
   private static final int SHARED_ROWS_MAX = 512;
 
@@ -147,7 +147,7 @@ public final class Lookups {
       return false;
     }
     var asked = new Asked(new PartitionRead(queue, true), named);
-    int rows = named.size() * (1 + queue.groups.size());
+    int rows = named.size() * (1 + queue.groups.size() + asked.read.searchesMax());
     if (rows > SHARED_ROWS_OF_QUEUE_MAX) {
       ask(queue.key.tenant(), List.of(asked));
     } else {

@@ -40,6 +40,9 @@ final class PartitionRead {
   /** By the time of a placement and by partition, the first offset written since that time. */
   private final Map<Long, Map<Long, Long>> starts = new HashMap<>();
 
+  /** By the same times, the epoch of the last such placement. */
+  private final Map<Long, Long> placedEpochs = new HashMap<>();
+
   private record CursorId(long partitionId, long groupId) {}
 
   /** Begins the queue's one read. */
@@ -49,9 +52,16 @@ final class PartitionRead {
     readsCursors = withCursors && !queue.groups.isEmpty();
     countsDeadLetters = withCursors && queue.deadLetters.get() > 0;
     for (var group : queue.pagedOut.groups.values()) {
-      group.placements.forEach(placement -> starts.put(placement.sinceMicros(), Map.of()));
+      group.placements.forEach(
+          one -> placedEpochs.merge(one.sinceMicros(), one.epoch(), Math::max));
     }
     queue.pagedOut.reads.isUnderWay = true;
+  }
+
+  /** The most searches by time that one partition of this read needs. */
+  int searchesMax() {
+    return (int)
+        placedEpochs.keySet().stream().filter(since -> since > 0 && since < Long.MAX_VALUE).count();
   }
 
   /** Reads what belongs to the {@link #rows}, on the reader's thread. */
@@ -68,21 +78,25 @@ final class PartitionRead {
               row -> cursorRows.put(new CursorId(row.partitionId(), row.groupId()), row),
               row -> rates.put(new CursorId(row.partitionId(), row.groupId()), row),
               row -> retries.put(new CursorId(row.partitionId(), row.groupId()), row));
-      for (var start : starts.entrySet()) {
-        long since = start.getKey();
+      for (var placed : placedEpochs.entrySet()) {
+        long since = placed.getKey();
         var divided =
-            pagedOutIds(one -> one.oldestAtMicros() < since && since <= one.newestAtMicros());
+            pagedOutIds(
+                row ->
+                    row.epoch() < placed.getValue()
+                        && row.contents().oldestAtMicros() < since
+                        && since <= row.contents().newestAtMicros());
         if (divided.length > 0) {
-          start.setValue(stored.segments().firstOffsetsSince(divided, since));
+          starts.put(since, stored.segments().firstOffsetsSince(divided, since));
         }
       }
     }
     return this;
   }
 
-  private long[] pagedOutIds(Predicate<Contents> wanted) {
+  private long[] pagedOutIds(Predicate<PagedRows.Row> wanted) {
     return rows.stream()
-        .filter(row -> row.epoch() != 0 && wanted.test(row.contents()))
+        .filter(row -> row.epoch() != 0 && wanted.test(row))
         .mapToLong(row -> row.identity().id())
         .toArray();
   }
@@ -170,7 +184,9 @@ final class PartitionRead {
         ? partition.firstOffset
         : Math.max(
             partition.firstOffset,
-            starts.get(sinceMicros).getOrDefault(partition.id, partition.nextOffset));
+            starts
+                .getOrDefault(sinceMicros, Map.of())
+                .getOrDefault(partition.id, partition.nextOffset));
   }
 
   /** The recent deliveries of a cursor that was built here; null without any. */
