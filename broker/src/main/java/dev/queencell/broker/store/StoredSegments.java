@@ -23,7 +23,7 @@ public interface StoredSegments {
   /** The newest segment that begins below {@code before} and is not younger than given. */
   Optional<Segment> newest(long partitionId, long before, long notAfterMicros) throws SQLException;
 
-  /** For each partition of a queue that got messages since an instant: the first such offset. */
+  /** For each of some partitions that got messages since an instant: the first such offset. */
   Map<Long, Long> firstOffsetsSince(long[] partitionIds, long sinceMicros) throws SQLException;
 
   /**
