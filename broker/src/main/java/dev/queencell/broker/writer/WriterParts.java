@@ -202,7 +202,7 @@ final class WriterParts {
     int cleanupDays = config.retention().partitionCleanupDays();
     retention = new RetentionSchedule(commit, directory, history, dedup.budget, cleanupDays);
     queueAdmin = new QueueAdmin(directory, encryption, cursors, discovery, retention);
-    groupAdmin = new GroupAdmin(directory, cursors, parked, errors, deadLetters, retention);
+    groupAdmin = new GroupAdmin(commit, directory, cursors, parked, errors, deadLetters, retention);
     sqsQueues = new SqsQueues(commit, directory, entries, queueAdmin);
     groupStates = new GroupStates(clock, commit, directory, cursors, discovery, errors);
     backlogs = new BacklogRanking(commit, directory, tenants, groupStates);

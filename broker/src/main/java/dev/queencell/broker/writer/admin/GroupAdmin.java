@@ -15,6 +15,7 @@ import dev.queencell.broker.writer.pop.ParkedPops;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.PagedGroup.Placement;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.Seek;
@@ -32,6 +33,7 @@ import java.util.UUID;
  * or late request never hits the next message or consumer.
  */
 public record GroupAdmin(
+    OpenCommit commit,
     QueueDirectory directory,
     Cursors cursors,
     ParkedPops parked,
@@ -194,7 +196,7 @@ public record GroupAdmin(
   /** Records whether a queue's last group leaves waiting jobs, which the next group inherits. */
   private void orphan(Group last) {
     var queue = last.queue;
-    long atMicros = Requeue.orphanedAtMicros(last, cursors.commit().nowMicros());
+    long atMicros = Requeue.orphanedAtMicros(last, commit.nowMicros());
     if (atMicros != queue.options.orphanedAtMicros()) {
       queue.options = OptionsJson.orphaned(queue.options, atMicros);
       directory.write(queue);
