@@ -5,6 +5,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
@@ -29,6 +30,8 @@ public record Timeline(List<Period> periods) {
 
   /** How many times slower {@link #ascendingMicros} runs while it is ahead of the wall clock. */
   private static final int SLEW_FACTOR = 10;
+
+  private static final long YEAR_MICROS = TimeUnit.DAYS.toMicros(365);
 
   /**
    * A span of broker time without a step of the wall clock, and without an estimated outage.
@@ -81,6 +84,11 @@ public record Timeline(List<Period> periods) {
   /** How far broker time is ahead of the wall clock now. */
   public long offsetMicros() {
     return periods.getLast().offsetMicros;
+  }
+
+  /** Whether the current period began more than a year after a reading of the wall clock. */
+  public boolean isYearsAheadOf(long wallMicros) {
+    return periods.getLast().fromMicros - offsetMicros() - wallMicros > YEAR_MICROS;
   }
 
   /** The broker time of the wall clock's last step; 0 for none. */

@@ -4,6 +4,7 @@ import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.http.Meters;
 import dev.queencell.platform.Json;
 import java.time.zone.ZoneRulesProvider;
+import java.util.concurrent.TimeUnit;
 import tools.jackson.databind.node.ObjectNode;
 
 /** How broker time and PostgreSQL's clock differ from this machine's wall clock. */
@@ -18,6 +19,9 @@ record ClockStatus(Engine engine) {
         .put("brokerOffsetSeconds", brokerOffsetSeconds())
         .put("databaseOffsetSeconds", databaseOffsetSeconds())
         .put("steppedAt", steppedAt == 0 ? null : timeline.instant(steppedAt).toString())
+        .put(
+            "wallClockIgnored",
+            timeline.isYearsAheadOf(TimeUnit.MILLISECONDS.toMicros(System.currentTimeMillis())))
         .put("zoneRules", ZONE_RULES);
   }
 

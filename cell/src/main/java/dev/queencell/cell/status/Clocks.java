@@ -13,6 +13,7 @@ import tools.jackson.databind.JsonNode;
  * @param brokerOffsetSeconds how far broker time is ahead of the wall clock
  * @param databaseOffsetSeconds how far PostgreSQL's clock is ahead of the wall clock
  * @param steppedAt when the wall clock was last stepped; null for never
+ * @param wallClockIgnored the broker continues the date of an earlier release's data instead
  * @param zoneRules the version of the broker's rules, such as {@code 2026a}
  * @param systemZoneRules that of the operating system; null when unknown
  */
@@ -20,6 +21,7 @@ record Clocks(
     double brokerOffsetSeconds,
     double databaseOffsetSeconds,
     String steppedAt,
+    boolean wallClockIgnored,
     String zoneRules,
     String systemZoneRules) {
   static final Path SYSTEM_RULES = Path.of("/usr/share/zoneinfo/tzdata.zi");
@@ -35,6 +37,7 @@ record Clocks(
             json.path("brokerOffsetSeconds").asDouble(0),
             json.path("databaseOffsetSeconds").asDouble(0),
             json.path("steppedAt").stringValue(null),
+            json.path("wallClockIgnored").asBoolean(false),
             json.path("zoneRules").asString(""),
             versionIn(systemRules))
         : null;
@@ -62,6 +65,11 @@ record Clocks(
       text.append(
           "  *** PostgreSQL's clock is %s the broker's wall clock; one of them is wrong ***%n"
               .formatted(offset(databaseOffsetSeconds)));
+    }
+    if (wallClockIgnored) {
+      text.append(
+          "  *** the wall clock is over a year behind the stored data, and is ignored; set it, or"
+              + " restart the cell if it is right ***\n");
     }
     if (steppedAt != null) {
       text.append(

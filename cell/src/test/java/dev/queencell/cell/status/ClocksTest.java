@@ -1,6 +1,7 @@
 package dev.queencell.cell.status;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.cell.output.Json;
 import java.io.IOException;
@@ -22,6 +23,11 @@ class ClocksTest {
   @Test
   void clocksThatAgreeLeaveOnlyTheVersionOfTheRules() throws IOException {
     assertEquals("time   zone rules 2026a\n", text("'databaseOffsetSeconds':0.2", "2025b"));
+  }
+
+  @Test
+  void anIgnoredWallClockIsNamed() throws IOException {
+    assertTrue(text("'wallClockIgnored':true", "2026a").contains("is ignored"));
   }
 
   @Test

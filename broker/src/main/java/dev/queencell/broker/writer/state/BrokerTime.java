@@ -28,6 +28,13 @@ public final class BrokerTime {
   private final Clock clock;
   private volatile ClockRow row;
 
+  /**
+   * Releases without a timeline continued the stored date under a clock that had lost its date. The
+   * first term on their data does so too, until the clock is set, so that an upgrade does not move
+   * schedules by years.
+   */
+  private volatile boolean ignoresWallClock;
+
   /** The last timestamp; guarded by this. */
   private long last;
 
@@ -47,9 +54,15 @@ public final class BrokerTime {
       if (last > 0) {
         timeline = timeline.with(new Period(start, offset, start - last - 1));
       }
+      ignoresWallClock = row.equals(ClockRow.NONE) && timeline.isYearsAheadOf(clock.wallMicros());
       row = new ClockRow(clock.bootId(), start, startNanos, timeline);
     } else if (now() <= last) {
       row = new ClockRow(row.bootId(), last + 1, clock.nanoTime(), row.timeline());
+    }
+    if (ignoresWallClock) {
+      LOG.warn(
+          "the wall clock is over a year behind the stored data, and is ignored; set it, or restart"
+              + " the broker if it is right");
     }
   }
 
@@ -80,7 +93,10 @@ public final class BrokerTime {
 
   /** The timeline, with every step of the wall clock up to now. */
   public Timeline timeline() {
-    if (stepMicros() != 0) {
+    if (ignoresWallClock && !row.timeline().isYearsAheadOf(clock.wallMicros())) {
+      ignoresWallClock = false;
+    }
+    if (!ignoresWallClock && stepMicros() != 0) {
       recordStep();
     }
     return row.timeline();
