@@ -65,6 +65,22 @@ class MonitoringIT {
   }
 
   @Test
+  void theRecoveryOfAGroupIsSignalledBesideAnAbandonedGroup() {
+    wire.push("jobs", "p", "a", "b", "c");
+    var pop = "subscriptionMode=all&autoAck=true&consumerGroup=";
+    wire.pop("jobs", pop + "abandoned&batch=1");
+    wire.pop("jobs", pop + "billing&batch=1");
+    pass(6);
+    assertEquals("2 4", fields(signals(), "backlog", "backlogOfAllGroups"));
+    Await.until(
+        "the tenant is unloaded", () -> WriterMemory.unload(cell.engine.calls(), client.tenant()));
+    assertEquals("2 4", fields(signals(), "backlog", "backlogOfAllGroups"));
+
+    wire.pop("jobs", pop + "billing&batch=2");
+    assertEquals("2 2", fields(signals(), "backlog", "backlogOfAllGroups"));
+  }
+
+  @Test
   void deadLettersAreAnIncidentForADay() {
     wire.push("jobs", "p", "a");
     wire.ack(wire.pop("jobs", "batch=1").getFirst(), "dlq");

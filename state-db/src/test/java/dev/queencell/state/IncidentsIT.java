@@ -75,7 +75,7 @@ class IncidentsIT extends FrontFixture {
     tenants.addObject().put("tenant", UUID.randomUUID().toString()).put("deadLetters", 1);
     tenants
         .addObject()
-        .put("backlog", backlog)
+        .put("backlogOfAllGroups", backlog)
         .put("unattended", unattended)
         .set("tenant", state.view(acme).get("broker_tenant_uuid"));
     watch.noteSignals("bench", list.toString());

@@ -28,12 +28,15 @@ public record TenantBacklogs(WriterCalls calls, LongFunction<Map<UUID, Long>> la
   /**
    * One tenant's row.
    *
+   * @param backlog of each queue's slowest group
+   * @param backlogOfAllGroups also changes when a faster group catches up or falls behind
    * @param unattended some group has a backlog and no consumer, whether or not a message is due
    * @param lastSkipMicros 0 for none
    */
   public record Sum(
       UUID tenant,
       long backlog,
+      long backlogOfAllGroups,
       long deadLetters,
       long troubledGroups,
       boolean unattended,
@@ -42,6 +45,7 @@ public record TenantBacklogs(WriterCalls calls, LongFunction<Map<UUID, Long>> la
       return new Sum(
           tenant,
           backlog + other.backlog,
+          backlogOfAllGroups + other.backlogOfAllGroups,
           deadLetters + other.deadLetters,
           troubledGroups + other.troubledGroups,
           unattended || other.unattended,
@@ -62,7 +66,7 @@ public record TenantBacklogs(WriterCalls calls, LongFunction<Map<UUID, Long>> la
         .apply(term.nowMicros())
         .forEach(
             (tenant, micros) ->
-                byTenant.merge(tenant, new Sum(tenant, 0, 0, 0, false, micros), Sum::plus));
+                byTenant.merge(tenant, new Sum(tenant, 0, 0, 0, 0, false, micros), Sum::plus));
     return byTenant.values().stream()
         .filter(sum -> sum.backlog > 0 || sum.deadLetters > 0 || sum.lastSkipMicros > 0)
         .toList();
@@ -79,13 +83,28 @@ public record TenantBacklogs(WriterCalls calls, LongFunction<Map<UUID, Long>> la
     long troubled = unloaded.lag().troubledGroups();
     boolean unattended = troubled > 0 || (unloaded.groups() > 0 && unloaded.pending() > 0);
     return new Sum(
-        tenant, unloaded.pending(), unloaded.deadLetters().count(), troubled, unattended, 0);
+        tenant,
+        unloaded.pending(),
+        unloaded.lag().backlog(),
+        unloaded.deadLetters().count(),
+        troubled,
+        unattended,
+        0);
   }
 
   private static Sum sum(GroupCommands.QueueBacklog queue) {
     var groups = queue.groups().stream().map(GroupView::new).toList();
     long troubled = groups.stream().filter(GroupView::isInTrouble).count();
     boolean unattended = groups.stream().anyMatch(group -> group.lag() > 0 && !group.hasConsumer());
-    return new Sum(queue.tenant(), queue.messages(), queue.deadLetters(), troubled, unattended, 0);
+    long ofAllGroups =
+        groups.isEmpty() ? queue.messages() : groups.stream().mapToLong(GroupView::lag).sum();
+    return new Sum(
+        queue.tenant(),
+        queue.messages(),
+        ofAllGroups,
+        queue.deadLetters(),
+        troubled,
+        unattended,
+        0);
   }
 }

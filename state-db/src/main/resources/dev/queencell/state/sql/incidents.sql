@@ -5,12 +5,13 @@
 WITH signals AS (
   SELECT c.id, w.backlog AS former_backlog, w.dead_letters AS former_letters, w.last_skip_micros AS former_skip,
          w.check_at, w.checked_at, coalesce(w.incidents <> '[]', false) AS has_incidents,
-         CASE WHEN s.unattended OR s."troubledGroups" > 0 OR s.backlog = w.backlog THEN s.backlog ELSE 0 END AS backlog,
+         CASE WHEN s.unattended OR s."troubledGroups" > 0 OR s."backlogOfAllGroups" = w.backlog
+              THEN coalesce(s."backlogOfAllGroups", 0) ELSE 0 END AS backlog,
          coalesce(s."deadLetters", 0) AS letters, coalesce(s."lastSkipMicros", 0) AS skip
   FROM (SELECT * FROM queen_proxy.clusters WHERE cell_id = (SELECT id FROM queen_proxy.cells WHERE slug = ?1)) AS c
   -- A full join is never a nested loop, whatever number of rows the planner assumes.
   FULL JOIN json_to_recordset(?2::json -> 'tenants')
-    AS s (tenant uuid, backlog bigint, "deadLetters" bigint, "troubledGroups" bigint, unattended boolean, "lastSkipMicros" bigint)
+    AS s (tenant uuid, "backlogOfAllGroups" bigint, "deadLetters" bigint, "troubledGroups" bigint, unattended boolean, "lastSkipMicros" bigint)
     ON s.tenant = c.broker_tenant_uuid
   LEFT JOIN queen_proxy.incident_watches w ON w.cluster_id = c.id
   OFFSET 0
