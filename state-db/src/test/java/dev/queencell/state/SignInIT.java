@@ -21,6 +21,7 @@ class SignInIT extends FrontFixture {
         400, vic.auth("password", "password", PASSWORD, "new_password", "Password1!").status());
     var link = plane("POST", "/clusters/acme/members/reset", "email", VIC).text("link");
     assertEquals(400, vic.use(link, "12345678").status());
+    assertEquals(400, vic.use(link, "ж7ф!щ2ю").status(), "seven characters in eleven bytes");
     assertEquals(200, vic.use(link, "a chosen password").status());
     assertTrue(
         plane("PUT", "/users/password", "email", VIC, "password", "12345678")
@@ -58,6 +59,30 @@ class SignInIT extends FrontFixture {
     assertEquals(401, verify(bearer, acme, null).status());
     assertEquals(401, verify(grandchild, acme, null).status());
     assertEquals(200, verify(staying, acme, null).status());
+  }
+
+  @Test
+  void signingInEndsTheSessionWhoseCookieItReplaces() throws Exception {
+    var former = session(VIC);
+    login(VIC, "a guess", "Cookie", "queen_session=" + former);
+    assertEquals(200, verify(former, acme, null).status());
+    login(VIC, PASSWORD, "Cookie", "queen_session=" + former);
+    assertEquals(401, verify(former, acme, null).status());
+  }
+
+  @Test
+  void aBrowserGetsTheFormAgainAfterAWrongPassword() throws Exception {
+    var page =
+        front(
+            "POST",
+            "/auth/login",
+            "email=vic%40acme.test&password=wrong",
+            "Content-Type",
+            "application/x-www-form-urlencoded",
+            "Sec-Fetch-Mode",
+            "navigate");
+    assertEquals(401, page.statusCode());
+    assertTrue(page.body().contains("<p role=\"alert\">Wrong email or password.</p>"), page.body());
   }
 
   @Test

@@ -3,6 +3,7 @@ package dev.queencell.state.http;
 import static dev.queencell.state.http.Answers.json;
 
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.Resources;
 import dev.queencell.state.control.Ledger;
@@ -44,7 +45,7 @@ record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
     routes.get(Caller.FRONT + "/.well-known/jwks.json", json(ctx -> keySet()));
     routes.get(Caller.FRONT + "/auth/login", ctx -> send(ctx, "text/html", PAGE));
     routes.get(Caller.FRONT + "/auth/login.css", ctx -> send(ctx, "text/css", STYLE));
-    routes.post(Caller.FRONT + "/auth/login", Answers.worded(this::login));
+    routes.post(Caller.FRONT + "/auth/login", Answers.worded(this::loginOrShowForm));
     routes.post(Caller.FRONT + "/auth/logout", json(this::logout));
     routes.post(Caller.FRONT + "/auth/password", json(this::changePassword));
     routes.get(Caller.FRONT + "/auth/me", json(this::me));
@@ -69,6 +70,23 @@ record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
     ctx.res().getOutputStream().write(bytes);
   }
 
+  /** A browser that has submitted the form gets the form again with the error, not JSON. */
+  private void loginOrShowForm(Context ctx) throws Exception {
+    try {
+      login(ctx);
+    } catch (HttpProblem e) {
+      if (!"navigate".equals(ctx.header("Sec-Fetch-Mode"))) {
+        throw e;
+      }
+      var text = e.getMessage();
+      var sentence = Character.toUpperCase(text.charAt(0)) + text.substring(1) + ".";
+      var alert =
+          "<p role=\"alert\">" + sentence.replace("&", "&amp;").replace("<", "&lt;") + "</p>";
+      ctx.res().setStatus(e.status());
+      send(ctx, "text/html", PAGE.replace("<!-- error -->", alert));
+    }
+  }
+
   /** Takes JSON, and the form of the page, which is sent on afterwards. */
   private void login(Context ctx) throws Exception {
     if (Caller.isForeign(ctx)) {
@@ -89,7 +107,7 @@ record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
     var cluster =
         caller.hostCluster().map(UUID::toString).orElse(body.optional("cluster").anyText());
     var token = sessions.login(caller.client(), Field.lowerCase(email), password, code, cluster);
-    setCookie(ctx, caller, token, sessions.life().toSeconds());
+    startSession(ctx, token);
     if (isForm) {
       ctx.res().setStatus(303);
       ctx.res().setHeader("Location", next);
@@ -112,7 +130,7 @@ record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
     var present = body.required("password").anyText();
     var wanted = body.required("new_password").anyText();
     var token = sessions.changePassword(caller.client(), person, present, wanted);
-    setCookie(ctx, caller, token, sessions.life().toSeconds());
+    startSession(ctx, token);
     return Answers.ok();
   }
 
@@ -172,7 +190,14 @@ record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
         && !CONTROL.matcher(next).find();
   }
 
-  void setCookie(Context ctx, Caller caller, String value, long maxAgeSeconds) {
+  /** Sets the cookie of a new session, and ends the session of the former cookie. */
+  void startSession(Context ctx, String token) {
+    var caller = Caller.of(ctx);
+    caller.cookie().ifPresent(sessions::endReplaced);
+    setCookie(ctx, caller, token, sessions.life().toSeconds());
+  }
+
+  private void setCookie(Context ctx, Caller caller, String value, long maxAgeSeconds) {
     var cookie =
         new StringBuilder(
             "%s=%s; Path=/; HttpOnly; SameSite=Lax; Max-Age=%d"

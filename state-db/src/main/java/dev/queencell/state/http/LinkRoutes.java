@@ -141,8 +141,7 @@ record LinkRoutes(
         answer.put("cluster", ledger.read(tx -> Clusters.get(tx, use.link().clusterId())).slug());
       }
     }
-    front.setCookie(
-        ctx, caller, sessions.open(caller.client(), account), sessions.life().toSeconds());
+    front.startSession(ctx, sessions.open(caller.client(), account));
     return answer;
   }
 

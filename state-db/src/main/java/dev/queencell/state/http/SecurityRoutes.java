@@ -103,7 +103,7 @@ record SecurityRoutes(Ledger ledger, Sessions sessions, FrontRoutes front) {
   }
 
   private void renewSession(Context ctx, Account account) {
-    front.setCookie(ctx, Caller.of(ctx), sessions.token(account), sessions.life().toSeconds());
+    front.startSession(ctx, sessions.token(account));
   }
 
   /** The rows of a QR code, with 1 for a dark module. */

@@ -23,6 +23,7 @@ public final class CommonPasswords {
   }
 
   private static final double GUESSES_MIN = 1e6;
+  private static final int CHARS_MIN = 8;
 
   /** No listed password is longer, and the time of an estimate rises steeply with the length. */
   private static final int ESTIMATED_CHARS_MAX = 30;
@@ -43,6 +44,9 @@ public final class CommonPasswords {
   /** Hashes a password that a person has chosen; 400 for a common or unusable one. */
   public static String hashUnlessCommon(String password) {
     var hash = Users.hash(password);
+    if (password.codePointCount(0, password.length()) < CHARS_MIN) {
+      throw Refusal.invalid("a password needs at least %d characters".formatted(CHARS_MIN));
+    }
     if (contains(password)) {
       throw Refusal.invalid(
           "this password is too common; choose another, such as several unrelated words");

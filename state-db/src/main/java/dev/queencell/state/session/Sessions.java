@@ -17,6 +17,8 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -47,6 +49,8 @@ public final class Sessions {
 
   /** A cluster that a person acts on, and the role there. */
   public record Acting(UUID clusterId, String role) {}
+
+  private static final Logger LOG = LoggerFactory.getLogger(Sessions.class);
 
   /** The life of a bearer token for a page's scripts. */
   private static final Duration BEARER_LIFE = Duration.ofMinutes(15);
@@ -168,10 +172,26 @@ public final class Sessions {
 
   /** The person of a token; 401 with the given text when there is no live session. */
   public Person person(Optional<String> token, String refusal) {
-    return token
-        .flatMap(text -> rules.tokens().flatMap(tokens -> tokens.verify(text, clock.instant())))
-        .flatMap(claims -> ledger.read(tx -> lookUp(tx, claims)))
-        .orElseThrow(() -> Refusal.unauthorized(refusal));
+    return token.flatMap(this::personOf).orElseThrow(() -> Refusal.unauthorized(refusal));
+  }
+
+  /**
+   * Ends the session whose cookie a sign-in replaces. A database that can't commit does not fail
+   * the sign-in.
+   */
+  public void endReplaced(String token) {
+    try {
+      personOf(token).ifPresent(this::end);
+    } catch (HttpProblem e) {
+      LOG.warn("can't end the session that a sign-in replaces: {}", e.getMessage());
+    }
+  }
+
+  private Optional<Person> personOf(String token) {
+    return rules
+        .tokens()
+        .flatMap(tokens -> tokens.verify(token, clock.instant()))
+        .flatMap(claims -> ledger.read(tx -> lookUp(tx, claims)));
   }
 
   private Optional<Person> lookUp(Tx tx, Claims claims) throws SQLException {

@@ -18,7 +18,7 @@ export const ChangePassword = () => html`
   <${Dialog} title="Change your password" action="Save password" onSubmit=${change}>
     <${Field} label="Present password" name="password" type="password" autocomplete="current-password" required />
     <${Field} label="New password" name="new_password" type="password" autocomplete="new-password" required
-      minlength="8" maxlength="72" hint="8 to 72 bytes, and no common password. Your other sessions end; keys keep working." />
+      minlength="8" hint="At least 8 characters, at most 72 bytes, and no common password. Your other sessions end; keys keep working." />
     <${Field} label="New password again" name="repeated" type="password" autocomplete="new-password" required />
     ${session.operator && OF_FIRST_OPERATOR}
   <//>`;

@@ -15,10 +15,13 @@ export default function SignIn({ onDone }) {
   const [needsCode, setNeedsCode] = useState(false);
   useEffect(() => document.querySelector("[name=code]")?.focus(), [needsCode]);
   const submit = (values) =>
-    signIn({ ...values, cluster: address().query.cluster }).then(onDone, (error) => {
-      if (needsCode || error.code !== "second_factor_required") throw error;
-      setNeedsCode(true);
-    });
+    signIn({ ...values, cluster: address().query.cluster ?? localStorage.cluster }).then(
+      onDone,
+      (error) => {
+        if (needsCode || error.code !== "second_factor_required") throw error;
+        setNeedsCode(true);
+      },
+    );
   const farewell = address().query.left === "account" && "Your account is deleted.";
   return html`
     <main class="sign-in">
