@@ -15,6 +15,7 @@ import {
   useLoad,
 } from "../kit.js";
 import { RemovalWarning, showRemoval } from "./admin-removal.js";
+import { EmailField } from "./email-field.js";
 import { Invitations, Reset, showLink } from "./links.js";
 
 const ROLES = {
@@ -46,7 +47,7 @@ export function Grant({ calls, row, members, children }) {
   const roles = Object.entries(ROLES).map(([role, text]) => [role, `${role}: ${text}`]);
   return html`
     <${Dialog} title=${row ? `Role of ${row.email}` : "Add a member"} action="Save" onSubmit=${grant}>
-      ${!row && html`<${Field} label="Email" name="email" type="email" required />`}
+      ${!row && html`<${EmailField} required />`}
       ${children}
       <${Field} label="Role" name="role" options=${roles} value=${row?.role ?? "viewer"} />
       ${row && html`<${RemovalWarning} email=${row.email} members=${members} />`}

@@ -16,6 +16,7 @@ import {
   route,
   session,
 } from "../kit.js";
+import { EmailField } from "./email-field.js";
 import { showKey } from "./keys.js";
 import { LinkToCopy } from "./links.js";
 import { FEATURES, LIMITS, planText, termTitle } from "./plan.js";
@@ -69,7 +70,8 @@ export function Create({ plans, cells, tenant }) {
     const cluster = body.cluster_slug ?? body.tenant_slug;
     const invited = admin_email && !values.password && (await inviteAdmin(cluster, admin_email));
     const warning =
-      made.warning && html`<${Strip} tone="warn" title="The admin's password">${made.warning}<//>`;
+      made.warning &&
+      html`<${Strip} tone="warn" title="The admin's password is common">It is easy to guess. Ask the admin to change it.<//>`;
     if (made.api_key) showKey(made, cluster, undefined, invited || warning);
   }
   const slug = { pattern: "[a-z0-9]([a-z0-9\\-]*[a-z0-9])?", maxlength: 63 };
@@ -85,7 +87,7 @@ export function Create({ plans, cells, tenant }) {
         placeholder=${tenant ? null : "the slug"} hint="The first label of the cluster's host name." />
       <${Field} label="Plan" name="plan" options=${plans.map(({ code }) => code)} value="free" />
       ${cells.length > 1 && html`<${Field} label="Cell" name="cell" options=${[["", "the one with most room"], ...cells.map((cell) => cell.slug)]} />`}
-      <${Field} label="Admin's email" name="admin_email" type="email" placeholder="no account" />
+      <${EmailField} label="Admin's email" name="admin_email" placeholder="no account" />
       <${Field} label="Admin's password" name="password" type="password" minlength="8" autocomplete="new-password"
         hint="Leave it empty to invite the admin by a link." />
     <//>`;

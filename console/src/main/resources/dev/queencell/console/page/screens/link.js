@@ -1,6 +1,7 @@
 // The page of a one-time link, and the requests for such a link. None needs a session.
 import { Code, Facts, Field, Form, Loaded, Strip, html, post, useLoad, useState } from "../kit.js";
 import { CodeField } from "../parts/code-field.js";
+import { EmailField } from "../parts/email-field.js";
 import { InstallLibraries } from "../parts/libraries.js";
 import { CurrentPassword } from "../parts/password.js";
 import { termText, termTitle } from "../parts/plan.js";
@@ -57,7 +58,7 @@ export function Forgot() {
 
 const NewPassword = () => html`
   <${Field} label="New password" name="password" type="password" autocomplete="new-password" required
-    minlength="8" maxlength="72" hint="8 to 72 bytes, and no common password." />`;
+    minlength="8" hint="At least 8 characters, at most 72 bytes, and no common password." />`;
 
 const ExistingAccount = () => html`
   <${CurrentPassword} />
@@ -122,7 +123,7 @@ export function SignUp() {
     return html`
       <${Form} action="Sign up" onSubmit=${ask}>
         ${plan && html`<${FirstPlan} of=${plan} />`}
-        <${Field} label="Email" name="email" type="email" autocomplete="email" required />
+        <${EmailField} autocomplete="email" required />
         ${mode === "code" && html`<${Field} label="Invitation code" name="code" required />`}
         ${terms && html`<p class="terms">${terms}</p><${Field} label="I accept these terms" type="checkbox" required />`}
       <//>`;
