@@ -29,7 +29,12 @@ public final class Leaving {
     }
     var removal = AdminRemoval.NONE;
     for (var role : Accounts.roles(tx, account)) {
-      removal = removal.plus(Members.setRole(tx, role.id(), account.email(), null));
+      try {
+        removal = removal.plus(Members.setRole(tx, role.id(), account.email(), null));
+      } catch (HttpProblem e) {
+        // The account may have roles in several tenants, so "this cluster" needs a name.
+        throw new HttpProblem(e.status(), e.getMessage() + ": " + role.slug(), e.code());
+      }
     }
     tx.change("accounts/delete", account.id());
     tx.audit(account.target(), "user_deleted", Json.object());

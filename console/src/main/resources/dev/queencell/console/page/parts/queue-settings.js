@@ -1,12 +1,15 @@
 // @ts-nocheck
 // A queue's options. Only changes are sent: sending `ttl` or `retryDelay` back would turn them on.
 import {
+  Dialog,
   Field,
   Form,
   Loaded,
+  Strip,
   get,
   html,
   notify,
+  openDialog,
   refresh,
   route,
   session,
@@ -69,6 +72,14 @@ const inWords = (value) => ({ true: "yes", false: "no", null: "off", "": "none" 
 
 /** A queue takes their defaults from the plan under which it is made. */
 const BY_PLAN = ["retentionEnabled", "completedRetentionSeconds"];
+
+/** @type {(saved: string, warning: string) => void} */
+const showDiscards = (saved, warning) =>
+  openDialog(html`
+    <${Dialog} title="Waiting messages will be discarded">
+      <${Strip} tone="warn">${warning.replace(/^the/, "The")}.<//>
+      <p>${saved} To keep the messages that have not expired yet, restore the former values.</p>
+    <//>`);
 const FOR_WORK_QUEUES = ["partitionConcurrency", "partitionRate", "partitionRateSeconds"];
 const FOR_SPAN = ["windowBuffer", "leaseDurability"];
 
@@ -95,7 +106,9 @@ function Options({ name: queue, options, enforced, hasGroups }) {
       .map(([name, , fallback]) => [name, valueOf(texts[name], fallback)]);
     if (changes.length === 0) return notify("Nothing was changed.");
     const { warning } = await configure(queue, Object.fromEntries(changes));
-    notify(`Saved ${changes.map(([name]) => name).join(", ")}${warning ? `: ${warning}` : ""}.`);
+    const saved = `Saved ${changes.map(([name]) => name).join(", ")}.`;
+    if (warning) showDiscards(saved, warning);
+    else notify(saved);
     refresh();
   }
   // A value that the chosen mode refuses stays open, so that it can be reset in the same call.

@@ -75,8 +75,8 @@ const Requests = ({ waiting }) => html`
   <//>`;
 
 const Unbounded = () => html`
-  <${Strip} tone="warn" title="A cell has no capacity, so it is never full">
-    Only the number of tenants in 24 hours bounds the sign-up.
+  <${Strip} tone="warn" title="A cell has no limit on its number of tenants">
+    Until you set its capacity, only "Tenants in 24 hours" limits sign-ups.
   <//>`;
 
 /** @param {[Rules, { plans: { code: string }[] }, { cells: { capacity: number | null }[] }]} answers */
