@@ -56,10 +56,13 @@ final class StateClient implements AutoCloseable {
     return call("GET", path, null, "x-queen-edge-token", EDGE_TOKEN);
   }
 
-  Answer call(String method, String path, String body, String header, String token) {
+  /** Takes the headers' names and values in turn; a null value leaves its header out. */
+  Answer call(String method, String path, String body, String... headers) {
     var request = HttpRequest.newBuilder(URI.create(base + path));
-    if (token != null) {
-      request.header(header, token);
+    for (int i = 0; i < headers.length; i += 2) {
+      if (headers[i + 1] != null) {
+        request.header(headers[i], headers[i + 1]);
+      }
     }
     request.method(
         method,

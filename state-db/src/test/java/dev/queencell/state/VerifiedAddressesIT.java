@@ -3,9 +3,11 @@ package dev.queencell.state;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.platform.Json;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 /** What verified and unverified accounts can reach, in a cell without mail. */
 class VerifiedAddressesIT extends FrontFixture {
@@ -55,6 +57,55 @@ class VerifiedAddressesIT extends FrontFixture {
   }
 
   @Test
+  void dismissingAnOperatorEndsThePasswordsAndLinksThatTheOperatorHandedOut() throws Exception {
+    var eve = asOperator("eve@other.test");
+    var bob = take(eve.invite("acme", BOB, "admin"));
+    var kim = take(bob.invite("acme", "kim@new.test", "viewer"));
+    var pending = eve.invite("other", "pat@new.test", "viewer").text("link");
+    planeAsEve("PUT", "/users/password", "email", "vic@acme.test", "password", ADMINS_CHOICE);
+    planeAsEve(
+        "POST",
+        "/bootstrap",
+        "tenant_slug",
+        "new",
+        "admin_email",
+        "zoe@new.test",
+        "password",
+        ADMINS_CHOICE);
+    plane("PUT", "/sign-up", "mode", "open");
+    eve.auth("sign-up", "email", "sam@new.test");
+    var request = plane("GET", "/sign-up").body().at("/waiting/0/id").asString();
+    var token = Visitor.tokenOf(planeAsEve("POST", "/sign-up/" + request + "/link").text("link"));
+    new Visitor(this).auth("link", "token", token, "password", ADMINS_CHOICE, "name", "Sam");
+
+    var removal = dismissEve(false);
+
+    assertEquals(
+        List.of(BOB, "kim@new.test", "sam@new.test", "vic@acme.test", "zoe@new.test"),
+        removal.get("revoked_passwords").valueStream().map(JsonNode::asString).toList());
+    assertEquals(
+        List.of("eve@other.test", "sam@new.test"), removal.findValuesAsString("created_by"));
+    assertEquals(Map.of(), kim.roles());
+    assertEquals(401, login("zoe@new.test", ADMINS_CHOICE).statusCode());
+    assertEquals(404, eve.use(pending, ADMINS_CHOICE).status());
+  }
+
+  @Test
+  void anOperatorsPasswordsStayOnRequestAndEndWithTheOperatorsTenant() throws Exception {
+    var eve = asOperator("eve@other.test");
+    var bob = take(eve.invite("acme", BOB, "viewer"));
+    dismissEve(true);
+    setOperator("eve@other.test", true);
+    var kim = take(eve.invite("acme", "kim@new.test", "viewer"));
+
+    plane("PUT", "/tenants/other/status", "status", "deleting");
+    assertEquals(200, plane("DELETE", "/tenants/other?force=true").status());
+
+    assertEquals(Map.of("acme", "viewer"), bob.roles());
+    assertEquals(Map.of(), kim.roles());
+  }
+
+  @Test
   void anAccountInTwoTenantsIsResetByNeitherAdminAndOutlivesItsFirstTenant() throws Exception {
     var ann = signedIn("ann@acme.test");
     var eve = signedIn("eve@other.test");
@@ -95,6 +146,36 @@ class VerifiedAddressesIT extends FrontFixture {
         409, plane("POST", "/users", "tenant_slug", "acme", "email", "pia@müller.test").status());
     admin("plain", "sam@strasse.test");
     assertEquals(401, login("sam@straße.test", "password of sam").statusCode());
+  }
+
+  private Visitor asOperator(String email) throws Exception {
+    state.restartWith("QUEEN_PROXY_OPERATOR_ENABLED", "true");
+    setOperator(email, true);
+    return signedIn(email);
+  }
+
+  private StateClient.Answer planeAsEve(String method, String path, String... fields) {
+    return state
+        .client()
+        .call(
+            method,
+            "/api/cp" + path,
+            Visitor.body(fields),
+            "x-queen-edge-token",
+            StateClient.EDGE_TOKEN,
+            "x-queen-edge-client",
+            "192.0.2.1",
+            "Authorization",
+            "Bearer " + session("eve@other.test"));
+  }
+
+  private JsonNode dismissEve(boolean keepPasswords) {
+    var body =
+        Json.object()
+            .put("email", "eve@other.test")
+            .put("enabled", false)
+            .put("keep_passwords", keepPasswords);
+    return state.client().put("/api/cp/operators", body.toString()).body();
   }
 
   private Visitor take(StateClient.Answer issued) throws Exception {

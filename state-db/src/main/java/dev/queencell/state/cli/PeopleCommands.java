@@ -170,7 +170,8 @@ final class PeopleCommands {
               "user_id",
               "verified_by",
               "second_factor",
-              "last_sign_in_at"));
+              "last_sign_in_at",
+              "link_seen_by"));
     }
   }
 

@@ -9,6 +9,8 @@ import java.util.UUID;
  * @param passwordHash null while the account has no password
  * @param passwordAtMs sessions that were opened before this time have ended
  * @param verified whether the account is known to belong to the owner of its address
+ * @param seenByOthers whether an admin or operator saw its link or set its password, and so may
+ *     hold it
  */
 public record Account(
     UUID id,
@@ -18,6 +20,7 @@ public record Account(
     String passwordHash,
     long passwordAtMs,
     boolean verified,
+    boolean seenByOthers,
     boolean hasSecondFactor) {
   public boolean hasPassword() {
     return passwordHash != null;

@@ -106,7 +106,7 @@ public final class Accounts {
       tx.clusterChanged(role);
     }
     tx.change("accounts/replace_seen_by", unverified.tenantId(), unverified.id(), owner.id());
-    tx.change("links/end_of_issuer", unverified.tenantId(), unverified.id(), null);
+    tx.change("links/end_of_issuer", unverified.id(), null);
     tx.change("accounts/delete", unverified.id());
     tx.auditUser(owner.id(), unverified.target(), "account_merged", Json.object());
   }

@@ -46,7 +46,7 @@ public final class FirstOperator {
       tx.change("members/set_operator", true, user.id());
       tx.audit(user.target(), "operator_set", Json.object().put("enabled", true));
     } else if (hash != null) {
-      Passwords.reset(tx, user, hash, Passwords.Origin.OPERATOR);
+      Passwords.reset(tx, user, hash, Passwords.Origin.ofOperator(null));
       tx.audit(user.target(), "password_set", Json.object());
     }
     return new Made<>(user.id(), account.created());

@@ -36,7 +36,7 @@ public record Links(String address, boolean mails) {
         return Passwords.Origin.MAIL;
       }
       return shownTo.equals(OPERATOR)
-          ? Passwords.Origin.OPERATOR
+          ? Passwords.Origin.ofOperator(issuedBy)
           : new Passwords.Origin(null, issuedBy);
     }
 
@@ -188,8 +188,8 @@ public record Links(String address, boolean mails) {
   }
 
   /** Returns the link of a waiting sign-up, which the operator sends to its address. */
-  public String showToOperator(Tx tx, UUID id) throws SQLException {
-    tx.change("links/show", OPERATOR, id);
+  public String showToOperator(Mutation tx, UUID id) throws SQLException {
+    tx.change("links/show", OPERATOR, tx.person(), id);
     return mint(tx, id);
   }
 
@@ -239,7 +239,7 @@ public record Links(String address, boolean mails) {
                 days)
             .orElseThrow();
     var shownTo = shownTo(issuer);
-    tx.change("links/show", shownTo, id);
+    tx.change("links/show", shownTo, issuer.userId(), id);
     if (live(tx, id).isEmpty()) {
       throw Refusal.forbidden(
           "no link for your own account, for an operator, or for an account with rights beyond"

@@ -68,7 +68,8 @@ public final class Members {
         requireMayJoin(tx, cluster, account);
       }
       tx.change("tenants/grant_role", account.id(), cluster.id(), role);
-      tx.audit(target, "member_granted", Json.object().put("role", role));
+      var meta = Json.object().put("role", role);
+      tx.audit(target, "member_granted", was == null ? meta : meta.put("former_role", was));
     }
     // A pending invitation would undo this decision.
     tx.change(
@@ -97,8 +98,13 @@ public final class Members {
             .formatted(account.email(), holder));
   }
 
-  /** Makes somebody an operator of the whole cell, or an ordinary user again. */
-  public static void setOperator(Mutation tx, String email, boolean enabled) throws SQLException {
+  /**
+   * Makes somebody an operator of the whole cell, or an ordinary user again; see {@link
+   * AdminRemoval#ofOperator}.
+   */
+  public static AdminRemoval setOperator(
+      Mutation tx, String email, boolean enabled, boolean keepPasswords) throws SQLException {
+    tx.change("links/lock");
     var first = Accounts.ofAddress(tx, email).stream().findFirst().orElseThrow(() -> nobody(email));
     var user = Accounts.lock(tx, first.id());
     if (enabled && !user.verified()) {
@@ -110,6 +116,9 @@ public final class Members {
       tx.audit(user.target(), "operator_set", meta);
       tx.everythingChanged();
     }
+    return user.isOperator() && !enabled
+        ? AdminRemoval.ofOperator(tx, user, keepPasswords)
+        : AdminRemoval.NONE;
   }
 
   /** An account of another tenant gets the refusal of an unknown one, and so stays hidden. */

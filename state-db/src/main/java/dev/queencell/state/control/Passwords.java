@@ -3,6 +3,7 @@ package dev.queencell.state.control;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.sql.Tx;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.UUID;
 
 /** Replaces passwords. A new password ends every session that an earlier password opened. */
@@ -11,11 +12,16 @@ public final class Passwords {
    * How a password reached a person who did not need to know the former password.
    *
    * @param verifiedBy null if this way does not verify the address
-   * @param seenBy the tenant's admin who was shown the link, or null
+   * @param seenBy the admin or operator whose session saw the link or set the password, or null
    */
   record Origin(String verifiedBy, UUID seenBy) {
     static final Origin MAIL = new Origin("mail", null);
-    static final Origin OPERATOR = new Origin("operator", null);
+    private static final String OPERATOR = "operator";
+
+    /** Takes the operator's account, or null for the admin token. */
+    static Origin ofOperator(UUID operator) {
+      return new Origin(OPERATOR, operator);
+    }
 
     boolean verifies() {
       return verifiedBy != null;
@@ -23,7 +29,7 @@ public final class Passwords {
 
     /** An impostor's second factor must not keep out the person whom the operator vouches for. */
     boolean dropsSecondFactorOf(Account account) {
-      return equals(OPERATOR) && !account.verified();
+      return OPERATOR.equals(verifiedBy) && !account.verified();
     }
   }
 
@@ -48,7 +54,7 @@ public final class Passwords {
     ledger.change(
         tx -> {
           var account = account(tx, email, tenantSlug, bySession);
-          reset(tx, account, hash, Origin.OPERATOR);
+          reset(tx, account, hash, Origin.ofOperator(tx.person()));
           tx.audit(account.target(), "password_set", Json.object());
         });
     return true;
@@ -72,8 +78,8 @@ public final class Passwords {
     if (origin.dropsSecondFactorOf(account)) {
       tx.change("second_factors/delete", account.id());
     }
-    if (!account.verified()) {
-      tx.change("links/end_of_issuer", account.tenantId(), account.id(), null);
+    if (!account.verified() || account.seenByOthers()) {
+      tx.change("links/end_of_issuer", account.id(), null);
     }
     boolean ownedElsewhere =
         !account.verified() && Accounts.verified(tx, account.email()).isPresent();
@@ -85,11 +91,16 @@ public final class Passwords {
     return replace(tx, account, hash);
   }
 
-  /** Ends the password, second factor, sessions and issued links of an unverified account. */
+  /**
+   * Ends an account's password, sessions and issued links, and the second factor of an unverified
+   * account.
+   */
   static void revoke(Mutation tx, Account account) throws SQLException {
-    tx.change("second_factors/delete", account.id());
-    tx.change("links/end_of_issuer", account.tenantId(), account.id(), null);
-    tx.change("accounts/set_origin", account.id(), null, null);
+    if (!account.verified()) {
+      tx.change("second_factors/delete", account.id());
+    }
+    tx.change("links/end_of_issuer", account.id(), null);
+    tx.change("accounts/forget_seen_by", List.of(account.id()), null);
     Accounts.notifyOwner(tx, account, "password_revoked");
     store(tx, account, null);
   }

@@ -4,7 +4,6 @@ import at.favre.lib.crypto.bcrypt.BCrypt;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.Json;
-import dev.queencell.platform.sql.Tx;
 import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
 import java.util.UUID;
@@ -62,9 +61,10 @@ public final class Users {
     boolean reclaims = was == null && !Members.mayJoin(tx, cluster, user);
     boolean sets = hash != null && (made.created() || !user.hasPassword() || reclaims);
     if (sets && !user.verified()) {
-      user = Passwords.reset(tx, user, hash, Passwords.Origin.OPERATOR);
+      user = Passwords.reset(tx, user, hash, Passwords.Origin.ofOperator(tx.person()));
     } else if (sets && !made.created()) {
       tx.change("tenants/set_password", hash, user.id());
+      noteOperator(tx, user.id());
     }
     if (place.created() || made.created()) {
       Members.requireMayJoin(tx, cluster, user);
@@ -89,7 +89,7 @@ public final class Users {
   }
 
   /** Makes or finds an account, and holds its row; the id and the hash may be null. */
-  static Made<Account> insert(Tx tx, UUID tenantId, UUID id, String email, String hash)
+  static Made<Account> insert(Mutation tx, UUID tenantId, UUID id, String email, String hash)
       throws SQLException {
     var known = Accounts.inTenant(tx, tenantId, email);
     if (known.isEmpty() && Accounts.verified(tx, email).isPresent()) {
@@ -100,11 +100,21 @@ public final class Users {
     if (created && tx.change("accounts/insert", newId, tenantId, email, hash, "operator") == 0) {
       throw Refusal.conflict("user_id: that id belongs to another email");
     }
+    if (created && hash != null) {
+      noteOperator(tx, newId);
+    }
     var user = Accounts.lock(tx, known.map(Account::id).orElse(newId));
     if (id != null && !id.equals(user.id())) {
       throw Refusal.conflict("user_id: that email has another id");
     }
     return new Made<>(user, created);
+  }
+
+  /** Records which operator's session has set an account's first password. */
+  private static void noteOperator(Mutation tx, UUID accountId) throws SQLException {
+    if (tx.person() != null) {
+      tx.change("accounts/set_origin", accountId, "operator", tx.person());
+    }
   }
 
   /**

@@ -228,8 +228,9 @@ record TenantRoutes(Ledger ledger, SqsPairs sqsPairs) {
     var body = Field.body(ctx);
     boolean enabled = body.required("enabled").flag();
     var email = body.required("email").email();
-    ledger.change(tx -> Members.setOperator(tx, email, enabled));
-    return ok();
+    boolean keepPasswords = body.optional("keep_passwords").or(false).flag();
+    var removal = ledger.write(tx -> Members.setOperator(tx, email, enabled, keepPasswords));
+    return enabled ? ok() : ok().setAll(Answers.tree(removal));
   }
 
   /** The oldest events that somebody outside should act on and has not ticked off. */

@@ -13,7 +13,8 @@ final class SecurityMails {
       case "password_revoked" ->
           new Mail(
               "Your account needs a new password",
-              "An admin who may have seen your invitation or reset link has lost that role.\n"
+              "An admin or operator who may have seen your password, invitation or reset link has"
+                  + " lost that role.\n"
                   + "Your password no longer works. Ask for a reset link on the sign-in page.");
       default -> null;
     };

@@ -4,6 +4,8 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.sql.Tx;
+import dev.queencell.state.control.Accounts;
+import dev.queencell.state.control.AdminRemoval;
 import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Tenants.Tenant;
@@ -102,6 +104,9 @@ public final class Deletion {
     tx.change("billing/remember_clusters", contacts, tenantId);
     tx.change("purges/delete_clusters", tenantId);
     tx.change("purges/hand_over_users", tenantId);
+    for (var id : tx.list("accounts/operators_of_tenant", UUID.class, tenantId)) {
+      AdminRemoval.ofOperator(tx, Accounts.lock(tx, id), false);
+    }
     tx.change("purges/delete_users", tenantId);
     tx.change("purges/delete_tenant", tenantId);
   }

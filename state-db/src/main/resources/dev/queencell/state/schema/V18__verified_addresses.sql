@@ -3,7 +3,8 @@ SET LOCAL queencell.announces = 'on';
 
 -- verified_by tells why the account is known to belong to the owner of its address: a mailed link was used, or the
 -- operator handed out the link or password. It is NULL after a link that was shown to a tenant's admin. link_seen_by
--- then lists the admins who may hold the account: that admin, and those who may hold that admin's account.
+-- lists the people who may hold the account: the admin or operator whose session saw the link or set the password, and
+-- those who may hold that person's account.
 ALTER TABLE users
   ADD COLUMN verified_by  text   DEFAULT 'operator' CHECK (verified_by IN ('mail', 'operator')),
   ADD COLUMN link_seen_by uuid[] NOT NULL DEFAULT '{}',
@@ -16,6 +17,7 @@ CREATE UNIQUE INDEX users_verified_email ON users (email) WHERE verified_by IS N
 ALTER TABLE links
   ADD COLUMN shown_to text CHECK (shown_to IN ('admin', 'operator')),
   ADD COLUMN user_id  uuid;
+CREATE INDEX links_issuer ON links (issued_by) WHERE NOT ended;
 
 -- The address of the person who made the key in the console.
 ALTER TABLE api_keys ADD COLUMN created_by text;

@@ -5,6 +5,7 @@ ON CONFLICT DO NOTHING;
 
 -- name: by_id
 SELECT id, tenant_id, email, is_operator, password_hash, password_at_ms, verified_by IS NOT NULL AS verified,
+       link_seen_by <> '{}' AS seen_by_others,
        coalesce((SELECT confirmed FROM queen_proxy.second_factors WHERE user_id = u.id), false) AS has_second_factor
 FROM queen_proxy.users u
 WHERE id = ?;
@@ -40,7 +41,7 @@ WHERE r.user_id = ?
 ORDER BY c.id;
 
 -- name: set_origin
--- Takes the account, how its address was verified, and the admin who saw its link. An account that is or was
+-- Takes the account, how its address was verified, and the person who saw its link. An account that is or was
 -- unverified may have changed hands, and forgets its sign-ins.
 UPDATE queen_proxy.users
 SET verified_by = ?2::text,
@@ -49,9 +50,10 @@ SET verified_by = ?2::text,
 WHERE id = ?1;
 
 -- name: may_gain_role
--- Primary keys. Whether every admin who may hold the account is an admin of the cluster anyway.
+-- Primary keys. Whether everybody who may hold the account is an admin of the cluster anyway, or an operator.
 SELECT NOT EXISTS (
-  SELECT unnest(link_seen_by) FROM queen_proxy.users WHERE id = ?
+  SELECT holder FROM queen_proxy.users u, unnest(link_seen_by) AS holder
+  WHERE u.id = ? AND (SELECT is_operator FROM queen_proxy.users WHERE id = holder) IS NOT TRUE
   EXCEPT
   SELECT user_id FROM queen_proxy.cluster_roles WHERE cluster_id = ? AND role = 'admin');
 
@@ -62,6 +64,26 @@ SELECT id FROM queen_proxy.users u
 WHERE tenant_id = ? AND ?::uuid = ANY (link_seen_by)
   AND (SELECT coalesce(bool_or(cluster_id = ?), true) FROM queen_proxy.cluster_roles WHERE user_id = u.id)
 ORDER BY email;
+
+-- name: seen_by_operator
+-- Reads all accounts. Those that the operator may hold, except unverified ones whose roles are all on clusters where
+-- the operator also has the role admin.
+SELECT id FROM queen_proxy.users u
+WHERE ?1::uuid = ANY (link_seen_by) AND (verified_by IS NOT NULL OR EXISTS (
+  SELECT cluster_id FROM queen_proxy.cluster_roles WHERE user_id = u.id
+  EXCEPT
+  SELECT cluster_id FROM queen_proxy.cluster_roles WHERE user_id = ?1::uuid AND role = 'admin'))
+ORDER BY email;
+
+-- name: forget_seen_by
+-- Takes the accounts, and one person or NULL for everybody.
+UPDATE queen_proxy.users
+SET link_seen_by = CASE WHEN ?2::uuid IS NULL THEN '{}' ELSE array_remove(link_seen_by, ?2::uuid) END
+WHERE id = ANY (?1::uuid[]);
+
+-- name: operators_of_tenant
+-- users_tenant
+SELECT id FROM queen_proxy.users WHERE tenant_id = ? AND is_operator;
 
 -- name: replace_seen_by
 -- users_tenant

@@ -105,3 +105,11 @@ SELECT id, name, scopes, created_by FROM queen_proxy.api_keys
 WHERE cluster_id = ? AND created_by = ANY (?::text[]) AND revoked_at IS NULL
 ORDER BY created_at, id
 LIMIT ?;
+
+-- name: live_of_creators_anywhere
+-- Reads all keys.
+SELECT id, name, scopes, created_by, (SELECT slug FROM queen_proxy.clusters WHERE id = cluster_id) AS cluster
+FROM queen_proxy.api_keys
+WHERE created_by = ANY (?::text[]) AND revoked_at IS NULL
+ORDER BY created_at, id
+LIMIT ?;

@@ -87,7 +87,7 @@ INSERT INTO queen_proxy.outbox (kind, payload, recipient) VALUES ('link', jsonb_
 UPDATE queen_proxy.users SET made_by_link = true WHERE id = ?;
 
 -- name: show
-UPDATE queen_proxy.links SET shown_to = ? WHERE id = ?;
+UPDATE queen_proxy.links SET shown_to = ?, issued_by = coalesce(?::uuid, issued_by) WHERE id = ?;
 
 -- name: end
 UPDATE queen_proxy.links SET ended = true WHERE id = ?;
@@ -97,6 +97,6 @@ UPDATE queen_proxy.links SET ended = true WHERE id = ?;
 UPDATE queen_proxy.links SET ended = true WHERE mailbox = ANY (?::text[]) AND user_id = ?;
 
 -- name: end_of_issuer
--- links_tenant. Takes tenant, issuer, and a cluster or NULL for all.
+-- links_issuer. Takes the issuer, and a cluster or NULL for all links.
 UPDATE queen_proxy.links SET ended = true
-WHERE tenant_id = ? AND issued_by = ? AND cluster_id = coalesce(?::uuid, cluster_id) AND NOT ended;
+WHERE issued_by = ?1 AND (?2::uuid IS NULL OR cluster_id = ?2::uuid) AND NOT ended;

@@ -1,7 +1,7 @@
 -- name: list
 -- cluster_roles_cluster
 SELECT u.id AS user_id, u.email, r.role, u.verified_by, u.password_hash IS NOT NULL AS has_password,
-       ARRAY(SELECT email FROM queen_proxy.users WHERE id = ANY (u.link_seen_by) ORDER BY email) AS link_seen_by
+       ARRAY(SELECT email FROM queen_proxy.users WHERE id = ANY (u.link_seen_by) AND NOT is_operator ORDER BY email) AS link_seen_by
 FROM queen_proxy.cluster_roles r
 JOIN queen_proxy.users u ON u.id = r.user_id
 WHERE r.cluster_id = ?
@@ -30,6 +30,7 @@ SELECT id AS user_id, email, is_operator AS operator,
         FROM queen_proxy.cluster_roles r JOIN queen_proxy.clusters c ON c.id = r.cluster_id
         WHERE r.user_id = u.id AND c.tenant_id = ?1) AS roles,
        verified_by, sign_ins -> 0 ->> 'at' AS last_sign_in_at,
+       ARRAY(SELECT email FROM queen_proxy.users WHERE id = ANY (u.link_seen_by) ORDER BY email) AS link_seen_by,
        coalesce((SELECT confirmed FROM queen_proxy.second_factors WHERE user_id = u.id), false) AS second_factor
 FROM queen_proxy.users u
 WHERE id = ANY (ARRAY(
