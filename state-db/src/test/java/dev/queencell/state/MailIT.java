@@ -153,9 +153,12 @@ class MailIT {
     assertEquals(1, mails.length);
     assertEquals("acme will be closed on " + day, mails[0].getSubject());
     state.age(7);
+    List.of("admin", "viewer").forEach(role -> member(state, "acme", "demoted@acme.test", role));
     state.withLedger(ledger -> new Dormancy(ledger, true).run());
     assertEquals(
-        3, allMailed(state, server).length, "the closing goes to the admin and the operator");
+        4,
+        allMailed(state, server).length,
+        "the closing goes to the admin, a recent admin and the operator");
     var toOperator = server.getReceivedMessagesForDomain("help@example.test")[0];
     assertTrue(toOperator.getContent().toString().contains("tools/tenant.sh reopen acme"));
     state.age(7);

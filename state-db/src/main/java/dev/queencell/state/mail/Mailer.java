@@ -10,6 +10,7 @@ import jakarta.mail.MessagingException;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeSet;
 import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -91,13 +92,15 @@ public final class Mailer {
       tx.change("mail/copy_to", false, List.of(notice.text("account")), notice.id());
       return;
     }
+    var tenantId = notice.text("tenant_id");
     var admins =
-        tx.list(
-            "contacts/of_tenant",
-            String.class,
-            notice.text("tenant_id"),
-            notice.text("cluster_id"));
-    tx.change("mail/copy_to", false, admins, notice.id());
+        new TreeSet<>(
+            tx.list("contacts/of_tenant", String.class, tenantId, notice.text("cluster_id")));
+    if (notice.kind().equals(Closings.CLOSED)) {
+      // Otherwise an admin could remove the other admins first, and close the tenant unnoticed.
+      admins.addAll(tx.list("contacts/recent_admins", String.class, tenantId, Closings.DAYS));
+    }
+    tx.change("mail/copy_to", false, List.copyOf(admins), notice.id());
     if (Notices.concernsOperators(notice.kind())) {
       var operators =
           tx.list("contacts/operators", String.class).stream().filter(one -> !admins.contains(one));

@@ -133,8 +133,9 @@ final class Notices {
     var remedy =
         payload.path("to_operator").asBoolean(false)
             ? "run: tools/tenant.sh reopen " + slug
-            : "an admin signs in to the console and chooses \"Reopen the tenant\"."
-                + (dormant ? " A request with one of its API keys reopens it too." : "");
+            : "an admin signs in to the console and chooses \"Reopen the tenant\". The operator can"
+                  + " do that too."
+                + (dormant ? " Any request with one of its API keys also reopens it." : "");
     return new Mail(
         "%s is closed, and will be deleted on %s".formatted(slug, day),
         """

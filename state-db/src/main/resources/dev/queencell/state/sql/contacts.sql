@@ -25,3 +25,11 @@ SELECT DISTINCT coalesce((SELECT tenant_id FROM queen_proxy.clusters WHERE id = 
 FROM queen_proxy.users u
 LEFT JOIN LATERAL (SELECT cluster_id FROM queen_proxy.cluster_roles WHERE user_id = u.id OFFSET 0) AS r ON true
 WHERE u.email = ANY (?::text[]);
+
+-- name: recent_admins
+-- A range of operations_tenant. Takes a tenant and a number of days, and yields who has lost the role admin in that time.
+SELECT email FROM queen_proxy.users
+WHERE id = ANY (ARRAY(
+  SELECT target::uuid FROM queen_proxy.operations
+  WHERE tenant_id = (SELECT ?::uuid) AND at > now() - make_interval(days => ?)
+    AND 'admin' = CASE action WHEN 'member_revoked' THEN meta ->> 'role' WHEN 'member_granted' THEN meta ->> 'former_role' END));
