@@ -27,20 +27,32 @@ import org.junit.jupiter.api.Test;
  * mail and then with it. Admins often keep the links that they are shown, and everybody keeps every
  * session.
  *
- * <p>The model knows no accounts. Whichever session a person holds, the person reaches a cluster
- * only with the role of the person's own address, and nobody reaches a closed tenant. The
- * operator's invitation always lets the owner of an address in.
+ * <p>The model knows no accounts. Whichever session or password a person holds, the person reaches
+ * a cluster only with the role of the person's own address or as an operator, and only operators
+ * reach a closed tenant. An invitation with the admin token always lets the owner of an address in.
+ *
+ * <p>Uniform draws would seldom test a rule, so most steps follow up on a link that somebody has
+ * kept.
  */
 class AccessModelIT extends FrontFixture {
-  private record Session(String person, Visitor browser) {}
+  /** A person's browser, with the clusters on which it was admin at the last check. */
+  private record Session(String person, Visitor browser, Set<String> adminOf) {
+    Session(String person, Visitor browser) {
+      this(person, browser, new HashSet<>());
+    }
+  }
 
   /** A link in a person's hands; a reset link has no role. */
-  private record Link(String holder, String url, Seat seat, String role) {}
+  private record Link(String holder, String url, Seat seat, String role) {
+    boolean isKept() {
+      return !holder.equals(seat.email());
+    }
+  }
 
   private record Seat(String email, String cluster) {}
 
   private static final long SEED = TestSeed.get();
-  private static final int STEPS = Integer.getInteger("queencell.steps", 120);
+  private static final int STEPS = Integer.getInteger("queencell.steps", 160);
   private static final List<String> PEOPLE =
       List.of("ann@acme.test", "vic@acme.test", "eve@other.test", "bob@new.test", "kim@new.test");
   private static final List<String> CLUSTERS = List.of("acme", "acme-2", "other");
@@ -49,10 +61,23 @@ class AccessModelIT extends FrontFixture {
   private final Random random = new Random(SEED);
   private final Map<Seat, String> roles = new HashMap<>();
   private final Set<String> closed = new HashSet<>();
+
+  /**
+   * Addresses whose link an operator's session was shown; that operator may hold the verified
+   * account.
+   */
+  private final Set<String> shownToOperators = new HashSet<>();
+
+  /** The links that were used by somebody other than the owner of their address. */
+  private final List<Link> taken = new ArrayList<>();
+
   private final List<Session> sessions = new ArrayList<>();
   private final List<Link> links = new ArrayList<>();
   private final List<String> history = new ArrayList<>();
   private final GreenMail smtp = new GreenMail(new ServerSetup(Ports.free(), "127.0.0.1", "smtp"));
+
+  /** The one person who is an operator, or null. */
+  private String operator;
 
   @Test
   void nobodyReachesWhatTheModelDenies() throws Exception {
@@ -64,7 +89,8 @@ class AccessModelIT extends FrontFixture {
     for (var person : PEOPLE.subList(0, 3)) {
       sessions.add(new Session(person, signedIn(person)));
     }
-    run(STEPS, "invites", "resets", "takes", "removes", "promotes", "closes");
+    check();
+    run(STEPS, "invites", "resets", "takes", "removes", "promotes", "dismisses", "closes");
     smtp.start();
     try {
       state.restartWith(
@@ -79,7 +105,7 @@ class AccessModelIT extends FrontFixture {
               "cell@example.test",
               "QUEEN_PROXY_PUBLIC_URL",
               "https://queues.example.test"));
-      run(STEPS / 3, "is mailed");
+      run(STEPS / 5, "is mailed");
     } finally {
       smtp.stop();
     }
@@ -91,41 +117,97 @@ class AccessModelIT extends FrontFixture {
       assertTrue(i < 10 * steps, this::story);
       // The daily limits on links would soon refuse every step.
       state.execute("UPDATE queen_proxy.links SET created_at = now() - interval '2 days'");
+      int happened = history.size();
       var seat = new Seat(any(PEOPLE), any(CLUSTERS));
-      step(seat, random.nextInt(3) == 0 ? "viewer" : "admin");
-      while (!links.isEmpty() && random.nextInt(3) > 0) {
+      var kept = Stream.concat(taken.stream(), links.stream().filter(Link::isKept)).toList();
+      if (closed.contains(tenantOf(seat.cluster()))) {
+        reopenOrDelete(seat.cluster());
+      } else if (kept.isEmpty() || random.nextBoolean()) {
+        step(seat);
+      } else {
+        followUp(any(kept));
+      }
+      while (!links.isEmpty() && random.nextBoolean()) {
         use(links.remove(random.nextInt(links.size())));
       }
-      check(seat.cluster(), null);
+      if (history.size() > happened) {
+        check();
+        checkMembers(seat.cluster());
+      }
     }
   }
 
-  private void step(Seat seat, String role) throws Exception {
+  private void step(Seat seat) throws Exception {
     var actor = actorOn(seat.cluster());
     if (actor == null) {
       inviteAsOperator(seat);
       return;
     }
-    if (closed.contains(tenantOf(seat.cluster()))) {
-      reopenOrDelete(actor, seat.cluster());
-      return;
-    }
     switch (random.nextInt(16)) {
-      case 0, 1, 2, 3, 4 -> issue(actor, seat, role);
-      case 5, 6, 7 -> issue(actor, seat, null);
-      case 8, 9, 10, 11 -> remove(actor, seat);
-      case 12 -> promote(seat);
-      case 13 -> close(actor, tenantOf(seat.cluster()));
-      case 14 -> signIn(any(PEOPLE), seat);
+      case 0, 1, 2, 3, 4, 5 -> issue(actor, seat, random.nextInt(3) == 0 ? "viewer" : "admin");
+      case 6, 7, 8, 9, 10 -> issue(actor, seat, null);
+      case 11, 12 -> remove(actor, seat);
+      case 13 -> toggleOperator(actor.person());
+      case 14 -> close(actor, tenantOf(seat.cluster()));
       default -> inviteAsOperator(seat);
     }
   }
 
+  /**
+   * Gives a kept link's address more rights, or its holder fewer, or lets the holder use the
+   * account.
+   */
+  private void followUp(Link link) throws Exception {
+    var seat = link.seat();
+    var elsewhere = new Seat(seat.email(), any(CLUSTERS));
+    switch (random.nextInt(10)) {
+      case 0, 1, 2 -> dismiss(link.holder(), seat.cluster());
+      case 3, 4 -> setRole(elsewhere, "admin");
+      case 5 -> inviteAsOperator(elsewhere);
+      case 6 -> toggleOperator(seat.email());
+      default ->
+          issue(
+              new Session(link.holder(), signIn(link.holder(), seat)),
+              new Seat(any(PEOPLE), seat.cluster()),
+              "admin");
+    }
+  }
+
+  /**
+   * Takes away a person's highest right, after which the person tries every password that they have
+   * set.
+   */
+  private void dismiss(String person, String cluster) throws Exception {
+    if (person.equals(operator)) {
+      toggleOperator(person);
+    } else {
+      setRole(new Seat(person, cluster), random.nextBoolean() ? null : "viewer");
+    }
+    for (var link : List.copyOf(taken)) {
+      if (link.holder().equals(person) && signIn(person, link.seat()).roles().isEmpty()) {
+        taken.remove(link);
+      }
+    }
+  }
+
+  /** With the admin token; null removes the member. */
+  private void setRole(Seat seat, String role) {
+    var path = "/clusters/" + seat.cluster() + "/members";
+    var response =
+        role == null
+            ? plane("DELETE", path, "email", seat.email())
+            : plane("PUT", path, "email", seat.email(), "role", role);
+    if (response.status() == 200) {
+      history.add("the operator sets " + seat + " to " + role);
+      roles.compute(seat, (_, _) -> role);
+    }
+  }
+
   /** Mostly a session of one of the cluster's admins; null if nobody has one. */
-  private Session actorOn(String cluster) throws Exception {
+  private Session actorOn(String cluster) {
     Collections.shuffle(sessions, random);
     for (var session : sessions) {
-      if (random.nextInt(25) == 0 || "admin".equals(session.browser().roles().get(cluster))) {
+      if (random.nextInt(25) == 0 || session.adminOf().contains(cluster)) {
         return session;
       }
     }
@@ -142,13 +224,19 @@ class AccessModelIT extends FrontFixture {
         seat.cluster(),
         issued,
         role == null ? "resets " + seat : "invites " + seat + " as " + role)) {
-      deliver(issued, random.nextInt(3) == 0 ? seat.email() : actor.person(), seat, role)
+      if (actor.person().equals(operator)) {
+        shownToOperators.add(seat.email());
+      }
+      deliver(issued, random.nextInt(4) == 0 ? seat.email() : actor.person(), seat, role)
           .ifPresent(links::add);
     }
   }
 
   private void inviteAsOperator(Seat seat) throws Exception {
     history.add("the operator names the admin " + seat);
+    if (shownToOperators.contains(seat.email())) {
+      plane("PUT", "/users/password", "email", seat.email(), "password", passwordOf(seat.email()));
+    }
     var issued =
         plane(
             "POST",
@@ -194,11 +282,12 @@ class AccessModelIT extends FrontFixture {
   private Visitor use(Link link) throws Exception {
     var browser = new Visitor(this);
     if (browser.use(link.url(), passwordOf(link.holder())).status() == 200) {
-      history.add(
-          link.holder()
-              + (link.holder().equals(link.seat().email()) ? " uses " : " takes ")
-              + link.seat());
+      history.add(link.holder() + (link.isKept() ? " takes " : " uses ") + link.seat());
       sessions.add(new Session(link.holder(), browser));
+      taken.removeIf(earlier -> earlier.seat().equals(link.seat()));
+      if (link.isKept()) {
+        taken.add(link);
+      }
       if (link.role() != null && !"admin".equals(roles.get(link.seat()))) {
         roles.put(link.seat(), link.role());
       }
@@ -235,12 +324,18 @@ class AccessModelIT extends FrontFixture {
     }
   }
 
-  /** The right is taken back at once: the model denies an operator nothing. */
-  private void promote(Seat seat) throws Exception {
-    if (setOperator(seat.email(), true) == 200) {
-      history.add("the operator promotes " + seat.email());
-      check(seat.cluster(), seat.email());
-      setOperator(seat.email(), false);
+  /**
+   * Dismisses the operator, or promotes an address while there is none: the model denies an
+   * operator nothing.
+   */
+  private void toggleOperator(String email) {
+    if (operator != null) {
+      history.add("the operator dismisses " + operator);
+      setOperator(operator, false);
+      operator = null;
+    } else if (setOperator(email, true) == 200) {
+      history.add("the operator promotes " + email);
+      operator = email;
     }
   }
 
@@ -257,9 +352,10 @@ class AccessModelIT extends FrontFixture {
     }
   }
 
-  private void reopenOrDelete(Session actor, String cluster) throws Exception {
+  private void reopenOrDelete(String cluster) throws Exception {
     var tenant = tenantOf(cluster);
-    if (random.nextBoolean()) {
+    var actor = actorOn(cluster);
+    if (actor == null || random.nextBoolean()) {
       history.add("the operator deletes " + tenant + " and makes it anew");
       plane("PUT", "/tenants/" + tenant + "/status", "status", "deleting");
       assertEquals(
@@ -281,27 +377,45 @@ class AccessModelIT extends FrontFixture {
       Session actor, String cluster, StateClient.Answer answer, String action) {
     if (answer.status() == 200) {
       history.add(actor.person() + " " + action);
-      assertEquals("admin", roles.get(new Seat(actor.person(), cluster)), this::story);
+      assertAllowed(actor.person(), cluster, "admin");
     }
     return answer.status() == 200;
   }
 
-  /** Tries every session on a cluster, and compares the cluster's members with the model's. */
-  private void check(String cluster, String operator) throws Exception {
+  private void assertAllowed(String person, String cluster, String role) {
+    var allowed = person.equals(operator) ? "admin" : roles.get(new Seat(person, cluster));
+    assertTrue(
+        "admin".equals(allowed) || role.equals(allowed),
+        () -> "%s is %s on %s; %s".formatted(person, role, cluster, story()));
+  }
+
+  /** Checks every session's roles, and keeps one session for each person and account. */
+  private void check() throws Exception {
+    var seen = new HashSet<String>();
     for (var session : List.copyOf(sessions)) {
-      var overview = session.browser().call("GET", "/api/console/overview", cluster);
-      if (overview.status() == 401) {
+      var me = session.browser().call("GET", "/auth/me", null);
+      session.adminOf().clear();
+      for (var cluster : me.body().path("clusters")) {
+        var slug = cluster.get("slug").asString();
+        var role = cluster.get("role").asString();
+        assertAllowed(session.person(), slug, role);
+        if (role.equals("admin")) {
+          session.adminOf().add(slug);
+        }
+        if (closed.contains(tenantOf(slug)) && !session.person().equals(operator)) {
+          assertEquals(
+              403,
+              session.browser().call("GET", "/api/console/overview", slug).status(),
+              this::story);
+        }
+      }
+      if (me.status() == 401 || !seen.add(session.person() + me.body().get("user"))) {
         sessions.remove(session);
-      } else if (overview.status() == 200 && !session.person().equals(operator)) {
-        var allowed =
-            closed.contains(tenantOf(cluster))
-                ? null
-                : roles.get(new Seat(session.person(), cluster));
-        assertTrue(
-            "admin".equals(allowed) || overview.text("role").equals(allowed),
-            () -> "%s reaches %s; %s".formatted(session.person(), cluster, story()));
       }
     }
+  }
+
+  private void checkMembers(String cluster) {
     var members = new HashMap<Seat, String>();
     for (var member : plane("GET", "/clusters/" + cluster + "/members").body().get("members")) {
       assertNull(
@@ -325,7 +439,7 @@ class AccessModelIT extends FrontFixture {
     return "seed " + SEED + ":\n" + String.join("\n", history);
   }
 
-  private String any(List<String> choices) {
+  private <T> T any(List<T> choices) {
     return choices.get(random.nextInt(choices.size()));
   }
 
