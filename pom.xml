@@ -62,6 +62,7 @@
     <commons-codec.version>1.22.1</commons-codec.version>
     <qrcodegen.version>1.8.0</qrcodegen.version>
     <zxcvbn.version>1.9.0</zxcvbn.version>
+    <icu4j.version>78.3</icu4j.version>
     <bucket4j.version>8.19.0</bucket4j.version>
     <caffeine.version>3.3.1</caffeine.version>
     <cron-utils.version>9.2.1</cron-utils.version>
@@ -344,6 +345,11 @@
         <version>${zxcvbn.version}</version>
       </dependency>
       <dependency>
+        <groupId>com.ibm.icu</groupId>
+        <artifactId>icu4j</artifactId>
+        <version>${icu4j.version}</version>
+      </dependency>
+      <dependency>
         <groupId>com.bucket4j</groupId>
         <artifactId>bucket4j_jdk17-core</artifactId>
         <version>${bucket4j.version}</version>
@@ -580,6 +586,15 @@
                     <artifact>com.github.luben:zstd-jni</artifact>
                     <excludes>
                       <exclude>META-INF/versions/**</exclude>
+                    </excludes>
+                  </filter>
+                  <!-- Domain names need none of this library's locales and dictionaries. -->
+                  <filter>
+                    <artifact>com.ibm.icu:icu4j</artifact>
+                    <excludes>
+                      <exclude>**/*.res</exclude>
+                      <exclude>**/icudata/brkitr/**</exclude>
+                      <exclude>**/icudata/coll/**</exclude>
                     </excludes>
                   </filter>
                   <!-- Reports embed one file of this package. -->

@@ -146,6 +146,12 @@ class VerifiedAddressesIT extends FrontFixture {
         409, plane("POST", "/users", "tenant_slug", "acme", "email", "pia@müller.test").status());
     admin("plain", "sam@strasse.test");
     assertEquals(401, login("sam@straße.test", "password of sam").statusCode());
+    admin("sharp", "sam@straße.test");
+    assertEquals(Map.of("sharp", "admin"), signedIn("sam@xn--strae-oqa.test").roles());
+    assertEquals(
+        401,
+        login("sam@" + "\ufdfa".repeat(80), "a guess").statusCode(),
+        "IDNA expands each ligature to 18 characters");
   }
 
   private Visitor asOperator(String email) throws Exception {

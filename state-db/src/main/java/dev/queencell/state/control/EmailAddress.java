@@ -1,32 +1,76 @@
 package dev.queencell.state.control;
 
-import java.net.IDN;
+import com.ibm.icu.text.IDNA;
+import com.ibm.icu.util.ICUInputTooLongException;
 import java.text.Normalizer;
 import java.util.List;
 import java.util.stream.Stream;
 
 /** The two spellings of an address with an internationalised domain: Unicode and Punycode. */
 public final class EmailAddress {
+  /**
+   * IDNA 2008, loaded for the first internationalised domain. The JDK has only IDNA 2003, which
+   * turns "ß" into "ss": a domain that somebody else may own.
+   */
+  private static final class Domains {
+    private static final IDNA RULES =
+        IDNA.getUTS46Instance(
+            IDNA.NONTRANSITIONAL_TO_ASCII
+                | IDNA.NONTRANSITIONAL_TO_UNICODE
+                | IDNA.CHECK_BIDI
+                | IDNA.CHECK_CONTEXTJ);
+
+    static String ascii(String domain) {
+      try {
+        var info = new IDNA.Info();
+        var ascii = RULES.nameToASCII(domain, new StringBuilder(), info).toString();
+        boolean exact =
+            !info.hasErrors()
+                && unicode(ascii).equals(Normalizer.normalize(domain, Normalizer.Form.NFC));
+        return exact ? ascii : domain;
+      } catch (ICUInputTooLongException e) {
+        return domain;
+      }
+    }
+
+    static String unicode(String domain) {
+      var info = new IDNA.Info();
+      var unicode = RULES.nameToUnicode(domain, new StringBuilder(), info).toString();
+      return info.hasErrors() ? domain : unicode;
+    }
+  }
+
+  /** The limit of DNS. */
+  private static final int DOMAIN_CHARS_MAX = 253;
+
   private EmailAddress() {}
 
   /** The given spelling of a lower-case address, followed by its other spellings. */
   public static List<String> spellings(String email) {
     var ascii = ascii(email);
-    int domainAt = ascii.lastIndexOf('@') + 1;
-    var unicode = ascii.substring(0, domainAt) + IDN.toUnicode(ascii.substring(domainAt));
-    return Stream.of(email, ascii, unicode).distinct().toList();
+    var domain = domainOf(ascii);
+    boolean converts =
+        domain.length() <= DOMAIN_CHARS_MAX && isAscii(domain) && domain.contains("xn--");
+    return Stream.of(email, ascii, converts ? withDomain(email, Domains.unicode(domain)) : email)
+        .distinct()
+        .toList();
   }
 
   /** The address with its domain in Punycode; unchanged if the domain has no exact equivalent. */
   public static String ascii(String email) {
-    int domainAt = email.lastIndexOf('@') + 1;
-    var domain = Normalizer.normalize(email.substring(domainAt), Normalizer.Form.NFC);
-    try {
-      var ascii = IDN.toASCII(domain);
-      // The JDK follows IDNA 2003, which turns "ß" into "ss": a domain that somebody else may own.
-      return IDN.toUnicode(ascii).equals(domain) ? email.substring(0, domainAt) + ascii : email;
-    } catch (IllegalArgumentException e) {
-      return email;
-    }
+    var domain = domainOf(email);
+    return isAscii(domain) ? email : withDomain(email, Domains.ascii(domain));
+  }
+
+  private static boolean isAscii(String text) {
+    return text.chars().allMatch(c -> c < 0x80);
+  }
+
+  private static String domainOf(String email) {
+    return email.substring(email.lastIndexOf('@') + 1);
+  }
+
+  private static String withDomain(String email, String domain) {
+    return email.substring(0, email.lastIndexOf('@') + 1) + domain;
   }
 }

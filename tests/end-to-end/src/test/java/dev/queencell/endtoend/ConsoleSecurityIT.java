@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 
 /** A person with two tenants and a second factor, and the removal of an admin who saw a link. */
 class ConsoleSecurityIT extends ConsoleFixture {
-  private static final String PERSON = "uta@müller.example";
-  private static final String MAILBOX = "uta@xn--mller-kva.example";
+  private static final String PERSON = "uta@größe.example";
+  private static final String MAILBOX = "uta@xn--gre-6ka8i.example";
 
   @Test
   void aPersonJoinsASecondTenantAndSignsInWithASecondFactor() throws Exception {
