@@ -19,6 +19,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.flywaydb.core.Flyway;
 import org.junit.jupiter.api.AfterAll;
@@ -40,6 +41,7 @@ class MigrationsIT {
   private static final String G = "g";
   private static final String KEPT = "kept";
   private static final String AGED = "aged";
+  private static final UUID ON_A_PLAN = new UUID(7, 7);
 
   @RegisterExtension static final TestDatabase FILLED = TestDatabase.empty();
   @RegisterExtension static final TestDatabase OLD = TestDatabase.empty();
@@ -129,7 +131,17 @@ class MigrationsIT {
     migrations(version).migrate();
     OLD.resetTo(STEPWISE);
     copyRows();
+    boolean hasDefault = OLD.number("SELECT count(to_regclass('queen.default_retentions'))") == 1;
+    if (hasDefault) {
+      OLD.rows(
+          "INSERT INTO queen.default_retentions VALUES ('%s', 777) RETURNING 1"
+              .formatted(ON_A_PLAN));
+    }
     try (var now = new EngineFixture(OLD, 1)) {
+      if (hasDefault) {
+        var made = now.engine.configure(ON_A_PLAN, KEPT, null, null, Json.object(), false);
+        assertEquals(777, made.options().completedRetentionSeconds(), "the plan's default");
+      }
       // The neighbour goes on where it was, and is checked at the end.
       now.neighbour = cell.neighbour.at(() -> now.engine);
       assertSame(now);
