@@ -17,7 +17,7 @@ class UnloadingTest {
   private static final int HISTORIES = 20;
 
   @ParameterizedTest
-  @EnumSource(names = {"UNLOADING", "RESTART"})
+  @EnumSource
   void aHistoryGetsTheSameResponsesListsAndGaugesWithAnInterruptionAfterEveryStep(
       ComparedHistory.Interruption interruption) {
     Seeds.run(

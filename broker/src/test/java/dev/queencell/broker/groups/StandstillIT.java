@@ -193,7 +193,15 @@ class StandstillIT {
       client.pop("q", "consumerGroup=g" + i);
     }
     client.push("q", "p", "a");
-    var page = pageWith(text -> text.contains("group=\"other\""));
+    // Unloaded tenants of other tests may be in "other" before these groups have a backlog.
+    var page =
+        pageWith(
+            text ->
+                text.contains("group=\"other\"")
+                    && text.lines()
+                            .filter(line -> line.startsWith("queencell_group_backlog"))
+                            .count()
+                        > 100);
     assertEquals(
         GroupCommands.ListedBacklogs.GROUPS_MAX + 1,
         page.lines().filter(line -> line.startsWith("queencell_group_backlog")).count());

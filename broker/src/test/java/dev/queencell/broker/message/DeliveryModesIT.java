@@ -15,6 +15,7 @@ import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.SkippingHost;
+import dev.queencell.broker.host.Host;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
@@ -425,7 +426,8 @@ class DeliveryModesIT {
     assertEquals(
         List.of(3, 1, 1),
         Stream.of("pending", "processing", "ready").map(key -> depth.get(key).intValue()).toList());
-    Await.until("only the leased message is in memory", () -> openMessages() == openBefore + 1);
+    long expected = Host.system().unloadsAtOnce() ? 0 : openBefore + 1;
+    Await.until("only the leased message is in memory", () -> openMessages() == expected);
   }
 
   private static long openMessages() {
