@@ -34,7 +34,7 @@ public record TenantSummary(
    *
    * @param backlog the sum over all groups, and over the queues that no group reads
    * @param dormantAtMicros from when all groups with a backlog count as dormant
-   * @param troubledGroups groups with messages that are due
+   * @param troubledGroups groups with messages that are due, or with any while they are paused
    */
   public record Lag(long backlog, long dormantAtMicros, long troubledGroups) {
     private Lag plus(Lag more) {

@@ -8,6 +8,7 @@ import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.host.Host;
 import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.WriterMemory;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.RunsAlone;
@@ -16,6 +17,7 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryType;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -29,7 +31,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a partition costs while it is idle, and with one leased message. */
+/** What a partition costs while it is idle, and with one leased message; and an unloaded tenant. */
 @Timeout(300)
 @RunsAlone
 class PartitionMemoryIT {
@@ -43,12 +45,16 @@ class PartitionMemoryIT {
 
   private static final int NOISE_BYTES = 2 << 20;
 
+  private static final int TENANTS = 2_000;
   private static final int BYTES_MAX = 512;
 
   /** Less than any partition takes, and far more than nothing. */
   private static final int BYTES_MIN = 128;
 
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
+
+  /** A start loads tenants with a backlog, which would disturb the other tests. */
+  @RegisterExtension static final TestDatabase CROWDED = BrokerDatabase.migrated();
 
   /** PostgreSQL would plan the read of each partition anew, which takes longer than the read. */
   @BeforeAll
@@ -159,6 +165,44 @@ class PartitionMemoryIT {
       assertTrue(
           perMessage >= BYTES_MIN && perMessage <= Limits.OPEN_MESSAGE_BYTES,
           perMessage + " bytes");
+    }
+  }
+
+  @Test
+  void anUnloadedTenantWithABacklogTakesAtMostAKibibyte() {
+    try (var cell = new EngineFixture(CROWDED, 1)) {
+      cell.neighbour.push("orders", "p");
+      cell.neighbour.pop("orders", "g");
+      // The first tenants fill the buffers and the copies of series, whose sizes are fixed.
+      addUnloadedTenants(cell);
+      long before = usedAfterCollection();
+      addUnloadedTenants(cell);
+      long perTenant = (usedAfterCollection() - before) / TENANTS;
+      System.out.printf("unloaded tenants: %d bytes each%n", perTenant);
+      assertTrue(perTenant <= 1_024, perTenant + " bytes");
+    }
+  }
+
+  private static void addUnloadedTenants(EngineFixture cell) {
+    var calls = cell.engine.calls();
+    var items = Collections.nCopies(2, new PushItem("orders", "p", null, null, Slice.utf8("1")));
+    for (int made = 0; made < TENANTS; made += 250) {
+      var tenants = Stream.generate(UUID::randomUUID).limit(250).toList();
+      var limits = "{\"plan\":\"free\",\"default_retention_seconds\":86400}";
+      tenants.forEach(tenant -> calls.admit(tenant, TenantLimits.parse(limits)));
+      tenants.stream()
+          .map(tenant -> cell.engine.startPush(tenant, items))
+          .toList()
+          .forEach(Answers::await);
+      tenants.stream()
+          .map(
+              tenant ->
+                  PopRequests.plain(
+                      tenant, "orders", null, null, null, "g", 1, 1, true, 0, 0, false, null))
+          .map(pop -> cell.engine.pop(pop).result())
+          .toList()
+          .forEach(Answers::await);
+      WriterMemory.unloadAll(calls, tenants);
     }
   }
 

@@ -92,6 +92,18 @@ class UnloadedTenantTest {
   }
 
   @Test
+  void aPausedGroupWithOnlyScheduledJobsHasItsSeriesAfterARestart() {
+    queue.configure("'delivery':'shared'").pushTo("p", 86_400, "later");
+    queue.pop(1);
+    queue.configure("'paused':{'pops':true}");
+    simulation.pass(Duration.ofSeconds(10));
+    unload();
+    simulation.restart();
+    assertEquals(
+        1, GroupCalls.listedBacklogs(simulation.engine().calls().term(), false).listed().size());
+  }
+
+  @Test
   void aConflatingGroupWaitsForTheWindowOfAMessageThatIsNotCached() {
     queue.configure("'windowBuffer':10").push("old");
     unload();

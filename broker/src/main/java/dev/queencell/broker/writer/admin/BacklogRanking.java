@@ -70,9 +70,10 @@ public final class BacklogRanking {
    */
   private final SeriesCopies<Count> unloadedGroups =
       new SeriesCopies<>(
-          count -> count.copy == null ? 1 : Math.max(1, count.copy.cursors().size()));
+          count -> count.copy == null ? 1 : Math.max(1, count.copy.cursors().size()), this::lane);
 
-  private final SeriesCopies<QueueDepth> unloadedDeadLetters = new SeriesCopies<>(_ -> 1);
+  private final SeriesCopies<QueueDepth> unloadedDeadLetters =
+      new SeriesCopies<>(_ -> 1, depth -> planOf(depth.tenant()));
 
   public BacklogRanking(
       OpenCommit commit, QueueDirectory directory, Tenants tenants, GroupStates states) {
@@ -265,13 +266,15 @@ public final class BacklogRanking {
     return new Lag(
         sum(counts.stream()),
         counts.stream().mapToLong(Count::dormantAtMicros).max().orElse(0),
-        counts.stream().filter(BacklogRanking::hasDueMessages).count());
+        counts.stream().filter(BacklogRanking::mayRaiseAlert).count());
   }
 
-  private static boolean hasDueMessages(Count count) {
-    return count.group != null
-        && count.messages
-            > count.group.cursors().stream().mapToLong(GroupCursor::waitingCount).sum();
+  private static boolean mayRaiseAlert(Count count) {
+    if (count.group == null) {
+      return false;
+    }
+    long waiting = count.group.cursors().stream().mapToLong(GroupCursor::waitingCount).sum();
+    return count.messages > waiting || count.group.queue.options.paused().pops();
   }
 
   private void count(Queue queue, long nowMicros, List<Count> into) {
@@ -310,7 +313,11 @@ public final class BacklogRanking {
   }
 
   private Lane lane(Count count) {
-    return new Lane(tenants.limits(count.queue.tenant()).plan(), count.consumer);
+    return new Lane(planOf(count.queue.tenant()), count.consumer);
+  }
+
+  private String planOf(UUID tenant) {
+    return tenants.limits(tenant).plan();
   }
 
   /**

@@ -3,31 +3,45 @@ package dev.queencell.broker.writer.admin;
 import dev.queencell.platform.share.Budget;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.SequencedMap;
+import java.util.SequencedSet;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
 /**
  * Copies from which the metrics page shows the series of unloaded tenants, so that an alert does
- * not end with an unloading. A tenant always gets one copy. Beyond that, tenants share a fixed
+ * not end with an unloading. A tenant gets one copy while it is among the last {@link
+ * #LANE_TENANTS_MAX} that left in its lane, such as its plan. Beyond that, tenants share a fixed
  * number of places as a {@link Budget}. Thread-safe.
  */
 final class SeriesCopies<T> {
   /** At some hundred bytes each. */
   private static final int PLACES = 5_000;
 
+  /** Four times the groups that the page shows; it prefers those that lost their consumer last. */
+  static final int LANE_TENANTS_MAX = 2_000;
+
   private final Budget<UUID> places = new Budget<>(PLACES);
   private final ToIntFunction<T> placesOf;
+  private final Function<T, ?> laneOf;
 
   /** Oldest first. */
   private final SequencedMap<UUID, Kept<T>> byTenant = new LinkedHashMap<>();
 
-  private record Kept<T>(List<T> copies, long untilMicros) {}
+  /** The tenants by the lane of their first copy; oldest first. */
+  private final Map<Object, SequencedSet<UUID>> lanes = new HashMap<>();
 
-  SeriesCopies(ToIntFunction<T> placesOf) {
+  private record Kept<T>(List<T> copies, Object lane, long untilMicros) {}
+
+  SeriesCopies(ToIntFunction<T> placesOf, Function<T, ?> laneOf) {
+    this.laneOf = laneOf;
     this.placesOf = placesOf;
   }
 
@@ -50,7 +64,13 @@ final class SeriesCopies<T> {
       }
     }
     if (!kept.isEmpty()) {
-      byTenant.put(tenant, new Kept<>(List.copyOf(kept), untilMicros));
+      Object lane = laneOf.apply(kept.getFirst());
+      byTenant.put(tenant, new Kept<>(List.copyOf(kept), lane, untilMicros));
+      var inLane = lanes.computeIfAbsent(lane, _ -> new LinkedHashSet<>());
+      inLane.add(tenant);
+      if (inLane.size() > LANE_TENANTS_MAX) {
+        remove(inLane.getFirst());
+      }
     }
     if (taken > 1) {
       places.take(tenant, taken - 1);
@@ -67,7 +87,10 @@ final class SeriesCopies<T> {
   }
 
   synchronized void remove(UUID tenant) {
-    byTenant.remove(tenant);
+    var kept = byTenant.remove(tenant);
+    if (kept != null) {
+      lanes.compute(kept.lane, (_, all) -> all.remove(tenant) && all.isEmpty() ? null : all);
+    }
     places.giveBack(tenant, places.held(tenant));
   }
 

@@ -8,6 +8,7 @@ import dev.queencell.broker.engine.Metering.QueueMinute;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.store.QueueCounts;
 import dev.queencell.broker.store.Rows.MinuteRow;
+import dev.queencell.broker.writer.state.TenantMeters.Count;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -60,8 +61,8 @@ public final class QueueMinutes {
     var counts = counts(queue);
     counts.add(QueueCount.PUSH_REQUESTS, 1);
     counts.add(QueueCount.PUSH_MESSAGES, messages);
-    queue.meters.pushRequests.increment();
-    queue.meters.pushMessages.add(messages);
+    queue.meters.add(Count.PUSH_REQUESTS, 1);
+    queue.meters.add(Count.PUSH_MESSAGES, messages);
   }
 
   /** Counts a pop from one partition; the lag is the age of its oldest message. */
@@ -72,7 +73,7 @@ public final class QueueMinutes {
     counts.add(QueueCount.POP_MESSAGES, messages);
     counts.add(QueueCount.LAG_MILLIS, lagMillis);
     counts.raise(QueueCount.LAG_MILLIS_MAX, lagMillis);
-    queue.meters.popMessages.add(messages);
+    queue.meters.add(Count.POP_MESSAGES, messages);
   }
 
   public void acked(Queue queue, int succeeded, int failed) {
@@ -80,14 +81,14 @@ public final class QueueMinutes {
     counts.add(QueueCount.ACK_REQUESTS, 1);
     counts.add(QueueCount.ACK_SUCCESS, succeeded);
     counts.add(QueueCount.ACK_FAILED, failed);
-    queue.meters.acksSucceeded.add(succeeded);
-    queue.meters.acksFailed.add(failed);
+    queue.meters.add(Count.ACKS_SUCCEEDED, succeeded);
+    queue.meters.add(Count.ACKS_FAILED, failed);
   }
 
   /** Counts messages that the acknowledgement of a later message has completed. */
   public void completedUnnamed(Queue queue, long messages) {
     add(queue, QueueCount.ACK_SUCCESS, messages);
-    queue.meters.acksSucceeded.add(messages);
+    queue.meters.add(Count.ACKS_SUCCEEDED, messages);
     counters.ackMessages.add(messages);
   }
 
@@ -104,7 +105,7 @@ public final class QueueMinutes {
 
   public void deadLettered(Queue queue) {
     add(queue, QueueCount.DEAD_LETTERS, 1);
-    queue.meters.deadLetters.increment();
+    queue.meters.add(Count.DEAD_LETTERS, 1);
   }
 
   public void add(Queue queue, QueueCount what, long number) {

@@ -5,7 +5,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
  * Counters per tenant since the process started, over all terms, for the metrics pages. The first
@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.LongAdder;
  * memory is bounded, and no counter ever goes back. Thread-safe.
  */
 public final class TenantMeters {
-  /** Tenants with counters of their own, at about 300 bytes each. */
+  /** Tenants with counters of their own, at about 150 bytes each. */
   static final int TENANTS_MAX = 100_000;
 
   /** The label of the tenants that share one set of counters. */
@@ -22,23 +22,37 @@ public final class TenantMeters {
   private final Map<UUID, Counters> own = new ConcurrentHashMap<>();
   private final Counters other = new Counters();
 
+  enum Count {
+    PUSH_REQUESTS,
+    PUSH_MESSAGES,
+    POP_MESSAGES,
+    ACKS_SUCCEEDED,
+    ACKS_FAILED,
+    DEAD_LETTERS
+  }
+
   /** One tenant's counters. */
   static final class Counters {
-    final LongAdder pushRequests = new LongAdder();
-    final LongAdder pushMessages = new LongAdder();
-    final LongAdder popMessages = new LongAdder();
-    final LongAdder acksSucceeded = new LongAdder();
-    final LongAdder acksFailed = new LongAdder();
-    final LongAdder deadLetters = new LongAdder();
+    private final AtomicLongArray values = new AtomicLongArray(Count.values().length);
+
+    @SuppressWarnings("EnumOrdinal") // The array is never stored.
+    void add(Count count, long more) {
+      values.addAndGet(count.ordinal(), more);
+    }
+
+    @SuppressWarnings("EnumOrdinal") // As above.
+    private long get(Count count) {
+      return values.get(count.ordinal());
+    }
 
     Metering.TenantCounts read() {
       return new Metering.TenantCounts(
-          pushRequests.sum(),
-          pushMessages.sum(),
-          popMessages.sum(),
-          acksSucceeded.sum(),
-          acksFailed.sum(),
-          deadLetters.sum());
+          get(Count.PUSH_REQUESTS),
+          get(Count.PUSH_MESSAGES),
+          get(Count.POP_MESSAGES),
+          get(Count.ACKS_SUCCEEDED),
+          get(Count.ACKS_FAILED),
+          get(Count.DEAD_LETTERS));
     }
   }
 

@@ -30,6 +30,11 @@ import java.util.stream.Stream;
  * Only the writer's thread changes states and stores limits; all else is thread-safe.
  */
 public final class Tenants {
+  private static final int SHARED_LIMITS_MAX = 256;
+
+  /** Most tenants have the limits of one of a few plans, and share one object. */
+  private final Map<TenantLimits, TenantLimits> sharedLimits = new ConcurrentHashMap<>();
+
   private final Map<UUID, Tenant> byId = new ConcurrentHashMap<>();
 
   /** Least recently used first. */
@@ -39,7 +44,7 @@ public final class Tenants {
   public void load(Snapshot snapshot) throws SQLException {
     snapshot.traceSums().forEach(sum -> addTraceBytes(sum.tenant(), sum.bytes()));
     snapshot.movingTenants().forEach(row -> shut(row.tenant(), row.gone()));
-    // Most tenants have the limits of one of a few plans, and share one object.
+
     var parsed = new HashMap<String, TenantLimits>();
     for (var row : snapshot.limits()) {
       replaceLimits(row.tenant(), parsed.computeIfAbsent(row.json(), TenantLimits::parse));
@@ -191,7 +196,14 @@ public final class Tenants {
 
   /** Puts the limits that a request names in force. */
   public void nameLimits(UUID id, TenantLimits limits) {
-    change(id, tenant -> tenant.namedLimits = limits);
+    change(id, tenant -> tenant.namedLimits = shared(limits));
+  }
+
+  private TenantLimits shared(TenantLimits limits) {
+    if (sharedLimits.size() >= SHARED_LIMITS_MAX) {
+      sharedLimits.clear();
+    }
+    return sharedLimits.computeIfAbsent(limits, same -> same);
   }
 
   /** Notes the code of a tenant's plan, which a proxy also tells for tenants without requests. */
@@ -200,7 +212,7 @@ public final class Tenants {
         id,
         tenant -> {
           if (!tenant.limits().plan().equals(code)) {
-            tenant.namedLimits = tenant.limits().withPlan(code);
+            tenant.namedLimits = shared(tenant.limits().withPlan(code));
           }
         });
   }
