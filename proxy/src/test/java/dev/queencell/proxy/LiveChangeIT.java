@@ -145,9 +145,12 @@ class LiveChangeIT extends EdgeFixture {
       assertEquals(200, call("GET", "/api/v1/account").send().status());
     }
     try (var socket = call("GET", "/api/v1/account").open();
+        var atUnknownHost =
+            new EdgeClient(proxy.port()).get("/auth/login").host("unknown.queen.test").open();
         var _ = TenantState.start(DATABASE, port)) {
       var account = EdgeClient.read(socket.getInputStream(), "GET");
       assertEquals(200, account.status(), account::text);
+      assertEquals(200, EdgeClient.read(atUnknownHost.getInputStream(), "GET").status());
     }
   }
 

@@ -87,7 +87,7 @@ record FrontDoor(
     var query = request.getQueryString() == null ? "" : "?" + request.getQueryString();
     var target = prefix + request.getRequestURI() + query;
     try {
-      var headers = headers(ctx);
+      var headers = restart.retryLookUp(() -> headers(ctx));
       send(
           ctx,
           restart.retry(() -> state.carry(request.getMethod(), target, headers, body, TIMEOUT_MS)));

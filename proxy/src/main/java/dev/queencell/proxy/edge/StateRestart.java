@@ -41,6 +41,23 @@ final class StateRestart {
     }
   }
 
+  /**
+   * Retries a look-up after any failure, since it changes nothing. A service that has just started
+   * can exceed its time-out.
+   */
+  <T> T retryLookUp(Supplier<T> lookUp) {
+    long deadlineNanos = System.nanoTime() + RESTART_NANOS_MAX - state.outageNanos();
+    while (true) {
+      try {
+        return lookUp.get();
+      } catch (StateAwayException e) {
+        if (!backOff(deadlineNanos)) {
+          throw e;
+        }
+      }
+    }
+  }
+
   private static boolean isStopping(StateClient.Answer response) {
     return response.status() == 503 && response.json().path("code").asString("").equals("stopping");
   }
