@@ -90,6 +90,7 @@ final class Committer {
       addCheckpoint(nanoTime);
     }
     parts.commit.closeContents();
+    parts.directory.closePaging();
     parts.stage.await();
     var carried = List.copyOf(parts.commit.answers);
     parts.commit.answers.clear();

@@ -43,7 +43,7 @@ public record Appends(
 
   /** Whether a queue has reached its {@code maxSize}. */
   public boolean isFull(Queue queue) {
-    return !queue.size.hasRoom(clock);
+    return !queue.size.hasRoom(queue.options.maxSize(), clock::nanoTime);
   }
 
   public boolean isDiskFull(UUID tenant) {

@@ -188,6 +188,6 @@ public record PageOut(
     return group.consumers.awaitsAny()
         || (paged != null
             && (paged.wantsPage
-                || (paged.lastPagedIn != null && paged.lastPagedIn.partition == partition)));
+                || (group.lastPagedIn != null && group.lastPagedIn.partition == partition)));
   }
 }

@@ -62,7 +62,7 @@ public record Walks(
       if (paged.recountAfter() == null && paged.sums.backlogOf(group).messages() == 0) {
         own.backlogAfter = Position.END;
       }
-      if (own.wantsPage || (withSamples && own.lacksSample())) {
+      if (own.wantsPage || (withSamples && group.lacksSample())) {
         // The groups take turns.
         paged.groups.put(group, paged.groups.remove(group));
         pageIn.read(
@@ -83,7 +83,7 @@ public record Walks(
     for (var partition : page.partitions()) {
       if (partition.pendingFor(group) > 0) {
         pageIn.take(read, partition);
-        own.lastPagedIn = cursors.need(partition, group.name);
+        group.lastPagedIn = cursors.need(partition, group.name);
         own.foundNothing = false;
         if (!own.wantsPage) {
           own.backlogAfter = new Position(partition.writtenMicros(), partition.name);

@@ -66,6 +66,12 @@ public final class Group {
 
   public Partition firstUnread;
 
+  /**
+   * The cursor that was last paged in for the group's backlog, or null. It stays in memory while it
+   * lags, so that the lag has an age. The next page is due once it has had its turn.
+   */
+  public GroupCursor lastPagedIn;
+
   /** Cursors whose next segments are being read. */
   public int fetching;
 
@@ -213,6 +219,12 @@ public final class Group {
     var partition = cursor.partition;
     long since = cursor.head().sinceMicros();
     return since == 0 ? nextMicros.getOrDefault(partition.id, partition.oldestAtMicros) : since;
+  }
+
+  /** Whether the group has a paged-out backlog of which no partition is in memory. */
+  public boolean lacksSample() {
+    return !queue.pagedOut.backlogAfter(this).isEnd()
+        && (lastPagedIn == null || lastPagedIn.gone || !lastPagedIn.hasPending());
   }
 
   public boolean isQueueMode() {

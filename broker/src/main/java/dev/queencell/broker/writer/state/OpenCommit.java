@@ -152,8 +152,6 @@ public final class OpenCommit {
       rows.contents(partition.id, partition.contents());
     }
     contentsChanged.clear();
-    pagingChanged.forEach(queue -> rows.paging.states.add(PagingState.toRow(queue)));
-    pagingChanged.clear();
   }
 
   /** Marks a partition for the next checkpoint: its row lags its segments. */

@@ -40,18 +40,6 @@ public final class PagedGroup {
   /** The last page had no backlog, so the search may take long, and pops take what is ready. */
   public boolean foundNothing;
 
-  /**
-   * The cursor that was last paged in for the backlog, or null. It stays in memory while it lags,
-   * so that the lag has an age. The next page is due once it has had its turn.
-   */
-  public GroupCursor lastPagedIn;
-
-  /** Whether the group has a paged-out backlog of which no partition is in memory. */
-  public boolean lacksSample() {
-    return !backlogAfter.isEnd()
-        && (lastPagedIn == null || lastPagedIn.gone || !lastPagedIn.hasPending());
-  }
-
   void add(Placement next) {
     long sinceMicros = next.sinceMicros;
     if (next.kind == Placement.Kind.SEEK) {

@@ -371,7 +371,7 @@ public final class PagedOut {
       return paged != null;
     }
     boolean isDue =
-        lacksReady(group, partitions) || paged.lastPagedIn == null || !paged.lastPagedIn.inReady;
+        lacksReady(group, partitions) || group.lastPagedIn == null || !group.lastPagedIn.inReady;
     if (isDue
         && !paged.backlogAfter.isEnd()
         && !group.seeding

@@ -49,7 +49,7 @@ public final class Queue {
   public QueueOptions options;
 
   public final FilledPartitions filled = new FilledPartitions(this);
-  public final QueueSize size = new QueueSize(this);
+  public final QueueSize size = new QueueSize(this::pending);
   public final QueueCharge charge;
   public final IdlePartitions idle;
   public PagedOut pagedOut = PagedOut.NONE;
@@ -180,6 +180,11 @@ public final class Queue {
         ? 0
         : Math.max(0, partitionCount() - free)
             * (PARTITION_ROW_BYTES + (long) groups.size() * CURSOR_ROW_BYTES);
+  }
+
+  private long pending() {
+    return pagedOut.sums.backlog().messages()
+        + partitions.values().stream().mapToLong(Partition::pending).sum();
   }
 
   /** All partitions, in memory or paged out. */

@@ -484,6 +484,13 @@ public final class QueueDirectory {
     }
   }
 
+  /** Adds the changed {@link PagedOut} of each queue to a commit that closes. */
+  public void closePaging() {
+    commit.pagingChanged.forEach(
+        queue -> commit.rows().paging.states.add(PagingState.toRow(queue)));
+    commit.pagingChanged.clear();
+  }
+
   /** Has the pager look at a queue that has been loaded. */
   public void loaded(Queue queue) {
     if (queue.pagedOut.count() > 0 || queue.idle.isWorthReview()) {

@@ -1,5 +1,7 @@
 package dev.queencell.broker.writer.state;
 
+import java.util.function.LongSupplier;
+
 /**
  * Enforces {@code maxSize}: counts the messages behind each partition's slowest cursor, or all
  * stored ones where no group reads. Pushes raise the count, and nothing lowers it. At the limit the
@@ -10,28 +12,25 @@ public final class QueueSize {
   /** The pause between two recounts, in multiples of the last one's duration. */
   private static final long REST_FACTOR = 20;
 
-  private final Queue queue;
+  private final LongSupplier pending;
   private long atMost = Long.MAX_VALUE;
   private long nextCountNanos;
 
-  QueueSize(Queue queue) {
-    this.queue = queue;
+  QueueSize(LongSupplier pending) {
+    this.pending = pending;
   }
 
   /** Whether one more message may be taken. */
-  public boolean hasRoom(WriterClock clock) {
-    int limit = queue.options.maxSize();
+  public boolean hasRoom(int limit, LongSupplier nanoTime) {
     if (limit <= 0) {
       atMost = Long.MAX_VALUE;
       return true;
     }
     if (atMost >= limit) {
-      long now = clock.nanoTime();
+      long now = nanoTime.getAsLong();
       if (atMost == Long.MAX_VALUE || now - nextCountNanos >= 0) {
-        atMost =
-            queue.pagedOut.sums.backlog.messages()
-                + queue.partitions.values().stream().mapToLong(Partition::pending).sum();
-        long end = clock.nanoTime();
+        atMost = pending.getAsLong();
+        long end = nanoTime.getAsLong();
         nextCountNanos = end + REST_FACTOR * (end - now);
       }
     }
