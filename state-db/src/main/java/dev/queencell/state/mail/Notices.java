@@ -134,7 +134,7 @@ final class Notices {
         payload.path("to_operator").asBoolean(false)
             ? "run: tools/tenant.sh reopen " + slug
             : "an admin signs in to the console and chooses \"Reopen the tenant\". The operator can"
-                  + " do that too."
+                + " do that too."
                 + (dormant ? " Any request with one of its API keys also reopens it." : "");
     return new Mail(
         "%s is closed, and will be deleted on %s".formatted(slug, day),

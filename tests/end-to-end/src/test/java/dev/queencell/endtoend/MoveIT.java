@@ -176,8 +176,8 @@ class MoveIT {
     var load =
         cell.load(
             ("-mode cloud -target proxy -shared-queue -partitions 4 -consumers-per-tenant 2"
-                 + " -pop-wait -lease-time 120 -drain 60 -run-id load -rate 200 -duration 600 -url"
-                 + " %s -tenants-file %s -out %s")
+                    + " -pop-wait -lease-time 120 -drain 60 -run-id load -rate 200 -duration 600 -url"
+                    + " %s -tenants-file %s -out %s")
                 .formatted(cell.proxyUrl(), file, folder));
     cell.awaitPushes(load, MESSAGES_BETWEEN_MOVES);
     for (var to : List.of("right", "left", "right", "left")) {
