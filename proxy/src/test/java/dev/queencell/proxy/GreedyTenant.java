@@ -52,6 +52,10 @@ final class GreedyTenant implements AutoCloseable {
     this.witness = witness;
   }
 
+  TenantState.Tenant identity() {
+    return tenant;
+  }
+
   /** Sends a call that keeps as much as it can. */
   void hoard(Call call, SplittableRandom random) throws IOException {
     var _ = isServed(request(call, random.nextLong(), random, Mood.HOARDS));

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.api.route.Operation;
 import dev.queencell.api.route.Route.Billing;
+import dev.queencell.broker.store.TenantTable;
 import dev.queencell.platform.Json;
 import dev.queencell.proxy.GreedyCalls.Call;
 import dev.queencell.testsupport.Await;
@@ -14,6 +15,7 @@ import dev.queencell.testsupport.RunsAlone;
 import dev.queencell.testsupport.TestDatabase;
 import dev.queencell.testsupport.TestSeed;
 import java.io.IOException;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -23,11 +25,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * {@link GreedyTenant}s at a broker and a proxy with small heaps, which end at their first {@code
@@ -86,6 +90,10 @@ class GreedyTenantsIT {
   private final Map<String, String> lastRefusals = new TreeMap<>();
   private final Map<String, String> faults = new TreeMap<>();
   private final Map<Integer, Integer> statuses = new TreeMap<>();
+
+  /** The tenants of the last round. */
+  private final List<GreedyTenant> tenants = new ArrayList<>();
+
   private SmallCell cell;
   private EdgeClient client;
   private TenantState.Tenant modest;
@@ -135,12 +143,14 @@ class GreedyTenantsIT {
       }
       assertEveryCallGetsPastValidation();
       sendOddValues();
+      pauseAndReturn();
+      deleteTenants();
       System.out.printf("greedy tenants: answers by status %s%n", statuses);
       lastRefusals.keySet().removeAll(served);
       System.out.printf("greedy tenants: never served: %s%n", lastRefusals.keySet());
       assertEquals("", String.join("\n", faults.values()));
       assertEquals(List.of(), loggedErrors());
-    } catch (IOException | RuntimeException | AssertionError e) {
+    } catch (IOException | SQLException | RuntimeException | AssertionError e) {
       throw new AssertionError(
           "repeat with -Dqueencell.seed=%d: %s%n%s%n%s"
               .formatted(seed, e, faults.values(), cell.lastWords()),
@@ -151,7 +161,7 @@ class GreedyTenantsIT {
   /** New tenants fill their plans, and then draw every call once, all in a mixed order. */
   private void runRound(int tenantCount, int hoardings) throws IOException {
     record Turn(GreedyTenant tenant, Call call) {}
-    var tenants = new ArrayList<GreedyTenant>();
+    tenants.clear();
     var turns = new ArrayList<Turn>();
     for (int i = 0; i < tenantCount; i++) {
       var tenant = new GreedyTenant(calls, client, newTenant(), this::saw);
@@ -170,6 +180,104 @@ class GreedyTenantsIT {
     for (var tenant : tenants) {
       tenant.close();
     }
+  }
+
+  /** The tenants keep their leases while they are unloaded, and then come back to delete. */
+  private void pauseAndReturn() throws IOException {
+    var acks = tenants.stream().map(tenant -> takeLongLease(tenant.identity())).toList();
+    crowdOut();
+    for (int i = 0; i < tenants.size(); i++) {
+      try (var tenant = tenants.get(i)) {
+        var acked = post(tenant.identity(), "ack", acks.get(i));
+        assertTrue(acked.text().contains("\"success\":true"), acked::text);
+        for (var call : calls.all().stream().filter(Call::destroys).toList()) {
+          tenant.send(call, random.split());
+        }
+      }
+      modestTenantIsServed();
+    }
+  }
+
+  /** Leases one more message than the tenant's plan has room for; returns its acknowledgement. */
+  private String takeLongLease(TenantState.Tenant tenant) {
+    cell.bench.state.overrides(tenant, "{}");
+    Await.value(
+        "the limits are lifted",
+        () -> post(tenant, "configure", "{'queue':'held','options':{'leaseTime':3600}}"),
+        answer -> answer.status() == 200);
+    Await.value(
+        "a push is stored",
+        () -> post(tenant, "push", "{'items':[{'queue':'held','payload':1}]}"),
+        answer -> answer.status() == 201);
+    var pop = client.get("/api/v1/pop/queue/held").host(tenant.host()).key(tenant.key());
+    var message =
+        Await.value("a pop is served", pop::send, answer -> answer.status() == 200)
+            .json()
+            .at("/messages/0");
+    cell.bench.state.overrides(tenant, limits);
+    return ((ObjectNode) message)
+        .retain("transactionId", "partitionId", "leaseId")
+        .put("status", "completed")
+        .toString();
+  }
+
+  /** Fills the broker's memory until each of the tenants has been unloaded. */
+  private void crowdOut() {
+    var crowd = cell.bench.state.tenant("bench");
+    var loaded = new HashSet<String>();
+    tenants.forEach(tenant -> loaded.add(tenant.identity().brokerTenantUuid()));
+    var item = "{'queue':'q','partition':'%0200d','payload':1}";
+    Await.until(
+        "the silent tenants are unloaded",
+        CALM_DEADLINE,
+        () -> {
+          var pushed =
+              post(
+                  crowd,
+                  "push",
+                  random
+                      .longs(500)
+                      .mapToObj(item::formatted)
+                      .collect(Collectors.joining(",", "{'items':[", "]}")));
+          assertTrue(Set.of(201, 503, 507).contains(pushed.status()), pushed::text);
+          modestTenantIsServed();
+          MESSAGES.rows("SELECT tenant FROM queen.absent_tenants").forEach(loaded::remove);
+          return loaded.isEmpty();
+        });
+  }
+
+  /** Purges the tenants, and waits until no table has a row of theirs. */
+  private void deleteTenants() throws SQLException {
+    var deleted = tenants.stream().map(GreedyTenant::identity).toList();
+    deleted.forEach(tenant -> cell.bench.state.tenantStatus(tenant, "deleting"));
+    Await.until(
+        "the purges end",
+        CALM_DEADLINE,
+        () -> deleted.stream().filter(cell.bench.state::purge).count() == deleted.size());
+    var ids =
+        deleted.stream().map(TenantState.Tenant::brokerTenantUuid).collect(Collectors.joining(","));
+    try (var session = MESSAGES.connect()) {
+      for (var table : TenantTable.all(session)) {
+        var left =
+            switch (table.owner()) {
+              case TENANT -> "tenant = ANY ('{%s}')".formatted(ids);
+              case QUEUE -> "queue_id NOT IN (SELECT id FROM queen.queues)";
+              case PARTITION, UNKNOWN -> "partition_id NOT IN (SELECT id FROM queen.partitions)";
+            };
+        var count = "SELECT count(*) FROM queen.%s WHERE %s".formatted(table.name(), left);
+        Await.value(count, CALM_DEADLINE, () -> MESSAGES.number(count), rows -> rows == 0);
+      }
+    }
+    modestTenantIsServed();
+  }
+
+  private EdgeClient.Answer post(TenantState.Tenant tenant, String route, String json) {
+    return client
+        .post("/api/v1/" + route)
+        .host(tenant.host())
+        .key(tenant.key())
+        .body(json.replace('\'', '"'))
+        .send();
   }
 
   private List<Call> hoardingCalls() {
