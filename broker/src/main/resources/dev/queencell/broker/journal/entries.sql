@@ -20,7 +20,7 @@ LIMIT ?
 
 -- name: partitions_of_timers
 -- A range of the primary key. Yields JSON strings, cut out as text: PostgreSQL's JSON types refuse some attributes.
-SELECT key, substring(attributes FROM '"partition":("(?:[^"\\]|\\.)*")') AS partition
+SELECT key, substring(attributes FROM '"partition":("([^"\\]|\\.)*")') AS partition
 FROM queen.entries
 WHERE tenant = ? AND kind = 'timer' AND space = ? AND key > ?
 ORDER BY key
