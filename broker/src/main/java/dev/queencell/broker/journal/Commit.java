@@ -137,6 +137,7 @@ public final class Commit {
         && loggedCursors.isEmpty()
         && entries.isEmpty()
         && paging.states.isEmpty()
+        && partitions.isEmpty()
         && isPlain();
   }
 
@@ -165,7 +166,6 @@ public final class Commit {
         && checkpointMicros == 0
         && clock == null
         && restoredCursors.isEmpty()
-        && cursorLogGoneFrom == 0
-        && partitions.isEmpty();
+        && cursorLogGoneFrom == 0;
   }
 }

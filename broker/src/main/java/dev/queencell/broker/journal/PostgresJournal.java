@@ -18,10 +18,10 @@ import java.util.Map;
 /**
  * Writes commits through one fenced session, one at a time.
  *
- * <p>The hot path is a single round trip: segments, entries, transaction keys and cursors go as one
- * compound statement, which PostgreSQL runs as one implicit transaction and commits at its end.
- * Every combination of parts is prepared once. Large commits go by binary COPY in an explicit
- * transaction, as does everything rare.
+ * <p>The hot path is a single round trip: segments, partitions, entries, transaction keys and
+ * cursors go as one compound statement, which PostgreSQL runs as one implicit transaction and
+ * commits at its end. Every combination of parts is prepared once. Large commits go by binary COPY
+ * in an explicit transaction, as does everything rare.
  */
 final class PostgresJournal implements Journal {
   private static final Statements SQL = Statements.beside(PostgresJournal.class);
@@ -110,6 +110,9 @@ final class PostgresJournal implements Journal {
   /** The statements of the hot path that follow the segments. */
   private List<Part> hotParts(Commit commit) {
     var parts = new ArrayList<Part>();
+    if (!commit.partitions.isEmpty()) {
+      parts.add(Part.partitions(commit.partitions));
+    }
     commit.entries.addTo(parts, generations);
     if (!commit.hashes.isEmpty()) {
       parts.add(Part.hashes(commit.hashes));
@@ -183,9 +186,7 @@ final class PostgresJournal implements Journal {
     delete(tx, "delete_queues", commit.deletedQueues);
     delete(tx, "delete_groups", commit.deletedGroups);
     RareRows.write(tx, commit);
-    if (!commit.partitions.isEmpty()) {
-      Part.partitions(commit.partitions).write(tx);
-    }
+
     if (!commit.segments.isEmpty()) {
       SegmentCopy.write(connection, statements.named("copy_segments"), commit.segments);
     }
