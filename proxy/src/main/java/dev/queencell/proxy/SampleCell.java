@@ -49,6 +49,7 @@ final class SampleCell implements AsyncRoutes<AsyncExchange> {
         "/api/edge/clusters/*", ctx -> ctx.result(json(CLUSTER.replace("HOST", ctx.host()))));
     routes.get("/api/edge/keys/*", ctx -> ctx.result(json(KEY)));
 
+    routes.get("/api/v1/resources/*", ctx -> ctx.result("{}"));
     routes.post("/*", ctx -> ctx.result("{}"));
   }
 
