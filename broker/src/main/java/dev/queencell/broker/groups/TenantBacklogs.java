@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.LongFunction;
+import java.util.function.ToLongFunction;
 
 /**
  * {@code GET /api/v1/system/backlogs}: the backlog, dead letters and groups in trouble of every
@@ -74,7 +75,7 @@ public record TenantBacklogs(WriterCalls calls, LongFunction<Map<UUID, Long>> la
 
   private static Sum sum(Term term, UUID tenant, TenantSummary unloaded) {
     return GroupCalls.copiedBacklog(term, tenant, unloaded)
-        .map(TenantBacklogs::sum)
+        .map(copy -> sum(copy, _ -> unloaded.lag().backlog()))
         .orElseGet(() -> estimate(tenant, unloaded));
   }
 
@@ -93,11 +94,18 @@ public record TenantBacklogs(WriterCalls calls, LongFunction<Map<UUID, Long>> la
   }
 
   private static Sum sum(GroupCommands.QueueBacklog queue) {
+    return sum(
+        queue,
+        groups ->
+            groups.isEmpty() ? queue.messages() : groups.stream().mapToLong(GroupView::lag).sum());
+  }
+
+  private static Sum sum(
+      GroupCommands.QueueBacklog queue, ToLongFunction<List<GroupView>> backlogOf) {
     var groups = queue.groups().stream().map(GroupView::new).toList();
     long troubled = groups.stream().filter(GroupView::isInTrouble).count();
     boolean unattended = groups.stream().anyMatch(group -> group.lag() > 0 && !group.hasConsumer());
-    long ofAllGroups =
-        groups.isEmpty() ? queue.messages() : groups.stream().mapToLong(GroupView::lag).sum();
+    long ofAllGroups = backlogOf.applyAsLong(groups);
     return new Sum(
         queue.tenant(),
         queue.messages(),
