@@ -19,7 +19,8 @@ class QueenClientTest {
        "messages":[{"id":"m1","transactionId":"t\\"1","traceId":null,"data": {"a": [1,2]} ,
        "producerSub":null,"createdAt":"2026-01-01T00:00:00.000001Z","partitionId":"pid",
        "partition":"p0","leaseId":"L1","consumerGroup":"g","deliveryAttempt":2}],
-       "partitionsClaimed":1}""";
+       "partitionsClaimed":1}\
+      """;
 
   private static byte[] utf8(String text) {
     return text.getBytes(StandardCharsets.UTF_8);
@@ -30,7 +31,8 @@ class QueenClientTest {
     var rows =
         """
         [{"index":0,"message_id":"m0","transaction_id":"x","queueName":"q","status":"queued"},
-         {"index":1,"message_id":"m1","transaction_id":"y","queueName":"q","status":"duplicate"}]""";
+         {"index":1,"message_id":"m1","transaction_id":"y","queueName":"q","status":"duplicate"}]\
+        """;
     try (var server = new ScriptedServer(_ -> Reply.json(201, rows));
         var transport = new QueenTransport(server.url())) {
       var batch =
@@ -41,8 +43,8 @@ class QueenClientTest {
 
       assertEquals("POST /api/v1/push", server.seen().getFirst().line());
       assertEquals(
-          "{\"items\":[{\"queue\":\"q\\\"uote\",\"partition\":\"p\\u000a1\",\"transactionId\":\"tx\","
-              + "\"payload\":{\"a\": 1}},{\"queue\":\"q\",\"payload\":null}]}",
+          "{\"items\":[{\"queue\":\"q\\\"uote\",\"partition\":\"p\\u000a1\",\"transactionId\":\"tx\",\"payload\":{\"a\":"
+              + " 1}},{\"queue\":\"q\",\"payload\":null}]}",
           server.seen().getFirst().body());
       assertEquals(PushStatus.QUEUED, result.status(0));
       assertEquals(PushStatus.DUPLICATE, result.status(1));
@@ -255,7 +257,7 @@ class QueenClientTest {
               200,
               "{\"queues\":[{\"name\":\"q\",\"namespace\":\"ns\",\"task\":\"\",\"partitions\":2,"
                   + "\"messages\":{\"total\":9,\"pending\":4,\"processing\":0}}]}");
-      case "GET /api/v1/resources/queues/q" ->
+      case "GET /api/v1/resources/queues/q?partitionLimit=1" ->
           Reply.json(
               200,
               "{\"name\":\"q\",\"options\":{\"leaseTime\":9},\"partitions\":[{\"name\":\"p0\"}],"

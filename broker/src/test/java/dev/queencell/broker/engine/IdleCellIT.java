@@ -44,15 +44,7 @@ class IdleCellIT {
     try (var postgres = PostgresServer.disposable();
         var engine =
             OwnerEngine.open(
-                new EngineSetup(
-                        new Database(
-                            new DatabaseAddress(
-                                postgres.jdbcUrl("postgres"),
-                                PostgresServer.USER,
-                                postgres.password())),
-                        "http://127.0.0.1:1",
-                        1 << 20,
-                        1 << 20)
+                new EngineSetup(migrated(postgres), "http://127.0.0.1:1", 1 << 20, 1 << 20)
                     .with(host)
                     .config())) {
       Await.until("the engine owns", () -> engine.role() == Engine.Role.OWNER);
@@ -79,6 +71,20 @@ class IdleCellIT {
         assertTrue(share < CORE_SHARE_MAX, "share of a core: " + share);
       }
     }
+  }
+
+  /** Migrations leave dead rows in the catalog, which its first reader would prune, with WAL. */
+  private static Database migrated(PostgresServer postgres) throws SQLException {
+    var database =
+        new Database(
+            new DatabaseAddress(
+                postgres.jdbcUrl("postgres"), PostgresServer.USER, postgres.password()));
+    database.migrate();
+    try (var connection = postgres.dataSource("postgres").getConnection();
+        var statement = connection.createStatement()) {
+      statement.execute("VACUUM");
+    }
+    return database;
   }
 
   private static void fill(OwnerEngine engine) {

@@ -208,7 +208,7 @@ class MigrationsIT {
             to.prepareStatement(
                 "INSERT INTO queen.%1$s (%2$s) SELECT %2$s FROM jsonb_populate_record(NULL::queen.%1$s, ?::jsonb)"
                     .formatted(table, writableColumns(to, table)))) {
-      clear.execute("TRUNCATE queen." + table);
+      clear.execute("TRUNCATE queen." + table + " CASCADE");
       while (rows.next()) {
         write.setString(1, rows.getString(1));
         write.executeUpdate();

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.WireClient;
+import dev.queencell.broker.WireNeighbour;
+import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.Scope;
 import dev.queencell.broker.engine.SkippingHost;
 import dev.queencell.broker.owner.OwnerEngine;
@@ -19,6 +21,7 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -41,6 +44,8 @@ class PagedPartitionsIT {
   private static ApiFixture api;
 
   private final WireClient client = new WireClient(api, UUID.randomUUID());
+  private final WireNeighbour neighbour =
+      WireNeighbour.beside(api, "q", "order-1", PopRequest.QUEUE_MODE);
   private WireClient.Message first;
 
   @BeforeAll
@@ -53,6 +58,11 @@ class PagedPartitionsIT {
   static void close() {
     engine.close();
     api.close();
+  }
+
+  @AfterEach
+  void theNeighbourIsUntouched() {
+    neighbour.check(api);
   }
 
   @BeforeEach

@@ -9,6 +9,7 @@ import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Collections;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
@@ -45,14 +46,17 @@ class StaleStatisticsIT {
         "journal/write_entry_spaces",
         "journal/open_messages",
         "retention/retention_sweep",
-        "retention/reclaim_cursors",
-        "retention/reclaim_open_messages",
-        "retention/reclaim_hashes",
-        "retention/reclaim_keys"
+        "retention/reclaim_partition_rows cursors",
+        "retention/reclaim_partition_rows open_messages",
+        "retention/reclaim_partition_rows transaction_hashes_0",
+        "retention/reclaim_partition_rows transaction_keys_0"
       })
-  void aStatementThatJoinsABatchLooksEachRowUp(String name) throws SQLException {
+  void aStatementThatJoinsABatchLooksEachRowUp(String nameAndTable) throws SQLException {
+    var words = List.of(nameAndTable.split(" ", 2));
     var text =
-        Resources.text("/dev/queencell/broker/" + name + ".sql")
+        Resources.text("/dev/queencell/broker/" + words.getFirst() + ".sql")
+            .replace("%1$s", words.getLast())
+            .replaceAll("\\?\\d", "?")
             .replace("%1$d", "0")
             .replaceAll("\n-- name.*", ";")
             .replaceAll("--.*", "");
