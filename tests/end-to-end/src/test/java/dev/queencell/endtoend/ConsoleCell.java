@@ -105,9 +105,18 @@ final class ConsoleCell implements AutoCloseable {
     return new ConsoleCluster(this, slug);
   }
 
-  /** One session for each person, because an address may sign in only ten times a minute. */
+  /**
+   * One session for each person, because an address may sign in only ten times a minute. A session
+   * is renewed after a sign-in in the same browser has ended it.
+   */
   String session(String email) {
-    return sessions.computeIfAbsent(email, this::signIn);
+    return sessions.compute(
+        email, (_, known) -> known == null || hasEnded(known) ? signIn(email) : known);
+  }
+
+  private boolean hasEnded(String session) {
+    return send(request("/auth/me").header("Cookie", "queen_session=" + session)).statusCode()
+        == 401;
   }
 
   private String signIn(String email) {
