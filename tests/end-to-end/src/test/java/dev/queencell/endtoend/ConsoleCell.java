@@ -94,6 +94,7 @@ final class ConsoleCell implements AutoCloseable {
 
   /** An empty cluster without limits, on which the admin and the viewer have their roles. */
   ConsoleCluster newCluster() {
+    sessions.values().removeIf(this::hasEnded);
     var slug = "acme-" + ++clusters;
     control(
         "POST",
@@ -110,8 +111,7 @@ final class ConsoleCell implements AutoCloseable {
    * is renewed after a sign-in in the same browser has ended it.
    */
   String session(String email) {
-    return sessions.compute(
-        email, (_, known) -> known == null || hasEnded(known) ? signIn(email) : known);
+    return sessions.computeIfAbsent(email, this::signIn);
   }
 
   private boolean hasEnded(String session) {
