@@ -50,8 +50,7 @@ public final class ReplayWork extends WriterWork<Step> {
       job = job.ended(ReplayJob.State.FAILED, "the queue was deleted");
     } else if (letters.isEmpty()) {
       if (job.isRunning()) {
-        if (!capCheck.admit(
-            this, caps, List.of(new Destination(job.order().destination(), null)))) {
+        if (!capCheck.admit(this, caps, List.of(firstDestination(source, destination)))) {
           return;
         }
         directory.requireRoom(tenant, directory.bytesToMake(tenant, job.order().destination()));
@@ -75,6 +74,19 @@ public final class ReplayWork extends WriterWork<Step> {
       }
     }
     finish(new Step(job, waitsFor));
+  }
+
+  /**
+   * What a new job needs of the plan's caps: its queue, and a place for one more partition with
+   * work. For further places the job waits.
+   */
+  private Destination firstDestination(Queue source, Queue destination) {
+    var partitions =
+        source.partitions.values().stream()
+            .filter(one -> one.deadLetters > 0 && source != destination)
+            .map(one -> one.name)
+            .filter(name -> destination == null || !destination.hasWorkIn(name));
+    return new Destination(job.order().destination(), partitions.findAny().orElse(null));
   }
 
   /** Moves letters as far as the destination takes them; true when the job has advanced. */
