@@ -71,6 +71,8 @@ api() { curl -fsS -H "Authorization: Bearer $QUEEN_KEY" "$QUEEN_URL/$1" "${@:2}"
 # tutorial_worker COMMAND…
 tutorial_worker() {
   new_tenant
+  # The new worker empties the file only once it runs, and until then the last output would count.
+  : >printed
   "$@" >printed 2>&1 3>&- &
   WORKER=$!
   eventually 60 grep -q 'handling order 3' printed
