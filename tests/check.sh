@@ -15,7 +15,7 @@ need_programs git
 build package
 start_job whole-cell tests/whole-cell.sh
 mapfile -t classes < <(check_classes broker | grep -F "$SIMULATIONS" | selecting)
-start_java_job check-simulations broker "${classes[@]}"
+if ((${#classes[@]} > 0)); then start_java_job check-simulations broker "${classes[@]}"; fi
 for module in "${SLOW_MODULES[@]}" $(modules_but "${SLOW_MODULES[@]}"); do
   mapfile -t classes < <(check_classes "$module" | grep -vF "$SIMULATIONS" | selecting)
   if ((${#classes[@]} > 0)); then start_java_job "check-${module##*/}" "$module" "${classes[@]}"; fi
