@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Gives one queue of a running cell millions of finished partitions; prints the broker's live heap and a first push's time.
+"""Gives one queue millions of finished partitions; prints the broker's live heap and the time of a first push.
 
-Usage: tests/bench/entities.py [COUNT]    default 5000000; the cell is that of QUEENCELL_HOME, and jcmd must be on the PATH.
+Usage: tests/bench/entities.py [COUNT]    default 5000000; the cell is that of QUEENCELL_HOME. Needs jcmd.
 
 The script restarts the cell, and leaves its messages there: take a cell that you can purge.
 """
@@ -30,7 +30,9 @@ class Broker:
         self.connection = http.client.HTTPConnection("127.0.0.1", status["ports"]["broker"])
 
     def call(self, path: str, body: object = None) -> Any:
-        self.connection.request("POST" if body else "GET", "/api/v1/" + path, json.dumps(body).encode() if body else None)
+        self.connection.request(
+            "POST" if body else "GET", "/api/v1/" + path, json.dumps(body).encode() if body else None
+        )
         response = self.connection.getresponse()
         text = response.read()
         if response.status >= 300:
@@ -48,7 +50,8 @@ class Broker:
             self.push(numbers, "paid")
             left = len(numbers)
             while left > 0:
-                left -= len(self.call(f"pop/queue/orders?batch={BATCH}&partitions={BATCH}&autoAck=true").get("messages", []))
+                popped = self.call(f"pop/queue/orders?batch={BATCH}&partitions={BATCH}&autoAck=true")
+                left -= len(popped.get("messages", []))
 
     def live_heap_mb(self) -> float:
         return int(run("jcmd", str(self.process["pid"]), "GC.class_histogram").split()[-1]) / 1e6
@@ -61,14 +64,19 @@ def main(count: int) -> None:
         broker.handle(start, end)
         rate = (end - start) / (time.monotonic() - began)
         stored = broker.call("resources/queues/orders?partitionLimit=1")["totals"]["total"]
-        print(f"{end} partitions, {stored} messages stored, {rate:.0f} a second, live heap {broker.live_heap_mb():.1f} MB", flush=True)
+        print(
+            f"{end} partitions, {stored} messages, {rate:.0f}/s, live heap {broker.live_heap_mb():.1f} MB", flush=True
+        )
     for restart in range(RESTARTS):
         run(CELL, "down")
         run(CELL, "up", "--no-build")
         broker = Broker()
         began = time.monotonic()
         broker.push(range(restart, restart + 1), "shipped")
-        print(f"first push after a restart, to a finished partition: {(time.monotonic() - began) * 1000:.0f} ms", flush=True)
+        print(
+            f"first push after a restart, to a finished partition: {(time.monotonic() - began) * 1000:.0f} ms",
+            flush=True,
+        )
 
 
 if __name__ == "__main__":
