@@ -21,7 +21,7 @@ import java.util.random.RandomGenerator;
 
 /**
  * The producers and consumers of one tenant's queue in a {@link RandomHistory}. Their requests
- * overlap, and every answer goes into the {@link Ledger} of its group and partition.
+ * overlap, and every answer goes into the {@link DeliveryModel} of its group and partition.
  */
 final class RandomClients {
   private static final String QUEUE = "jobs";
@@ -31,7 +31,7 @@ final class RandomClients {
   private static final long LEASE_MS = LEASE_SECONDS * 1_000L;
 
   /** What a consumer holds of one partition. */
-  private record Batch(String group, Ledger ledger, List<Got> messages) {}
+  private record Batch(String group, DeliveryModel ledger, List<Got> messages) {}
 
   private final RandomHistory history;
   private final RandomGenerator random;
@@ -41,7 +41,7 @@ final class RandomClients {
   /** The tenant's bound of open messages. */
   private final int openMax;
 
-  private final Map<String, Ledger> ledgers = new HashMap<>();
+  private final Map<String, DeliveryModel> ledgers = new HashMap<>();
 
   /** By partition: the texts whose push was answered. */
   private final Map<String, Set<String>> stored = new LinkedHashMap<>();
@@ -59,13 +59,13 @@ final class RandomClients {
     var promises = configure();
     for (var partition : PARTITIONS) {
       stored.put(partition, new LinkedHashSet<>());
-      GROUPS.forEach(group -> ledgers.put(group + partition, new Ledger(promises)));
+      GROUPS.forEach(group -> ledgers.put(group + partition, new DeliveryModel(promises)));
     }
     // Retention keeps a message only for the groups that exist.
     GROUPS.forEach(group -> pop(group, null, 1, 0));
   }
 
-  private Ledger.Promises configure() {
+  private DeliveryModel.Promises configure() {
     var options =
         Json.object()
             .put("leaseTime", LEASE_SECONDS)
@@ -76,11 +76,11 @@ final class RandomClients {
     if (random.nextBoolean()) {
       options.put("retentionEnabled", true).put("completedRetentionSeconds", 3);
     }
-    var promises = new Ledger.Promises(true, 0, 0, 0);
+    var promises = new DeliveryModel.Promises(true, 0, 0, 0);
     if (!delivery.equals("span")) {
       int rateSeconds = 1 + random.nextInt(3);
       promises =
-          new Ledger.Promises(
+          new DeliveryModel.Promises(
               delivery.equals("ordered"),
               pick(List.of(0, 1, 3)),
               pick(List.of(0, 2, 5)),

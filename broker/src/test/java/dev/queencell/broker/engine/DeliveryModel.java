@@ -17,7 +17,7 @@ import java.util.TreeMap;
  * against. It knows only requests and answers, and takes an unanswered request as possibly done.
  * Times are in milliseconds.
  */
-final class Ledger {
+final class DeliveryModel {
   /** Leases are stored in whole milliseconds. */
   private static final long TOLERANCE_MS = 2;
 
@@ -48,7 +48,7 @@ final class Ledger {
   private final Map<String, Long> offsets = new HashMap<>();
   private final List<Delivery> deliveries = new ArrayList<>();
 
-  Ledger(Promises promises) {
+  DeliveryModel(Promises promises) {
     this.promises = promises;
   }
 
