@@ -75,7 +75,7 @@ record ShareMeters(Meters meters, WriterCalls calls) {
     meters.budget("listings", shares.listings::use);
     meters.budget("parked_pops", calls::parkedPops);
     meters.budget("load_waits", calls::waitingRequests);
-    budgetOfTerm("ledger_bytes", Term::ledger);
+    budgetOfTerm("ledger_bytes", Term::accounting);
     budgetOfTerm("open_messages", Term::openMessages);
     budgetOfTerm("ended_lease_bytes", Term::endedLeases);
     budgetOfTerm("cursor_log", Term::cursorLog);

@@ -245,8 +245,8 @@ class AbsentTenantsIT {
     client.push("jobs", "p", "a", "b");
     // The lease keeps the tenant in memory.
     var leased = client.pop("jobs", "batch=1&leaseSeconds=600").getFirst();
-    var ledger = cell.engine.calls().term().ledger();
-    long ballast = ledger.capacity() - ledger.capacity() / 100;
+    var accounting = cell.engine.calls().term().accounting();
+    long ballast = accounting.capacity() - accounting.capacity() / 100;
     var item = "{'queue':'jobs','partition':'%s','payload':1}";
     var fresh = item.formatted("new");
     var transaction = "{'operations':[{'type':'push','items':[" + fresh + "]}]}";

@@ -119,7 +119,7 @@ final class Committer {
     cacheBytes = parts.cache.bytes();
     partitionCount = parts.directory.partitionCount();
     pagedOutCount = parts.directory.pagedOutCount();
-    parts.shares.ledgerHolds(parts.ledger.use().used());
+    parts.shares.ledgerHolds(parts.accounting.use().used());
     parts.dedup.budget.trim();
     parts.entries.closed(parts.stage::whenDurable);
     parts.reader.start(parts.stage::whenDurable);

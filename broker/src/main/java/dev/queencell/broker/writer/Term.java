@@ -231,13 +231,13 @@ public final class Term {
   }
 
   /** The bytes that all tenants are charged. */
-  public BudgetUse ledger() {
-    return parts.ledger.use();
+  public BudgetUse accounting() {
+    return parts.accounting.use();
   }
 
   /** The ledger's bytes for cursors that don't exist yet. */
   public long prepaidBytes() {
-    return parts.ledger.prepaidBytes.get();
+    return parts.accounting.prepaidBytes.get();
   }
 
   /** The heap of the leases that are kept after their end. */

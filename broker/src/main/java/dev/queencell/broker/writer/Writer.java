@@ -80,7 +80,7 @@ final class Writer {
       } else {
         gather(waits);
         pass();
-        if (parts.eviction.review(parts.ledger.takeLack())) {
+        if (parts.eviction.review(parts.accounting.takeLack())) {
           committer.flush();
         }
         residency.loadNext(stage::whenDurable);

@@ -70,7 +70,7 @@ import dev.queencell.broker.writer.state.QueueMinutes;
 import dev.queencell.broker.writer.state.StorageQuota;
 import dev.queencell.broker.writer.state.TailCache;
 import dev.queencell.broker.writer.state.WriterClock;
-import dev.queencell.broker.writer.tenant.Ledger;
+import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import dev.queencell.broker.writer.tenant.Tenants;
 import java.sql.SQLException;
 import java.util.LinkedHashSet;
@@ -98,7 +98,7 @@ final class WriterParts {
   final CursorWrites cursorWrites;
   final Encryption encryption;
   final Tenants tenants;
-  final Ledger ledger;
+  final MemoryAccounting accounting;
   final QueueIndex queues = new QueueIndex();
 
   final QueueMinutes history;
@@ -160,7 +160,8 @@ final class WriterParts {
 
     counters = term.counters;
     tenants = term.tenants;
-    ledger = new Ledger(shares.heap.ledgerBytes(), id -> tenants.limits(id).capsPartitions());
+    accounting =
+        new MemoryAccounting(shares.heap.ledgerBytes(), id -> tenants.limits(id).capsPartitions());
     disk = term.disk;
     loadStepRows = host.loadStepRows();
     answers = shares.answers;
@@ -189,8 +190,8 @@ final class WriterParts {
     var deadLetters = new DeadLetterFiling(commit, encryption, directory, reader, history, appends);
     var errors = new RecentErrors(commit, history);
     ended = new EndedLeases(clock, shares.budget(Part.ENDED_LEASES));
-    leases = new Leases(clock, ledger, reader, history, deadLetters, ended);
-    LongSupplier openBytes = () -> shares.heap.openMessageBytes(ledger.openMessageBytes());
+    leases = new Leases(clock, accounting, reader, history, deadLetters, ended);
+    LongSupplier openBytes = () -> shares.heap.openMessageBytes(accounting.openMessageBytes());
     budget = new OpenBudget(clock, commit, disk::refuses, openBytes);
     var timeouts = new MessageTimeouts(clock, commit, reader, leases, history, deadLetters);
     cursors = new Cursors(commit, reader, budget, leases, timeouts);
@@ -212,7 +213,7 @@ final class WriterParts {
     unloader = newUnloader();
     residency = newResidency(() -> newReader(term, storage, config, new EngineCounters()));
     boolean atOnce = host.unloadsAtOnce() && !term.isScratch();
-    eviction = new Eviction(clock, commit, tenants, ledger, unloader, residency, atOnce);
+    eviction = new Eviction(clock, commit, tenants, accounting, unloader, residency, atOnce);
   }
 
   CapCheck capCheck() {
@@ -236,9 +237,9 @@ final class WriterParts {
   }
 
   private QueueDirectory newDirectory(HighestIds ids, Function<Group, Group.Consumers> consumers) {
-    var former = new FormerIds(clock, ledger);
+    var former = new FormerIds(clock, accounting);
     return new QueueDirectory(
-        queues, ids, tenants, ledger, former, commit, history, counters.tenants, consumers);
+        queues, ids, tenants, accounting, former, commit, history, counters.tenants, consumers);
   }
 
   private Entries newEntries(long epoch, StoredTime time, EngineConfig config) {
@@ -326,7 +327,8 @@ final class WriterParts {
   private Residency newResidency(Supplier<ColdReader> newReader) {
     Function<TenantRows, TenantLoader> build =
         rows -> new TenantLoader(directory, cursors, retention, clock, rows);
-    return new Residency(clock, commit, inbox, tenants, newReader, ledger::use, build, unloader);
+    return new Residency(
+        clock, commit, inbox, tenants, newReader, accounting::use, build, unloader);
   }
 
   private boolean beginTurn(UUID tenant, Shares shares) {

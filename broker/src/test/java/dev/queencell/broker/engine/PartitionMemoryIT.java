@@ -208,7 +208,7 @@ class PartitionMemoryIT {
 
   private record Weight(long heapBytes, long ledgerBytes) {
     static Weight of(EngineFixture cell) {
-      return new Weight(usedAfterCollection(), cell.engine.calls().term().ledger().used());
+      return new Weight(usedAfterCollection(), cell.engine.calls().term().accounting().used());
     }
 
     Weight less(Weight before) {

@@ -31,7 +31,7 @@ final class RandomClients {
   private static final long LEASE_MS = LEASE_SECONDS * 1_000L;
 
   /** What a consumer holds of one partition. */
-  private record Batch(String group, DeliveryModel ledger, List<Got> messages) {}
+  private record Batch(String group, DeliveryModel accounting, List<Got> messages) {}
 
   private final RandomHistory history;
   private final RandomGenerator random;
@@ -178,12 +178,12 @@ final class RandomClients {
     byPartition.forEach(
         (partition, got) -> {
           history.note(group + " " + got);
-          var ledger = ledgers.get(group + partition);
-          ledger.delivered(got, history.lastCommitMs(), LEASE_MS);
+          var accounting = ledgers.get(group + partition);
+          accounting.delivered(got, history.lastCommitMs(), LEASE_MS);
           if (undelivered) {
-            got.forEach(ledger::givenBack);
+            got.forEach(accounting::givenBack);
           } else {
-            batches.add(new Batch(group, ledger, got));
+            batches.add(new Batch(group, accounting, got));
           }
         });
     if (undelivered) {
@@ -211,7 +211,7 @@ final class RandomClients {
       var failures = List.of(AckStatus.FAILED, AckStatus.RETRY, AckStatus.DLQ);
       var last = random.nextInt(4) == 0 ? pick(failures) : AckStatus.COMPLETED;
       ack(
-          new Batch(batch.group(), batch.ledger(), messages),
+          new Batch(batch.group(), batch.accounting(), messages),
           1 + random.nextInt(messages.size()),
           last);
     }
@@ -221,7 +221,7 @@ final class RandomClients {
   private void ack(Batch batch, int count, AckStatus last) {
     var sent = batch.messages().subList(0, count);
     var rest = batch.messages().subList(count, batch.messages().size());
-    var ledger = batch.ledger();
+    var accounting = batch.accounting();
     boolean endsSpan = last != AckStatus.COMPLETED && delivery.equals("span");
     var ending =
         last == AckStatus.COMPLETED || last == AckStatus.DLQ ? sent : sent.subList(0, count - 1);
@@ -231,19 +231,19 @@ final class RandomClients {
           EngineFixture.item(
               got, items.size() == count - 1 ? last : AckStatus.COMPLETED, got.leaseId()));
     }
-    (endsSpan ? batch.messages() : sent).forEach(ledger::letGo);
-    ending.forEach(ledger::completing);
+    (endsSpan ? batch.messages() : sent).forEach(accounting::letGo);
+    ending.forEach(accounting::completing);
     history.call(
         () -> history.engine().startAck(tenant, batch.group(), items),
         outcomes -> {
           history.note(outcomes.toString());
           for (int i = 0; i < ending.size(); i++) {
             if (!AckOutcome.FLUSH_FAILED.equals(outcomes.get(i).error())) {
-              ledger.completed(ending.get(i), outcomes.get(i).success());
+              accounting.completed(ending.get(i), outcomes.get(i).success());
             }
           }
           if (!rest.isEmpty() && !endsSpan && outcomes.stream().allMatch(AckOutcome::success)) {
-            batches.add(new Batch(batch.group(), ledger, rest));
+            batches.add(new Batch(batch.group(), accounting, rest));
           }
         });
   }
@@ -260,8 +260,9 @@ final class RandomClients {
         Answers.await(history.engine().startExtend(tenant, first.leaseId(), LEASE_SECONDS))
             .renewed();
     assertFalse(
-        renewed == 0 && batch.ledger().holds(first, history.nowMs()), "a running lease was lost");
-    batch.messages().forEach(got -> batch.ledger().renewed(got, askedMs, LEASE_MS));
+        renewed == 0 && batch.accounting().holds(first, history.nowMs()),
+        "a running lease was lost");
+    batch.messages().forEach(got -> batch.accounting().renewed(got, askedMs, LEASE_MS));
   }
 
   /** Takes and completes what there is, with an engine that answers at once. */

@@ -136,7 +136,7 @@ final class Invariants {
       require(queue.charge.bytes() == queue.charge.recounted(), "a charge adds up", queue.key);
       bytes += queue.charge.bytes();
     }
-    require(bytes == writer.ledger.use().used(), "the ledger adds up", bytes);
+    require(bytes == writer.accounting.use().used(), "the ledger adds up", bytes);
   }
 
   /** Checks a writer that has no work, no read under way and no alarm that is due. */

@@ -439,7 +439,7 @@ class ResidencyTest {
     last.push("a", "b");
     last.ack(last.pop(1), AckStatus.DLQ);
     var before = figures(tenant);
-    long chargedBytes = term().parts.ledger.bytes(tenant);
+    long chargedBytes = term().parts.accounting.bytes(tenant);
 
     simulation.hold();
     simulation.unload(tenant);

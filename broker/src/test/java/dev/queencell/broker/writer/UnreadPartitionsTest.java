@@ -135,12 +135,13 @@ class UnreadPartitionsTest {
     var term = simulation.engine().calls().term();
     take("g", 1);
     push("a", "b");
-    long used = term.ledger().used();
+    long used = term.accounting().used();
     long reserved = term.prepaidBytes();
 
     take("g", 1);
 
-    assertEquals(List.of(used, reserved), List.of(term.ledger().used(), 2 * term.prepaidBytes()));
+    assertEquals(
+        List.of(used, reserved), List.of(term.accounting().used(), 2 * term.prepaidBytes()));
     assertTrue(reserved > 0);
     start("pinned", "a", 1, 0, null).join();
     assertEquals(0, term.prepaidBytes());
@@ -151,11 +152,11 @@ class UnreadPartitionsTest {
     var term = simulation.engine().calls().term();
     push(IntStream.range(0, 100).mapToObj(i -> "p" + i).toArray(String[]::new));
     take("first", 1);
-    long used = term.ledger().used();
+    long used = term.accounting().used();
 
     take("second", 1);
 
-    assertEquals(QueueCharge.GROUP_BYTES + "second".length(), term.ledger().used() - used);
+    assertEquals(QueueCharge.GROUP_BYTES + "second".length(), term.accounting().used() - used);
   }
 
   @Test

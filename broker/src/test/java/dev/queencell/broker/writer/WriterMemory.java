@@ -15,12 +15,12 @@ public final class WriterMemory {
 
   /** What the ledger holds for a tenant; does not load it. */
   public static long chargedBytes(WriterCalls calls, UUID tenant) {
-    return calls.onWriter(null, writer -> writer.ledger.bytes(tenant));
+    return calls.onWriter(null, writer -> writer.accounting.bytes(tenant));
   }
 
   /** Charges a tenant as if it had that much more in memory; less for a negative number. */
   public static void charge(WriterCalls calls, UUID tenant, long moreBytes) {
-    calls.tell(null, writer -> writer.ledger.charge(tenant, moreBytes));
+    calls.tell(null, writer -> writer.accounting.charge(tenant, moreBytes));
   }
 
   /**

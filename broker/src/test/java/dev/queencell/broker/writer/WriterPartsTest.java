@@ -29,7 +29,7 @@ import dev.queencell.broker.writer.intake.PushWork;
 import dev.queencell.broker.writer.state.Alarms;
 import dev.queencell.broker.writer.state.FormerIds;
 import dev.queencell.broker.writer.state.WriterClock;
-import dev.queencell.broker.writer.tenant.Ledger;
+import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import dev.queencell.testsupport.Await;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -50,8 +50,8 @@ class WriterPartsTest {
   void formerPartitionIdsLeaveMemorySevenDaysAfterTheirLastLoad() {
     var time = new VirtualClock(0, 1_000);
     var clock = new WriterClock(time, StoredTime.NONE);
-    var ledger = new Ledger(1 << 20, _ -> false);
-    var ids = new FormerIds(clock, ledger);
+    var accounting = new MemoryAccounting(1 << 20, _ -> false);
+    var ids = new FormerIds(clock, accounting);
     var tenant = new UUID(1, 1);
     var former = new PartitionId(1, 1);
     var table = new FormerIds.Table();
@@ -66,7 +66,7 @@ class WriterPartsTest {
     assertEquals(former, ids.present(new UUID(2, 2), former));
     clock.runDueAlarms(Duration.ofDays(8).toNanos());
     assertEquals(former, ids.present(tenant, former));
-    assertEquals(0, ledger.use().used());
+    assertEquals(0, accounting.use().used());
   }
 
   @Test

@@ -13,7 +13,7 @@ import dev.queencell.broker.writer.state.QueueMinutes;
 import dev.queencell.broker.writer.state.StateInput;
 import dev.queencell.broker.writer.state.StateOutput;
 import dev.queencell.broker.writer.state.WriterClock;
-import dev.queencell.broker.writer.tenant.Ledger;
+import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -40,7 +40,7 @@ public final class Leases {
   private static final int ID_BYTES = 120;
 
   private final WriterClock clock;
-  private final Ledger ledger;
+  private final MemoryAccounting accounting;
   private final ColdReader reader;
   private final QueueMinutes history;
   private final DeadLetterFiling deadLetters;
@@ -52,13 +52,13 @@ public final class Leases {
 
   public Leases(
       WriterClock clock,
-      Ledger ledger,
+      MemoryAccounting accounting,
       ColdReader reader,
       QueueMinutes history,
       DeadLetterFiling deadLetters,
       EndedLeases ended) {
     this.clock = clock;
-    this.ledger = ledger;
+    this.accounting = accounting;
     this.reader = reader;
     this.history = history;
     this.deadLetters = deadLetters;
@@ -233,7 +233,7 @@ public final class Leases {
       int bytes = ID_BYTES + (holder == null ? 0 : holder.heapBytes());
       covered = new Covered(new ArrayList<>(1), bytes);
       byId.put(leaseId, covered);
-      ledger.charge(cursor.tenant(), bytes);
+      accounting.charge(cursor.tenant(), bytes);
     }
     covered.cursors.add(cursor);
   }
@@ -241,12 +241,12 @@ public final class Leases {
   /** Undoes {@link #add}, when the lease holds none of the cursor's messages. */
   void remove(UUID leaseId, GroupCursor cursor) {
     var covered = byId.get(leaseId);
-    ledger.charge(covered.cursors.getFirst().tenant(), -covered.bytes);
+    accounting.charge(covered.cursors.getFirst().tenant(), -covered.bytes);
     covered.cursors.remove(cursor);
     if (covered.cursors.isEmpty()) {
       byId.remove(leaseId);
     } else {
-      ledger.charge(covered.cursors.getFirst().tenant(), covered.bytes);
+      accounting.charge(covered.cursors.getFirst().tenant(), covered.bytes);
     }
   }
 

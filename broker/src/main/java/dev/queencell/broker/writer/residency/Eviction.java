@@ -6,7 +6,7 @@ import dev.queencell.broker.writer.admin.Inventories.Size;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.WriterClock;
-import dev.queencell.broker.writer.tenant.Ledger;
+import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import dev.queencell.broker.writer.tenant.Tenant;
 import dev.queencell.broker.writer.tenant.Tenants;
 import dev.queencell.platform.Json;
@@ -71,7 +71,7 @@ public final class Eviction {
   private final WriterClock clock;
   private final OpenCommit commit;
   private final Tenants tenants;
-  private final Ledger ledger;
+  private final MemoryAccounting accounting;
   private final TenantUnloader unloader;
   private final Residency residency;
 
@@ -93,7 +93,7 @@ public final class Eviction {
       WriterClock clock,
       OpenCommit commit,
       Tenants tenants,
-      Ledger ledger,
+      MemoryAccounting accounting,
       TenantUnloader unloader,
       Residency residency,
       boolean atOnce) {
@@ -101,7 +101,7 @@ public final class Eviction {
     this.clock = clock;
     this.commit = commit;
     this.tenants = tenants;
-    this.ledger = ledger;
+    this.accounting = accounting;
     this.unloader = unloader;
     this.residency = residency;
   }
@@ -125,14 +125,14 @@ public final class Eviction {
     if (atOnce && leaving.isEmpty() && unloadIdle(now)) {
       return true;
     }
-    boolean isUrgent = lacked || (ledger.isExceeded() && !wasExceeded);
-    wasExceeded = ledger.isExceeded();
+    boolean isUrgent = lacked || (accounting.isExceeded() && !wasExceeded);
+    wasExceeded = accounting.isExceeded();
     if (now < reviewAtMicros && !isUrgent) {
       return false;
     }
     var use = residency.demand();
     if (lacked) {
-      use = new BudgetUse(use.used() + ledger.lackingPotentialBytes(), use.capacity());
+      use = new BudgetUse(use.used() + accounting.lackingPotentialBytes(), use.capacity());
     }
     if (use.used() <= KEPT * use.capacity() && leaving.isEmpty() && draining == null) {
       return false;
@@ -166,7 +166,7 @@ public final class Eviction {
         continue;
       }
       var tenant = resident.id;
-      long bytes = ledger.bytes(tenant);
+      long bytes = accounting.bytes(tenant);
       boolean isInTheWay = wantsRoom || (use.used() >= use.capacity() && residency.isAwaited());
       boolean isEarly = silence < bytes * SILENCE_MICROS_PER_BYTE || now < resident.dueUntilMicros;
       if ((isEarly && !isInTheWay) || (now < resident.staysUntilMicros && !isShort(use))) {
@@ -211,16 +211,16 @@ public final class Eviction {
   }
 
   private Tenant largestInTheWay(long now) {
-    long bytesMin = ledger.isExceeded() ? 0 : residency.givesWayFromBytes();
+    long bytesMin = accounting.isExceeded() ? 0 : residency.givesWayFromBytes();
     if (bytesMin == Long.MAX_VALUE || (tenants.loaded().size() == 1 && !residency.isAwaited())) {
       return null;
     }
     var largest =
-        tenants.loaded().stream().mapToLong(tenant -> ledger.bytes(tenant.id)).max().orElse(0);
+        tenants.loaded().stream().mapToLong(tenant -> accounting.bytes(tenant.id)).max().orElse(0);
     return tenants.loaded().stream()
         .filter(tenant -> now - tenant.loadedMicros >= TURN_MICROS)
-        .filter(tenant -> ledger.bytes(tenant.id) >= Math.max(bytesMin, largest / 2))
-        .max(Comparator.comparingLong(tenant -> ledger.bytes(tenant.id)))
+        .filter(tenant -> accounting.bytes(tenant.id) >= Math.max(bytesMin, largest / 2))
+        .max(Comparator.comparingLong(tenant -> accounting.bytes(tenant.id)))
         .orElse(null);
   }
 
@@ -250,7 +250,7 @@ public final class Eviction {
   public void saveForStop() {
     long bytesLeft = SAVED_AT_STOP_BYTES_MAX;
     for (var tenant : tenants.loaded().reversed()) {
-      long bytes = ledger.bytes(tenant.id);
+      long bytes = accounting.bytes(tenant.id);
       if (bytes <= bytesLeft && !unloader.isAtWork(tenant.id)) {
         bytesLeft -= bytes;
         unloader.save(unloader.nextQueues(tenant.id, Long.MAX_VALUE));

@@ -101,7 +101,7 @@ public final class Residency {
   private final Inbox inbox;
   private final Tenants tenants;
 
-  private final Supplier<BudgetUse> ledger;
+  private final Supplier<BudgetUse> accounting;
   private final Function<TenantRows, TenantLoader> newLoader;
   private final TenantUnloader unloader;
   private final Lane sharedLane;
@@ -153,7 +153,7 @@ public final class Residency {
       Inbox inbox,
       Tenants tenants,
       Supplier<ColdReader> newReader,
-      Supplier<BudgetUse> ledger,
+      Supplier<BudgetUse> accounting,
       Function<TenantRows, TenantLoader> newLoader,
       TenantUnloader unloader) {
     this.clock = clock;
@@ -161,7 +161,7 @@ public final class Residency {
     this.inbox = inbox;
     this.tenants = tenants;
 
-    this.ledger = ledger;
+    this.accounting = accounting;
     this.newLoader = newLoader;
     this.unloader = unloader;
     sharedLane = new Lane(newReader.get());
@@ -320,7 +320,7 @@ public final class Residency {
 
   /** The ledger's use, as if the largest tenant that waits for room were in memory. */
   BudgetUse demand() {
-    var use = ledger.get();
+    var use = accounting.get();
     return new BudgetUse(use.used() + lackingBytes, use.capacity());
   }
 
@@ -347,7 +347,7 @@ public final class Residency {
     if (wanted.isEmpty() && due.isEmpty()) {
       return;
     }
-    var use = ledger.get();
+    var use = accounting.get();
     long now = commit.nowMicros();
 
     if (sharedLane.batch.isEmpty()) {
@@ -573,7 +573,7 @@ public final class Residency {
   private void failed(Lane lane, Exception cause) {
     lane.batch.keySet().forEach(id -> tenants.become(id, State.UNLOADED, tenants.summary(id)));
     var tenant = lane.batch.keySet().iterator().next();
-    long mostBytes = (long) (ledger.get().capacity() * (1 - OVERDRAFT));
+    long mostBytes = (long) (accounting.get().capacity() * (1 - OVERDRAFT));
     if (lane.batch.size() > 1) {
       lane.batch.keySet().forEach(id -> tenants.find(id).loadsAlone = true);
     } else if (lane == sharedLane && cause instanceof TenantRows.TooLargeException) {

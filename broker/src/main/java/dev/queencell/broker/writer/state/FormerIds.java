@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.state;
 
 import dev.queencell.broker.engine.PartitionId;
-import dev.queencell.broker.writer.tenant.Ledger;
+import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.UUID;
@@ -17,7 +17,7 @@ public final class FormerIds {
   private static final long KEPT_NANOS = TimeUnit.DAYS.toNanos(7);
 
   private final WriterClock clock;
-  private final Ledger ledger;
+  private final MemoryAccounting accounting;
   private final Map<UUID, Kept> byTenant = new ConcurrentHashMap<>();
 
   /**
@@ -74,9 +74,9 @@ public final class FormerIds {
     }
   }
 
-  public FormerIds(WriterClock clock, Ledger ledger) {
+  public FormerIds(WriterClock clock, MemoryAccounting accounting) {
     this.clock = clock;
-    this.ledger = ledger;
+    this.accounting = accounting;
   }
 
   /** Keeps the ids of a tenant that is being loaded; null for none. */
@@ -86,7 +86,7 @@ public final class FormerIds {
     if (table == null) {
       before = byTenant.remove(tenant);
     } else {
-      ledger.charge(tenant, table.heapBytes());
+      accounting.charge(tenant, table.heapBytes());
       var expiry = clock.at(clock.nanoTime() + KEPT_NANOS, () -> load(tenant, null));
       before = byTenant.put(tenant, new Kept(table, expiry));
     }
@@ -102,7 +102,7 @@ public final class FormerIds {
   public void unload(UUID tenant) {
     var kept = byTenant.get(tenant);
     if (kept != null && kept.table != null) {
-      ledger.charge(tenant, -kept.table.heapBytes());
+      accounting.charge(tenant, -kept.table.heapBytes());
       byTenant.put(tenant, new Kept(null, kept.expiry));
     }
   }

@@ -319,7 +319,10 @@ public abstract class GroupCursor {
     return Long.MAX_VALUE;
   }
 
-  /** The heap of the cursor's span lease, open messages and rate log, for the {@link Ledger}. */
+  /**
+   * The heap of the cursor's span lease, open messages and rate log, for the {@link
+   * MemoryAccounting}.
+   */
   public abstract long heldBytes();
 
   public abstract Head head();

@@ -9,7 +9,7 @@ import dev.queencell.broker.store.QueueCounts;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Ring;
 import dev.queencell.broker.store.Rows.QueueRow;
-import dev.queencell.broker.writer.tenant.Ledger;
+import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
@@ -91,12 +91,17 @@ public final class Queue {
   final TenantMeters.Counters meters;
 
   /** Makes a queue without options; call {@link #change} before any other use. */
-  Queue(long id, Key key, TenantMeters.Counters meters, Ledger ledger, OpenCommit commit) {
+  Queue(
+      long id,
+      Key key,
+      TenantMeters.Counters meters,
+      MemoryAccounting accounting,
+      OpenCommit commit) {
     this.idle = new IdlePartitions(this, commit);
     this.id = id;
     this.key = key;
     this.meters = meters;
-    this.charge = new QueueCharge(this, ledger);
+    this.charge = new QueueCharge(this, accounting);
   }
 
   /** Sets the queue's options, and with them the table slots of its new rows. */

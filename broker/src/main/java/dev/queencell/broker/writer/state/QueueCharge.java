@@ -2,13 +2,13 @@ package dev.queencell.broker.writer.state;
 
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.SqsOptions;
-import dev.queencell.broker.writer.tenant.Ledger;
+import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import java.util.Map;
 
 /**
- * What a queue costs its tenant in the {@link Ledger}, with its partitions, groups, cursors and
- * what the cursors <em>hold</em>: span leases, open messages and rate logs. The constants are
- * estimates.
+ * What a queue costs its tenant in the {@link MemoryAccounting}, with its partitions, groups,
+ * cursors and what the cursors <em>hold</em>: span leases, open messages and rate logs. The
+ * constants are estimates.
  *
  * <p>A partition pays for its first cursor beforehand, and a queue for its first group. Further
  * cursors are charged when they are created, and are the tenant's potential heap until then. No
@@ -35,7 +35,7 @@ public final class QueueCharge {
   private static final int SQS_MOVE_BYTES = 250;
 
   private final Queue queue;
-  private final Ledger ledger;
+  private final MemoryAccounting accounting;
   private long describedBytes;
   private long nameBytes;
   private int cursorBytes;
@@ -51,9 +51,9 @@ public final class QueueCharge {
   private long potentialBytes;
   private boolean released;
 
-  QueueCharge(Queue queue, Ledger ledger) {
+  QueueCharge(Queue queue, MemoryAccounting accounting) {
     this.queue = queue;
-    this.ledger = ledger;
+    this.accounting = accounting;
   }
 
   /** What a new queue adds, with its first group. */
@@ -170,17 +170,17 @@ public final class QueueCharge {
   public boolean admitsLeases() {
     return heldBytes <= SPAN_LEASES_BYTES_MIN
         || !queue.options.leasesSpans()
-        || ledger.admitsOverdraft(1);
+        || accounting.admitsOverdraft(1);
   }
 
   /** Whether cursors may be created that no pop needs yet. */
   public boolean admitsSpareCursors() {
-    return !ledger.isExceeded();
+    return !accounting.isExceeded();
   }
 
-  /** See {@link Ledger#isShort}. */
+  /** See {@link MemoryAccounting#isShort}. */
   public boolean isMemoryShort() {
-    return ledger.isShort(queue.key.tenant());
+    return accounting.isShort(queue.key.tenant());
   }
 
   /** Refunds all, for a queue that leaves memory. Later changes of the queue don't count. */
@@ -196,7 +196,7 @@ public final class QueueCharge {
 
   /** The charge by a count of all that the queue has; equals {@link #bytes}. Slow. */
   public long recounted() {
-    var fresh = new QueueCharge(queue, new Ledger(0, _ -> false));
+    var fresh = new QueueCharge(queue, new MemoryAccounting(0, _ -> false));
     fresh.described();
     queue.partitions.values().forEach(partition -> fresh.count(partition, 1));
     queue.groups.values().forEach(group -> fresh.count(group, 1));
@@ -212,7 +212,7 @@ public final class QueueCharge {
     long chargedCursors = Math.max(queue.partitions.size(), cursors);
     long potential = released ? 0 : Math.max(0, possibleCursors(0) - chargedCursors) * cursorBytes;
     if (potential != potentialBytes) {
-      ledger.addPotential(queue.key.tenant(), potential - potentialBytes);
+      accounting.addPotential(queue.key.tenant(), potential - potentialBytes);
       potentialBytes = potential;
     }
     long bytes =
@@ -225,11 +225,11 @@ public final class QueueCharge {
                 + (long) queue.partitions.size() * PARTITION_BYTES
                 + chargedCursors * cursorBytes
                 + heldBytes;
-    ledger.charge(queue.key.tenant(), bytes - chargedBytes);
+    accounting.charge(queue.key.tenant(), bytes - chargedBytes);
     chargedBytes = bytes;
     long prepaid = released ? 0 : (chargedCursors - cursors) * cursorBytes;
     if (prepaid != prepaidBytes) {
-      ledger.prepaidBytes.addAndGet(prepaid - prepaidBytes);
+      accounting.prepaidBytes.addAndGet(prepaid - prepaidBytes);
       prepaidBytes = prepaid;
     }
   }

@@ -19,7 +19,7 @@ import dev.queencell.broker.store.Rows.PagingRow;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Timeline;
-import dev.queencell.broker.writer.tenant.Ledger;
+import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import dev.queencell.broker.writer.tenant.Tenant;
 import dev.queencell.broker.writer.tenant.Tenants;
 import java.util.Collection;
@@ -35,8 +35,8 @@ import java.util.stream.Stream;
 
 /**
  * The queues, with their partitions and groups, by name and number. What does not exist is created
- * here, in memory and in the open commit at once, and charged to the {@link Ledger}; the caller has
- * asked for the room.
+ * here, in memory and in the open commit at once, and charged to the {@link MemoryAccounting}; the
+ * caller has asked for the room.
  */
 public final class QueueDirectory {
   private static final QueueOptions IMPLICIT =
@@ -47,7 +47,7 @@ public final class QueueDirectory {
 
   public final FormerIds formerIds;
 
-  private final Ledger ledger;
+  private final MemoryAccounting accounting;
 
   private final QueueIndex all;
   private final OpenCommit commit;
@@ -74,7 +74,7 @@ public final class QueueDirectory {
       QueueIndex all,
       HighestIds ids,
       Tenants tenants,
-      Ledger ledger,
+      MemoryAccounting accounting,
       FormerIds formerIds,
       OpenCommit commit,
       QueueMinutes history,
@@ -82,7 +82,7 @@ public final class QueueDirectory {
       Function<Group, Group.Consumers> newConsumers) {
     this.all = all;
     this.tenants = tenants;
-    this.ledger = ledger;
+    this.accounting = accounting;
     this.formerIds = formerIds;
     this.commit = commit;
     this.history = history;
@@ -201,33 +201,36 @@ public final class QueueDirectory {
 
   /** Whether an item's partition exists, or the ledger has room for it and its queue. */
   public boolean admits(UUID tenant, PushItem item) {
-    return ledger.admits(tenant, bytesToAppend(tenant, List.of(item)));
+    return accounting.admits(tenant, bytesToAppend(tenant, List.of(item)));
   }
 
   /** The same for a spooled item, which may overdraw the ledger. */
   public boolean admitsSpooled(UUID tenant, PushItem item) {
     long bytes = bytesToAppend(tenant, List.of(item));
-    return bytes == 0 || ledger.admitsOverdraft(bytes + ledger.potentialBytes(tenant));
+    return bytes == 0 || accounting.admitsOverdraft(bytes + accounting.potentialBytes(tenant));
   }
 
   /** Whether the ledger lets a tenant grow by some bytes. */
   public boolean hasRoom(UUID tenant, long bytes) {
-    return ledger.admits(tenant, bytes);
+    return accounting.admits(tenant, bytes);
   }
 
-  /** Throws unless the ledger lets a tenant grow by some bytes, see {@link Ledger#require}. */
+  /**
+   * Throws unless the ledger lets a tenant grow by some bytes, see {@link
+   * MemoryAccounting#require}.
+   */
   public void requireRoom(UUID tenant, long bytes) {
-    ledger.require(tenant, bytes);
+    accounting.require(tenant, bytes);
   }
 
   /** What the ledger holds for a tenant. */
   public long chargedBytes(UUID tenant) {
-    return ledger.bytes(tenant);
+    return accounting.bytes(tenant);
   }
 
-  /** See {@link Ledger#isShort}. */
+  /** See {@link MemoryAccounting#isShort}. */
   public boolean isShortOfRoom(UUID tenant) {
-    return ledger.isShort(tenant);
+    return accounting.isShort(tenant);
   }
 
   /** Finds a queue, or creates it with the implicit lease time. */
@@ -329,7 +332,7 @@ public final class QueueDirectory {
       tenants.become(tenant, Tenant.State.LOADED, null);
       tenants.use(tenant, commit.nowMicros());
     }
-    return new Queue(id, new Queue.Key(tenant, name), meters.of(tenant), ledger, commit);
+    return new Queue(id, new Queue.Key(tenant, name), meters.of(tenant), accounting, commit);
   }
 
   /** Puts a queue's row, as it is now, into the open commit. */

@@ -10,7 +10,7 @@ import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.delivery.SpanCursor;
-import dev.queencell.broker.writer.tenant.Ledger;
+import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -35,7 +35,12 @@ class TailCacheTest {
 
   private static Partition ofNewTenant() {
     var queue =
-        new Queue(1, new Queue.Key(UUID.randomUUID(), "q"), null, new Ledger(0, _ -> false), null);
+        new Queue(
+            1,
+            new Queue.Key(UUID.randomUUID(), "q"),
+            null,
+            new MemoryAccounting(0, _ -> false),
+            null);
     return new Partition(queue, 1, "p", 0, Contents.NONE);
   }
 

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
 /** A full ledger refuses new queues, groups and partitions, and all that exists goes on. */
-class FullLedgerTest {
+class FullMemoryTest {
   private static final long LEDGER_BYTES = 125_000;
   private static final int NO_LIMIT = PlanHeaders.NO_LIMIT;
 
@@ -44,7 +44,7 @@ class FullLedgerTest {
   private final UUID tenant = new UUID(1, 1);
   private final SimulatedQueue jobs = new SimulatedQueue(simulation, tenant, "jobs");
 
-  FullLedgerTest() {
+  FullMemoryTest() {
     simulation.restartWithLedger(LEDGER_BYTES);
   }
 
@@ -83,10 +83,10 @@ class FullLedgerTest {
   }
 
   private void assertRefused(Executable call) {
-    long usedBytes = calls().term().ledger().used();
+    long usedBytes = calls().term().accounting().used();
     long refusals = calls().memoryRefusals();
     assertTrue(assertThrows(EngineUnavailableException.class, call).isForMemory());
-    assertEquals(usedBytes, calls().term().ledger().used());
+    assertEquals(usedBytes, calls().term().accounting().used());
     assertEquals(refusals + 1, calls().memoryRefusals());
   }
 
@@ -201,7 +201,7 @@ class FullLedgerTest {
 
     assertEquals(PushOutcome.Status.QUEUED, outcomes.getFirst().status());
     assertEquals(PushOutcome.MEMORY_FULL, outcomes.getLast().failure());
-    var use = calls().term().ledger();
+    var use = calls().term().accounting();
     assertEquals(1.1, (double) use.used() / use.capacity(), 0.01);
   }
 
@@ -213,7 +213,7 @@ class FullLedgerTest {
     other.push("a");
     var leases = new ArrayList<List<Received>>();
     var term = calls().term();
-    while (term.ledger().used() < 1.1 * term.ledger().capacity() && leases.size() < 19) {
+    while (term.accounting().used() < 1.1 * term.accounting().capacity() && leases.size() < 19) {
       leases.add(jobs.pop(texts.length));
     }
 
@@ -229,17 +229,17 @@ class FullLedgerTest {
     jobs.configure("'delivery':'shared','partitionRate':100,'partitionRateSeconds':16000");
     jobs.push(Collections.nCopies(11, "m").toArray(String[]::new));
     jobs.ack(jobs.pop(1), AckStatus.COMPLETED);
-    long withOneEntry = calls().term().ledger().used();
+    long withOneEntry = calls().term().accounting().used();
     for (int i = 0; i < 10; i++) {
       simulation.pass(Duration.ofSeconds(1_000));
       jobs.ack(jobs.pop(1), AckStatus.COMPLETED);
     }
 
     long expected = withOneEntry + 10L * 2 * Long.BYTES;
-    assertEquals(expected, calls().term().ledger().used());
+    assertEquals(expected, calls().term().accounting().used());
     simulation.restartWithLedger(LEDGER_BYTES);
     jobs.view();
-    assertEquals(expected, calls().term().ledger().used());
+    assertEquals(expected, calls().term().accounting().used());
   }
 
   @Test

@@ -25,7 +25,7 @@ import java.util.function.Predicate;
  *
  * <p>For the writer's thread; {@link #use} and {@link #openMessageBytes} for any thread.
  */
-public final class Ledger {
+public final class MemoryAccounting {
   private static final int RESERVE_PARTS = 32;
   private static final int OVERDRAFT_PARTS = 10;
 
@@ -50,7 +50,7 @@ public final class Ledger {
   /**
    * @param isCapped tells whether a tenant's plan caps its partitions
    */
-  public Ledger(long capacityBytes, Predicate<UUID> isCapped) {
+  public MemoryAccounting(long capacityBytes, Predicate<UUID> isCapped) {
     this.reserveBytes = capacityBytes / RESERVE_PARTS;
     this.budget = new Budget<>(capacityBytes - reserveBytes);
     this.isCapped = isCapped;
