@@ -9,7 +9,7 @@ import dev.queencell.platform.process.LastWords;
 import dev.queencell.platform.process.LogBound;
 import dev.queencell.platform.process.ServerHeapPlan;
 import dev.queencell.state.control.KeyRotation;
-import dev.queencell.state.control.Ledger;
+import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.edge.ChangeFeed;
 import dev.queencell.state.http.StateApi;
 import dev.queencell.state.incident.IncidentWatch;
@@ -56,39 +56,42 @@ public final class StateMain implements AutoCloseable {
   private StateMain(StateConfig config, Database database) {
     this.database = database;
     feed = new ChangeFeed(database, config.sqsPairs());
-    var ledger = new Ledger(database, feed::committed);
-    var quotas = new MonthlyQuotas(ledger, config.usage().warnPercent());
-    var sessions = new Sessions(ledger, config.sessions(), InstantSource.system());
-    var history = new CellHistory(config.history(), ledger);
+    var transactions = new TransactionRunner(database, feed::committed);
+    var quotas = new MonthlyQuotas(transactions, config.usage().warnPercent());
+    var sessions = new Sessions(transactions, config.sessions(), InstantSource.system());
+    var history = new CellHistory(config.history(), transactions);
     var points = new MeasuredPoints(config.points());
     var processes =
-        new CellProcesses(config.history(), config.home(), ledger, InstantSource.system());
+        new CellProcesses(config.history(), config.home(), transactions, InstantSource.system());
     var parts =
         new StateApi.Parts(
             feed, quotas, sessions, history, points, processes, config.sqsPairs(), config.links());
-    server = StateApi.start(config.access(), database, ledger, parts);
+    server = StateApi.start(config.access(), database, transactions, parts);
     Runnable addUp = () -> RollUp.run(database, config.usage().keepDays(), Interrupts::sleep);
     housekeeping
         .every("prune the change feed", 0, PRUNE_INTERVAL_MS, feed::prune)
         .every("check monthly quotas", 0, config.usage().rollUpMs(), quotas::judgeAll)
         .every(
-            "begin a month", 0, MONTH_INTERVAL_MS, () -> ledger.change(ChangeFeed::announceMonth))
-        .every("sweep old rows", 0, SWEEP_INTERVAL_MS, new Sweeps(ledger)::run);
-    watchLeavingTenants(ledger, config);
+            "begin a month",
+            0,
+            MONTH_INTERVAL_MS,
+            () -> transactions.change(ChangeFeed::announceMonth))
+        .every("sweep old rows", 0, SWEEP_INTERVAL_MS, new Sweeps(transactions)::run);
+    watchLeavingTenants(transactions, config);
     addingUp.every("add usage up", 0, config.usage().rollUpMs(), addUp);
-    var mailer = new Mailer(ledger, config.smtp(), config.links());
+    var mailer = new Mailer(transactions, config.smtp(), config.links());
     mailing.every("drop old mails", 0, SWEEP_INTERVAL_MS, mailer::giveUp);
     var due =
         new DueWork(
             database,
             feed,
-            expiring.onDemand("end rotated keys", () -> ledger.change(KeyRotation::expire)),
-            purging.onDemand("purge", new Purger(ledger)::run),
-            moving.onDemand("move clusters", new Mover(ledger)::run),
+            expiring.onDemand("end rotated keys", () -> transactions.change(KeyRotation::expire)),
+            purging.onDemand("purge", new Purger(transactions)::run),
+            moving.onDemand("move clusters", new Mover(transactions)::run),
             mailing.onDemand("send mail", mailer::run));
     looking.every("look for due work", 0, LOOK_INTERVAL_MS, due::look);
     if (config.incidentSeconds() > 0) {
-      var watch = new IncidentWatch(ledger, config.incidentSeconds());
+      var watch = new IncidentWatch(transactions, config.incidentSeconds());
       watching.every("look for incidents", watch.intervalMs(), watch.intervalMs(), watch::run);
     }
     if (config.history().cell() != null) {
@@ -98,13 +101,13 @@ public final class StateMain implements AutoCloseable {
     }
   }
 
-  private void watchLeavingTenants(Ledger ledger, StateConfig config) {
+  private void watchLeavingTenants(TransactionRunner transactions, StateConfig config) {
     // The first round waits, so that after an outage tenants and spooled usage come back before it.
     long roundMs = config.usage().rollUpMs();
     boolean mails = config.smtp().isPresent();
-    var closed = new ClosedTenants(ledger, mails);
+    var closed = new ClosedTenants(transactions, mails);
     housekeeping
-        .every("look for dormant tenants", roundMs, roundMs, new Dormancy(ledger, mails)::run)
+        .every("look for dormant tenants", roundMs, roundMs, new Dormancy(transactions, mails)::run)
         .every("delete closed tenants", roundMs, roundMs, closed::deleteDue)
         .every("reopen used tenants", REOPEN_INTERVAL_MS, REOPEN_INTERVAL_MS, closed::reopenUsed);
   }

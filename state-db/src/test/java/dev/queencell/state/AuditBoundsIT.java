@@ -16,7 +16,7 @@ class AuditBoundsIT extends FrontFixture {
   void aRowGoesAfterTwoYearsAndNoSooner() throws Exception {
     addActs(1, "729 days");
     addActs(1_500, "731 days");
-    state.withLedger(ledger -> new Sweeps(ledger).run());
+    state.withLedger(transactions -> new Sweeps(transactions).run());
     assertEquals(1, acts("made_up"));
     assertThrows(
         SQLException.class,

@@ -95,8 +95,8 @@ class ClosingIT extends FrontFixture {
 
   private String statusAfter(int days, boolean mails) throws Exception {
     state.age(days);
-    state.withLedger(ledger -> new Dormancy(ledger, mails).run());
-    state.withLedger(ledger -> new ClosedTenants(ledger, mails).deleteDue());
+    state.withLedger(transactions -> new Dormancy(transactions, mails).run());
+    state.withLedger(transactions -> new ClosedTenants(transactions, mails).deleteDue());
     return state.client().get("/api/cp/tenants/acme").text("status");
   }
 }

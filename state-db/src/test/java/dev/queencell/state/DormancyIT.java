@@ -129,7 +129,7 @@ class DormancyIT extends FrontFixture {
 
   private void pass(int days, boolean mails) throws Exception {
     state.age(days);
-    state.withLedger(ledger -> new Dormancy(ledger, mails).run());
+    state.withLedger(transactions -> new Dormancy(transactions, mails).run());
   }
 
   private String warned() throws Exception {

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.platform.Json;
-import dev.queencell.state.control.Ledger;
+import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.incident.IncidentWatch;
 import dev.queencell.state.incident.Incidents;
 import java.util.List;
@@ -17,14 +17,14 @@ import org.junit.jupiter.api.Test;
 
 /** When a cluster is checked for incidents, and which of them are mailed. */
 class IncidentsIT extends FrontFixture {
-  private Ledger ledger;
+  private TransactionRunner transactions;
   private IncidentWatch watch;
 
   @BeforeEach
   void watch() {
     state.takeBrokerAway();
-    state.withLedger(second -> ledger = second);
-    watch = new IncidentWatch(ledger, 300);
+    state.withLedger(second -> transactions = second);
+    watch = new IncidentWatch(transactions, 300);
   }
 
   @Test
@@ -98,7 +98,7 @@ class IncidentsIT extends FrontFixture {
                 name ->
                     Json.object().put("kind", "stalled_group").put("queue", "q").put("name", name))
             .toList();
-    ledger.change(tx -> Incidents.store(tx, check, found, null));
+    transactions.change(tx -> Incidents.store(tx, check, found, null));
     return state.count("SELECT notices FROM queen_proxy.incident_watches");
   }
 }

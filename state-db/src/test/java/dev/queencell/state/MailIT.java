@@ -140,7 +140,7 @@ class MailIT {
         .put("/api/cp/sign-up", "{\"mode\": \"off\", \"contact\": \"help@example.test\"}");
     state.override(acme, "{\"max_idle_days\": 30, \"max_dormant_days\": 7}");
     state.age(30);
-    state.withLedger(ledger -> new Dormancy(ledger, true).run());
+    state.withLedger(transactions -> new Dormancy(transactions, true).run());
     var day =
         state
             .client()
@@ -154,7 +154,7 @@ class MailIT {
     assertEquals("acme will be closed on " + day, mails[0].getSubject());
     state.age(7);
     List.of("admin", "viewer").forEach(role -> member(state, "acme", "demoted@acme.test", role));
-    state.withLedger(ledger -> new Dormancy(ledger, true).run());
+    state.withLedger(transactions -> new Dormancy(transactions, true).run());
     assertEquals(
         4,
         allMailed(state, server).length,
@@ -162,7 +162,7 @@ class MailIT {
     var toOperator = server.getReceivedMessagesForDomain("help@example.test")[0];
     assertTrue(toOperator.getContent().toString().contains("tools/tenant.sh reopen acme"));
     state.age(7);
-    state.withLedger(ledger -> new ClosedTenants(ledger, true).deleteDue());
+    state.withLedger(transactions -> new ClosedTenants(transactions, true).deleteDue());
     assertEquals("deleting", state.client().get("/api/cp/tenants/acme").text("status"));
   }
 

@@ -8,7 +8,7 @@ import dev.queencell.api.plan.ScheduledRuns;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.platform.sql.Statements;
-import dev.queencell.state.control.Ledger;
+import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.store.Database;
 import dev.queencell.state.usage.MonthlyQuotas;
 import dev.queencell.testsupport.LoggedErrors;
@@ -329,7 +329,7 @@ class MeteringIT {
 
   private static void judgeAll() {
     try (var database = open()) {
-      new MonthlyQuotas(new Ledger(database, _ -> {}), 80).judgeAll();
+      new MonthlyQuotas(new TransactionRunner(database, _ -> {}), 80).judgeAll();
     }
   }
 

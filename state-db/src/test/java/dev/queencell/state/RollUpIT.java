@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.sql.DatabaseAddress;
-import dev.queencell.state.control.Ledger;
+import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.purge.Sweeps;
 import dev.queencell.state.store.Database;
 import dev.queencell.state.usage.RollUp;
@@ -226,7 +226,7 @@ class RollUpIT {
   @Test
   void theSweepOfTheAuditAndItsTriggerReadTheSameClock() throws SQLException {
     clock.set(START.plus(1_000, DAYS));
-    new Sweeps(new Ledger(database, _ -> {})).run();
+    new Sweeps(new TransactionRunner(database, _ -> {})).run();
     assertEquals(0, state.count(ROWS + "operations WHERE action <> 'plan_assigned'"));
   }
 

@@ -2,7 +2,7 @@ package dev.queencell.state;
 
 import dev.queencell.platform.Json;
 import dev.queencell.platform.Settings;
-import dev.queencell.state.control.Ledger;
+import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.store.Database;
 import dev.queencell.testsupport.Ports;
 import dev.queencell.testsupport.TestDatabase;
@@ -198,11 +198,11 @@ final class RunningState implements AutoCloseable {
   }
 
   /** Runs a round of periodic work now, as a second service on the same database would. */
-  void withLedger(Consumer<Ledger> round) {
+  void withLedger(Consumer<TransactionRunner> round) {
     if (second == null) {
       second = Database.open(StateConfig.read(new Settings(environment)).database());
     }
-    round.accept(new Ledger(second, _ -> {}));
+    round.accept(new TransactionRunner(second, _ -> {}));
   }
 
   private void open() {

@@ -122,7 +122,8 @@ class SweepsIT extends FrontFixture {
         WHERE seq IN (SELECT seq FROM queen_proxy.changes ORDER BY seq LIMIT %d)\
         """
             .formatted(oldest));
-    state.withLedger(ledger -> ledger.change(tx -> tx.change("edge/prune_changes", 86_400.0)));
+    state.withLedger(
+        transactions -> transactions.change(tx -> tx.change("edge/prune_changes", 86_400.0)));
     return state.count("SELECT count(*) FROM queen_proxy.changes");
   }
 
@@ -152,6 +153,6 @@ class SweepsIT extends FrontFixture {
 
   private void pass(int days) throws Exception {
     state.age(days);
-    state.withLedger(ledger -> new Sweeps(ledger).run());
+    state.withLedger(transactions -> new Sweeps(transactions).run());
   }
 }

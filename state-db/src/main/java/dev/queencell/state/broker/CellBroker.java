@@ -6,9 +6,9 @@ import dev.queencell.state.broker.BrokerNamespace.Answer;
 import dev.queencell.state.control.Cells;
 import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.Clusters.Cluster;
-import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.control.Target;
+import dev.queencell.state.control.TransactionRunner;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -48,10 +48,10 @@ public final class CellBroker {
   private static final int QUEUES_BYTES_MAX = 16 * 1024 * 1024;
   private static final int ANSWER_BYTES_MAX = 2 * 1024 * 1024;
 
-  private final Ledger ledger;
+  private final TransactionRunner transactions;
 
-  public CellBroker(Ledger ledger) {
-    this.ledger = ledger;
+  public CellBroker(TransactionRunner transactions) {
+    this.transactions = transactions;
   }
 
   /** Asks about the whole cell. */
@@ -105,7 +105,7 @@ public final class CellBroker {
   public Answer set(String cell, String path, ObjectNode body) {
     var found = find(cell);
     var meta = Json.object().put("cell", found.slug()).put("body", body.toString());
-    ledger.change(tx -> tx.audit(Target.inCell("POST " + path), "broker_called", meta));
+    transactions.change(tx -> tx.audit(Target.inCell("POST " + path), "broker_called", meta));
     return call(found, found.brokerUrls(), "POST", path, Json.bytes(body));
   }
 
@@ -122,7 +122,8 @@ public final class CellBroker {
     cluster.requireStaying();
     var answer = callIn(cluster, "POST", "/api/v1/configure", body);
     if (answer.status() / 100 == 2) {
-      ledger.change(tx -> tx.audit(Target.in(cluster, queue), "queue_configured", Json.object()));
+      transactions.change(
+          tx -> tx.audit(Target.in(cluster, queue), "queue_configured", Json.object()));
     }
     return answer;
   }
@@ -134,7 +135,7 @@ public final class CellBroker {
   }
 
   private Cells.Cell find(String cell) {
-    return ledger.read(tx -> Cells.resolve(tx, cell));
+    return transactions.read(tx -> Cells.resolve(tx, cell));
   }
 
   private Answer callIn(Cluster cluster, String method, String path, byte[] body) {

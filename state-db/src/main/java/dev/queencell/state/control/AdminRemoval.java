@@ -47,7 +47,7 @@ public record AdminRemoval(List<String> revokedPasswords, List<ObjectNode> keys)
             ObjectNode.class,
             cluster.id(),
             creators(admin, revoked),
-            Ledger.ROWS_MAX));
+            TransactionRunner.ROWS_MAX));
   }
 
   /**
@@ -76,7 +76,7 @@ public record AdminRemoval(List<String> revokedPasswords, List<ObjectNode> keys)
             "keys/live_of_creators_anywhere",
             ObjectNode.class,
             creators(operator, revoked),
-            Ledger.ROWS_MAX));
+            TransactionRunner.ROWS_MAX));
   }
 
   private static void revoke(Mutation tx, Account account, Target target, Account seenBy)

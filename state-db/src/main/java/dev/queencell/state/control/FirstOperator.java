@@ -27,11 +27,12 @@ public final class FirstOperator {
    * @throws dev.queencell.platform.HttpProblem 409 when another tenant has the address or the
    *     cluster's slug
    */
-  public static Made<UUID> ensure(Ledger ledger, String email, String password, String cell) {
-    var known = ledger.read(tx -> Accounts.verified(tx, email)).filter(Account::hasPassword);
+  public static Made<UUID> ensure(
+      TransactionRunner transactions, String email, String password, String cell) {
+    var known = transactions.read(tx -> Accounts.verified(tx, email)).filter(Account::hasPassword);
     boolean unchanged = known.isPresent() && Users.matches(password, known.get().passwordHash());
     var hash = unchanged ? null : Users.hash(password);
-    return ledger.write(tx -> store(tx, email, hash, cell));
+    return transactions.write(tx -> store(tx, email, hash, cell));
   }
 
   private static Made<UUID> store(Mutation tx, String email, String hash, String cell)

@@ -62,12 +62,12 @@ public record LinkUse(
    * the address. A sign-in with that password would otherwise reach only the verified account. As
    * slow as a sign-in.
    */
-  public LinkUse withAccountsOf(Ledger ledger, String password) {
+  public LinkUse withAccountsOf(TransactionRunner transactions, String password) {
     if (!link.origin().verifies()) {
       return this;
     }
     var all = new HashSet<>(superseded);
-    ledger.read(tx -> Accounts.ofAddress(tx, link.email())).stream()
+    transactions.read(tx -> Accounts.ofAddress(tx, link.email())).stream()
         .filter(one -> !one.verified() && !one.equals(account) && !one.hasSecondFactor())
         .filter(one -> one.hasPassword() && Users.matches(password, one.passwordHash()))
         .forEach(all::add);

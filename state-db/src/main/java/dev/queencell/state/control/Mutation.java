@@ -13,7 +13,7 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * One change under way: its transaction, in which it writes its audit rows, and what the edge must
- * forget because of it, which {@link Ledger} writes last, just before the commit.
+ * forget because of it, which {@link TransactionRunner} writes last, just before the commit.
  */
 public final class Mutation extends Tx {
   /** Audit rows count in no quota, so a session in a loop must not write them without end. */

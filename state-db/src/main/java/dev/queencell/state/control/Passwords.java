@@ -44,14 +44,18 @@ public final class Passwords {
    * @throws dev.queencell.platform.HttpProblem 404 without such an account, 403
    */
   public static boolean set(
-      Ledger ledger, String email, String tenantSlug, String password, boolean bySession) {
+      TransactionRunner transactions,
+      String email,
+      String tenantSlug,
+      String password,
+      boolean bySession) {
     // Refuses before the comparison, which would let a session test guesses.
-    var known = ledger.write(tx -> account(tx, email, tenantSlug, bySession));
+    var known = transactions.write(tx -> account(tx, email, tenantSlug, bySession));
     if (known.hasPassword() && Users.matches(password, known.passwordHash())) {
       return false;
     }
     var hash = Users.hash(password);
-    ledger.change(
+    transactions.change(
         tx -> {
           var account = account(tx, email, tenantSlug, bySession);
           reset(tx, account, hash, Origin.ofOperator(tx.person()));

@@ -4,8 +4,8 @@ import dev.queencell.http.server.HttpServer;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import dev.queencell.state.broker.BrokerNamespace;
-import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Made;
+import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.session.CommonPasswords;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
@@ -36,7 +36,7 @@ final class Answers {
     return worded(
         ctx -> {
           UUID operator = ctx.attribute(OPERATOR);
-          var answer = Ledger.asOperator(operator, () -> answering.answer(ctx));
+          var answer = TransactionRunner.asOperator(operator, () -> answering.answer(ctx));
           if (answer instanceof BrokerNamespace.Answer(int status, byte[] body)) {
             HttpServer.json(ctx, status, body);
           } else {

@@ -4,7 +4,7 @@ import static dev.queencell.state.http.Answers.json;
 
 import dev.queencell.platform.sql.Tx;
 import dev.queencell.state.control.EmailAddress;
-import dev.queencell.state.control.Ledger;
+import dev.queencell.state.control.TransactionRunner;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.sql.SQLException;
@@ -23,7 +23,7 @@ import tools.jackson.databind.node.ObjectNode;
  * numbers are those of each cluster's invoice. {@code /api/cp/records} tells whom to bill, and
  * which terms they accepted.
  */
-record BillingRoutes(Ledger ledger) {
+record BillingRoutes(TransactionRunner transactions) {
   private static final int PAGE_ROWS = 200;
   private static final UUID BEFORE_ALL = new UUID(0, 0);
   private static final List<String> SUMS = List.of("reqs", "bytes_in", "bytes_out");
@@ -63,14 +63,14 @@ record BillingRoutes(Ledger ledger) {
     var after = Field.query(ctx, "after").uuid();
     int rows = Field.query(ctx, "rows").count(PAGE_ROWS, PAGE_ROWS);
     var clusters =
-        ledger.rows(
+        transactions.rows(
             "billing/clusters_of_month",
             month.atDay(1).toString(),
             after == null ? BEFORE_ALL : after,
             rows);
     var csv = new StringBuilder(after == null ? line(COLUMNS.stream()) : "");
     for (var cluster : clusters) {
-      var row = ledger.read(tx -> withUsage(tx, cluster, month));
+      var row = transactions.read(tx -> withUsage(tx, cluster, month));
       csv.append(
           line(COLUMNS.stream().map(name -> row.hasNonNull(name) ? row.get(name).asString() : "")));
     }
@@ -96,12 +96,13 @@ record BillingRoutes(Ledger ledger) {
             ? EmailAddress.spellings(wanted.email())
             : List.of(wanted.slug());
     var records =
-        ledger.rows(
+        transactions.rows(
             "billing/records",
             names,
-            Reports.tenantsOfAddress(ledger, names.getFirst()),
+            Reports.tenantsOfAddress(transactions, names.getFirst()),
             PAGE_ROWS);
-    records.forEach(row -> row.putPOJO("billing_contacts", ledger.read(tx -> contacts(tx, row))));
+    records.forEach(
+        row -> row.putPOJO("billing_contacts", transactions.read(tx -> contacts(tx, row))));
     return Answers.of("records", records);
   }
 

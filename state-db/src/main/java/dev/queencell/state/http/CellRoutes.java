@@ -1,11 +1,11 @@
 package dev.queencell.state.http;
 
-import static dev.queencell.state.control.Ledger.ROWS_MAX;
+import static dev.queencell.state.control.TransactionRunner.ROWS_MAX;
 import static dev.queencell.state.http.Answers.json;
 
 import dev.queencell.platform.Json;
 import dev.queencell.state.control.Cells;
-import dev.queencell.state.control.Ledger;
+import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.move.Moves;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** {@code /api/cp}: the cells with their brokers, and the moves of clusters between them. */
-record CellRoutes(Ledger ledger) {
+record CellRoutes(TransactionRunner transactions) {
 
   private static final List<String> CLASSES = List.of("shared", "dedicated");
   private static final long CAPACITY_MAX = 1_000_000;
@@ -23,7 +23,7 @@ record CellRoutes(Ledger ledger) {
   void addTo(RoutesConfig routes) {
     routes.post("/api/cp/cells", json(this::register));
     routes.get(
-        "/api/cp/cells", json(_ -> Answers.of("cells", ledger.rows("cells/list", ROWS_MAX))));
+        "/api/cp/cells", json(_ -> Answers.of("cells", transactions.rows("cells/list", ROWS_MAX))));
     routes.post("/api/cp/cells/{slug}/brokers", json(this::join));
     routes.post("/api/cp/clusters/{ref}/move", json(this::move));
     routes.get("/api/cp/clusters/{ref}/move", json(this::lastMove));
@@ -45,7 +45,7 @@ record CellRoutes(Ledger ledger) {
             body.optional("region").label(),
             body.optional("class").choice(CLASSES),
             body.optional("cell_secret").headerSecret());
-    return Answers.made(ledger.write(tx -> Cells.register(tx, wanted)));
+    return Answers.made(transactions.write(tx -> Cells.register(tx, wanted)));
   }
 
   private Object join(Context ctx) {
@@ -54,22 +54,22 @@ record CellRoutes(Ledger ledger) {
     var url = body.required("url").baseUrl();
     var owner = body.value().has("owner_url") ? body.required("owner_url").baseUrl() : null;
     var former = body.value().has("former_url") ? body.required("former_url").baseUrl() : null;
-    return ledger.write(tx -> Cells.join(tx, slug, url, owner, former));
+    return transactions.write(tx -> Cells.join(tx, slug, url, owner, former));
   }
 
   private Object move(Context ctx) {
     var body = Field.body(ctx);
-    var id = ClusterRoutes.named(ledger, ctx).id();
+    var id = ClusterRoutes.named(transactions, ctx).id();
     var cell = body.required("cell").require("the slug of a cell").reference();
     long seconds =
         body.optional("max_seconds").or(COPY_SECONDS_DEFAULT).number(1, COPY_SECONDS_MAX);
     boolean dropEphemeral = body.optional("drop_ephemeral").or(false).flag();
-    return shown(ledger.write(tx -> Moves.begin(tx, id, cell, seconds, dropEphemeral)));
+    return shown(transactions.write(tx -> Moves.begin(tx, id, cell, seconds, dropEphemeral)));
   }
 
   private Object lastMove(Context ctx) {
-    var id = ClusterRoutes.named(ledger, ctx).id();
-    return shown(ledger.read(tx -> Moves.last(tx, id)));
+    var id = ClusterRoutes.named(transactions, ctx).id();
+    return shown(transactions.read(tx -> Moves.last(tx, id)));
   }
 
   private static Object shown(Optional<Moves.Move> move) {

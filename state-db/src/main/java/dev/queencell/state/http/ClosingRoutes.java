@@ -4,8 +4,8 @@ import static dev.queencell.state.http.Answers.json;
 
 import dev.queencell.state.control.Closings;
 import dev.queencell.state.control.Clusters;
-import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Tenants;
+import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.session.Sessions;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
@@ -14,7 +14,7 @@ import io.javalin.http.Context;
  * Shows a tenant's closing to its members, and lets an admin of any of its clusters, or an
  * operator, undo it.
  */
-record ClosingRoutes(Ledger ledger, Sessions sessions, ConsoleRoutes console) {
+record ClosingRoutes(TransactionRunner transactions, Sessions sessions, ConsoleRoutes console) {
   void addTo(RoutesConfig routes) {
     routes.get(Caller.FRONT + "/api/console/closing", json(this::show));
     routes.post(Caller.FRONT + "/api/console/reopen", json(this::reopenAsAdmin));
@@ -23,7 +23,7 @@ record ClosingRoutes(Ledger ledger, Sessions sessions, ConsoleRoutes console) {
 
   private Object show(Context ctx) {
     var clusterId = console.enterEvenIfSuspended(ctx).clusterId();
-    var closing = ledger.read(tx -> Closings.of(tx, Clusters.get(tx, clusterId).tenantId()));
+    var closing = transactions.read(tx -> Closings.of(tx, Clusters.get(tx, clusterId).tenantId()));
     return Answers.of("closing", closing.orElse(null));
   }
 
@@ -35,8 +35,8 @@ record ClosingRoutes(Ledger ledger, Sessions sessions, ConsoleRoutes console) {
     var visit = console.enterEvenIfSuspended(ctx);
     visit.requireAdmin();
     var person = sessions.person(Caller.of(ctx).token(), "a session is needed here");
-    var slug = ledger.read(tx -> Clusters.get(tx, visit.clusterId())).tenantSlug();
-    return Ledger.asOperator(person.id(), () -> reopen(slug, person.account().email()));
+    var slug = transactions.read(tx -> Clusters.get(tx, visit.clusterId())).tenantSlug();
+    return TransactionRunner.asOperator(person.id(), () -> reopen(slug, person.account().email()));
   }
 
   private Object reopenAsOperator(Context ctx) {
@@ -44,7 +44,7 @@ record ClosingRoutes(Ledger ledger, Sessions sessions, ConsoleRoutes console) {
   }
 
   private Object reopen(String slug, String by) {
-    return ledger.write(
+    return transactions.write(
         tx ->
             Answers.ok()
                 .put("reopened", Closings.reopen(tx, slug, by))

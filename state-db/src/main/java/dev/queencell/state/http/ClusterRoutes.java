@@ -14,10 +14,10 @@ import dev.queencell.state.control.EdgeSettings;
 import dev.queencell.state.control.Ids;
 import dev.queencell.state.control.KeyRotation;
 import dev.queencell.state.control.Keys;
-import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Members;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.control.SqsPairs;
+import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.usage.MonthlyQuotas;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
@@ -32,7 +32,8 @@ import tools.jackson.databind.node.ObjectNode;
  * {@code /api/cp}: clusters with their keys, people, limits, usage and queues, and the settings of
  * the edge.
  */
-record ClusterRoutes(Ledger ledger, MonthlyQuotas quotas, CellBroker broker, SqsPairs sqsPairs) {
+record ClusterRoutes(
+    TransactionRunner transactions, MonthlyQuotas quotas, CellBroker broker, SqsPairs sqsPairs) {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterRoutes.class);
 
   /** The most keys or clusters in one question. */
@@ -53,13 +54,14 @@ record ClusterRoutes(Ledger ledger, MonthlyQuotas quotas, CellBroker broker, Sqs
     routes.put("/api/cp/clusters/{ref}/plan", json(this::setPlan));
     routes.put("/api/cp/clusters/{ref}/overrides", json(this::setOverrides));
     routes.get("/api/cp/clusters/{ref}/usage", json(this::usage));
-    routes.get("/api/cp/clusters/{ref}/queues", json(ctx -> broker.queues(named(ledger, ctx))));
+    routes.get(
+        "/api/cp/clusters/{ref}/queues", json(ctx -> broker.queues(named(transactions, ctx))));
     routes.post("/api/cp/clusters/{ref}/configure", json(this::configure));
-    routes.get("/api/cp/clusters/{ref}/members", json(ctx -> members(ledger, id(ctx))));
-    routes.put("/api/cp/clusters/{ref}/members", json(ctx -> grant(ledger, ctx, id(ctx))));
+    routes.get("/api/cp/clusters/{ref}/members", json(ctx -> members(transactions, id(ctx))));
+    routes.put("/api/cp/clusters/{ref}/members", json(ctx -> grant(transactions, ctx, id(ctx))));
     routes.delete(
-        "/api/cp/clusters/{ref}/members", json(ctx -> removeMember(ledger, ctx, id(ctx))));
-    routes.get("/api/cp/clusters/{ref}/keys", json(ctx -> keys(ledger, id(ctx))));
+        "/api/cp/clusters/{ref}/members", json(ctx -> removeMember(transactions, ctx, id(ctx))));
+    routes.get("/api/cp/clusters/{ref}/keys", json(ctx -> keys(transactions, id(ctx))));
     routes.post("/api/cp/keys/check", json(this::checkKeys));
     routes.post("/api/cp/keys", json(this::issueKey));
     routes.post("/api/cp/keys/{id}/rotate", json(this::rotateKey));
@@ -73,7 +75,7 @@ record ClusterRoutes(Ledger ledger, MonthlyQuotas quotas, CellBroker broker, Sqs
       throw Refusal.invalid("enforce is missing; it takes true, false or null");
     }
     var enforce = body.optional("enforce").flag();
-    if (ledger.write(tx -> EdgeSettings.setEnforce(tx, enforce))) {
+    if (transactions.write(tx -> EdgeSettings.setEnforce(tx, enforce))) {
       var decided = Boolean.TRUE.equals(enforce) ? "enforced" : "shadowed";
       LOG.info("limits are now {}", enforce == null ? "up to each proxy" : decided);
     }
@@ -82,9 +84,10 @@ record ClusterRoutes(Ledger ledger, MonthlyQuotas quotas, CellBroker broker, Sqs
 
   private Object listClusters(Context ctx) {
     var plan = Field.query(ctx, "plan").anyText();
-    int rows = Field.query(ctx, "rows").count(Ledger.ROWS_MAX, Ledger.ROWS_MAX);
+    int rows =
+        Field.query(ctx, "rows").count(TransactionRunner.ROWS_MAX, TransactionRunner.ROWS_MAX);
     var page =
-        ledger.list(
+        transactions.list(
             "clusters/page", Cluster.class, Answers.after(ctx), plan, rows, Answers.search(ctx));
     return Answers.page("clusters", page, rows, Cluster::slug);
   }
@@ -92,7 +95,7 @@ record ClusterRoutes(Ledger ledger, MonthlyQuotas quotas, CellBroker broker, Sqs
   private Object createCluster(Context ctx) {
     var body = Field.body(ctx);
     var wanted = creation(body, body.required("tenant_slug").slug(), body.required("slug").slug());
-    return Answers.made(ledger.write(tx -> Clusters.create(tx, wanted)));
+    return Answers.made(transactions.write(tx -> Clusters.create(tx, wanted)));
   }
 
   /** Reads the fields with which a cluster is created. */
@@ -112,25 +115,26 @@ record ClusterRoutes(Ledger ledger, MonthlyQuotas quotas, CellBroker broker, Sqs
     var asked = Field.body(ctx).required("clusters");
     var _ = asked.list(ASKED_MAX, "slugs", Field::slug);
     var spelt = asked.value().valueStream().map(JsonNode::stringValue).toList();
-    return Answers.of("clusters", ledger.rows("usage/activity", spelt));
+    return Answers.of("clusters", transactions.rows("usage/activity", spelt));
   }
 
   private Object showCluster(Context ctx) {
     var slug = Field.path(ctx, "ref", "cluster slug").slug();
-    return ledger.read(tx -> Clusters.bySlug(tx, slug));
+    return transactions.read(tx -> Clusters.bySlug(tx, slug));
   }
 
   private Object setStatus(Context ctx) {
     var id = Field.path(ctx, "ref", "cluster id").uuid();
     var status = Field.body(ctx).required("status").choice(Clusters.STATUSES);
     var reason = Field.body(ctx).optional("reason").label();
-    return tree(ledger.write(tx -> Clusters.setStatus(tx, id, status, reason))).put("ok", true);
+    return tree(transactions.write(tx -> Clusters.setStatus(tx, id, status, reason)))
+        .put("ok", true);
   }
 
   private Object setPlan(Context ctx) {
     var id = Field.path(ctx, "ref", "cluster id").uuid();
     var plan = Field.body(ctx).required("plan").label();
-    var cluster = ledger.write(tx -> Clusters.setPlan(tx, id, plan));
+    var cluster = transactions.write(tx -> Clusters.setPlan(tx, id, plan));
     quotas.judge(id);
     return tree(cluster).put("ok", true);
   }
@@ -138,7 +142,7 @@ record ClusterRoutes(Ledger ledger, MonthlyQuotas quotas, CellBroker broker, Sqs
   private Object setOverrides(Context ctx) {
     var id = Field.path(ctx, "ref", "cluster id").uuid();
     var overrides = LimitOverrides.of(ctx);
-    var cluster = ledger.write(tx -> Clusters.setOverrides(tx, id, overrides));
+    var cluster = transactions.write(tx -> Clusters.setOverrides(tx, id, overrides));
     quotas.judge(id);
     return tree(cluster).put("ok", true);
   }
@@ -150,14 +154,16 @@ record ClusterRoutes(Ledger ledger, MonthlyQuotas quotas, CellBroker broker, Sqs
       // Also of a cluster that is gone: usage is kept under its id.
       var ref = ctx.pathParam("ref");
       var id = Ids.isUuid(ref) ? UUID.fromString(ref) : id(ctx);
-      return ledger.read(tx -> Reports.month(tx, id, month)).put("month", ctx.queryParam("month"));
+      return transactions
+          .read(tx -> Reports.month(tx, id, month))
+          .put("month", ctx.queryParam("month"));
     }
-    return Reports.minutes(ledger, ctx, id(ctx), 1);
+    return Reports.minutes(transactions, ctx, id(ctx), 1);
   }
 
   private Object configure(Context ctx) {
     var body = HttpServer.body(ctx, Field.BODY_BYTES_MAX);
-    var cluster = named(ledger, ctx);
+    var cluster = named(transactions, ctx);
     var queue = Field.object(body).path("queue").asString("");
     if (queue.isEmpty()) {
       throw Refusal.invalid("queue is missing; it takes a queue's name");
@@ -165,30 +171,34 @@ record ClusterRoutes(Ledger ledger, MonthlyQuotas quotas, CellBroker broker, Sqs
     return broker.configure(cluster, Field.cut(queue), body);
   }
 
-  static Object members(Ledger ledger, UUID clusterId) {
-    return Answers.of("members", ledger.rows("members/list", clusterId, Ledger.ROWS_MAX));
+  static Object members(TransactionRunner transactions, UUID clusterId) {
+    return Answers.of(
+        "members", transactions.rows("members/list", clusterId, TransactionRunner.ROWS_MAX));
   }
 
-  static Object grant(Ledger ledger, Context ctx, UUID clusterId) {
+  static Object grant(TransactionRunner transactions, Context ctx, UUID clusterId) {
     var body = Field.body(ctx);
     var email = body.required("email").email();
     var role = body.required("role").choice(Members.ROLES);
-    return tree(ledger.write(tx -> Members.setRole(tx, clusterId, email, role))).put("ok", true);
+    return tree(transactions.write(tx -> Members.setRole(tx, clusterId, email, role)))
+        .put("ok", true);
   }
 
-  static Object removeMember(Ledger ledger, Context ctx, UUID clusterId) {
+  static Object removeMember(TransactionRunner transactions, Context ctx, UUID clusterId) {
     var email = Field.body(ctx).required("email").email();
-    return tree(ledger.write(tx -> Members.setRole(tx, clusterId, email, null))).put("ok", true);
+    return tree(transactions.write(tx -> Members.setRole(tx, clusterId, email, null)))
+        .put("ok", true);
   }
 
   /** The keys that a cluster has or had, oldest first, without their hashes. */
-  static Object keys(Ledger ledger, UUID clusterId) {
-    return Answers.of("keys", ledger.rows("keys/of_cluster", clusterId, Ledger.ROWS_MAX));
+  static Object keys(TransactionRunner transactions, UUID clusterId) {
+    return Answers.of(
+        "keys", transactions.rows("keys/of_cluster", clusterId, TransactionRunner.ROWS_MAX));
   }
 
   private Object checkKeys(Context ctx) {
     var hashes = Field.body(ctx).required("key_hashes").list(ASKED_MAX, "hashes", Field::keyHash);
-    return Answers.of("results", ledger.rows("keys/check", hashes));
+    return Answers.of("results", transactions.rows("keys/check", hashes));
   }
 
   private Object issueKey(Context ctx) {
@@ -199,7 +209,7 @@ record ClusterRoutes(Ledger ledger, MonthlyQuotas quotas, CellBroker broker, Sqs
             body.required("name").label(),
             body.optional("key_hash").keyHash(),
             body.required("scopes").choices(Keys.SCOPES));
-    return issued(ctx, ledger.write(tx -> Keys.issue(tx, clusterId, wanted)));
+    return issued(ctx, transactions.write(tx -> Keys.issue(tx, clusterId, wanted)));
   }
 
   private Object rotateKey(Context ctx) {
@@ -207,7 +217,7 @@ record ClusterRoutes(Ledger ledger, MonthlyQuotas quotas, CellBroker broker, Sqs
     var body = Field.body(ctx);
     var hash = body.optional("key_hash").keyHash();
     long overlap = overlapSeconds(body);
-    var rotated = ledger.write(tx -> KeyRotation.rotate(tx, key(tx, id), hash, overlap));
+    var rotated = transactions.write(tx -> KeyRotation.rotate(tx, key(tx, id), hash, overlap));
     return issued(ctx, rotated.issued()).put("old_expires_at", rotated.oldExpiresAt());
   }
 
@@ -219,7 +229,7 @@ record ClusterRoutes(Ledger ledger, MonthlyQuotas quotas, CellBroker broker, Sqs
 
   private Object revokeKey(Context ctx) {
     var id = Field.path(ctx, "id", "key id").uuid();
-    boolean already = ledger.write(tx -> Keys.revoke(tx, key(tx, id)));
+    boolean already = transactions.write(tx -> Keys.revoke(tx, key(tx, id)));
     return ok().put("already_revoked", already);
   }
 
@@ -233,12 +243,12 @@ record ClusterRoutes(Ledger ledger, MonthlyQuotas quotas, CellBroker broker, Sqs
   }
 
   /** The cluster that a path names by its slug or its id. */
-  static Cluster named(Ledger ledger, Context ctx) {
+  static Cluster named(TransactionRunner transactions, Context ctx) {
     var reference = Field.path(ctx, "ref", "cluster").reference();
-    return ledger.read(tx -> Clusters.find(tx, reference));
+    return transactions.read(tx -> Clusters.find(tx, reference));
   }
 
   private UUID id(Context ctx) {
-    return named(ledger, ctx).id();
+    return named(transactions, ctx).id();
   }
 }

@@ -9,11 +9,11 @@ import dev.queencell.platform.token.Sha256;
 import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.KeyRotation;
 import dev.queencell.state.control.Keys;
-import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.control.SqsPairs;
 import dev.queencell.state.control.Target;
+import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.edge.EdgeViews;
 import dev.queencell.state.policy.Features;
 import dev.queencell.state.purge.Dormancy;
@@ -37,7 +37,8 @@ import tools.jackson.databind.node.ObjectNode;
  * themselves. Always checked in one order: which cluster, whether there are sessions, who asks,
  * whether the cluster is suspended, whether it is a person. Under the guard of {@link StateApi}.
  */
-record ConsoleRoutes(Ledger ledger, Sessions sessions, SqsPairs sqsPairs, int warnPercent) {
+record ConsoleRoutes(
+    TransactionRunner transactions, Sessions sessions, SqsPairs sqsPairs, int warnPercent) {
   /** Audit rows count in no quota, so a program in a loop must not write them without end. */
   private static final int KEY_CALLS_PER_DAY_MAX = 1_000;
 
@@ -48,7 +49,7 @@ record ConsoleRoutes(Ledger ledger, Sessions sessions, SqsPairs sqsPairs, int wa
   private static final int HOURS_DEFAULT = 24;
 
   /** The cluster and role of an admitted call; the ledger names the person in audit rows. */
-  record Visit(UUID clusterId, ObjectNode cluster, String role, Ledger ledger) {
+  record Visit(UUID clusterId, ObjectNode cluster, String role, TransactionRunner transactions) {
     void requireAdmin() {
       if (!role.equals("admin")) {
         throw Refusal.forbidden("this needs the role admin");
@@ -60,21 +61,25 @@ record ConsoleRoutes(Ledger ledger, Sessions sessions, SqsPairs sqsPairs, int wa
     routes.get(PREFIX + "/overview", json(this::overview));
     routes.get(PREFIX + "/usage", json(this::usage));
     routes.get(
-        PREFIX + "/keys", admins((_, visit) -> ClusterRoutes.keys(ledger, visit.clusterId())));
+        PREFIX + "/keys",
+        admins((_, visit) -> ClusterRoutes.keys(transactions, visit.clusterId())));
     routes.post(PREFIX + "/keys", admins(this::issueKey));
     routes.delete(PREFIX + "/keys/{id}", admins(this::revokeKey));
     routes.post(PREFIX + "/keys/{id}/rotate", admins(this::rotateKey));
     routes.get(
-        PREFIX + "/audit", admins((ctx, visit) -> Reports.audit(ledger, ctx, visit.clusterId())));
+        PREFIX + "/audit",
+        admins((ctx, visit) -> Reports.audit(transactions, ctx, visit.clusterId())));
     routes.get(
         PREFIX + "/members",
-        admins((_, visit) -> ClusterRoutes.members(ledger, visit.clusterId())));
+        admins((_, visit) -> ClusterRoutes.members(transactions, visit.clusterId())));
     routes.post(
         PREFIX + "/members",
-        admins((ctx, visit) -> ClusterRoutes.grant(visit.ledger(), ctx, visit.clusterId())));
+        admins((ctx, visit) -> ClusterRoutes.grant(visit.transactions(), ctx, visit.clusterId())));
     routes.delete(
         PREFIX + "/members",
-        admins((ctx, visit) -> ClusterRoutes.removeMember(visit.ledger(), ctx, visit.clusterId())));
+        admins(
+            (ctx, visit) ->
+                ClusterRoutes.removeMember(visit.transactions(), ctx, visit.clusterId())));
     routes.post("/api/edge/sessions/verify", json(this::verify));
     routes.post("/api/edge/sessions/calls", json(this::noteCall));
   }
@@ -98,9 +103,10 @@ record ConsoleRoutes(Ledger ledger, Sessions sessions, SqsPairs sqsPairs, int wa
         .putObject("plan")
         .put("code", cluster.get("plan_code").stringValue())
         .set("monthly_msgs_quota", quota);
-    var use = ledger.read(tx -> UseRoutes.Use.of(tx, visit.clusterId()));
+    var use = transactions.read(tx -> UseRoutes.Use.of(tx, visit.clusterId()));
     answer.put("status_reason", use.statusReason());
-    answer.putPOJO("dormant", ledger.read(tx -> Dormancy.warning(tx, use.tenantId())).orElse(null));
+    answer.putPOJO(
+        "dormant", transactions.read(tx -> Dormancy.warning(tx, use.tenantId())).orElse(null));
     answer.put("partitions_per_queue", use.partitions()).set("holdings", use.holdings());
     answer.set("warnings", use.warnings(cluster.get("limits"), warnPercent));
     answer.putObject("usage").put("month", month.toString()).put("msgs", use.msgs());
@@ -110,7 +116,8 @@ record ConsoleRoutes(Ledger ledger, Sessions sessions, SqsPairs sqsPairs, int wa
         .put("over_quota", overQuota)
         .set("max_retained_bytes", limits.get("max_retained_bytes"));
     answer.set("limits", limits);
-    answer.set("recent_refusals", ledger.read(tx -> Tallies.recentRefusals(tx, visit.clusterId())));
+    answer.set(
+        "recent_refusals", transactions.read(tx -> Tallies.recentRefusals(tx, visit.clusterId())));
     var features = answer.putObject("features");
     for (var feature : Features.NAMES) {
       features.put(feature, cluster.at("/features/" + feature).asBoolean(false));
@@ -122,11 +129,11 @@ record ConsoleRoutes(Ledger ledger, Sessions sessions, SqsPairs sqsPairs, int wa
     var visit = enter(ctx, false);
     var month = Field.query(ctx, "month").month();
     if (month == null) {
-      return Reports.minutes(ledger, ctx, visit.clusterId(), HOURS_DEFAULT);
+      return Reports.minutes(transactions, ctx, visit.clusterId(), HOURS_DEFAULT);
     }
     var slugs = List.of(visit.cluster().get("slug").stringValue());
-    var used = ledger.read(tx -> Reports.month(tx, visit.clusterId(), month));
-    var retained = ledger.rows("usage/activity", slugs).getFirst().get("retained_bytes");
+    var used = transactions.read(tx -> Reports.month(tx, visit.clusterId(), month));
+    var retained = transactions.rows("usage/activity", slugs).getFirst().get("retained_bytes");
     return used.put("month", ctx.queryParam("month")).set("retained_bytes", retained);
   }
 
@@ -135,7 +142,7 @@ record ConsoleRoutes(Ledger ledger, Sessions sessions, SqsPairs sqsPairs, int wa
     var name = body.required("name").label();
     var scopes = body.required("scopes").require("some of " + Keys.SCOPES).choices(Keys.SCOPES);
     var wanted = new Keys.Issue(name, null, scopes);
-    return shown(ctx, visit.ledger().write(tx -> issueIfRoom(tx, visit.clusterId(), wanted)));
+    return shown(ctx, visit.transactions().write(tx -> issueIfRoom(tx, visit.clusterId(), wanted)));
   }
 
   /** Counts after the issue, which holds the cluster's row; the refusal rolls the key back. */
@@ -150,7 +157,7 @@ record ConsoleRoutes(Ledger ledger, Sessions sessions, SqsPairs sqsPairs, int wa
 
   private Object revokeKey(Context ctx, Visit visit) {
     var id = Field.path(ctx, "id", "key id").uuid();
-    boolean already = visit.ledger().write(tx -> Keys.revoke(tx, ownKey(tx, visit, id)));
+    boolean already = visit.transactions().write(tx -> Keys.revoke(tx, ownKey(tx, visit, id)));
     if (already) {
       throw Refusal.notFound("no such key");
     }
@@ -161,7 +168,9 @@ record ConsoleRoutes(Ledger ledger, Sessions sessions, SqsPairs sqsPairs, int wa
     var id = Field.path(ctx, "id", "key id").uuid();
     long overlap = ClusterRoutes.overlapSeconds(Field.body(ctx));
     var rotated =
-        visit.ledger().write(tx -> KeyRotation.rotate(tx, ownKey(tx, visit, id), null, overlap));
+        visit
+            .transactions()
+            .write(tx -> KeyRotation.rotate(tx, ownKey(tx, visit, id), null, overlap));
     return shown(ctx, rotated.issued()).put("old_expires_at", rotated.oldExpiresAt());
   }
 
@@ -196,7 +205,7 @@ record ConsoleRoutes(Ledger ledger, Sessions sessions, SqsPairs sqsPairs, int wa
         .put("role", acting.role())
         .put("operator", person.operator())
         .put("expires_at", person.claims().expiresAt().toString())
-        .set("cluster", ledger.read(tx -> EdgeViews.clusterById(tx, acting.clusterId())));
+        .set("cluster", transactions.read(tx -> EdgeViews.clusterById(tx, acting.clusterId())));
   }
 
   /**
@@ -210,7 +219,7 @@ record ConsoleRoutes(Ledger ledger, Sessions sessions, SqsPairs sqsPairs, int wa
     var clusterId = body.optional("cluster").uuid();
     var call = body.required("call").require("a method and a path").anyText();
     var meta = Json.object().put("body", body.optional("body").anyText());
-    ledger.change(
+    transactions.change(
         tx -> {
           var target =
               clusterId == null
@@ -274,15 +283,16 @@ record ConsoleRoutes(Ledger ledger, Sessions sessions, SqsPairs sqsPairs, int wa
     var person = sessions.person(caller.token(), "a session is needed here");
     var act = caller.sharedHost() ? caller.actCluster() : Optional.<String>empty();
     var acting = sessions.act(person, caller.hostCluster(), act, caller.sharedHost());
-    var cluster = ledger.read(tx -> EdgeViews.clusterById(tx, acting.clusterId()));
-    return new Visit(acting.clusterId(), cluster, acting.role(), ledger.atConsole(person.id()));
+    var cluster = transactions.read(tx -> EdgeViews.clusterById(tx, acting.clusterId()));
+    return new Visit(
+        acting.clusterId(), cluster, acting.role(), transactions.atConsole(person.id()));
   }
 
   /** A key learns whether it is good before it learns that keys are no use here. */
   private HttpProblem refuseKey(Caller caller, String key) {
     JsonNode view;
     try {
-      view = ledger.read(tx -> EdgeViews.key(tx, Sha256.hex(key)));
+      view = transactions.read(tx -> EdgeViews.key(tx, Sha256.hex(key)));
     } catch (HttpProblem e) {
       return e.status() == 404 ? Refusal.unauthorized("unknown API key") : e;
     }
@@ -297,7 +307,7 @@ record ConsoleRoutes(Ledger ledger, Sessions sessions, SqsPairs sqsPairs, int wa
   }
 
   private HttpProblem suspended(UUID clusterId) {
-    var reason = ledger.read(tx -> UseRoutes.Use.of(tx, clusterId)).statusReason();
+    var reason = transactions.read(tx -> UseRoutes.Use.of(tx, clusterId)).statusReason();
     return new HttpProblem(
         403,
         "the cluster is suspended" + (reason == null ? "" : ": " + reason),

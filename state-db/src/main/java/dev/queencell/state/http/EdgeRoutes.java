@@ -6,9 +6,9 @@ import dev.queencell.api.plan.Holdings;
 import dev.queencell.api.plan.ScheduledRuns;
 import dev.queencell.platform.Numbers;
 import dev.queencell.state.control.Clusters;
-import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.control.SqsPairs;
+import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.edge.ChangeFeed;
 import dev.queencell.state.edge.EdgeViews;
 import dev.queencell.state.edge.Listings;
@@ -37,7 +37,11 @@ import tools.jackson.databind.node.ObjectNode;
  * tells and shares: metering, what brokers keep, tokens. Under the guard of {@link StateApi}.
  */
 record EdgeRoutes(
-    Ledger ledger, Database database, ChangeFeed feed, MonthlyQuotas quotas, SqsPairs sqsPairs) {
+    TransactionRunner transactions,
+    Database database,
+    ChangeFeed feed,
+    MonthlyQuotas quotas,
+    SqsPairs sqsPairs) {
   private static final int QUOTAS_MAX = 200;
   private static final int KEYS_USED_MAX = 1000;
   private static final long SECONDS_PER_MINUTE = 60;
@@ -58,7 +62,7 @@ record EdgeRoutes(
     routes.get("/api/edge/directory", json(this::directoryPage));
     routes.post("/api/edge/directory", json(this::lookUp));
     routes.get("/api/edge/clusters", json(this::clusters));
-    routes.get("/api/edge/settings", json(ctx -> ledger.rows("edge/settings").getFirst()));
+    routes.get("/api/edge/settings", json(ctx -> transactions.rows("edge/settings").getFirst()));
     routes.post("/api/edge/usage", json(this::usage));
     routes.put("/api/edge/clusters/{id}/inventory", json(this::inventory));
     routes.post("/api/edge/inventories", json(this::inventories));
@@ -69,29 +73,29 @@ record EdgeRoutes(
 
   private Object clusterBySlug(Context ctx) {
     var slug = Field.path(ctx, "slug", "slug").slug();
-    return ledger.read(tx -> EdgeViews.clusterById(tx, Clusters.bySlug(tx, slug).id()));
+    return transactions.read(tx -> EdgeViews.clusterById(tx, Clusters.bySlug(tx, slug).id()));
   }
 
   private ObjectNode clusterById(Context ctx) {
     var id = Field.path(ctx, "id", "id").uuid();
-    return ledger.read(tx -> EdgeViews.clusterById(tx, id));
+    return transactions.read(tx -> EdgeViews.clusterById(tx, id));
   }
 
   private Object clusters(Context ctx) {
     var after = Answers.after(ctx);
-    var page = ledger.read(tx -> EdgeViews.page(tx, after));
+    var page = transactions.read(tx -> EdgeViews.page(tx, after));
     return Answers.page(
         "clusters", page, EdgeViews.PAGE_ROWS_MAX, row -> row.get("slug").asString());
   }
 
   private Object key(Context ctx) {
     var hash = Field.path(ctx, "hash", "hash").keyHash();
-    return sqsPairs.withSecret(ledger.read(tx -> EdgeViews.key(tx, hash)));
+    return sqsPairs.withSecret(transactions.read(tx -> EdgeViews.key(tx, hash)));
   }
 
   private Object keyById(Context ctx) {
     var id = Field.path(ctx, "id", "id").uuid();
-    return sqsPairs.withSecret(ledger.read(tx -> EdgeViews.keyById(tx, id)));
+    return sqsPairs.withSecret(transactions.read(tx -> EdgeViews.keyById(tx, id)));
   }
 
   private Object markUsed(Context ctx) {
@@ -119,7 +123,7 @@ record EdgeRoutes(
   private Object directoryPage(Context ctx) {
     var afterSlug = Answers.after(ctx);
     var afterHash = Objects.requireNonNullElse(Field.query(ctx, "after_key").keyHash(), "");
-    return withSqsSecrets(ledger.read(tx -> Listings.page(tx, afterSlug, afterHash)));
+    return withSqsSecrets(transactions.read(tx -> Listings.page(tx, afterSlug, afterHash)));
   }
 
   /** A slug or hash that can't exist is unknown, and does not fail the other names of its call. */
@@ -128,7 +132,7 @@ record EdgeRoutes(
     var ids = body.required("ids").list(Listings.ROWS_MAX, "ids", Field::uuid);
     var slugs = names(body.required("slugs"));
     var hashes = names(body.required("key_hashes"));
-    return withSqsSecrets(ledger.read(tx -> Listings.named(tx, ids, slugs, hashes)));
+    return withSqsSecrets(transactions.read(tx -> Listings.named(tx, ids, slugs, hashes)));
   }
 
   private ObjectNode withSqsSecrets(ObjectNode listing) {
@@ -157,7 +161,8 @@ record EdgeRoutes(
         samples,
         row -> List.of(row.clusterId(), row.minute(), row.opClass()),
         "rows[%d] repeats the key of another row");
-    return Answers.of("applied", ledger.write(tx -> Metering.count(tx, batchId, samples, quotas)));
+    return Answers.of(
+        "applied", transactions.write(tx -> Metering.count(tx, batchId, samples, quotas)));
   }
 
   private Object inventory(Context ctx) {
@@ -181,13 +186,13 @@ record EdgeRoutes(
 
   /** In two transactions, so that none holds the turns of both storage and usage. */
   private void take(Map<UUID, Storage.Inventory> seen) {
-    ledger.change(tx -> Storage.report(tx, seen, quotas.warnPercent()));
+    transactions.change(tx -> Storage.report(tx, seen, quotas.warnPercent()));
     var runs =
         seen.keySet().stream()
             .filter(id -> seen.get(id).scheduledRuns() != null)
             .collect(Collectors.toMap(id -> id, id -> seen.get(id).scheduledRuns()));
     if (!runs.isEmpty()) {
-      ledger.change(tx -> Metering.countRuns(tx, runs, quotas));
+      transactions.change(tx -> Metering.countRuns(tx, runs, quotas));
     }
   }
 
@@ -202,7 +207,7 @@ record EdgeRoutes(
   }
 
   private Object fullestQuotas() {
-    return Answers.of("quotas", ledger.rows("storage/fullest_quotas", QUOTAS_MAX));
+    return Answers.of("quotas", transactions.rows("storage/fullest_quotas", QUOTAS_MAX));
   }
 
   private static Storage.Queue queue(Field queue) {
@@ -212,7 +217,7 @@ record EdgeRoutes(
 
   private Object queues(Context ctx) {
     var id = Field.path(ctx, "id", "id").uuid();
-    return Answers.of("queues", ledger.rows("storage/queues", id, Storage.QUEUES_MAX));
+    return Answers.of("queues", transactions.rows("storage/queues", id, Storage.QUEUES_MAX));
   }
 
   private Object reserve(Context ctx) {

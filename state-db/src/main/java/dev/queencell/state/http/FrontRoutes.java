@@ -6,8 +6,8 @@ import dev.queencell.http.server.HttpServer;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.Resources;
-import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Refusal;
+import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.session.SessionTokens;
 import dev.queencell.state.session.Sessions;
 import io.javalin.config.RoutesConfig;
@@ -139,7 +139,9 @@ record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
     var caller = Caller.of(ctx);
     var person = person(caller.cookie());
     var account = person.account();
-    int rows = Field.query(ctx, "operator_clusters").count(Ledger.ROWS_MAX, Ledger.ROWS_MAX);
+    int rows =
+        Field.query(ctx, "operator_clusters")
+            .count(TransactionRunner.ROWS_MAX, TransactionRunner.ROWS_MAX);
     var answer = Answers.of("clusters", sessions.clusters(person, caller.hostCluster(), rows));
     answer.putObject("user").put("id", person.id().toString()).put("email", account.email());
     answer

@@ -3,14 +3,14 @@ package dev.queencell.state.http;
 import static dev.queencell.state.http.Answers.json;
 
 import dev.queencell.state.control.Clusters;
-import dev.queencell.state.control.Ledger;
+import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.incident.Incidents;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.util.UUID;
 
 /** A cluster's open incidents and the switch of their mails, for its members and for operators. */
-record IncidentRoutes(Ledger ledger, ConsoleRoutes console) {
+record IncidentRoutes(TransactionRunner transactions, ConsoleRoutes console) {
   private static final String OF_MEMBERS = Caller.FRONT + "/api/console/incidents";
   private static final String OF_OPERATORS = "/api/cp/clusters/{cluster}/incidents";
 
@@ -18,25 +18,25 @@ record IncidentRoutes(Ledger ledger, ConsoleRoutes console) {
     routes.get(OF_MEMBERS, json(ctx -> show(console.enter(ctx, false).clusterId())));
     routes.put(OF_MEMBERS, json(this::setMailAsAdmin));
     routes.get(OF_OPERATORS, json(ctx -> show(clusterId(ctx))));
-    routes.put(OF_OPERATORS, json(ctx -> setMail(ledger, ctx, clusterId(ctx))));
+    routes.put(OF_OPERATORS, json(ctx -> setMail(transactions, ctx, clusterId(ctx))));
   }
 
   private Object show(UUID clusterId) {
-    return ledger.read(tx -> Incidents.of(tx, clusterId));
+    return transactions.read(tx -> Incidents.of(tx, clusterId));
   }
 
   private Object setMailAsAdmin(Context ctx) {
     var visit = console.enter(ctx, true);
-    return setMail(visit.ledger(), ctx, visit.clusterId());
+    return setMail(visit.transactions(), ctx, visit.clusterId());
   }
 
-  private static Object setMail(Ledger ledger, Context ctx, UUID clusterId) {
+  private static Object setMail(TransactionRunner transactions, Context ctx, UUID clusterId) {
     boolean enabled = Field.body(ctx).required("mail_enabled").flag();
-    return ledger.write(tx -> Incidents.setMail(tx, clusterId, enabled));
+    return transactions.write(tx -> Incidents.setMail(tx, clusterId, enabled));
   }
 
   private UUID clusterId(Context ctx) {
     var reference = Field.path(ctx, "cluster", "cluster").reference();
-    return ledger.read(tx -> Clusters.find(tx, reference)).id();
+    return transactions.read(tx -> Clusters.find(tx, reference)).id();
   }
 }

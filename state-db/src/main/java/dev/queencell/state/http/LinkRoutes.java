@@ -6,12 +6,12 @@ import dev.queencell.platform.Json;
 import dev.queencell.state.broker.CellBroker;
 import dev.queencell.state.control.Account;
 import dev.queencell.state.control.Clusters;
-import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.LinkUse;
 import dev.queencell.state.control.Links;
 import dev.queencell.state.control.Members;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.control.SignUp;
+import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.session.CommonPasswords;
 import dev.queencell.state.session.Sessions;
 import io.javalin.config.RoutesConfig;
@@ -23,9 +23,17 @@ import java.util.function.Function;
  * Invitations and reset links: asking for them, as an admin, operator or stranger, and using them.
  */
 record LinkRoutes(
-    Ledger ledger, Sessions sessions, Links links, FrontRoutes front, ConsoleRoutes console) {
+    TransactionRunner transactions,
+    Sessions sessions,
+    Links links,
+    FrontRoutes front,
+    ConsoleRoutes console) {
   private record Asker(
-      Ledger ledger, UUID clusterId, UUID userId, boolean isOperator, boolean mayCopy) {
+      TransactionRunner transactions,
+      UUID clusterId,
+      UUID userId,
+      boolean isOperator,
+      boolean mayCopy) {
     Links.Issuer issuer(Field body) {
       return new Links.Issuer(
           userId, isOperator, mayCopy && body.optional("copy").or(false).flag());
@@ -49,21 +57,23 @@ record LinkRoutes(
 
   private Asker operator(Context ctx) {
     var reference = Field.path(ctx, "cluster", "cluster").reference();
-    var cluster = ledger.read(tx -> Clusters.find(tx, reference));
-    return new Asker(ledger, cluster.id(), ctx.attribute(Answers.OPERATOR), true, true);
+    var cluster = transactions.read(tx -> Clusters.find(tx, reference));
+    return new Asker(transactions, cluster.id(), ctx.attribute(Answers.OPERATOR), true, true);
   }
 
   private Asker admin(Context ctx) {
     var visit = console.enter(ctx, true);
     var person = sessions.person(Caller.of(ctx).token(), "a session is needed here");
-    return new Asker(visit.ledger(), visit.clusterId(), person.id(), person.operator(), false);
+    return new Asker(
+        visit.transactions(), visit.clusterId(), person.id(), person.operator(), false);
   }
 
   private Object invitations(Asker asker) {
-    var cluster = ledger.read(tx -> Clusters.get(tx, asker.clusterId()));
+    var cluster = transactions.read(tx -> Clusters.get(tx, asker.clusterId()));
     return Answers.of(
         "invitations",
-        ledger.rows("links/invitations", cluster.tenantId(), cluster.id(), Ledger.ROWS_MAX));
+        transactions.rows(
+            "links/invitations", cluster.tenantId(), cluster.id(), TransactionRunner.ROWS_MAX));
   }
 
   private Object invite(Context ctx, Asker asker) {
@@ -72,13 +82,13 @@ record LinkRoutes(
     var role = body.required("role").choice(Members.ROLES);
     ctx.header("Cache-Control", "no-store");
     return asker
-        .ledger()
+        .transactions()
         .write(tx -> links.invite(tx, asker.issuer(body), asker.clusterId(), email, role));
   }
 
   private static Object withdraw(Context ctx, Asker asker) {
     var email = Field.body(ctx).required("email").email();
-    asker.ledger().change(tx -> Links.withdraw(tx, asker.clusterId(), email));
+    asker.transactions().change(tx -> Links.withdraw(tx, asker.clusterId(), email));
     return Answers.ok();
   }
 
@@ -87,20 +97,20 @@ record LinkRoutes(
     var email = body.required("email").email();
     ctx.header("Cache-Control", "no-store");
     return asker
-        .ledger()
+        .transactions()
         .write(tx -> links.reset(tx, asker.issuer(body), asker.clusterId(), email));
   }
 
   private Object forgot(Context ctx) {
     var client = admit(ctx);
     var email = Field.body(ctx).required("email").email();
-    ledger.change(tx -> links.forgot(tx, client, email));
+    transactions.change(tx -> links.forgot(tx, client, email));
     return Answers.ok();
   }
 
   /** Refuses a sign-up whose cell has a full disk. A broker that does not answer refuses none. */
   void requireDiskSpace() {
-    var owner = ledger.read(SignUp::nextCell).flatMap(new CellBroker(ledger)::owner);
+    var owner = transactions.read(SignUp::nextCell).flatMap(new CellBroker(transactions)::owner);
     if (owner.isPresent() && owner.get().metrics().path("diskMarks").asInt(0) > 0) {
       throw SignUp.full();
     }
@@ -127,18 +137,19 @@ record LinkRoutes(
     var password = body.required("password").anyText();
     var name = found.link().signsUp() ? body.required("name").label() : null;
     var hash = authenticate(caller.client(), found, password, body.optional("code").anyText());
-    var use = found.withAccountsOf(ledger, password);
+    var use = found.withAccountsOf(transactions, password);
     var answer = Answers.ok();
     Account account;
     if (use.link().signsUp()) {
       requireDiskSpace();
-      var made = ledger.write(tx -> SignUp.confirm(tx, use, token, name, hash));
+      var made = transactions.write(tx -> SignUp.confirm(tx, use, token, name, hash));
       answer.put("cluster", made.tenant().cluster().slug()).put("key", made.tenant().key().text());
       account = made.admin();
     } else {
-      account = ledger.write(tx -> use.apply(tx, token, hash));
+      account = transactions.write(tx -> use.apply(tx, token, hash));
       if (use.link().invites()) {
-        answer.put("cluster", ledger.read(tx -> Clusters.get(tx, use.link().clusterId())).slug());
+        answer.put(
+            "cluster", transactions.read(tx -> Clusters.get(tx, use.link().clusterId())).slug());
       }
     }
     front.startSession(ctx, sessions.open(caller.client(), account));
@@ -161,7 +172,7 @@ record LinkRoutes(
   }
 
   private LinkUse find(String token) {
-    return ledger.write(tx -> LinkUse.of(tx, Links.find(tx, token)));
+    return transactions.write(tx -> LinkUse.of(tx, Links.find(tx, token)));
   }
 
   /** Counts a stranger's call; answers the network under which it counts. */

@@ -5,9 +5,9 @@ import static dev.queencell.state.http.Answers.json;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.state.broker.CellBroker;
 import dev.queencell.state.control.FirstOperator;
-import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.MailHealth;
 import dev.queencell.state.control.Refusal;
+import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.watch.CellHistory;
 import dev.queencell.state.watch.CellProcesses;
 import dev.queencell.state.watch.MeasuredPoints;
@@ -20,7 +20,7 @@ import java.io.IOException;
  * measured points, its first operator.
  */
 record OperatorRoutes(
-    Ledger ledger,
+    TransactionRunner transactions,
     CellBroker broker,
     CellHistory history,
     MeasuredPoints points,
@@ -37,8 +37,8 @@ record OperatorRoutes(
 
   void addTo(RoutesConfig routes) {
     routes.put("/api/cp/operators/first", json(this::ensureOperator));
-    routes.get("/api/cp/audit", json(ctx -> Reports.audit(ledger, ctx, null)));
-    routes.get("/api/cp/mail", json(_ -> ledger.read(MailHealth::read)));
+    routes.get("/api/cp/audit", json(ctx -> Reports.audit(transactions, ctx, null)));
+    routes.get("/api/cp/mail", json(_ -> transactions.read(MailHealth::read)));
     routes.get("/api/cp/history", json(this::samples));
     routes.get("/api/cp/processes", json(ctx -> processes.table()));
     routes.get("/api/cp/points", json(ctx -> points.list()));
@@ -63,7 +63,7 @@ record OperatorRoutes(
     var body = Field.body(ctx);
     var email = body.required("email").email();
     var password = body.required("password").require("8 to 72 bytes").anyText();
-    var made = FirstOperator.ensure(ledger, email, password, body.optional("cell").slug());
+    var made = FirstOperator.ensure(transactions, email, password, body.optional("cell").slug());
     return Answers.warnIfCommon(Answers.of("user_id", made.value()), password)
         .put("created", made.created());
   }

@@ -3,8 +3,8 @@ package dev.queencell.state.http;
 import static dev.queencell.state.http.Answers.json;
 
 import dev.queencell.api.plan.PlanLimit;
-import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Plans;
+import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.usage.MonthlyQuotas;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
@@ -12,7 +12,7 @@ import java.util.List;
 import tools.jackson.databind.node.ObjectNode;
 
 /** {@code /api/cp/plans}: lists, makes, changes and deletes plans. */
-record PlanRoutes(Ledger ledger, MonthlyQuotas quotas) {
+record PlanRoutes(TransactionRunner transactions, MonthlyQuotas quotas) {
   /** A push, a pop and an acknowledgement. */
   private static final double REQUESTS_PER_SINGLE_MESSAGE = 3;
 
@@ -26,7 +26,7 @@ record PlanRoutes(Ledger ledger, MonthlyQuotas quotas) {
   }
 
   private Object list() {
-    var plans = ledger.rows("plans/list", Ledger.ROWS_MAX);
+    var plans = transactions.rows("plans/list", TransactionRunner.ROWS_MAX);
     return Answers.of("plans", plans.stream().map(PlanRoutes::shown).toList());
   }
 
@@ -39,7 +39,7 @@ record PlanRoutes(Ledger ledger, MonthlyQuotas quotas) {
     var wanted =
         new Plans.Definition(
             code, like, cellClass, LimitOverrides.check(new Field("", named, true, body.onRead())));
-    var defined = ledger.write(tx -> Plans.define(tx, wanted));
+    var defined = transactions.write(tx -> Plans.define(tx, wanted));
     if (!defined.created() && wanted.terms().has(PlanLimit.MONTHLY_MSGS_QUOTA.column())) {
       quotas.judgeAll();
     }
@@ -50,7 +50,7 @@ record PlanRoutes(Ledger ledger, MonthlyQuotas quotas) {
 
   private Object delete(Context ctx) {
     var code = Field.path(ctx, "code", "plan code").slug();
-    return Answers.of("existed", ledger.write(tx -> Plans.delete(tx, code)));
+    return Answers.of("existed", transactions.write(tx -> Plans.delete(tx, code)));
   }
 
   /** Adds how many messages a second the plan carries when each is sent by itself. */

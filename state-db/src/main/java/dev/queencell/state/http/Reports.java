@@ -3,7 +3,7 @@ package dev.queencell.state.http;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.sql.Tx;
 import dev.queencell.state.control.EmailAddress;
-import dev.queencell.state.control.Ledger;
+import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.usage.Metering;
 import dev.queencell.state.usage.Tallies;
 import io.javalin.http.Context;
@@ -28,12 +28,14 @@ final class Reports {
   private Reports() {}
 
   /** The minutes of the last {@code hours} in which a cluster had any use; old ones by the hour. */
-  static ObjectNode minutes(Ledger ledger, Context ctx, UUID clusterId, int hoursDefault) {
+  static ObjectNode minutes(
+      TransactionRunner transactions, Context ctx, UUID clusterId, int hoursDefault) {
     int hours = Field.query(ctx, "hours").count(hoursDefault, HOURS_MAX);
     return Answers.of(
-            "rows", ledger.rows("usage/minutes_of_cluster", clusterId, hours, MINUTES_MAX))
+            "rows", transactions.rows("usage/minutes_of_cluster", clusterId, hours, MINUTES_MAX))
         .putPOJO(
-            "refusals", ledger.rows("tallies/refusals_of_cluster", clusterId, hours, MINUTES_MAX));
+            "refusals",
+            transactions.rows("tallies/refusals_of_cluster", clusterId, hours, MINUTES_MAX));
   }
 
   /**
@@ -63,21 +65,21 @@ final class Reports {
    * The page of the audit trail that {@code tenant_id}, {@code rows} and {@code before} ask for:
    * newest first, with names beside ids. Without a cluster the page covers all clusters and cells.
    */
-  static ObjectNode audit(Ledger ledger, Context ctx, UUID clusterId) {
+  static ObjectNode audit(TransactionRunner transactions, Context ctx, UUID clusterId) {
     var tenantId = Field.query(ctx, "tenant_id").uuid();
     var before = Field.query(ctx, "before").uuid();
     int rows = Field.query(ctx, "rows").count(AUDIT_ROWS_DEFAULT, AUDIT_ROWS_MAX);
-    var found = ledger.rows("ledger/trail", tenantId, clusterId, before, rows + 1);
+    var found = transactions.rows("ledger/trail", tenantId, clusterId, before, rows + 1);
     boolean more = found.size() > rows;
     return Answers.of("operations", more ? found.subList(0, rows) : found)
         .set("next_before", more ? found.get(rows - 1).get("id") : null);
   }
 
   /** The tenants in which a searched text is the address of an account; none for null. */
-  static List<UUID> tenantsOfAddress(Ledger ledger, String search) {
+  static List<UUID> tenantsOfAddress(TransactionRunner transactions, String search) {
     return search == null || !search.contains("@")
         ? List.of()
-        : ledger.list(
+        : transactions.list(
             "contacts/tenants_of_address",
             UUID.class,
             EmailAddress.spellings(Field.lowerCase(search)));

@@ -5,8 +5,8 @@ import static dev.queencell.state.http.Answers.json;
 import dev.queencell.platform.Json;
 import dev.queencell.state.control.Account;
 import dev.queencell.state.control.Accounts;
-import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Refusal;
+import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.session.SecondFactors;
 import dev.queencell.state.session.Sessions;
 import io.javalin.config.RoutesConfig;
@@ -19,7 +19,7 @@ import java.util.List;
 import tools.jackson.databind.node.ObjectNode;
 
 /** A person's recent sign-ins and second factor, and the operator's reset of a second factor. */
-record SecurityRoutes(Ledger ledger, Sessions sessions, FrontRoutes front) {
+record SecurityRoutes(TransactionRunner transactions, Sessions sessions, FrontRoutes front) {
   private static final String SECOND_FACTOR = Caller.FRONT + "/auth/second-factor";
 
   void addTo(RoutesConfig routes) {
@@ -32,14 +32,14 @@ record SecurityRoutes(Ledger ledger, Sessions sessions, FrontRoutes front) {
 
   private Object show(Context ctx) {
     var person = person(ctx);
-    return ledger
+    return transactions
         .read(tx -> tx.one("sessions/security", ObjectNode.class, person.id()))
         .orElseThrow(() -> Accounts.unknown(person.account().email()));
   }
 
   private Object begin(Context ctx) throws InterruptedException {
     var account = reauthenticate(ctx);
-    var secret = ledger.write(tx -> SecondFactors.begin(tx, account));
+    var secret = transactions.write(tx -> SecondFactors.begin(tx, account));
     var label = URLEncoder.encode(account.email(), StandardCharsets.UTF_8);
     var uri = "otpauth://totp/Queen%20Cell:" + label + "?issuer=Queen%20Cell&secret=" + secret;
     return Json.object().put("secret", secret).put("uri", uri).putPOJO("qr", qrRows(uri));
@@ -52,7 +52,7 @@ record SecurityRoutes(Ledger ledger, Sessions sessions, FrontRoutes front) {
     var recoveryCodes = SecondFactors.newRecoveryCodes();
     renewSession(
         ctx,
-        ledger.write(
+        transactions.write(
             tx -> SecondFactors.confirm(tx, account, code, recoveryCodes, sessions.now())));
     return Answers.of("recovery_codes", recoveryCodes);
   }
@@ -63,7 +63,7 @@ record SecurityRoutes(Ledger ledger, Sessions sessions, FrontRoutes front) {
       var code = Field.body(ctx).optional("code").anyText();
       sessions.credentials().requireCode(Caller.of(ctx).client(), account, code);
       var changed =
-          ledger.write(
+          transactions.write(
               tx -> {
                 tx.auditUserIfRoom(account.id(), account.target(), "second_factor_removed");
                 return SecondFactors.remove(tx, account);
@@ -80,7 +80,7 @@ record SecurityRoutes(Ledger ledger, Sessions sessions, FrontRoutes front) {
     var body = Field.body(ctx);
     var email = body.required("email").email();
     var tenant = body.optional("tenant_slug").slug();
-    return ledger.write(
+    return transactions.write(
         tx -> {
           var account =
               Accounts.named(tx, email, tenant).orElseThrow(() -> Accounts.unknown(email));

@@ -5,11 +5,11 @@ import static dev.queencell.state.http.Answers.json;
 import dev.queencell.platform.Json;
 import dev.queencell.state.control.Accounts;
 import dev.queencell.state.control.AdminRemoval;
-import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Links;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.control.SignUp;
 import dev.queencell.state.control.Target;
+import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.purge.Leaving;
 import dev.queencell.state.session.Sessions;
 import io.javalin.config.RoutesConfig;
@@ -20,7 +20,8 @@ import tools.jackson.databind.node.ObjectNode;
  * How people come and go by themselves: the sign-up and its rules, and the end of an account or a
  * tenant.
  */
-record SignUpRoutes(Ledger ledger, Sessions sessions, Links links, LinkRoutes linkRoutes) {
+record SignUpRoutes(
+    TransactionRunner transactions, Sessions sessions, Links links, LinkRoutes linkRoutes) {
   private static final int PER_DAY_MAX = 10_000;
 
   void addTo(RoutesConfig routes) {
@@ -34,8 +35,8 @@ record SignUpRoutes(Ledger ledger, Sessions sessions, Links links, LinkRoutes li
   }
 
   private Object offer() {
-    var rules = Answers.tree(ledger.read(SignUp::rules));
-    var plan = ledger.read(tx -> tx.one("sign_up/plan", ObjectNode.class)).orElse(null);
+    var rules = Answers.tree(transactions.read(SignUp::rules));
+    var plan = transactions.read(tx -> tx.one("sign_up/plan", ObjectNode.class)).orElse(null);
     return rules
         .retain("mode", "contact", "terms", "service_name")
         .set("plan", plan)
@@ -48,14 +49,14 @@ record SignUpRoutes(Ledger ledger, Sessions sessions, Links links, LinkRoutes li
     var email = body.required("email").email();
     var code = body.optional("code").or("").anyText();
     linkRoutes.requireDiskSpace();
-    ledger.change(tx -> SignUp.request(tx, links, client, email, code));
+    transactions.change(tx -> SignUp.request(tx, links, client, email, code));
     return Answers.ok();
   }
 
   private ObjectNode rules() {
-    return Answers.tree(ledger.read(SignUp::rules))
+    return Answers.tree(transactions.read(SignUp::rules))
         .put("public_url", links.address())
-        .putPOJO("waiting", ledger.rows("sign_up/waiting", Ledger.ROWS_MAX));
+        .putPOJO("waiting", transactions.rows("sign_up/waiting", TransactionRunner.ROWS_MAX));
   }
 
   private Object setRules(Context ctx) {
@@ -69,7 +70,7 @@ record SignUpRoutes(Ledger ledger, Sessions sessions, Links links, LinkRoutes li
             body.optional("terms").anyText(),
             labelOrEmpty(body.optional("service_name")));
     boolean newCode = body.optional("new_code").or(false).flag();
-    var code = ledger.write(tx -> SignUp.set(tx, wanted, newCode));
+    var code = transactions.write(tx -> SignUp.set(tx, wanted, newCode));
     return rules().put("code", code);
   }
 
@@ -79,7 +80,7 @@ record SignUpRoutes(Ledger ledger, Sessions sessions, Links links, LinkRoutes li
 
   private Object copyLink(Context ctx) {
     var id = Field.path(ctx, "id", "request id").uuid();
-    return ledger.write(
+    return transactions.write(
         tx -> {
           if (Links.live(tx, id).filter(Links.Link::signsUp).isEmpty()) {
             throw Refusal.notFound("no such request, or sign-up is closed");
@@ -92,7 +93,7 @@ record SignUpRoutes(Ledger ledger, Sessions sessions, Links links, LinkRoutes li
   private Object deleteAccount(Context ctx) {
     var email = Field.body(ctx).required("email").email();
     var tenant = Field.body(ctx).optional("tenant_slug").slug();
-    return ledger.write(
+    return transactions.write(
         tx -> {
           var account = Accounts.named(tx, email, tenant);
           var removal =
@@ -111,13 +112,13 @@ record SignUpRoutes(Ledger ledger, Sessions sessions, Links links, LinkRoutes li
     }
     sessions.prove(caller.client(), person, body.required("password").anyText());
     if (tenant == null) {
-      ledger
+      transactions
           .atConsole(person.id())
           .change(tx -> Leaving.deleteAccount(tx, Accounts.lock(tx, person.id())));
       return Answers.ok();
     }
     var closing =
-        ledger.write(tx -> Leaving.close(tx, tenant, person.id(), person.account().email()));
+        transactions.write(tx -> Leaving.close(tx, tenant, person.id(), person.account().email()));
     return Answers.ok().putPOJO("closing", closing);
   }
 }

@@ -3,7 +3,7 @@ package dev.queencell.state.http;
 import static dev.queencell.state.http.Answers.json;
 
 import dev.queencell.platform.Numbers;
-import dev.queencell.state.control.Ledger;
+import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.watch.Backlogs;
 import dev.queencell.state.watch.Backlogs.Sample;
 import dev.queencell.state.watch.Backlogs.Sum;
@@ -22,7 +22,7 @@ import tools.jackson.databind.node.ObjectNode;
  * {@code /api/cp/standings}: how every cluster is doing, searched, sorted and paged by one
  * statement. A tenant without a cluster has a row too.
  */
-record StandingRoutes(Ledger ledger, Backlogs backlogs) {
+record StandingRoutes(TransactionRunner transactions, Backlogs backlogs) {
   private static final int ROWS_DEFAULT = 50;
   private static final int ROWS_MAX = 200;
 
@@ -51,18 +51,18 @@ record StandingRoutes(Ledger ledger, Backlogs backlogs) {
 
   private Object page(Context ctx) throws InterruptedException {
     var search = Answers.search(ctx);
-    var ofAddress = Reports.tenantsOfAddress(ledger, search);
+    var ofAddress = Reports.tenantsOfAddress(transactions, search);
     var order = order(ctx);
     boolean troubled = "true".equals(Field.query(ctx, "troubled").choice(List.of("true", "false")));
     int rows = Field.query(ctx, "rows").count(ROWS_DEFAULT, ROWS_MAX);
     long offset = whole(Field.query(ctx, "offset"));
     long idleDays = whole(Field.query(ctx, "idle_days"));
-    var cells = ledger.list("standings/cells", String.class, Ledger.ROWS_MAX);
+    var cells = transactions.list("standings/cells", String.class, TransactionRunner.ROWS_MAX);
     var samples = backlogs.of(cells);
     var known = samples.stream().map(Sample::cell).toList();
     var sums = sums(samples);
     var found =
-        ledger.read(
+        transactions.read(
             tx -> {
               tx.change("standings/plan_anew");
               return tx.onTables(order)

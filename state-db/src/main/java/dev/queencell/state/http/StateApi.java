@@ -5,11 +5,11 @@ import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.process.BuildIdentity;
 import dev.queencell.state.broker.CellBroker;
-import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Links;
 import dev.queencell.state.control.MailHealth;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.control.SqsPairs;
+import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.edge.ChangeFeed;
 import dev.queencell.state.session.Sessions;
 import dev.queencell.state.store.Database;
@@ -60,9 +60,10 @@ public final class StateApi {
    *
    * @throws IllegalStateException when the address can't be bound
    */
-  public static HttpServer start(Access access, Database database, Ledger ledger, Parts parts) {
+  public static HttpServer start(
+      Access access, Database database, TransactionRunner transactions, Parts parts) {
     var identity = BuildIdentity.read();
-    var broker = new CellBroker(ledger);
+    var broker = new CellBroker(transactions);
     var adminToken = new TokenGuard("x-queen-cp-token", access.adminToken());
     var edgeToken = new TokenGuard("x-queen-edge-token", access.edgeToken());
     return HttpServer.start(
@@ -77,29 +78,32 @@ public final class StateApi {
           routes.before("/api/cp/*", new ControlGuard(adminToken, edgeToken, parts.sessions()));
           routes.before("/api/edge/*", edgeToken);
           routes.beforeMatched(Answers.worded(new DestructiveCalls()));
-          new TenantRoutes(ledger, parts.sqsPairs()).addTo(routes);
-          new CellRoutes(ledger).addTo(routes);
-          new ClusterRoutes(ledger, parts.quotas(), broker, parts.sqsPairs()).addTo(routes);
-          new EdgeRoutes(ledger, database, parts.feed(), parts.quotas(), parts.sqsPairs())
+          new TenantRoutes(transactions, parts.sqsPairs()).addTo(routes);
+          new CellRoutes(transactions).addTo(routes);
+          new ClusterRoutes(transactions, parts.quotas(), broker, parts.sqsPairs()).addTo(routes);
+          new EdgeRoutes(transactions, database, parts.feed(), parts.quotas(), parts.sqsPairs())
               .addTo(routes);
           var front = new FrontRoutes(parts.sessions(), access.cookieDomain());
           front.addTo(routes);
-          new SecurityRoutes(ledger, parts.sessions(), front).addTo(routes);
+          new SecurityRoutes(transactions, parts.sessions(), front).addTo(routes);
           var console =
               new ConsoleRoutes(
-                  ledger, parts.sessions(), parts.sqsPairs(), parts.quotas().warnPercent());
+                  transactions, parts.sessions(), parts.sqsPairs(), parts.quotas().warnPercent());
           console.addTo(routes);
-          var linkRoutes = new LinkRoutes(ledger, parts.sessions(), parts.links(), front, console);
+          var linkRoutes =
+              new LinkRoutes(transactions, parts.sessions(), parts.links(), front, console);
           linkRoutes.addTo(routes);
-          new SignUpRoutes(ledger, parts.sessions(), parts.links(), linkRoutes).addTo(routes);
-          new OperatorRoutes(ledger, broker, parts.history(), parts.points(), parts.processes())
+          new SignUpRoutes(transactions, parts.sessions(), parts.links(), linkRoutes).addTo(routes);
+          new OperatorRoutes(
+                  transactions, broker, parts.history(), parts.points(), parts.processes())
               .addTo(routes);
-          new StandingRoutes(ledger, new Backlogs(broker, InstantSource.system())).addTo(routes);
-          new BillingRoutes(ledger).addTo(routes);
-          new IncidentRoutes(ledger, console).addTo(routes);
-          new ClosingRoutes(ledger, parts.sessions(), console).addTo(routes);
-          new UseRoutes(ledger, parts.quotas().warnPercent()).addTo(routes);
-          new PlanRoutes(ledger, parts.quotas()).addTo(routes);
+          new StandingRoutes(transactions, new Backlogs(broker, InstantSource.system()))
+              .addTo(routes);
+          new BillingRoutes(transactions).addTo(routes);
+          new IncidentRoutes(transactions, console).addTo(routes);
+          new ClosingRoutes(transactions, parts.sessions(), console).addTo(routes);
+          new UseRoutes(transactions, parts.quotas().warnPercent()).addTo(routes);
+          new PlanRoutes(transactions, parts.quotas()).addTo(routes);
         });
   }
 

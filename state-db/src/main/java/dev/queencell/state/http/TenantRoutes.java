@@ -9,13 +9,13 @@ import dev.queencell.state.control.BootstrapBatch;
 import dev.queencell.state.control.Closings;
 import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.Keys;
-import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Members;
 import dev.queencell.state.control.Passwords;
 import dev.queencell.state.control.Provisioning;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.control.SqsPairs;
 import dev.queencell.state.control.Tenants;
+import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.control.Users;
 import dev.queencell.state.purge.Deletion;
 import dev.queencell.state.purge.Dormancy;
@@ -27,7 +27,7 @@ import java.util.List;
 import tools.jackson.databind.node.ObjectNode;
 
 /** {@code /api/cp}: a tenant's life: its making, people, usage, audit trail and end. */
-record TenantRoutes(Ledger ledger, SqsPairs sqsPairs) {
+record TenantRoutes(TransactionRunner transactions, SqsPairs sqsPairs) {
   private static final int AUDIT_ROWS_DEFAULT = 100;
   private static final int OUTBOX_ROWS_MAX = 100;
 
@@ -44,10 +44,10 @@ record TenantRoutes(Ledger ledger, SqsPairs sqsPairs) {
     routes.get("/api/cp/tenants/{slug}/audit", json(this::audit));
     routes.get(
         "/api/cp/tenants/{slug}/purge",
-        json(ctx -> ledger.read(tx -> Deletion.progress(tx, slug(ctx)))));
+        json(ctx -> transactions.read(tx -> Deletion.progress(tx, slug(ctx)))));
     routes.post(
         "/api/cp/tenants/{slug}/purge",
-        json(ctx -> ledger.write(tx -> Deletion.purge(tx, slug(ctx)))));
+        json(ctx -> transactions.write(tx -> Deletion.purge(tx, slug(ctx)))));
     routes.delete("/api/cp/tenants/{slug}", json(this::deleteTenant));
     routes.post("/api/cp/users", json(this::createUser));
     routes.put("/api/cp/users/password", json(this::setPassword));
@@ -68,7 +68,7 @@ record TenantRoutes(Ledger ledger, SqsPairs sqsPairs) {
     var keyName = keyName(body);
     var hash = Users.hash(password);
     var made =
-        ledger.write(
+        transactions.write(
             tx -> {
               var done = Provisioning.bootstrap(tx, cluster, email, hash, keyName);
               boolean bySession = ctx.attribute(Answers.OPERATOR) != null;
@@ -93,7 +93,7 @@ record TenantRoutes(Ledger ledger, SqsPairs sqsPairs) {
             body.optional("plan").label(),
             body.required("cell").reference(),
             keyName(body));
-    return Answers.of("tenants", ledger.write(batch::run));
+    return Answers.of("tenants", transactions.write(batch::run));
   }
 
   private Object provision(Context ctx) {
@@ -109,7 +109,7 @@ record TenantRoutes(Ledger ledger, SqsPairs sqsPairs) {
         new Users.Wanted(body.optional("user_id").uuid(), body.optional("email").email(), role);
     var cluster = creation(body, tenantSlug);
     var overrides = LimitOverrides.check(body.optional("overrides"));
-    var made = ledger.write(tx -> Provisioning.provision(tx, cluster, user, key, overrides));
+    var made = transactions.write(tx -> Provisioning.provision(tx, cluster, user, key, overrides));
     return answer(made).set("overrides", made.cluster().overrides());
   }
 
@@ -136,17 +136,18 @@ record TenantRoutes(Ledger ledger, SqsPairs sqsPairs) {
   }
 
   private Object listTenants(Context ctx) {
-    int rows = Field.query(ctx, "rows").count(Ledger.ROWS_MAX, Ledger.ROWS_MAX);
+    int rows =
+        Field.query(ctx, "rows").count(TransactionRunner.ROWS_MAX, TransactionRunner.ROWS_MAX);
     long idleDays = StandingRoutes.whole(Field.query(ctx, "idle_days"));
     var search = Answers.search(ctx);
     var page =
-        ledger.rows(
+        transactions.rows(
             "tenants/page",
             Answers.after(ctx),
             rows,
             search,
             idleDays,
-            Reports.tenantsOfAddress(ledger, search));
+            Reports.tenantsOfAddress(transactions, search));
     return Answers.page("tenants", page, rows, row -> row.get("slug").stringValue());
   }
 
@@ -154,13 +155,13 @@ record TenantRoutes(Ledger ledger, SqsPairs sqsPairs) {
     var body = Field.body(ctx);
     var slug = body.required("slug").slug();
     var name = body.optional("name").label();
-    return Answers.made(ledger.write(tx -> Tenants.create(tx, slug, name)));
+    return Answers.made(transactions.write(tx -> Tenants.create(tx, slug, name)));
   }
 
   private Object showTenant(Context ctx) {
-    var tenant = ledger.read(tx -> Tenants.bySlug(tx, slug(ctx)));
-    var warning = ledger.read(tx -> Dormancy.warning(tx, tenant.tenantId())).orElse(null);
-    var closing = ledger.read(tx -> Closings.of(tx, tenant.tenantId())).orElse(null);
+    var tenant = transactions.read(tx -> Tenants.bySlug(tx, slug(ctx)));
+    var warning = transactions.read(tx -> Dormancy.warning(tx, tenant.tenantId())).orElse(null);
+    var closing = transactions.read(tx -> Closings.of(tx, tenant.tenantId())).orElse(null);
     return tree(tenant)
         .putPOJO("dormant", warning)
         .putPOJO("closing", closing)
@@ -171,37 +172,40 @@ record TenantRoutes(Ledger ledger, SqsPairs sqsPairs) {
     var slug = slug(ctx);
     var status = Field.body(ctx).required("status").choice(Tenants.STATUSES);
     var reason = Field.body(ctx).optional("reason").label();
-    return tree(ledger.write(tx -> Tenants.setStatus(tx, slug, status, reason))).put("ok", true);
+    return tree(transactions.write(tx -> Tenants.setStatus(tx, slug, status, reason)))
+        .put("ok", true);
   }
 
   /** A calendar month of every cluster: the numbers of an invoice. */
   private Object usage(Context ctx) {
-    var tenant = ledger.read(tx -> Tenants.bySlug(tx, slug(ctx)));
+    var tenant = transactions.read(tx -> Tenants.bySlug(tx, slug(ctx)));
     var month = Field.query(ctx, "month").or(YearMonth.now(ZoneOffset.UTC).toString()).month();
     var answer = Json.object().put("tenant", tenant.slug()).put("month", month.toString());
     var list = answer.putArray("clusters");
     for (var cluster : clusters(tenant)) {
-      var used = ledger.read(tx -> Reports.month(tx, cluster.id(), month));
+      var used = transactions.read(tx -> Reports.month(tx, cluster.id(), month));
       list.add(used.setAll(tree(cluster).retain("id", "slug", "plan_code")));
     }
     return answer;
   }
 
   private Object audit(Context ctx) {
-    int rows = Field.query(ctx, "rows").count(AUDIT_ROWS_DEFAULT, Ledger.ROWS_MAX);
-    return Answers.of("operations", ledger.rows("ledger/operations_of_tenant", slug(ctx), rows));
+    int rows = Field.query(ctx, "rows").count(AUDIT_ROWS_DEFAULT, TransactionRunner.ROWS_MAX);
+    return Answers.of(
+        "operations", transactions.rows("ledger/operations_of_tenant", slug(ctx), rows));
   }
 
   private Object deleteTenant(Context ctx) {
     boolean force = "true".equals(Field.query(ctx, "force").choice(List.of("true", "false")));
-    var gone = ledger.write(tx -> Deletion.delete(tx, slug(ctx), force));
+    var gone = transactions.write(tx -> Deletion.delete(tx, slug(ctx), force));
     return Answers.of("clusters", gone.orElse(List.of())).put("existed", gone.isPresent());
   }
 
   private Object listUsers(Context ctx) {
-    var tenant = ledger.read(tx -> Tenants.bySlug(tx, slug(ctx)));
+    var tenant = transactions.read(tx -> Tenants.bySlug(tx, slug(ctx)));
     return Answers.of(
-        "users", ledger.rows("members/of_tenant", tenant.tenantId(), Ledger.ROWS_MAX));
+        "users",
+        transactions.rows("members/of_tenant", tenant.tenantId(), TransactionRunner.ROWS_MAX));
   }
 
   private Object createUser(Context ctx) {
@@ -210,7 +214,7 @@ record TenantRoutes(Ledger ledger, SqsPairs sqsPairs) {
     var email = body.required("email").email();
     var password = body.optional("password").anyText();
     var hash = Users.hash(password);
-    var id = ledger.write(tx -> Users.create(tx, tenantSlug, email, hash));
+    var id = transactions.write(tx -> Users.create(tx, tenantSlug, email, hash));
     return Answers.warnIfCommon(Answers.of("user_id", id), password);
   }
 
@@ -220,7 +224,7 @@ record TenantRoutes(Ledger ledger, SqsPairs sqsPairs) {
     var password = body.required("password").anyText();
     boolean bySession = ctx.attribute(Answers.OPERATOR) != null;
     var tenant = body.optional("tenant_slug").slug();
-    boolean changed = Passwords.set(ledger, email, tenant, password, bySession);
+    boolean changed = Passwords.set(transactions, email, tenant, password, bySession);
     return Answers.warnIfCommon(ok().put("changed", changed), password);
   }
 
@@ -229,18 +233,18 @@ record TenantRoutes(Ledger ledger, SqsPairs sqsPairs) {
     boolean enabled = body.required("enabled").flag();
     var email = body.required("email").email();
     boolean keepPasswords = body.optional("keep_passwords").or(false).flag();
-    var removal = ledger.write(tx -> Members.setOperator(tx, email, enabled, keepPasswords));
+    var removal = transactions.write(tx -> Members.setOperator(tx, email, enabled, keepPasswords));
     return enabled ? ok() : ok().setAll(Answers.tree(removal));
   }
 
   /** The oldest events that somebody outside should act on and has not ticked off. */
   private Object outbox() {
-    return Answers.of("messages", ledger.rows("ledger/open_messages", OUTBOX_ROWS_MAX));
+    return Answers.of("messages", transactions.rows("ledger/open_messages", OUTBOX_ROWS_MAX));
   }
 
   private Object consumeMessage(Context ctx) {
     var id = Field.path(ctx, "id", "message id").uuid();
-    boolean open = ledger.write(tx -> tx.change("ledger/consume_message", id)) > 0;
+    boolean open = transactions.write(tx -> tx.change("ledger/consume_message", id)) > 0;
     return ok().put("already_consumed", !open);
   }
 
@@ -249,6 +253,6 @@ record TenantRoutes(Ledger ledger, SqsPairs sqsPairs) {
   }
 
   private List<Clusters.Cluster> clusters(Tenants.Tenant tenant) {
-    return ledger.list("clusters/whole_of_tenant", Clusters.Cluster.class, tenant.tenantId());
+    return transactions.list("clusters/whole_of_tenant", Clusters.Cluster.class, tenant.tenantId());
   }
 }

@@ -7,9 +7,9 @@ import dev.queencell.platform.Json;
 import dev.queencell.platform.sql.Tx;
 import dev.queencell.platform.token.Sha256;
 import dev.queencell.state.control.Closings;
-import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.control.SignUp;
+import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.edge.EdgeViews;
 import dev.queencell.state.incident.Incidents;
 import dev.queencell.state.policy.Features;
@@ -30,7 +30,7 @@ import tools.jackson.databind.node.ObjectNode;
  * {@code /api/v1/account}, carried here by the proxy: a key's plan, limits, usage and refusals. The
  * route also answers a cluster that is suspended or out of tokens, which is when it is asked.
  */
-record UseRoutes(Ledger ledger, int warnPercent) {
+record UseRoutes(TransactionRunner transactions, int warnPercent) {
   /**
    * What a cluster uses of its plan, as last reported.
    *
@@ -86,12 +86,12 @@ record UseRoutes(Ledger ledger, int warnPercent) {
       throw Refusal.forbidden("key/cluster mismatch");
     }
     ctx.header("Cache-Control", "no-store");
-    return ledger.read(tx -> describe(tx, id, cluster));
+    return transactions.read(tx -> describe(tx, id, cluster));
   }
 
   private JsonNode clusterOf(String key) {
     try {
-      return ledger.read(tx -> EdgeViews.key(tx, Sha256.hex(key))).get("cluster");
+      return transactions.read(tx -> EdgeViews.key(tx, Sha256.hex(key))).get("cluster");
     } catch (HttpProblem e) {
       throw e.status() == 404 ? unauthorized() : e;
     }

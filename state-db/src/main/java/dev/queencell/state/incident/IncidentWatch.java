@@ -3,7 +3,7 @@ package dev.queencell.state.incident;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import dev.queencell.state.broker.CellBroker;
-import dev.queencell.state.control.Ledger;
+import dev.queencell.state.control.TransactionRunner;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -25,7 +25,7 @@ import tools.jackson.databind.node.ObjectNode;
  *
  * @param thresholdSeconds how long a group must have stalled, or a schedule have skipped
  */
-public record IncidentWatch(Ledger ledger, int thresholdSeconds) {
+public record IncidentWatch(TransactionRunner transactions, int thresholdSeconds) {
   private record Found(List<ObjectNode> incidents, Long recheckInSeconds) {}
 
   private static final Logger LOG = LoggerFactory.getLogger(IncidentWatch.class);
@@ -44,10 +44,11 @@ public record IncidentWatch(Ledger ledger, int thresholdSeconds) {
   }
 
   public void run() {
-    for (var cell : ledger.list("standings/cells", String.class, Ledger.ROWS_MAX)) {
+    for (var cell :
+        transactions.list("standings/cells", String.class, TransactionRunner.ROWS_MAX)) {
       try {
         noteSignals(
-            cell, new String(new CellBroker(ledger).backlogs(cell), StandardCharsets.UTF_8));
+            cell, new String(new CellBroker(transactions).backlogs(cell), StandardCharsets.UTF_8));
         checkDue(cell);
       } catch (HttpProblem e) {
         LOG.warn("can't look for incidents in cell {}: {}", cell, e.getMessage());
@@ -57,12 +58,13 @@ public record IncidentWatch(Ledger ledger, int thresholdSeconds) {
 
   /** Schedules the checks of the clusters whose sums differ in the broker's list of backlogs. */
   public void noteSignals(String cell, String backlogsJson) {
-    ledger.change(tx -> tx.change("incidents/note_signals", cell, backlogsJson, thresholdSeconds));
+    transactions.change(
+        tx -> tx.change("incidents/note_signals", cell, backlogsJson, thresholdSeconds));
   }
 
   /** Takes the check that has been due longest. */
   public Optional<Incidents.Check> claim(String cell) {
-    return ledger.write(
+    return transactions.write(
         tx -> tx.one("incidents/claim", Incidents.Check.class, cell, thresholdSeconds));
   }
 
@@ -82,12 +84,14 @@ public record IncidentWatch(Ledger ledger, int thresholdSeconds) {
   private void check(String cell, Incidents.Check cluster) {
     try {
       var response =
-          new CellBroker(ledger).incidents(cell, cluster.brokerTenantUuid(), thresholdSeconds);
+          new CellBroker(transactions)
+              .incidents(cell, cluster.brokerTenantUuid(), thresholdSeconds);
       var found = Json.mapper().readValue(response, Found.class);
       var recheck =
           Optional.ofNullable(found.recheckInSeconds())
               .map(seconds -> Math.max(seconds, thresholdSeconds));
-      ledger.change(tx -> Incidents.store(tx, cluster, found.incidents(), recheck.orElse(null)));
+      transactions.change(
+          tx -> Incidents.store(tx, cluster, found.incidents(), recheck.orElse(null)));
     } catch (IOException | HttpProblem | JacksonException e) {
       LOG.warn("can't check cluster {} for incidents: {}", cluster.slug(), e.getMessage());
     }

@@ -3,9 +3,9 @@ package dev.queencell.state.mail;
 import dev.queencell.platform.sql.Tx;
 import dev.queencell.state.control.Closings;
 import dev.queencell.state.control.EmailAddress;
-import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Links;
 import dev.queencell.state.control.SignUp;
+import dev.queencell.state.control.TransactionRunner;
 import jakarta.mail.MessagingException;
 import java.sql.SQLException;
 import java.util.List;
@@ -43,21 +43,23 @@ public final class Mailer {
   private static final Logger LOG = LoggerFactory.getLogger(Mailer.class);
 
   private final Links links;
-  private final Ledger ledger;
+  private final TransactionRunner transactions;
   private final Optional<Smtp> smtp;
 
   /**
    * @param smtp nothing where the cell sends no mail
    */
-  public Mailer(Ledger ledger, Optional<Smtp> smtp, Links links) {
+  public Mailer(TransactionRunner transactions, Optional<Smtp> smtp, Links links) {
     this.links = links;
-    this.ledger = ledger;
+    this.transactions = transactions;
     this.smtp = smtp;
   }
 
   /** Makes one attempt at every row that is due. */
   public void run() {
-    for (var row = ledger.write(this::claim); row.isPresent(); row = ledger.write(this::claim)) {
+    for (var row = transactions.write(this::claim);
+        row.isPresent();
+        row = transactions.write(this::claim)) {
       if (row.get().recipient() != null) {
         send(row.get());
       }
@@ -66,7 +68,7 @@ public final class Mailer {
 
   /** Drops the mails that have failed for a day. */
   public void giveUp() {
-    long dropped = ledger.write(tx -> tx.number("mail/give_up"));
+    long dropped = transactions.write(tx -> tx.number("mail/give_up"));
     if (dropped > 0) {
       LOG.warn("dropped {} mails that could not be sent for a day", dropped);
     }
@@ -156,16 +158,18 @@ public final class Mailer {
     }
     var mail =
         row.isLink()
-            ? ledger.write(tx -> ofLink(tx, row))
+            ? transactions.write(tx -> ofLink(tx, row))
             : Notices.of(row.kind(), row.payload()).map(one -> one.withConsole(links.address()));
     if (mail.isEmpty()) {
-      ledger.change(tx -> tx.change("mail/remove", row.id()));
+      transactions.change(tx -> tx.change("mail/remove", row.id()));
       return;
     }
     try {
       smtp.get()
-          .send(EmailAddress.ascii(row.recipient()), mail.get().signed(ledger.read(SignUp::rules)));
-      ledger.change(tx -> noteSent(tx, row));
+          .send(
+              EmailAddress.ascii(row.recipient()),
+              mail.get().signed(transactions.read(SignUp::rules)));
+      transactions.change(tx -> noteSent(tx, row));
     } catch (MessagingException e) {
       var failure = Failure.of(e);
       // The log thins out repeated formats. With a format for each cause, no cause hides another.
@@ -174,7 +178,7 @@ public final class Mailer {
           row.id(),
           row.attempts(),
           failure.detail());
-      ledger.change(tx -> noteFailure(tx, row, failure));
+      transactions.change(tx -> noteFailure(tx, row, failure));
     }
   }
 }

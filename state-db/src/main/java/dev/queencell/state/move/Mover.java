@@ -2,9 +2,9 @@ package dev.queencell.state.move;
 
 import dev.queencell.platform.Json;
 import dev.queencell.state.control.Cells;
-import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Target;
+import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.move.Moves.Move;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -45,11 +45,11 @@ public final class Mover {
   /** A move's numbers of copied rows lack this table while the history is at the source. */
   private static final String HISTORY_TABLE = "queue_minutes";
 
-  private final Ledger ledger;
+  private final TransactionRunner transactions;
   private final Set<Long> running = ConcurrentHashMap.newKeySet();
 
-  public Mover(Ledger ledger) {
-    this.ledger = ledger;
+  public Mover(TransactionRunner transactions) {
+    this.transactions = transactions;
   }
 
   /**
@@ -57,7 +57,7 @@ public final class Mover {
    */
   public void run() {
     var due =
-        ledger.write(
+        transactions.write(
             tx -> {
               for (var id : running) {
                 tx.change("moves/keep", CLAIM_SECONDS, id);
@@ -108,7 +108,7 @@ public final class Mover {
       };
     } catch (IOException e) {
       LOG.warn("the move of cluster {} is {}: {}", move.slug(), move.state(), e.getMessage());
-      ledger.change(tx -> tx.change("moves/failed", e.getMessage(), move.id(), move.state()));
+      transactions.change(tx -> tx.change("moves/failed", e.getMessage(), move.id(), move.state()));
       return Optional.empty();
     }
   }
@@ -130,7 +130,7 @@ public final class Mover {
       add(copied, source.copyRest(target, after));
       // A push of this cluster that was spooled meanwhile stays there, and undoes the move.
       source.awaitEmptySpools();
-      return ledger.write(tx -> decide(tx, move, copied.toString(), null));
+      return transactions.write(tx -> decide(tx, move, copied.toString(), null));
     } catch (IOException e) {
       return undo(move, String.valueOf(e.getMessage()));
     }
@@ -181,7 +181,7 @@ public final class Mover {
     var copied = ((ObjectNode) move.copied()).deepCopy().put(HISTORY_TABLE, 0);
     add(copied, source.copyHistory(target));
     var state = move.state();
-    return ledger.write(
+    return transactions.write(
         tx ->
             tx.one("moves/advance", Move.class, state, copied.toString(), null, move.id(), state));
   }
@@ -193,11 +193,11 @@ public final class Mover {
 
   private Optional<Move> undo(Move move, String why) {
     LOG.warn("the move of cluster {} is undone: {}", move.slug(), why);
-    return ledger.write(tx -> decide(tx, move, null, why));
+    return transactions.write(tx -> decide(tx, move, null, why));
   }
 
   private Optional<Move> advance(Move move, String state) {
-    return ledger.write(
+    return transactions.write(
         tx -> tx.one("moves/advance", Move.class, state, null, null, move.id(), move.state()));
   }
 
@@ -220,6 +220,6 @@ public final class Mover {
   }
 
   private MoveCalls calls(String cell, Move move) {
-    return new MoveCalls(ledger.read(tx -> Cells.resolve(tx, cell)), move);
+    return new MoveCalls(transactions.read(tx -> Cells.resolve(tx, cell)), move);
   }
 }

@@ -3,9 +3,9 @@ package dev.queencell.state.purge;
 import dev.queencell.platform.Json;
 import dev.queencell.state.control.Closings;
 import dev.queencell.state.control.Clusters;
-import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Tenants.Tenant;
+import dev.queencell.state.control.TransactionRunner;
 import java.sql.SQLException;
 
 /**
@@ -16,12 +16,12 @@ import java.sql.SQLException;
  *
  * @param mails whether the cell has an SMTP server
  */
-public record ClosedTenants(Ledger ledger, boolean mails) {
+public record ClosedTenants(TransactionRunner transactions, boolean mails) {
   private static final int ROUND_TENANTS_MAX = 200;
 
   /** Reopens the tenants that dormancy has closed, and whose API keys were used since. */
   public void reopenUsed() {
-    while (ledger.write(ClosedTenants::reopenNext)) {
+    while (transactions.write(ClosedTenants::reopenNext)) {
       // Each tenant has its own transaction.
     }
   }
@@ -30,7 +30,7 @@ public record ClosedTenants(Ledger ledger, boolean mails) {
   public void deleteDue() {
     reopenUsed();
     int done = 0;
-    while (done < ROUND_TENANTS_MAX && ledger.write(this::deleteNext)) {
+    while (done < ROUND_TENANTS_MAX && transactions.write(this::deleteNext)) {
       done++;
     }
   }

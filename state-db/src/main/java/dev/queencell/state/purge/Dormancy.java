@@ -5,10 +5,10 @@ import dev.queencell.platform.Json;
 import dev.queencell.platform.sql.Tx;
 import dev.queencell.state.control.Closings;
 import dev.queencell.state.control.Clusters;
-import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Target;
 import dev.queencell.state.control.Tenants;
+import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.policy.EffectiveLimits;
 import java.sql.SQLException;
 import java.util.Collections;
@@ -30,7 +30,7 @@ import tools.jackson.databind.JsonNode;
  *
  * @param mails whether the cell has an SMTP server
  */
-public record Dormancy(Ledger ledger, boolean mails) {
+public record Dormancy(TransactionRunner transactions, boolean mails) {
   /**
    * A warning that is in force.
    *
@@ -129,7 +129,7 @@ public record Dormancy(Ledger ledger, boolean mails) {
       for (var tenant : page) {
         var step = next(tenant);
         if (step == Step.CANCEL || (step != Step.NONE && ++steps <= ROUND_STEPS_MAX)) {
-          ledger.change(tx -> advance(tx, tenant.slug()));
+          transactions.change(tx -> advance(tx, tenant.slug()));
         }
       }
     }
@@ -187,7 +187,7 @@ public record Dormancy(Ledger ledger, boolean mails) {
   }
 
   private List<Standing> page(UUID after) {
-    return ledger.read(
+    return transactions.read(
         tx -> standings(tx, tx.list("dormancy/candidates", UUID.class, after, PAGE_ROWS)));
   }
 

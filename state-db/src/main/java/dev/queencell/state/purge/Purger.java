@@ -3,9 +3,9 @@ package dev.queencell.state.purge;
 import dev.queencell.platform.Json;
 import dev.queencell.state.broker.CellBroker;
 import dev.queencell.state.control.ClusterRow;
-import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Target;
+import dev.queencell.state.control.TransactionRunner;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -46,10 +46,10 @@ public final class Purger {
   /** The edge hears of a deletion within two seconds; what it let pass before has come by then. */
   private static final Duration SETTLE = Duration.ofSeconds(5);
 
-  private final Ledger ledger;
+  private final TransactionRunner transactions;
 
-  public Purger(Ledger ledger) {
-    this.ledger = ledger;
+  public Purger(TransactionRunner transactions) {
+    this.transactions = transactions;
   }
 
   /** Does one round of everything that is due. */
@@ -60,17 +60,17 @@ public final class Purger {
   }
 
   private void round(Job job) {
-    try (var broker = new CellBroker(ledger).namespace(job.cell(), job.brokerTenantUuid())) {
+    try (var broker = new CellBroker(transactions).namespace(job.cell(), job.brokerTenantUuid())) {
       var deleted = broker.deleteAll();
       if (deleted.queues() > 0) {
-        ledger.change(
+        transactions.change(
             tx -> tx.change("purges/progress", deleted.queues(), deleted.partitions(), job.id()));
       }
       if (deleted.queues() > 0 || !deleted.complete()) {
         again(job, Duration.ZERO, null);
       } else if (!job.settled()) {
         again(job, PAUSE_TO_SETTLE, null);
-      } else if (ledger.write(tx -> finish(tx, job))) {
+      } else if (transactions.write(tx -> finish(tx, job))) {
         LOG.info("cluster {} is empty at its broker", job.slug());
       }
     } catch (IOException e) {
@@ -85,12 +85,12 @@ public final class Purger {
   }
 
   private Optional<Job> claim() {
-    return ledger.write(
+    return transactions.write(
         tx -> tx.one("purges/claim", Job.class, CLAIM.toSeconds(), SETTLE.toSeconds()));
   }
 
   private void again(Job job, Duration pause, String error) {
-    ledger.change(tx -> tx.change("purges/again", pause.toSeconds(), error, job.id()));
+    transactions.change(tx -> tx.change("purges/again", pause.toSeconds(), error, job.id()));
   }
 
   private static boolean finish(Mutation tx, Job job) throws SQLException {

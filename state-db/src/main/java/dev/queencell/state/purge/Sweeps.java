@@ -1,9 +1,9 @@
 package dev.queencell.state.purge;
 
 import dev.queencell.platform.Json;
-import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Target;
+import dev.queencell.state.control.TransactionRunner;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.UUID;
@@ -12,7 +12,7 @@ import java.util.UUID;
  * Deletes the rows that have outlived their use, each kind at its age, in short transactions. Usage
  * has its own ages, in the roll-up. Thread-safe.
  */
-public record Sweeps(Ledger ledger) {
+public record Sweeps(TransactionRunner transactions) {
   /** A statement, and for how many days it spares a row that has expired, ended or been written. */
   private record Sweep(String statement, int days) {}
 
@@ -48,8 +48,8 @@ public record Sweeps(Ledger ledger) {
     inSteps(Sweeps::deleteAccounts);
   }
 
-  private void inSteps(Ledger.Work<Integer> step) {
-    while (ledger.write(step) == STEP_ROWS) {
+  private void inSteps(TransactionRunner.Work<Integer> step) {
+    while (transactions.write(step) == STEP_ROWS) {
       // A full step may have left rows.
     }
   }

@@ -7,8 +7,8 @@ import dev.queencell.state.control.Account;
 import dev.queencell.state.control.Accounts;
 import dev.queencell.state.control.EmailAddress;
 import dev.queencell.state.control.Ids;
-import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Refusal;
+import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.control.Users;
 import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
@@ -51,15 +51,15 @@ public final class Credentials {
   /** For each tenant. Further sign-ins are only in the log and in their account's own list. */
   private static final int DAILY_AUDITED_SIGN_INS_MAX = 1_000;
 
-  private final Ledger ledger;
+  private final TransactionRunner transactions;
   private final InstantSource clock;
   private final LoginThrottle clients = new LoginThrottle();
   private final AccountThrottle passwords = new AccountThrottle();
   private final AccountThrottle codes = new AccountThrottle();
   private final Semaphore checks = new Semaphore(CHECKS_MAX, true);
 
-  Credentials(Ledger ledger, InstantSource clock) {
-    this.ledger = ledger;
+  Credentials(TransactionRunner transactions, InstantSource clock) {
+    this.transactions = transactions;
     this.clock = clock;
   }
 
@@ -73,7 +73,7 @@ public final class Credentials {
   Account identify(String client, String email, String password, String cluster)
       throws InterruptedException {
     admit(client);
-    var candidates = ledger.read(tx -> candidates(tx, email, cluster));
+    var candidates = transactions.read(tx -> candidates(tx, email, cluster));
     boolean throttled = false;
     for (var account : candidates) {
       var outcome = check(attempt(client, account.id()), password, account.passwordHash());
@@ -126,7 +126,7 @@ public final class Credentials {
     if (!codes.admit(attempt, System.nanoTime())) {
       throw tooManyFailures();
     }
-    if (!ledger.write(tx -> SecondFactors.use(tx, account, code, clock.instant()))) {
+    if (!transactions.write(tx -> SecondFactors.use(tx, account, code, clock.instant()))) {
       LOG.info("second factor refused: client={} account={}", client, account.id());
       throw codeRequired("the code is wrong, or was used before");
     }
@@ -140,7 +140,7 @@ public final class Credentials {
   void recordSignIn(String client, Account account) {
     LOG.info("signed in: client={} account={}", client, account.id());
     try {
-      ledger.change(
+      transactions.change(
           tx -> {
             tx.change("sessions/record", client, LoginThrottle.counted(client), account.id());
             if (tx.number("ledger/sign_ins_of_day", account.tenantId())
@@ -180,7 +180,8 @@ public final class Credentials {
 
   private AccountThrottle.Attempt attempt(String client, UUID accountId) {
     var network = LoginThrottle.counted(client);
-    boolean familiar = ledger.read(tx -> tx.holds("sessions/knows_network", accountId, network));
+    boolean familiar =
+        transactions.read(tx -> tx.holds("sessions/knows_network", accountId, network));
     return new AccountThrottle.Attempt(accountId, network, familiar);
   }
 

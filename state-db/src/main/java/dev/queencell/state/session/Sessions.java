@@ -5,10 +5,10 @@ import dev.queencell.platform.sql.Tx;
 import dev.queencell.state.control.Account;
 import dev.queencell.state.control.Accounts;
 import dev.queencell.state.control.Ids;
-import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Passwords;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.control.Target;
+import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.session.SessionTokens.Claims;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -57,17 +57,17 @@ public final class Sessions {
 
   private static final int RETRY_AFTER_SECONDS = (int) LoginThrottle.WINDOW.toSeconds();
 
-  private final Ledger ledger;
+  private final TransactionRunner transactions;
   private final Rules rules;
   private final InstantSource clock;
   private final Credentials credentials;
   private final LoginThrottle linkThrottle = new LoginThrottle();
 
-  public Sessions(Ledger ledger, Rules rules, InstantSource clock) {
-    this.ledger = ledger;
+  public Sessions(TransactionRunner transactions, Rules rules, InstantSource clock) {
+    this.transactions = transactions;
     this.rules = rules;
     this.clock = clock;
-    this.credentials = new Credentials(ledger, clock);
+    this.credentials = new Credentials(transactions, clock);
   }
 
   public Credentials credentials() {
@@ -115,7 +115,7 @@ public final class Sessions {
     minting();
     var account = prove(client, person, present);
     var hash = CommonPasswords.hashUnlessCommon(wanted);
-    return token(ledger.write(tx -> Passwords.change(tx, account, hash)));
+    return token(transactions.write(tx -> Passwords.change(tx, account, hash)));
   }
 
   /** Checks a person's password once more, as an attempt to log in; 403 for a wrong one. */
@@ -129,7 +129,7 @@ public final class Sessions {
 
   /** A person's account; 401 if the person's session has ended meanwhile. */
   public Account account(Person person) {
-    return ledger
+    return transactions
         .read(tx -> Accounts.byId(tx, person.id()))
         .filter(account -> account.passwordAtMs() <= person.claims().passwordAtMs())
         .orElseThrow(() -> Refusal.unauthorized("there is no live session"));
@@ -191,7 +191,7 @@ public final class Sessions {
     return rules
         .tokens()
         .flatMap(tokens -> tokens.verify(token, clock.instant()))
-        .flatMap(claims -> ledger.read(tx -> lookUp(tx, claims)));
+        .flatMap(claims -> transactions.read(tx -> lookUp(tx, claims)));
   }
 
   private Optional<Person> lookUp(Tx tx, Claims claims) throws SQLException {
@@ -210,7 +210,7 @@ public final class Sessions {
   public void end(Person person) {
     var claims = person.claims();
     var jti = claims.jti();
-    ledger.change(
+    transactions.change(
         tx -> {
           if (tx.change("sessions/revoke", jti, claims.expiresAt().toString()) > 0) {
             var session = Target.inTenant(person.account().tenantId(), jti);
@@ -228,18 +228,20 @@ public final class Sessions {
    */
   public List<ObjectNode> clusters(Person person, Optional<UUID> host, int operatorRowsMax) {
     return person.operator()
-        ? ledger.rows(
+        ? transactions.rows(
             "sessions/clusters_of_operator",
             host.orElse(null),
             person.account().tenantId(),
             operatorRowsMax)
-        : ledger.rows("sessions/clusters_of_user", person.id(), Ledger.ROWS_MAX);
+        : transactions.rows("sessions/clusters_of_user", person.id(), TransactionRunner.ROWS_MAX);
   }
 
   /** Whether a tenant has made the person's account, or has given the person a role. */
   public boolean belongsTo(Person person, String tenantSlug) {
     return tenantSlug.equals(person.account().tenantSlug())
-        || ledger.rows("sessions/clusters_of_user", person.id(), Ledger.ROWS_MAX).stream()
+        || transactions
+            .rows("sessions/clusters_of_user", person.id(), TransactionRunner.ROWS_MAX)
+            .stream()
             .anyMatch(cluster -> cluster.get("tenant").stringValue().equals(tenantSlug));
   }
 
@@ -258,7 +260,7 @@ public final class Sessions {
           "this host serves several clusters; name one with x-queen-act-cluster");
     }
     var statement = Ids.isUuid(named.get()) ? "sessions/role_by_id" : "sessions/role_by_slug";
-    var found = ledger.read(tx -> tx.one(statement, Acting.class, person.id(), named.get()));
+    var found = transactions.read(tx -> tx.one(statement, Acting.class, person.id(), named.get()));
     if (found.isEmpty() || (found.get().role() == null && !person.operator())) {
       throw Refusal.forbidden("no such cluster, or no role on it");
     }

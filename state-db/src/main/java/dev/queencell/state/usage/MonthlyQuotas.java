@@ -3,9 +3,9 @@ package dev.queencell.state.usage;
 import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.platform.Json;
 import dev.queencell.state.control.ClusterRow;
-import dev.queencell.state.control.Ledger;
 import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Target;
+import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.policy.EffectiveLimits;
 import dev.queencell.state.policy.MonthlyQuota;
 import java.sql.SQLException;
@@ -36,11 +36,11 @@ public final class MonthlyQuotas {
   private static final int PAGE_ROWS = 500;
   private static final UUID BEFORE_ALL = new UUID(0, 0);
 
-  private final Ledger ledger;
+  private final TransactionRunner transactions;
   private final int warnPercent;
 
-  public MonthlyQuotas(Ledger ledger, int warnPercent) {
-    this.ledger = ledger;
+  public MonthlyQuotas(TransactionRunner transactions, int warnPercent) {
+    this.transactions = transactions;
     this.warnPercent = warnPercent;
   }
 
@@ -54,16 +54,16 @@ public final class MonthlyQuotas {
     var after = BEFORE_ALL;
     while (after != null) {
       var from = after;
-      after = ledger.write(tx -> judgePage(tx, from));
+      after = transactions.write(tx -> judgePage(tx, from));
     }
-    while (ledger.write(MonthlyQuotas::endPastBlocks) == PAGE_ROWS) {
+    while (transactions.write(MonthlyQuotas::endPastBlocks) == PAGE_ROWS) {
       // A page at a time.
     }
   }
 
   /** Judges a cluster whose quota may have changed. */
   public void judge(UUID clusterId) {
-    ledger.change(tx -> judge(tx, List.of(clusterId)));
+    transactions.change(tx -> judge(tx, List.of(clusterId)));
   }
 
   /** Judges clusters whose counts or quotas may have changed in this transaction. */

@@ -3,7 +3,7 @@ package dev.queencell.state.watch;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import dev.queencell.state.broker.CellBroker;
-import dev.queencell.state.control.Ledger;
+import dev.queencell.state.control.TransactionRunner;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -55,9 +55,9 @@ public final class CellHistory {
   private long rounds;
   private String owner;
 
-  public CellHistory(Sources sources, Ledger ledger) {
+  public CellHistory(Sources sources, TransactionRunner transactions) {
     this.sources = sources;
-    broker = new CellBroker(ledger);
+    broker = new CellBroker(transactions);
   }
 
   /** The samples that are newer than an instant, oldest first. */

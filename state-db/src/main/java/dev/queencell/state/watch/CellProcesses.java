@@ -4,7 +4,7 @@ import dev.queencell.http.BlockingClient;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import dev.queencell.state.control.Cells;
-import dev.queencell.state.control.Ledger;
+import dev.queencell.state.control.TransactionRunner;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -49,7 +49,7 @@ public final class CellProcesses {
 
   private final CellHistory.Sources sources;
   private final Path home;
-  private final Ledger ledger;
+  private final TransactionRunner transactions;
   private final InstantSource clock;
   private final Map<String, CpuTime> cpuTimes = new HashMap<>();
   private ObjectNode table;
@@ -58,10 +58,11 @@ public final class CellProcesses {
   /**
    * @param home of the cell, or null
    */
-  public CellProcesses(CellHistory.Sources sources, Path home, Ledger ledger, InstantSource clock) {
+  public CellProcesses(
+      CellHistory.Sources sources, Path home, TransactionRunner transactions, InstantSource clock) {
     this.sources = sources;
     this.home = home;
-    this.ledger = ledger;
+    this.transactions = transactions;
     this.clock = clock;
   }
 
@@ -112,7 +113,9 @@ public final class CellProcesses {
       }
       if (sources.cell() != null) {
         var broker =
-            ask(http, ledger.read(tx -> Cells.resolve(tx, sources.cell())).baseUrl() + "/health");
+            ask(
+                http,
+                transactions.read(tx -> Cells.resolve(tx, sources.cell())).baseUrl() + "/health");
         health.put("broker", of(broker));
         broker
             .map(answer -> Json.readObjectOrEmpty(answer.body()).path("database").asString(null))

@@ -13,7 +13,7 @@ import tools.jackson.databind.node.ObjectNode;
  *
  * <p>Thread-safe.
  */
-public final class Ledger {
+public final class TransactionRunner {
   /** The work of one transaction. */
   @FunctionalInterface
   public interface Work<T> {
@@ -42,19 +42,19 @@ public final class Ledger {
    * @param afterChange called after each commit that added to the change feed, with the number of
    *     the change that the proxies must apply before the call returns, or 0
    */
-  public Ledger(Database database, LongConsumer afterChange) {
+  public TransactionRunner(Database database, LongConsumer afterChange) {
     this(database, afterChange, null);
   }
 
-  private Ledger(Database database, LongConsumer afterChange, UUID consoleUser) {
+  private TransactionRunner(Database database, LongConsumer afterChange, UUID consoleUser) {
     this.database = database;
     this.afterChange = afterChange;
     this.consoleUser = consoleUser;
   }
 
   /** The ledger for a person at the console, whom the audit rows then name. */
-  public Ledger atConsole(UUID userId) {
-    return new Ledger(database, afterChange, userId);
+  public TransactionRunner atConsole(UUID userId) {
+    return new TransactionRunner(database, afterChange, userId);
   }
 
   /** Runs a call whose audit rows name an operator in place of the control plane. */
