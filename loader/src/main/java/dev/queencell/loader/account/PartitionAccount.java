@@ -118,7 +118,7 @@ final class PartitionAccount {
 
   /** The lowest sequences that were accepted and not delivered, unsigned. */
   synchronized int[] firstUndelivered() {
-    return accepted.without(delivered).limit(Ledger.OFFENDERS_MAX).toArray();
+    return accepted.without(delivered).limit(DeliveryTracker.OFFENDERS_MAX).toArray();
   }
 
   /**

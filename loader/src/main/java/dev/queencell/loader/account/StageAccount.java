@@ -5,9 +5,9 @@ import org.roaringbitmap.RoaringBitmap;
 
 /**
  * The sequences that one stage of a pipeline received, for each property, in bounded memory. Unlike
- * the {@link Ledger}, a stage judges from its deliveries alone, so that its log can be judged
- * again. One property's surplus never hides another one's gap, and a duplicate is not looked at for
- * order. Thread-safe.
+ * the {@link DeliveryTracker}, a stage judges from its deliveries alone, so that its log can be
+ * judged again. One property's surplus never hides another one's gap, and a duplicate is not looked
+ * at for order. Thread-safe.
  */
 public final class StageAccount {
   private final Property[] properties;

@@ -53,7 +53,7 @@ public final class TenantAccount {
   /** Counts a delivery that is amiss, and names the first few of each column. */
   public synchronized void offended(Column column, Stamp stamp) {
     counts.add(column, 1);
-    if (counts.get(column) <= Ledger.OFFENDERS_MAX) {
+    if (counts.get(column) <= DeliveryTracker.OFFENDERS_MAX) {
       offences.add(new Offence(column.text(), index, stamp.partition, stamp.sequence));
     }
   }
@@ -69,7 +69,7 @@ public final class TenantAccount {
       long queued = owed == 0 ? 0 : Math.max(0, backlog.pending(p) - partition.held());
       undelivered += owed;
       stillQueued += Math.min(owed, queued);
-      if (owed > queued && found.size() < Ledger.OFFENDERS_MAX) {
+      if (owed > queued && found.size() < DeliveryTracker.OFFENDERS_MAX) {
         for (int sequence : partition.firstUndelivered()) {
           found.add(new Offence(Column.MISSING.text(), index, p, Integer.toUnsignedLong(sequence)));
         }

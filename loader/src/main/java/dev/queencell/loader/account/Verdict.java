@@ -32,7 +32,7 @@ public record Verdict(Kind kind, List<String> reasons, List<Offence> offenders) 
   }
 
   public Verdict {
-    offenders = offenders.stream().limit(Ledger.OFFENDERS_MAX).toList();
+    offenders = offenders.stream().limit(DeliveryTracker.OFFENDERS_MAX).toList();
   }
 
   /** This verdict, or a failure when there are further charges. */

@@ -73,7 +73,7 @@ final class AppConsumer extends PollingWorker {
       if (places.getLast() != null) {
         // The stamp names the orders' account; every group has one of its own.
         stamp.tenant = member.index();
-        boolean first = bench.ledger.deliver(member.index(), stamp).isFirst();
+        boolean first = bench.tracker.deliver(member.index(), stamp).isFirst();
         delivered(first, message.payloadLength(), received);
       }
     }
@@ -105,7 +105,7 @@ final class AppConsumer extends PollingWorker {
 
   private void invoice(PoppedMessage order, Place place, MessageSink sink) {
     if (place != null) {
-      bench.ledger.passOn(invoices.index(), place.partition(), place.sequence());
+      bench.tracker.passOn(invoices.index(), place.partition(), place.sequence());
       var name = invoices.partitionName(place.partition());
       var bytes = order.payloadBuffer();
       sink.add(invoices.queue(), name, null, bytes, order.payloadOffset(), order.payloadLength());
@@ -115,7 +115,7 @@ final class AppConsumer extends PollingWorker {
   private void invoicesAccepted() {
     for (var place : places) {
       if (place != null) {
-        bench.ledger.accept(invoices.index(), place.partition(), place.sequence());
+        bench.tracker.accept(invoices.index(), place.partition(), place.sequence());
       }
     }
   }
@@ -136,7 +136,7 @@ final class AppConsumer extends PollingWorker {
       bench.meter().error("push_invoices", e.kind());
     }
     account.caused(Cause.ACKS_FAILED, part.size());
-    bench.ledger.tenant(invoices.index()).caused(Cause.ACKS_FAILED, part.size());
+    bench.tracker.tenant(invoices.index()).caused(Cause.ACKS_FAILED, part.size());
     return false;
   }
 

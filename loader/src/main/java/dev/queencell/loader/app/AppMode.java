@@ -1,7 +1,7 @@
 package dev.queencell.loader.app;
 
 import dev.queencell.client.QueenClient;
-import dev.queencell.loader.account.Ledger;
+import dev.queencell.loader.account.DeliveryTracker;
 import dev.queencell.loader.options.OptionSet;
 import dev.queencell.loader.options.Options;
 import dev.queencell.loader.pace.Skew;
@@ -50,12 +50,12 @@ public final class AppMode {
     client.configure(members.getLast().queue(), queueOptions);
     int partitions = options.get(RunOptions.PARTITIONS);
     // All but the last read the orders.
-    var ledger = new Ledger(members.size(), partitions, true, members.size() - 1, true);
-    var bench = new Bench(options, members, ledger);
+    var tracker = new DeliveryTracker(members.size(), partitions, true, members.size() - 1, true);
+    var bench = new Bench(options, members, tracker);
     var aim = new Skew(partitions, options.get(AppOptions.SKEW));
     var load = PacedLoad.of(bench, options.get(AppOptions.RATE), aim);
     // Everything that was accepted has to be done by every group, or be a dead letter.
-    frame.load(load, consumers(bench), ledger::uncompleted, () -> ledger.uncompleted() == 0);
+    frame.load(load, consumers(bench), tracker::uncompleted, () -> tracker.uncompleted() == 0);
     sayGroups(members);
     return frame.conclude(true);
   }

@@ -2,7 +2,7 @@ package dev.queencell.loader.cloud;
 
 import dev.queencell.client.QueenException;
 import dev.queencell.client.QueenTransport;
-import dev.queencell.loader.account.Ledger;
+import dev.queencell.loader.account.DeliveryTracker;
 import dev.queencell.loader.fault.Fault;
 import dev.queencell.loader.options.BadOptionException;
 import dev.queencell.loader.options.OptionSet;
@@ -60,8 +60,8 @@ public final class CloudMode {
     int atOnce = options.get(CloudOptions.STAGGER) ? STAGGERED_SETUPS : tenants.size();
     var members = all.gather(Gatherers.mapConcurrent(atOnce, this::configure)).toList();
     boolean verify = options.get(RunOptions.VERIFY);
-    var ledger = new Ledger(members.size(), options.get(CloudOptions.PARTITIONS), verify);
-    var bench = new Bench(options, members, ledger);
+    var tracker = new DeliveryTracker(members.size(), options.get(CloudOptions.PARTITIONS), verify);
+    var bench = new Bench(options, members, tracker);
     var consumers = new ArrayList<Consumer>();
     for (int i = 0; i < consumersEach; i++) {
       members.forEach(member -> consumers.add(new Consumer(bench, member, bench.pop(member))));

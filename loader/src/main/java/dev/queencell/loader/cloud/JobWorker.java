@@ -86,7 +86,7 @@ final class JobWorker extends PollingWorker {
   }
 
   private void complete(PoppedMessage message, Place job, Leases.Lease lease) {
-    boolean first = bench.ledger.deliver(member.index(), stamp).isFirst();
+    boolean first = bench.tracker.deliver(member.index(), stamp).isFirst();
     delivered(first, message.payloadLength(), bench.now());
     acks.clear().add(message, AckStatus.COMPLETED);
     var outcome = settle(lease);

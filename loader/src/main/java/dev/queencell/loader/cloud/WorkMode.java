@@ -2,8 +2,8 @@ package dev.queencell.loader.cloud;
 
 import dev.queencell.client.DeliveryMode;
 import dev.queencell.client.QueenException;
+import dev.queencell.loader.account.DeliveryTracker;
 import dev.queencell.loader.account.Leases;
-import dev.queencell.loader.account.Ledger;
 import dev.queencell.loader.measure.Template;
 import dev.queencell.loader.options.BadOptionException;
 import dev.queencell.loader.options.OptionSet;
@@ -106,7 +106,8 @@ public final class WorkMode {
     }
     int partitions = options.get(CloudOptions.PARTITIONS);
     boolean ordered = delivery != DeliveryMode.SHARED;
-    return new Bench(options, members, new Ledger(members.size(), partitions, true, 1, ordered));
+    return new Bench(
+        options, members, new DeliveryTracker(members.size(), partitions, true, 1, ordered));
   }
 
   private Member configure(Member member) {

@@ -1,7 +1,7 @@
 package dev.queencell.loader.fault;
 
 import dev.queencell.loader.account.Column;
-import dev.queencell.loader.account.Ledger;
+import dev.queencell.loader.account.DeliveryTracker;
 import dev.queencell.loader.account.Tally;
 import dev.queencell.loader.payload.Stamp;
 import dev.queencell.platform.Json;
@@ -30,7 +30,7 @@ public final class Judge {
   /** Faults hit whoever comes first. */
   public static final int ANY_TENANT = -1;
 
-  private final Ledger ledger;
+  private final DeliveryTracker tracker;
   private final int victim;
   private final int tenantCount;
   private final FaultPlan plan;
@@ -43,9 +43,9 @@ public final class Judge {
   private record MessageKey(int tenant, int partition, long sequence) {}
 
   /** Prepares faults on the messages of one tenant, or of {@link #ANY_TENANT}. */
-  public Judge(Ledger ledger, int tenantCount, FaultPlan plan, int victim) {
+  public Judge(DeliveryTracker tracker, int tenantCount, FaultPlan plan, int victim) {
     this.victim = victim;
-    this.ledger = ledger;
+    this.tracker = tracker;
     this.tenantCount = tenantCount;
     this.plan = plan;
     this.active = !plan.isEmpty();
@@ -64,7 +64,7 @@ public final class Judge {
     if (hits(stamp.tenant) && stamp.tenant == consumerTenant) {
       return deliverTampering(consumerTenant, stamp);
     }
-    return fate(ledger.deliver(consumerTenant, stamp));
+    return fate(tracker.deliver(consumerTenant, stamp));
   }
 
   private static Fate fate(Column judgement) {
@@ -72,23 +72,23 @@ public final class Judge {
   }
 
   private synchronized Fate deliverTampering(int consumerTenant, Stamp stamp) {
-    if (pushedTwice.contains(key(stamp)) || ledger.wasDelivered(stamp)) {
-      return fate(ledger.deliver(consumerTenant, stamp));
+    if (pushedTwice.contains(key(stamp)) || tracker.wasDelivered(stamp)) {
+      return fate(tracker.deliver(consumerTenant, stamp));
     }
     if (take(Fault.LOSE_MSG)) {
       return Fate.TAMPERED;
     }
     if (take(Fault.CROSS)) {
-      ledger.deliver((consumerTenant + 1) % tenantCount, stamp);
-      ledger.deliver(consumerTenant, stamp);
+      tracker.deliver((consumerTenant + 1) % tenantCount, stamp);
+      tracker.deliver(consumerTenant, stamp);
       return Fate.TAMPERED;
     }
     var partition = new MessageKey(stamp.tenant, stamp.partition, 0);
     var waiting = held.get(partition);
     if (waiting != null && stamp.answered >= waiting.sequence) {
       held.remove(partition);
-      ledger.deliver(consumerTenant, stamp);
-      ledger.deliver(consumerTenant, waiting);
+      tracker.deliver(consumerTenant, stamp);
+      tracker.deliver(consumerTenant, waiting);
       injected.add(Fault.SWAP, 1);
       return Fate.TAMPERED;
     }
@@ -96,7 +96,7 @@ public final class Judge {
       held.put(partition, new Stamp().copyFrom(stamp));
       return Fate.TAMPERED;
     }
-    return fate(ledger.deliver(consumerTenant, stamp));
+    return fate(tracker.deliver(consumerTenant, stamp));
   }
 
   private boolean hits(int tenant) {
@@ -147,11 +147,11 @@ public final class Judge {
    * that were caused on purpose have come.
    */
   public boolean drained() {
-    if (ledger.open() > withheld() || ledger.undelivered() > withheld()) {
+    if (tracker.open() > withheld() || tracker.undelivered() > withheld()) {
       return false;
     }
     release();
-    return ledger.duplicates() >= injected.get(Fault.DUP_PUSH) + injected.get(Fault.DROP_ACK);
+    return tracker.duplicates() >= injected.get(Fault.DUP_PUSH) + injected.get(Fault.DROP_ACK);
   }
 
   /** Messages that the ledger waits for because a fault keeps them from it. */
@@ -160,7 +160,7 @@ public final class Judge {
   }
 
   private synchronized void release() {
-    held.values().forEach(stamp -> ledger.deliver(stamp.tenant, stamp));
+    held.values().forEach(stamp -> tracker.deliver(stamp.tenant, stamp));
     held.clear();
   }
 

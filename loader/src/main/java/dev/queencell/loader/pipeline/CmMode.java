@@ -1,7 +1,7 @@
 package dev.queencell.loader.pipeline;
 
 import dev.queencell.loader.account.Cause;
-import dev.queencell.loader.account.Ledger;
+import dev.queencell.loader.account.DeliveryTracker;
 import dev.queencell.loader.account.Verdict;
 import dev.queencell.loader.measure.LineFile;
 import dev.queencell.loader.measure.Reason;
@@ -83,7 +83,7 @@ public final class CmMode {
     Files.createDirectories(logdir);
     var flows = List.of(pipeline.first(0).member(client), pipeline.first(1).member(client));
     // Counts what enters; the stages keep their own accounts.
-    var bench = new Bench(options, flows, new Ledger(Pipeline.FLOWS, properties, false));
+    var bench = new Bench(options, flows, new DeliveryTracker(Pipeline.FLOWS, properties, false));
     var ingress = new Ingress(bench, pipeline, properties);
     try {
       for (var stage : pipeline.stages) {
@@ -99,7 +99,7 @@ public final class CmMode {
       workers.forEach(StageWorker::stop);
       logs.forEach(LineFile::close);
     }
-    return conclude(bench.ledger);
+    return conclude(bench.tracker);
   }
 
   /** A stage's consumers. */
@@ -144,9 +144,9 @@ public final class CmMode {
     }
   }
 
-  private int conclude(Ledger ledger) {
+  private int conclude(DeliveryTracker tracker) {
     for (int flow = 0; flow < Pipeline.FLOWS; flow++) {
-      pipeline.causes += ledger.tenant(flow).causes.get(Cause.EXPLAINABLE);
+      pipeline.causes += tracker.tenant(flow).causes.get(Cause.EXPLAINABLE);
     }
     var table = pipeline.table();
     table.lines().forEach(frame.console::line);

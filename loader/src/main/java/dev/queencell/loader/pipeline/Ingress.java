@@ -66,7 +66,7 @@ final class Ingress extends PacedLoad {
 
     /** Pushes the property's next event. */
     private void push(long dueNanos, long readyNanos) {
-      long sequence = bench.ledger.issue(flow, property, 1);
+      long sequence = bench.tracker.issue(flow, property, 1);
       if (Ingress.this.push(flow, property, sequence, dueNanos, readyNanos)) {
         pipeline.entered(flow).accepted(property, sequence);
       } else {

@@ -1,6 +1,6 @@
 package dev.queencell.loader.record;
 
-import dev.queencell.loader.account.Ledger;
+import dev.queencell.loader.account.DeliveryTracker;
 import dev.queencell.loader.account.Verdict;
 import dev.queencell.loader.measure.Template;
 import dev.queencell.platform.Json;
@@ -123,7 +123,7 @@ public final class RecordMerge {
     }
     merged.withArrayProperty("hostUse").addAll(record.path("hostUse").valueStream().toList());
     append(merged, record, "reasons", Integer.MAX_VALUE);
-    append(merged, record, "offenders", Ledger.OFFENDERS_MAX);
+    append(merged, record, "offenders", DeliveryTracker.OFFENDERS_MAX);
     append(merged, record, "tenants", Integer.MAX_VALUE);
     append(merged, record, "stages", Integer.MAX_VALUE);
     append(merged, record, "output", Integer.MAX_VALUE);

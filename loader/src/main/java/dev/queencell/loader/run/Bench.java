@@ -1,7 +1,7 @@
 package dev.queencell.loader.run;
 
 import dev.queencell.client.PopRequest;
-import dev.queencell.loader.account.Ledger;
+import dev.queencell.loader.account.DeliveryTracker;
 import dev.queencell.loader.fault.FaultPlan;
 import dev.queencell.loader.fault.Judge;
 import dev.queencell.loader.measure.Meter;
@@ -17,7 +17,7 @@ import java.util.concurrent.ThreadLocalRandom;
 public final class Bench {
   public final Options options;
   public final List<Member> members;
-  public final Ledger ledger;
+  public final DeliveryTracker tracker;
 
   /** Whether messages name a transaction id, for queues that deduplicate. */
   public final boolean transactionIds;
@@ -38,21 +38,21 @@ public final class Bench {
   /** Replaced when the load begins, so that a warm-up's numbers stay out of the run's. */
   volatile Meter meter = new Meter(new Window(System.nanoTime(), 0, 0, 0));
 
-  public Bench(Options options, List<Member> members, Ledger ledger) {
-    this(options, members, ledger, new Ticks());
+  public Bench(Options options, List<Member> members, DeliveryTracker tracker) {
+    this(options, members, tracker, new Ticks());
   }
 
-  Bench(Options options, List<Member> members, Ledger ledger, Ticks ticks) {
+  Bench(Options options, List<Member> members, DeliveryTracker tracker, Ticks ticks) {
     this.options = options;
     this.members = members;
-    this.ledger = ledger;
+    this.tracker = tracker;
     this.ticks = ticks;
     transactionIds = options.get(RunOptions.DEDUP_WINDOW, 0) > 0;
     batch = options.get(RunOptions.PUSH_BATCH, 1);
     autoAck = options.get(RunOptions.AUTO_ACK, false) || !options.get(RunOptions.MANUAL_ACK, true);
     var faults = options.get(RunOptions.FAULT, FaultPlan.NONE);
     int victim = options.get(RunOptions.FAULT_TENANT, Judge.ANY_TENANT);
-    judge = new Judge(ledger, members.size(), faults, victim);
+    judge = new Judge(tracker, members.size(), faults, victim);
     int payloadBytes = options.get(RunOptions.PAYLOAD, 1);
     boolean text = options.get(RunOptions.PAYLOAD_FILL, "constant").equals("text");
     filler = text ? Filler.text(payloadBytes) : Filler.constant(payloadBytes);

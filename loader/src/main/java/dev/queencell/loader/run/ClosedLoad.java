@@ -48,7 +48,7 @@ public final class ClosedLoad extends Load {
       offered(0, now);
       inFlight.incrementAndGet();
       try {
-        push(0, partition, bench.ledger.issue(0, partition, bench.batch), now, now);
+        push(0, partition, bench.tracker.issue(0, partition, bench.batch), now, now);
       } finally {
         inFlight.decrementAndGet();
       }

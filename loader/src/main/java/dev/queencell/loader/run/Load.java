@@ -49,7 +49,7 @@ public abstract class Load {
 
   final void offered(int tenant, long dueNanos) {
     bench.meter.count(Counter.OFFERED, bench.batch, dueNanos);
-    bench.ledger.tenant(tenant).counts.add(Column.OFFERED, bench.batch);
+    bench.tracker.tenant(tenant).counts.add(Column.OFFERED, bench.batch);
   }
 
   /** Makes a {@link Push} and waits for the answer; true when all of it was taken. */
@@ -61,7 +61,7 @@ public abstract class Load {
       var push = new Push(bench, tenant, partition, base, dueNanos, bench.now());
       return sender.send(clients.get(tenant), push, readyNanos, retries);
     } finally {
-      bench.ledger.conclude(tenant, partition, base, bench.batch);
+      bench.tracker.conclude(tenant, partition, base, bench.batch);
       idle.offer(sender);
     }
   }

@@ -54,7 +54,7 @@ public class PacedLoad extends Load {
     if (inFlight.incrementAndGet() > inFlightMax) {
       inFlight.decrementAndGet();
       bench.meter.count(Counter.SHED, bench.batch, dueNanos);
-      bench.ledger.tenant(tenant).counts.add(Column.SHED, bench.batch);
+      bench.tracker.tenant(tenant).counts.add(Column.SHED, bench.batch);
       return;
     }
     begin(tenant, aim.partition(event, dueNanos - bench.meter.window.runStartNanos), dueNanos);
@@ -63,7 +63,7 @@ public class PacedLoad extends Load {
   /** Hands a push to another thread, which takes it out of {@link #inFlight} afterwards. */
   protected void begin(int tenant, int partition, long dueNanos) {
     // Numbered here, so that the numbers of a partition are in the schedule's order.
-    long base = bench.ledger.issue(tenant, partition, bench.batch);
+    long base = bench.tracker.issue(tenant, partition, bench.batch);
     threads.execute(() -> pushAndEnd(tenant, partition, base, dueNanos));
   }
 

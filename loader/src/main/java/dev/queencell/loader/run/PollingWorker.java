@@ -64,7 +64,7 @@ public abstract class PollingWorker {
     this.bench = bench;
     this.member = member;
     this.pops = pops;
-    account = bench.ledger.tenant(member.index());
+    account = bench.tracker.tenant(member.index());
     reader = new PayloadReader(bench.filler, bench.run);
     popBatch = bench.options.get(RunOptions.POP_BATCH, 1);
     int sleepMs = bench.options.get(RunOptions.EMPTY_SLEEP);
@@ -243,7 +243,7 @@ public abstract class PollingWorker {
   protected final void completed(List<Place> places) {
     for (var place : places) {
       if (place != null) {
-        bench.ledger.complete(member.index(), place.partition(), place.sequence());
+        bench.tracker.complete(member.index(), place.partition(), place.sequence());
       }
     }
   }

@@ -39,10 +39,10 @@ record Push(Bench bench, int tenant, int partition, long base, long dueNanos, lo
   }
 
   void accepted(long sequence, PushStatus status, long nowNanos) {
-    bench.ledger.accept(tenant, partition, sequence);
+    bench.tracker.accept(tenant, partition, sequence);
     bench.meter.count(Counter.ACCEPTED, 1, nowNanos);
     if (status == PushStatus.BUFFERED) {
-      bench.ledger.tenant(tenant).counts.add(Column.BUFFERED, 1);
+      bench.tracker.tenant(tenant).counts.add(Column.BUFFERED, 1);
     }
   }
 
@@ -51,7 +51,7 @@ record Push(Bench bench, int tenant, int partition, long base, long dueNanos, lo
     boolean refused =
         cause instanceof QueenStatusException e
             && (e.status() == 429 || e.status() == 403 || e.status() == 413);
-    bench.ledger.tenant(tenant).counts.add(refused ? Column.REFUSED : Column.FAILED, messages);
+    bench.tracker.tenant(tenant).counts.add(refused ? Column.REFUSED : Column.FAILED, messages);
     bench.meter.count(Counter.PUSH_FAILED, messages, bench.now());
   }
 }

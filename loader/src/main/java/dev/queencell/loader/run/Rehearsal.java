@@ -2,7 +2,7 @@ package dev.queencell.loader.run;
 
 import dev.queencell.client.Caller;
 import dev.queencell.client.QueenTransport;
-import dev.queencell.loader.account.Ledger;
+import dev.queencell.loader.account.DeliveryTracker;
 import dev.queencell.loader.fault.FaultPlan;
 import dev.queencell.loader.measure.Counter;
 import dev.queencell.loader.measure.Meter;
@@ -42,7 +42,7 @@ final class Rehearsal {
     try (var server = new EchoServer();
         var transport = new QueenTransport(server.url())) {
       var member = new Member(0, "rehearsal", transport.client(Caller.ANONYMOUS), "q", "g");
-      var bench = new Bench(options, List.of(member), new Ledger(1, 1, true));
+      var bench = new Bench(options, List.of(member), new DeliveryTracker(1, 1, true));
       var consumer = new Consumer(bench, member, bench.pop(member));
       var load = PacedLoad.of(bench, PUSHES_PER_SECOND * BATCH, new MovingWindow(1, 1));
       // The first reading of the usage loads many classes.

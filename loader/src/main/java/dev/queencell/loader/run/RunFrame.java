@@ -206,7 +206,7 @@ public final class RunFrame {
   /** Runs a load until its ledger has seen all that was accepted. */
   public void load(Load load, List<? extends PollingWorker> consumers)
       throws IOException, InterruptedException {
-    load(load, consumers, load.bench.ledger::open, load.bench.judge::drained);
+    load(load, consumers, load.bench.tracker::open, load.bench.judge::drained);
   }
 
   /**
@@ -254,10 +254,10 @@ public final class RunFrame {
   }
 
   private List<TenantTotals> totals() {
-    var before = bench.ledger.totals(_ -> Backlog.UNKNOWN);
+    var before = bench.tracker.totals(_ -> Backlog.UNKNOWN);
     var shorted = bench.members.stream().filter(m -> before.get(m.index()).get(Column.MISSING) > 0);
     var backlogs = Backlogs.ask(shorted.toList());
-    return bench.ledger.totals(i -> backlogs.getOrDefault(i, new Backlog(true, 0, Map.of())));
+    return bench.tracker.totals(i -> backlogs.getOrDefault(i, new Backlog(true, 0, Map.of())));
   }
 
   /**

@@ -71,7 +71,7 @@ final class SendLoad extends PacedLoad {
 
     /** Synchronized, so that several pacers send in the order of the sequences. */
     synchronized void send(int partition, long dueNanos) throws InterruptedException {
-      long base = bench.ledger.issue(member.index(), partition, bench.batch);
+      long base = bench.tracker.issue(member.index(), partition, bench.batch);
       var push = new Push(bench, member.index(), partition, base, dueNanos, bench.now());
       push.leave(dueNanos, stamp);
       if (partitionNames[partition] == null) {

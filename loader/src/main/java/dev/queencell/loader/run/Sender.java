@@ -38,7 +38,7 @@ final class Sender {
 
   /** Blocks until the answer; true when the server took the whole batch. */
   boolean send(QueenClient client, Push push, long readyNanos, int retries) {
-    stamp.answered = bench.ledger.answeredThrough(push.tenant(), push.partition());
+    stamp.answered = bench.tracker.answeredThrough(push.tenant(), push.partition());
     push.leave(readyNanos, stamp);
     long bytes = write(push.base(), bench.batch, "");
     bench.meter.count(Counter.PAYLOAD_BYTES_PUSHED, bytes, push.dueNanos());

@@ -1,7 +1,7 @@
 package dev.queencell.loader.throughput;
 
 import dev.queencell.client.PopRequest;
-import dev.queencell.loader.account.Ledger;
+import dev.queencell.loader.account.DeliveryTracker;
 import dev.queencell.loader.account.Tally;
 import dev.queencell.loader.fault.Fault;
 import dev.queencell.loader.fault.FaultPlan;
@@ -62,9 +62,9 @@ public final class ThroughputMode {
             options.get(paced ? RunOptions.MAX_INFLIGHT : ThroughputOptions.PRODUCERS, 1));
     var queue = options.get(RunOptions.QUEUE);
     client.configure(queue, frame.queueOptions());
-    var ledger = new Ledger(1, partitions, verified(), 1, hasOrder());
+    var tracker = new DeliveryTracker(1, partitions, verified(), 1, hasOrder());
     var member = new Member(0, "broker", client, queue, options.get(RunOptions.GROUP, ""));
-    var bench = new Bench(options, List.of(member), ledger);
+    var bench = new Bench(options, List.of(member), tracker);
     var reader = frame.openBrokerForConsumers(consumersConnections());
     frame.load(
         load(bench), consumers(bench, new Member(0, "broker", reader, queue, member.group())));

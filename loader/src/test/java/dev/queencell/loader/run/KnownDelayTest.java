@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.client.Caller;
 import dev.queencell.client.QueenTransport;
-import dev.queencell.loader.account.Ledger;
+import dev.queencell.loader.account.DeliveryTracker;
 import dev.queencell.loader.cloud.CloudMode;
 import dev.queencell.loader.fixture.FixtureServer;
 import dev.queencell.loader.measure.Meter;
@@ -87,7 +87,8 @@ class KnownDelayTest {
   private static Bench bench(Ticks ticks, QueenTransport transport) {
     var member = new Member(0, "t", transport.client(Caller.ANONYMOUS), "q", "");
     var bench =
-        new Bench(CloudMode.OPTIONS.parse(), List.of(member), new Ledger(1, 3, true), ticks);
+        new Bench(
+            CloudMode.OPTIONS.parse(), List.of(member), new DeliveryTracker(1, 3, true), ticks);
     bench.meter = new Meter(new Window(START, 0, 0, 1_000_000));
     return bench;
   }

@@ -23,22 +23,22 @@ import org.openjdk.jmh.annotations.Warmup;
 @Fork(2)
 public class AccountBench {
   private final Stamp stamp = new Stamp();
-  private Ledger ledger;
+  private DeliveryTracker tracker;
 
   @Setup(Level.Iteration)
   public void make() {
-    ledger = new Ledger(1, 1, true);
+    tracker = new DeliveryTracker(1, 1, true);
   }
 
   @Benchmark
   public Column oneMessage() {
-    stamp.answered = ledger.answeredThrough(0, 0);
-    stamp.sequence = ledger.issue(0, 0, 1);
+    stamp.answered = tracker.answeredThrough(0, 0);
+    stamp.sequence = tracker.issue(0, 0, 1);
     stamp.base = stamp.sequence;
-    ledger.accept(0, 0, stamp.sequence);
-    ledger.conclude(0, 0, stamp.base, 1);
-    var judgement = ledger.deliver(0, stamp);
-    ledger.complete(0, 0, stamp.sequence);
+    tracker.accept(0, 0, stamp.sequence);
+    tracker.conclude(0, 0, stamp.base, 1);
+    var judgement = tracker.deliver(0, stamp);
+    tracker.complete(0, 0, stamp.sequence);
     return judgement;
   }
 }

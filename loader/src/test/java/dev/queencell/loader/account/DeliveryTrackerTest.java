@@ -15,7 +15,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
-class LedgerTest {
+class DeliveryTrackerTest {
   private static final int TENANTS = 3;
   private static final int PARTITIONS = 2;
 
@@ -65,48 +65,49 @@ class LedgerTest {
   @Property(tries = 300)
   void itsCountsAreThoseOfTheReferenceWhateverArrivesInWhateverOrder(@ForAll long seed) {
     var random = new Random(seed);
-    var ledger = new Ledger(TENANTS, PARTITIONS, true);
+    var tracker = new DeliveryTracker(TENANTS, PARTITIONS, true);
     var reference = new Reference();
     var sent = new ArrayList<Stamp>();
     for (int i = 0; i < 400; i++) {
       if (sent.isEmpty() || random.nextInt(6) == 0) {
-        push(random, ledger, reference, sent);
+        push(random, tracker, reference, sent);
       } else {
         // Mostly what was sent lately, as a queue does, now and then anything.
         int from = random.nextInt(5) == 0 ? 0 : Math.max(0, sent.size() - 8);
         var stamp = sent.get(random.nextInt(from, sent.size()));
         int consumer = random.nextInt(20) == 0 ? random.nextInt(TENANTS) : stamp.tenant;
-        ledger.deliver(consumer, stamp);
+        tracker.deliver(consumer, stamp);
         reference.deliver(consumer, stamp);
       }
     }
-    var totals = ledger.totals(_ -> Backlog.UNKNOWN);
+    var totals = tracker.totals(_ -> Backlog.UNKNOWN);
     assertEquals(reference.missing(), TenantTotals.sum(totals, Column.MISSING));
-    assertEquals(reference.missing(), ledger.undelivered());
+    assertEquals(reference.missing(), tracker.undelivered());
     assertEquals(reference.extra(), TenantTotals.sum(totals, Column.EXTRA));
-    assertEquals(reference.duplicate, ledger.duplicates());
+    assertEquals(reference.duplicate, tracker.duplicates());
     assertEquals(reference.cross, TenantTotals.sum(totals, Column.CROSS));
     assertEquals(reference.outOfOrder, TenantTotals.sum(totals, Column.OUT_OF_ORDER));
   }
 
   /** One request of a few messages; some are refused, and some requests overlap the next. */
-  private static void push(Random random, Ledger ledger, Reference reference, List<Stamp> sent) {
+  private static void push(
+      Random random, DeliveryTracker tracker, Reference reference, List<Stamp> sent) {
     int tenant = random.nextInt(TENANTS);
     int partition = random.nextInt(PARTITIONS);
-    long base = ledger.issue(tenant, partition, BATCH);
-    long answered = ledger.answeredThrough(tenant, partition);
+    long base = tracker.issue(tenant, partition, BATCH);
+    long answered = tracker.answeredThrough(tenant, partition);
     for (long sequence = base; sequence < base + BATCH; sequence++) {
       var stamp = stamp(sequence, answered, base);
       stamp.tenant = tenant;
       stamp.partition = partition;
       if (random.nextInt(8) > 0) {
-        ledger.accept(tenant, partition, sequence);
+        tracker.accept(tenant, partition, sequence);
         reference.accepted.add(new Reference.Id(tenant, partition, sequence));
       }
       sent.add(stamp);
     }
     if (random.nextInt(6) > 0) {
-      ledger.conclude(tenant, partition, base, BATCH);
+      tracker.conclude(tenant, partition, base, BATCH);
     }
   }
 
@@ -120,56 +121,56 @@ class LedgerTest {
 
   @Test
   void pushesThatOverlappedHaveNoOrder() {
-    var ledger = new Ledger(1, 1, true);
-    ledger.issue(0, 0, 1);
-    ledger.issue(0, 0, 1);
-    ledger.accept(0, 0, 0);
-    ledger.accept(0, 0, 1);
-    assertEquals(Column.DELIVERED, ledger.deliver(0, stamp(1, -1, 1)));
-    assertEquals(Column.DELIVERED, ledger.deliver(0, stamp(0, -1, 0)));
+    var tracker = new DeliveryTracker(1, 1, true);
+    tracker.issue(0, 0, 1);
+    tracker.issue(0, 0, 1);
+    tracker.accept(0, 0, 0);
+    tracker.accept(0, 0, 1);
+    assertEquals(Column.DELIVERED, tracker.deliver(0, stamp(1, -1, 1)));
+    assertEquals(Column.DELIVERED, tracker.deliver(0, stamp(0, -1, 0)));
   }
 
   @Test
   void messagesOfOneRequestHaveTheOrderOfTheRequest() {
-    var ledger = new Ledger(1, 1, true);
-    ledger.issue(0, 0, 3);
-    assertEquals(Column.DELIVERED, ledger.deliver(0, stamp(0, -1, 0)));
-    assertEquals(Column.DELIVERED, ledger.deliver(0, stamp(2, -1, 0)));
-    assertEquals(Column.OUT_OF_ORDER, ledger.deliver(0, stamp(1, -1, 0)));
+    var tracker = new DeliveryTracker(1, 1, true);
+    tracker.issue(0, 0, 3);
+    assertEquals(Column.DELIVERED, tracker.deliver(0, stamp(0, -1, 0)));
+    assertEquals(Column.DELIVERED, tracker.deliver(0, stamp(2, -1, 0)));
+    assertEquals(Column.OUT_OF_ORDER, tracker.deliver(0, stamp(1, -1, 0)));
   }
 
   @Test
   void messagesThatLeaveAsTheyArePoppedHaveNoOrderButAreCountedAllTheSame() {
-    var ledger = new Ledger(1, 1, true, 1, false);
-    ledger.issue(0, 0, 3);
-    assertEquals(Column.DELIVERED, ledger.deliver(0, stamp(2, -1, 0)));
-    assertEquals(Column.DELIVERED, ledger.deliver(0, stamp(1, -1, 0)));
-    assertEquals(Column.DUPLICATE, ledger.deliver(0, stamp(1, -1, 0)));
-    assertEquals(0, ledger.totals(_ -> Backlog.UNKNOWN).getFirst().get(Column.OUT_OF_ORDER));
+    var tracker = new DeliveryTracker(1, 1, true, 1, false);
+    tracker.issue(0, 0, 3);
+    assertEquals(Column.DELIVERED, tracker.deliver(0, stamp(2, -1, 0)));
+    assertEquals(Column.DELIVERED, tracker.deliver(0, stamp(1, -1, 0)));
+    assertEquals(Column.DUPLICATE, tracker.deliver(0, stamp(1, -1, 0)));
+    assertEquals(0, tracker.totals(_ -> Backlog.UNKNOWN).getFirst().get(Column.OUT_OF_ORDER));
   }
 
   @Test
   void aStampIsBelievedInNothing() {
-    var ledger = new Ledger(1, 1, true);
-    assertEquals(Column.NEVER_ISSUED, ledger.deliver(0, stamp(0, -1, 0)));
-    assertEquals(Column.NEVER_ISSUED, ledger.deliver(0, stamp(-5, -1, 0)));
+    var tracker = new DeliveryTracker(1, 1, true);
+    assertEquals(Column.NEVER_ISSUED, tracker.deliver(0, stamp(0, -1, 0)));
+    assertEquals(Column.NEVER_ISSUED, tracker.deliver(0, stamp(-5, -1, 0)));
     var elsewhere = stamp(0, -1, 0);
     elsewhere.partition = 7;
-    assertEquals(Column.NEVER_ISSUED, ledger.deliver(0, elsewhere));
+    assertEquals(Column.NEVER_ISSUED, tracker.deliver(0, elsewhere));
     elsewhere.tenant = 99;
-    assertEquals(Column.CROSS, ledger.deliver(0, elsewhere));
+    assertEquals(Column.CROSS, tracker.deliver(0, elsewhere));
   }
 
   @Test
   void whatTheBrokerStillHoldsIsBacklogPartitionByPartition() {
-    var ledger = new Ledger(1, 2, true);
+    var tracker = new DeliveryTracker(1, 2, true);
     for (int partition = 0; partition < 2; partition++) {
-      ledger.issue(0, partition, 10);
+      tracker.issue(0, partition, 10);
       for (int s = 0; s < 10; s++) {
-        ledger.accept(0, partition, s);
+        tracker.accept(0, partition, s);
       }
     }
-    var totals = ledger.totals(_ -> new Backlog(true, 12, Map.of(0, 12L, 1, 0L))).getFirst();
+    var totals = tracker.totals(_ -> new Backlog(true, 12, Map.of(0, 12L, 1, 0L))).getFirst();
     assertEquals(
         10, totals.get(Column.BACKLOG), "a partition can't hold more for us than it owes us");
     assertEquals(10, totals.get(Column.MISSING));
@@ -180,32 +181,32 @@ class LedgerTest {
 
   @Test
   void duplicatesNeverCountAsReordering() {
-    var ledger = new Ledger(1, 1, true);
+    var tracker = new DeliveryTracker(1, 1, true);
     for (int s = 0; s < 3; s++) {
-      ledger.issue(0, 0, 1);
-      ledger.accept(0, 0, s);
-      assertEquals(Column.DELIVERED, ledger.deliver(0, stamp(s, s - 1, s)));
+      tracker.issue(0, 0, 1);
+      tracker.accept(0, 0, s);
+      assertEquals(Column.DELIVERED, tracker.deliver(0, stamp(s, s - 1, s)));
     }
-    assertEquals(Column.DUPLICATE, ledger.deliver(0, stamp(0, -1, 0)));
-    assertEquals(Column.DUPLICATE, ledger.deliver(0, stamp(1, 0, 1)));
+    assertEquals(Column.DUPLICATE, tracker.deliver(0, stamp(0, -1, 0)));
+    assertEquals(Column.DUPLICATE, tracker.deliver(0, stamp(1, 0, 1)));
   }
 
   @Test
   void whatConsumersHoldUnackedDoesNotExcuseALoss() {
-    var ledger = new Ledger(1, 1, true);
-    ledger.issue(0, 0, 10);
+    var tracker = new DeliveryTracker(1, 1, true);
+    tracker.issue(0, 0, 10);
     for (int s = 0; s < 10; s++) {
-      ledger.accept(0, 0, s);
+      tracker.accept(0, 0, s);
     }
     for (int s = 0; s < 4; s++) {
-      ledger.deliver(0, stamp(s, -1, 0));
+      tracker.deliver(0, stamp(s, -1, 0));
     }
-    ledger.complete(0, 0, 0);
+    tracker.complete(0, 0, 0);
     // Three delivered ones are unacked, six were never delivered: the broker counts nine.
     assertEquals(
-        6, ledger.totals(_ -> new Backlog(true, 9, Map.of(0, 9L))).getFirst().get(Column.BACKLOG));
+        6, tracker.totals(_ -> new Backlog(true, 9, Map.of(0, 9L))).getFirst().get(Column.BACKLOG));
     // It lost one of the six.
-    var totals = ledger.totals(_ -> new Backlog(true, 8, Map.of(0, 8L))).getFirst();
+    var totals = tracker.totals(_ -> new Backlog(true, 8, Map.of(0, 8L))).getFirst();
     assertEquals(5, totals.get(Column.BACKLOG));
     assertEquals(1, totals.get(Column.MISSING));
     assertEquals(Verdict.Kind.FAIL, Verdict.of(totals).kind());
@@ -237,10 +238,10 @@ class LedgerTest {
 
   @Test
   void aPartitionThatWasNeverUsedTakesNoRoom() {
-    var ledger = new Ledger(1, 1_000_000, true);
-    ledger.issue(0, 999_999, 1);
-    ledger.accept(0, 999_999, 0);
-    assertEquals(1, ledger.undelivered());
-    assertEquals(1, ledger.totals(_ -> Backlog.UNKNOWN).getFirst().get(Column.MISSING));
+    var tracker = new DeliveryTracker(1, 1_000_000, true);
+    tracker.issue(0, 999_999, 1);
+    tracker.accept(0, 999_999, 0);
+    assertEquals(1, tracker.undelivered());
+    assertEquals(1, tracker.totals(_ -> Backlog.UNKNOWN).getFirst().get(Column.MISSING));
   }
 }

@@ -11,7 +11,7 @@ import java.util.stream.IntStream;
  * The account of a whole run: every message issued, its push's end, its deliveries. Each call
  * touches one partition. Thread-safe.
  */
-public final class Ledger {
+public final class DeliveryTracker {
   /** How many offenders are named, per kind and tenant and over all. */
   public static final int OFFENDERS_MAX = 10;
 
@@ -20,7 +20,7 @@ public final class Ledger {
   private final boolean ordered;
 
   /** Opens an account in which each tenant reads its own messages, in order. */
-  public Ledger(int tenantCount, int partitions, boolean verify) {
+  public DeliveryTracker(int tenantCount, int partitions, boolean verify) {
     this(tenantCount, partitions, verify, 1, true);
   }
 
@@ -33,7 +33,8 @@ public final class Ledger {
    * @param ordered false for messages that leave the queue as they are popped: several consumers
    *     may then hold messages of a partition at once, and there is no order to judge
    */
-  public Ledger(int tenantCount, int partitions, boolean verify, int readers, boolean ordered) {
+  public DeliveryTracker(
+      int tenantCount, int partitions, boolean verify, int readers, boolean ordered) {
     this.readers = readers;
     this.ordered = ordered;
     tenants = new TenantAccount[tenantCount];
