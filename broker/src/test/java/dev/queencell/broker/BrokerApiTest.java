@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.Engine.Role;
-import dev.queencell.broker.engine.MessageTerms;
+import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.http.Tenancy;
 import java.io.ByteArrayInputStream;
@@ -152,7 +152,7 @@ class BrokerApiTest {
             null,
             PlanHeaders.NO_LIMIT,
             plain.caller(),
-            MessageTerms.ordinary(PlanHeaders.NO_LIMIT)),
+            MessageLimits.ordinary(PlanHeaders.NO_LIMIT)),
         plain);
     var full =
         popped(
@@ -178,7 +178,7 @@ class BrokerApiTest {
             null,
             PlanHeaders.NO_LIMIT,
             plain.caller(),
-            MessageTerms.ordinary(PlanHeaders.NO_LIMIT)),
+            MessageLimits.ordinary(PlanHeaders.NO_LIMIT)),
         full);
   }
 
@@ -205,7 +205,7 @@ class BrokerApiTest {
             null,
             PlanHeaders.NO_LIMIT,
             discovery.caller(),
-            MessageTerms.ordinary(PlanHeaders.NO_LIMIT)),
+            MessageLimits.ordinary(PlanHeaders.NO_LIMIT)),
         discovery);
     assertTrue(
         popped("/api/v1/pop/queue/q?consumerGroup=g&subscriptionMode=all&subscriptionFrom=now")

@@ -45,7 +45,7 @@ public record PopRequest(
     UUID leaseId,
     int groupsMax,
     Caller caller,
-    MessageTerms terms) {
+    MessageLimits terms) {
 
   /** The group of consumers that name none. */
   public static final String QUEUE_MODE = "__QUEUE_MODE__";
@@ -58,7 +58,7 @@ public record PopRequest(
       long waitMs,
       UUID leaseId,
       Caller caller,
-      MessageTerms terms) {
+      MessageLimits terms) {
     return new PopRequest(
         tenant,
         queue,

@@ -2,7 +2,7 @@ package dev.queencell.broker.message;
 
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.Limits;
-import dev.queencell.broker.engine.MessageTerms;
+import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.broker.http.ApiConfig;
@@ -106,8 +106,8 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopAnswer.
     return new PopQuery(request, longPoll, timeoutMs, chosen);
   }
 
-  private static MessageTerms terms(UnaryOperator<String> header) {
-    return MessageTerms.ordinary(PlanHeaders.limit(header, PlanHeaders.OPEN_MESSAGES_MAX))
+  private static MessageLimits terms(UnaryOperator<String> header) {
+    return MessageLimits.ordinary(PlanHeaders.limit(header, PlanHeaders.OPEN_MESSAGES_MAX))
         .deferring(TenantLimits.retainedBytesMax(header));
   }
 

@@ -4,7 +4,7 @@ import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineUnavailableException;
-import dev.queencell.broker.engine.MessageTerms;
+import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.engine.RedriveHistory;
@@ -124,7 +124,7 @@ final class MoveRunner implements AutoCloseable {
     if (batch == 0) {
       return true;
     }
-    var terms = new MessageTerms(Integer.MAX_VALUE, LEASE_SECONDS, false, null);
+    var terms = new MessageLimits(Integer.MAX_VALUE, LEASE_SECONDS, false, null);
     var ticket =
         engine.pop(
             PopRequest.ofMessages(

@@ -4,8 +4,8 @@ import static dev.queencell.api.sqs.SqsError.INVALID_PARAMETER_VALUE;
 
 import dev.queencell.api.sqs.SqsHeaders;
 import dev.queencell.broker.crypto.PayloadCipher;
-import dev.queencell.broker.engine.MessageTerms;
-import dev.queencell.broker.engine.MessageTerms.Redrive;
+import dev.queencell.broker.engine.MessageLimits;
+import dev.queencell.broker.engine.MessageLimits.Redrive;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.Received;
@@ -186,7 +186,7 @@ record Receives(SqsCalls calls, Pops pops, PayloadCipher cipher) {
       int batch = Math.clamp(call.limit(SqsHeaders.BATCH_MAX), 1, messagesMax);
       long leftMs = Math.max(0, waitMs - elapsedMs());
       var terms =
-          new MessageTerms(
+          new MessageLimits(
               call.limit(SqsHeaders.OPEN_MESSAGES_MAX),
               leaseSeconds(queue),
               false,

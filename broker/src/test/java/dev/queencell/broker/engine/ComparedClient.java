@@ -170,7 +170,7 @@ final class ComparedClient {
       return;
     }
     boolean isLimited = random.nextInt(10) == 0 && waitMs == 0;
-    var terms = MessageTerms.ordinary(isLimited ? 3 : PlanHeaders.NO_LIMIT);
+    var terms = MessageLimits.ordinary(isLimited ? 3 : PlanHeaders.NO_LIMIT);
     start(
         new PopRequest(
             TENANT,
@@ -229,7 +229,7 @@ final class ComparedClient {
             null,
             PlanHeaders.NO_LIMIT,
             CALLER,
-            MessageTerms.ordinary(PlanHeaders.NO_LIMIT));
+            MessageLimits.ordinary(PlanHeaders.NO_LIMIT));
     var results =
         Stream.generate(() -> engine().pop(pop).result().getNow(null))
             .takeWhile(result -> !result.claims().isEmpty())
@@ -475,11 +475,11 @@ final class ComparedClient {
   private void receive() {
     var queue = sqsQueue(pick(SQS_QUEUES));
     var terms =
-        new MessageTerms(
+        new MessageLimits(
             PlanHeaders.NO_LIMIT,
             pick(List.of(0, 2, 30)),
             false,
-            MessageTerms.Redrive.ofPolicy(queue.name(), queue.sqs()));
+            MessageLimits.Redrive.ofPolicy(queue.name(), queue.sqs()));
     start(
         PopRequest.ofMessages(
             TENANT,

@@ -78,7 +78,7 @@ class EnginePopIT {
         null,
         PlanHeaders.NO_LIMIT,
         Caller.UNKNOWN,
-        MessageTerms.ordinary(PlanHeaders.NO_LIMIT));
+        MessageLimits.ordinary(PlanHeaders.NO_LIMIT));
   }
 
   private List<Got> pop(long waitMs) throws Exception {

@@ -233,7 +233,7 @@ class PartitionMemoryIT {
 
   private static CompletableFuture<PopResult> popOne(EngineFixture cell) {
     var caller = new Caller("o".repeat(1_000), "u".repeat(1_000));
-    var terms = MessageTerms.ordinary(PlanHeaders.NO_LIMIT);
+    var terms = MessageLimits.ordinary(PlanHeaders.NO_LIMIT);
     return cell.engine
         .pop(PopRequest.ofMessages(TENANT, "open", 1, 30_000, null, caller, terms))
         .result();

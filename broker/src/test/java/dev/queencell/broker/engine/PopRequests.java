@@ -43,7 +43,7 @@ public final class PopRequests {
         null,
         PlanHeaders.NO_LIMIT,
         Caller.UNKNOWN,
-        MessageTerms.ordinary(PlanHeaders.NO_LIMIT));
+        MessageLimits.ordinary(PlanHeaders.NO_LIMIT));
   }
 
   /** The same pop of a tenant whose plan bounds its open messages. */
@@ -67,7 +67,7 @@ public final class PopRequests {
         pop.leaseId(),
         pop.groupsMax(),
         pop.caller(),
-        MessageTerms.ordinary(openMax));
+        MessageLimits.ordinary(openMax));
   }
 
   /** A pop for one message that brings a new lease id. */
@@ -91,6 +91,6 @@ public final class PopRequests {
         UUID.randomUUID(),
         PlanHeaders.NO_LIMIT,
         Caller.UNKNOWN,
-        MessageTerms.ordinary(PlanHeaders.NO_LIMIT));
+        MessageLimits.ordinary(PlanHeaders.NO_LIMIT));
   }
 }

@@ -11,7 +11,7 @@ import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.GroupCommands.Outcome;
-import dev.queencell.broker.engine.MessageTerms;
+import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PushItem;
@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Jobs that wait for their time or their retry hold no memory, and hold up no other job. */
 class DeferredMessagesTest {
   private static final int DAY = 86_400;
-  private static final MessageTerms FOUR = MessageTerms.ordinary(4);
+  private static final MessageLimits FOUR = MessageLimits.ordinary(4);
 
   private final Simulation simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config);
   private final SimulatedQueue queue =
@@ -256,7 +256,7 @@ class DeferredMessagesTest {
     assertEquals(2, queue.view().retained());
 
     pass(500);
-    var got = queue.pop(1, null, MessageTerms.ordinary(1));
+    var got = queue.pop(1, null, MessageLimits.ordinary(1));
     assertEquals(List.of("0"), texts(got));
     queue.ack(got, COMPLETED);
     pass(500);
@@ -312,7 +312,7 @@ class DeferredMessagesTest {
           }
         }
         default -> {
-          var got = queue.pop(1 + random.nextInt(3), null, MessageTerms.ordinary(200));
+          var got = queue.pop(1 + random.nextInt(3), null, MessageLimits.ordinary(200));
           assertTrue(
               !got.isEmpty() || dueAt.values().stream().noneMatch(now().minusSeconds(1)::isAfter),
               "a due job waits at step " + step);

@@ -11,7 +11,7 @@ import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.EngineUnavailableException;
-import dev.queencell.broker.engine.MessageTerms;
+import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopRequests;
 import dev.queencell.broker.engine.PopResult;
@@ -178,8 +178,8 @@ class FullMemoryTest {
   @Test
   void aMessageStaysOutOfItsDeadLetterQueueUntilThereIsRoomForItsPartition() {
     var dead = new SimulatedQueue(simulation, tenant, "dead").configure("'delivery':'shared'");
-    var redrive = new MessageTerms.Redrive("dead", 1, one -> item("dead", one.partition()));
-    var terms = new MessageTerms(NO_LIMIT, 0, false, redrive);
+    var redrive = new MessageLimits.Redrive("dead", 1, one -> item("dead", one.partition()));
+    var terms = new MessageLimits(NO_LIMIT, 0, false, redrive);
     jobs.configure("'delivery':'shared'").push("a");
     jobs.pop(1, null, terms);
     fill(tenant);

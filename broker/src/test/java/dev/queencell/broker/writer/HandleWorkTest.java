@@ -12,7 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.HandleOutcome;
-import dev.queencell.broker.engine.MessageTerms;
+import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.Received;
@@ -41,8 +41,8 @@ class HandleWorkTest {
     simulation.close();
   }
 
-  private static MessageTerms lease(int seconds) {
-    return new MessageTerms(PlanHeaders.NO_LIMIT, seconds, false, null);
+  private static MessageLimits lease(int seconds) {
+    return new MessageLimits(PlanHeaders.NO_LIMIT, seconds, false, null);
   }
 
   private SqsCalls sqs() {
@@ -184,14 +184,14 @@ class HandleWorkTest {
   @Test
   void aRedriveMovesAMessageWithItsIdAndThePopGoesOn() {
     var redrive =
-        new MessageTerms.Redrive(
+        new MessageLimits.Redrive(
             "dead",
             2,
             message -> {
               var text = Slice.utf8(message.payload().text() + message.deliveries());
               return new PushItem("dead", "p", null, null, text, message.frame().id(), 0, null);
             });
-    var terms = new MessageTerms(PlanHeaders.NO_LIMIT, 0, false, redrive);
+    var terms = new MessageLimits(PlanHeaders.NO_LIMIT, 0, false, redrive);
     ordered.push("a", "b");
     var id = ordered.pop(1, null, terms).getFirst().frame().id();
     ordered.pop(1, null, terms);

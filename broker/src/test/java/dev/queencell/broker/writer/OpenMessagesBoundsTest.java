@@ -9,7 +9,7 @@ import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.Answers;
-import dev.queencell.broker.engine.MessageTerms;
+import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.share.Shares;
@@ -128,7 +128,7 @@ class OpenMessagesBoundsTest {
   @Test
   void aTenantAtItsBoundReadsNothingWhileItsPopsWait() {
     pushToPartitions(3, "a", "b");
-    var one = MessageTerms.ordinary(1);
+    var one = MessageLimits.ordinary(1);
     var held = queue.pop(1, null, one);
     var reads = simulation.engine().calls().term().counters.coldReads;
     long before = reads.sum();

@@ -11,7 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.AckOutcome;
-import dev.queencell.broker.engine.MessageTerms;
+import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.delivery.OpenBudget;
 import dev.queencell.broker.writer.state.Seek;
@@ -126,7 +126,7 @@ class OpenMessagesTest {
 
   @Test
   void aPopThatWaitsAtTheBoundIsServedWhenAnotherQueueOfItsTenantCompletes() {
-    var one = MessageTerms.ordinary(1);
+    var one = MessageLimits.ordinary(1);
     var other =
         new SimulatedQueue(simulation, queue.tenant(), "other").configure("'delivery':'shared'");
     queue.push("a");

@@ -15,7 +15,7 @@ import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.GroupCommands.Outcome;
 import dev.queencell.broker.engine.HandleOutcome;
-import dev.queencell.broker.engine.MessageTerms;
+import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.Received;
@@ -125,7 +125,7 @@ class ShelvedMessagesTest {
 
   @Test
   void shelvedJobsCountTowardsThePlanAndAreDeliveredAtItsBound() {
-    var two = MessageTerms.ordinary(2);
+    var two = MessageLimits.ordinary(2);
     leave("a", "b");
     var other = new SimulatedQueue(simulation, queue.tenant(), "other");
     other.configure("'delivery':'shared'").push("new");
@@ -182,11 +182,11 @@ class ShelvedMessagesTest {
   void aRedriveMovesShelvedMessagesAndThePopGoesOn() {
     var dead = new SimulatedQueue(simulation, queue.tenant(), "dead").configure("");
     var moved = new PushItem("dead", "p", null, null, Slice.utf8("moved"), null, 0, null);
-    var redrive = new MessageTerms.Redrive("dead", 1, _ -> moved);
+    var redrive = new MessageLimits.Redrive("dead", 1, _ -> moved);
     leave("a", "b");
     queue.push("new");
 
-    var got = queue.pop(1, null, new MessageTerms(PlanHeaders.NO_LIMIT, 10, false, redrive));
+    var got = queue.pop(1, null, new MessageLimits(PlanHeaders.NO_LIMIT, 10, false, redrive));
 
     assertEquals(List.of("new"), texts(got));
     assertEquals(2, dead.view().pending());

@@ -9,7 +9,7 @@ import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.GroupState;
-import dev.queencell.broker.engine.MessageTerms;
+import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PushItem;
@@ -27,7 +27,7 @@ import tools.jackson.databind.node.ObjectNode;
 
 /** One queue of a tenant in a {@link Simulation}, read in queue mode. A payload is its text. */
 record SimulatedQueue(Simulation simulation, UUID tenant, String name) {
-  static final MessageTerms ORDINARY = MessageTerms.ordinary(PlanHeaders.NO_LIMIT);
+  static final MessageLimits ORDINARY = MessageLimits.ordinary(PlanHeaders.NO_LIMIT);
 
   /** Sets options, written with apostrophes. */
   SimulatedQueue configure(String options) {
@@ -55,14 +55,14 @@ record SimulatedQueue(Simulation simulation, UUID tenant, String name) {
     return pop(batch, null, ORDINARY);
   }
 
-  List<Received> pop(int batch, UUID leaseId, MessageTerms terms) {
+  List<Received> pop(int batch, UUID leaseId, MessageLimits terms) {
     var answer = start(batch, 0, leaseId, terms);
     assertTrue(answer.isDone(), "a pop without a wait is answered at once");
     return answer.join();
   }
 
   CompletableFuture<List<Received>> start(
-      int batch, long waitMs, UUID leaseId, MessageTerms terms) {
+      int batch, long waitMs, UUID leaseId, MessageLimits terms) {
     var request =
         PopRequest.ofMessages(tenant, name, batch, waitMs, leaseId, Caller.UNKNOWN, terms);
     return simulation

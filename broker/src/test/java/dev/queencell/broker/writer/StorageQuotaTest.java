@@ -11,7 +11,7 @@ import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.GroupCommands.Outcome;
-import dev.queencell.broker.engine.MessageTerms;
+import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.Received;
@@ -124,9 +124,9 @@ class StorageQuotaTest {
   void aMessageStaysOutOfItsDeadLetterQueueUntilThereIsRoom() {
     var dead = new SimulatedQueue(simulation, queue.tenant(), "dead").configure("");
     var redrive =
-        new MessageTerms.Redrive(
+        new MessageLimits.Redrive(
             "dead", 1, one -> new PushItem("dead", "p", null, null, one.payload(), null, 0, null));
-    var terms = new MessageTerms(PlanHeaders.NO_LIMIT, 0, false, redrive);
+    var terms = new MessageLimits(PlanHeaders.NO_LIMIT, 0, false, redrive);
     queue.configure("'delivery':'shared'").push("a");
     queue.pop(1, null, terms);
     store(GIB + QUOTA);

@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer.delivery;
 
-import dev.queencell.broker.engine.MessageTerms.Redrive;
+import dev.queencell.broker.engine.MessageLimits.Redrive;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.engine.RedriveHistory;
 import dev.queencell.broker.store.Frames;

@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer.delivery;
 
-import dev.queencell.broker.engine.MessageTerms.Redrive;
+import dev.queencell.broker.engine.MessageLimits.Redrive;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.delivery.OpenMessage.State;
 import dev.queencell.broker.writer.state.Alarms;

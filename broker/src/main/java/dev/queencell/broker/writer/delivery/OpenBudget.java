@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.delivery;
 
 import dev.queencell.broker.engine.Limits;
-import dev.queencell.broker.engine.MessageTerms;
+import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.WriterClock;
@@ -114,7 +114,7 @@ public final class OpenBudget {
   }
 
   /** How many more messages a group may open. */
-  public int room(Group group, MessageTerms terms) {
+  public int room(Group group, MessageLimits terms) {
     var tenant = group.queue.key.tenant();
     var account = accounts.get(tenant);
     long ofPlan =

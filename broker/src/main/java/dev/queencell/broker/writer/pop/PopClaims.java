@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.pop;
 
 import dev.queencell.broker.engine.Limits;
-import dev.queencell.broker.engine.MessageTerms;
+import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest.Width;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PopResult.Claim;
@@ -255,7 +255,7 @@ public final class PopClaims {
 
   long leaseSeconds(GroupCursor cursor) {
     int exact = pop.request.terms().leaseSeconds();
-    if (exact != MessageTerms.QUEUE_LEASE) {
+    if (exact != MessageLimits.QUEUE_LEASE) {
       return Math.min(exact, Limits.LEASE_SECONDS_MAX);
     }
     int wished = pop.request.leaseSeconds();

@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer.state;
 
-import dev.queencell.broker.engine.MessageTerms;
+import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.store.Rows.GroupRow;
 import java.util.ArrayDeque;
@@ -82,7 +82,7 @@ public final class Group {
   public int starvedCursors;
 
   /** What the group's last pop has asked for; null for unknown. */
-  public MessageTerms terms;
+  public MessageLimits terms;
 
   /** The group defers no message before this time, since a seek is under way. */
   public long defersFromMicros;
@@ -272,6 +272,6 @@ public final class Group {
     lastPopMicros = in.number();
     lastAckMicros = in.number();
     defersFromMicros = in.number();
-    terms = in.optional(() -> MessageTerms.ordinary(in.integer()).deferring(in.number()));
+    terms = in.optional(() -> MessageLimits.ordinary(in.integer()).deferring(in.number()));
   }
 }

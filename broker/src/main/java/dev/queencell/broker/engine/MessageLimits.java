@@ -13,24 +13,24 @@ import java.util.function.Function;
  * @param redrive null for none
  * @param deferredBytesMax what the tenant's messages that wait outside of memory may take in all
  */
-public record MessageTerms(
+public record MessageLimits(
     int openMax, int leaseSeconds, boolean passesDelayed, Redrive redrive, long deferredBytesMax) {
   /** Terms without a bound on deferred messages. */
-  public MessageTerms(int openMax, int leaseSeconds, boolean passesDelayed, Redrive redrive) {
+  public MessageLimits(int openMax, int leaseSeconds, boolean passesDelayed, Redrive redrive) {
     this(openMax, leaseSeconds, passesDelayed, redrive, Long.MAX_VALUE);
   }
 
   /** The same terms for a tenant whose deferred messages may take so many stored bytes. */
-  public MessageTerms deferring(long bytesMax) {
-    return new MessageTerms(openMax, leaseSeconds, passesDelayed, redrive, bytesMax);
+  public MessageLimits deferring(long bytesMax) {
+    return new MessageLimits(openMax, leaseSeconds, passesDelayed, redrive, bytesMax);
   }
 
   /** The lease of an ordinary pop: the request's, or else the queue's. */
   public static final int QUEUE_LEASE = -1;
 
   /** The terms of an ordinary pop. */
-  public static MessageTerms ordinary(int openMax) {
-    return new MessageTerms(openMax, QUEUE_LEASE, true, null);
+  public static MessageLimits ordinary(int openMax) {
+    return new MessageLimits(openMax, QUEUE_LEASE, true, null);
   }
 
   /**
