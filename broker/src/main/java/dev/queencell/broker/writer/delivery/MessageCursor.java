@@ -36,7 +36,7 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * A cursor with a lease for each message. It knows the highest offset that was handed out, and the
  * {@link OpenMessages}; what was handed out and is not open is completed. Of a {@code shared}
  * queue's open messages, those that wait long are {@link DeferredMessages}. Those that came back
- * and that no pop takes are {@link ShelvedMessages}. {@link #committed} stays the offset up to
+ * and that no pop takes are {@link PagedOutMessages}. {@link #committed} stays the offset up to
  * which no segment is needed.
  *
  * <p>In a {@code shared} queue any number of consumers work on a partition at once, and messages
@@ -76,7 +76,7 @@ public final class MessageCursor extends GroupCursor {
   private DeferredMessages deferred;
 
   /** Null while no message is shelved. */
-  private ShelvedMessages shelved;
+  private PagedOutMessages shelved;
 
   /** When the visible messages are shelved; the largest number while there are none. */
   private long shelvesAtMicros = Long.MAX_VALUE;
@@ -221,9 +221,9 @@ public final class MessageCursor extends GroupCursor {
     return shelved == null ? null : shelved.first();
   }
 
-  public ShelvedMessages shelved() {
+  public PagedOutMessages shelved() {
     if (shelved == null) {
-      shelved = new ShelvedMessages(this, commit, reader, budget);
+      shelved = new PagedOutMessages(this, commit, reader, budget);
     }
     return shelved;
   }

@@ -28,7 +28,7 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * <p>Rows are read beside the writer. No message is shelved and no row changes while a read is
  * under way, so a row that was read is current if its message is still shelved.
  */
-public final class ShelvedMessages {
+public final class PagedOutMessages {
   private static final int EXPIRY_ROWS_MAX = 500;
 
   // Estimates of the heap: this object with its first row, and each run.
@@ -64,7 +64,7 @@ public final class ShelvedMessages {
   /** No message without a copy was opened before this time. */
   private long openedMicros = Long.MAX_VALUE;
 
-  ShelvedMessages(MessageCursor cursor, OpenCommit commit, ColdReader reader, OpenBudget budget) {
+  PagedOutMessages(MessageCursor cursor, OpenCommit commit, ColdReader reader, OpenBudget budget) {
     this.cursor = cursor;
     this.commit = commit;
     this.reader = reader;
