@@ -336,7 +336,7 @@ class PartitionHistoryIT {
       if (forged) {
         hold(pop);
       }
-      var body = riders(key);
+      var body = participants(key);
       var operations = body.putArray("operations");
       operations
           .addObject()
@@ -385,11 +385,11 @@ class PartitionHistoryIT {
               end));
     }
 
-    private static ObjectNode riders(String key) {
+    private static ObjectNode participants(String key) {
       var incr = "{'op':'incr','ns':'n','key':'count','delta':1,'forever':true}";
-      var riders =
+      var participants =
           "{'kv':[%s],'timers':[%s]}".formatted(incr, StateFixture.schedule(key, 3_600_000, key));
-      return (ObjectNode) Json.mapper().readTree(riders.replace('\'', '"'));
+      return (ObjectNode) Json.mapper().readTree(participants.replace('\'', '"'));
     }
 
     /** The riders have happened exactly with the messages of their transactions. */

@@ -7,9 +7,9 @@ import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.writer.EntryCalls;
-import dev.queencell.broker.writer.Rider;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.TransactionCalls;
+import dev.queencell.broker.writer.TransactionParticipant;
 import dev.queencell.broker.writer.WriterCalls;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -57,7 +57,7 @@ public final class DueEntries implements AutoCloseable {
   private final WriterCalls calls;
   private final EntryKey.Kind kind;
   private final BooleanSupplier paused;
-  private final Function<List<Entry>, Rider> riderOf;
+  private final Function<List<Entry>, TransactionParticipant> riderOf;
   private final Thread thread;
 
   /** For each tenant that a step has not finished, since when its oldest entry is due. */
@@ -74,7 +74,7 @@ public final class DueEntries implements AutoCloseable {
       WriterCalls calls,
       EntryKey.Kind kind,
       BooleanSupplier paused,
-      Function<List<Entry>, Rider> riderOf) {
+      Function<List<Entry>, TransactionParticipant> riderOf) {
     this.calls = calls;
     this.kind = kind;
     this.paused = paused;
@@ -85,12 +85,15 @@ public final class DueEntries implements AutoCloseable {
   /** Starts the thread that prunes expired keys. */
   public static DueEntries pruning(WriterCalls calls, Maintenance maintenance) {
     return new DueEntries(
-        calls, EntryKey.Kind.KV, () -> maintenance.paused(Switches.Kind.KV), Rider::expiring);
+        calls,
+        EntryKey.Kind.KV,
+        () -> maintenance.paused(Switches.Kind.KV),
+        TransactionParticipant::expiring);
   }
 
   /** Starts the thread that prunes the expired entries of SQS. */
   public static DueEntries sqsPruning(WriterCalls calls) {
-    return new DueEntries(calls, EntryKey.Kind.SQS, () -> false, Rider::expiring);
+    return new DueEntries(calls, EntryKey.Kind.SQS, () -> false, TransactionParticipant::expiring);
   }
 
   private void run() {

@@ -12,8 +12,8 @@ import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.EntryCalls;
-import dev.queencell.broker.writer.Rider;
 import dev.queencell.broker.writer.TransactionCalls;
+import dev.queencell.broker.writer.TransactionParticipant;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
@@ -62,13 +62,13 @@ public final class EntryStore {
    *
    * @param tenant whose turn it takes; null: the broker's own
    */
-  public boolean ride(UUID tenant, Rider rider) {
-    return transactions.ride(tenant, rider);
+  public boolean ride(UUID tenant, TransactionParticipant participant) {
+    return transactions.ride(tenant, participant);
   }
 
   /** The same under the caps of a request. */
-  public boolean ride(UUID tenant, Rider rider, QueueCaps caps) {
-    return transactions.ride(tenant, rider, caps);
+  public boolean ride(UUID tenant, TransactionParticipant participant, QueueCaps caps) {
+    return transactions.ride(tenant, participant, caps);
   }
 
   /**
@@ -251,7 +251,7 @@ public final class EntryStore {
       if (some.isEmpty()) {
         break;
       }
-      ride(tenant, Rider.removing(some));
+      ride(tenant, TransactionParticipant.removing(some));
       removed += some.size();
       last = some.getLast().key();
     }

@@ -14,8 +14,8 @@ import dev.queencell.broker.kv.KvOperation.Scan;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
-import dev.queencell.broker.writer.Rider;
 import dev.queencell.broker.writer.RiderContext;
+import dev.queencell.broker.writer.TransactionParticipant;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import java.util.ArrayList;
@@ -30,7 +30,7 @@ import tools.jackson.databind.node.ObjectNode;
  * The key-value operations of one call or transaction, from their fields to their results. One
  * instant decides what has expired.
  */
-public final class KvBatch implements Rider, AutoCloseable {
+public final class KvBatch implements TransactionParticipant, AutoCloseable {
   public static final int OPERATIONS_MAX = 256;
   public static final int RIDER_OPERATIONS_MAX = 64;
 

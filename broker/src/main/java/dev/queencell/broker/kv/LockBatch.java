@@ -6,8 +6,8 @@ import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.Rider;
 import dev.queencell.broker.writer.RiderContext;
+import dev.queencell.broker.writer.TransactionParticipant;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import java.util.ArrayList;
@@ -23,7 +23,7 @@ import tools.jackson.databind.node.ObjectNode;
  * key that expires, and the key's version is its fencing token. The writer chooses the slot, so
  * callers never race for one.
  */
-final class LockBatch implements Rider {
+final class LockBatch implements TransactionParticipant {
   /** The largest value in the namespace of locks; it is small, since one call reads many values. */
   static final int VALUE_BYTES_MAX = 2_048;
 

@@ -75,19 +75,23 @@ public record TransactionRoutes(
         return;
       }
       int schedulesMax = PlanHeaders.limit(ctx::header, PlanHeaders.SCHEDULES_MAX);
-      try (var riders = new Riders(store, maintenance, tenant, producer, schedulesMax, parsed)) {
+      try (var participants =
+          new TransactionParticipants(store, maintenance, tenant, producer, schedulesMax, parsed)) {
         parsed.kv().forEach(fields -> fields.reportUnread(exchange.ignored));
         parsed.timers().forEach(fields -> fields.reportUnread(exchange.ignored));
-        var outcome = transactions.execute(request, riders.all());
+        var outcome = transactions.execute(request, participants.all());
         exchange.nameExceededCap();
         if (outcome.reason() == null) {
           Answer.send(
               ctx,
               200,
-              exchange.nameIgnored(document(parsed, outcome, Payer.as(tenant, riders::results))));
+              exchange.nameIgnored(
+                  document(parsed, outcome, Payer.as(tenant, participants::results))));
         } else {
           Answer.send(
-              ctx, 200, exchange.nameIgnored(JsonOut.of(Json.bytes(undone(outcome, riders)))));
+              ctx,
+              200,
+              exchange.nameIgnored(JsonOut.of(Json.bytes(undone(outcome, participants)))));
         }
       }
     } catch (Refusal e) {
@@ -106,7 +110,8 @@ public record TransactionRoutes(
     }
   }
 
-  private static JsonOut document(TransactionBody body, Outcome outcome, List<ObjectNode> riders) {
+  private static JsonOut document(
+      TransactionBody body, Outcome outcome, List<ObjectNode> participants) {
     var out = new JsonOut(body.operations().size() * RESULT_BYTES + RESULT_BYTES);
     // The call's own id; it names nothing else.
     out.raw('{').field("transactionId").uuid(UUID.randomUUID());
@@ -114,14 +119,14 @@ public record TransactionRoutes(
     for (int i = 0; i < body.operations().size(); i++) {
       result(out, i, body.operations().get(i), outcome.results().get(i));
     }
-    riders.forEach(rider -> out.comma().raw(Json.bytes(rider)));
+    participants.forEach(participant -> out.comma().raw(Json.bytes(participant)));
     return out.raw(']').raw('}');
   }
 
-  private static ObjectNode undone(Outcome outcome, Riders riders) {
+  private static ObjectNode undone(Outcome outcome, TransactionParticipants participants) {
     var answer = failure(word(outcome.reason()), outcome.error());
     if (outcome.reason() == Reason.RIDER) {
-      return answer.put("error", "kv_precondition_failed").setAll(riders.lost());
+      return answer.put("error", "kv_precondition_failed").setAll(participants.lost());
     }
     if (outcome.code() != null) {
       answer.put("code", outcome.code());

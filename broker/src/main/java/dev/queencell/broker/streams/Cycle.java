@@ -8,8 +8,8 @@ import dev.queencell.broker.engine.StreamAck;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.Rider;
 import dev.queencell.broker.writer.RiderContext;
+import dev.queencell.broker.writer.TransactionParticipant;
 import dev.queencell.platform.HttpProblem;
 import java.util.Comparator;
 import java.util.List;
@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  * One step of a stream: state, output and acknowledgement in one commit. Without the live lease
  * nothing happens, so that each message counts exactly once.
  */
-final class Cycle implements Rider {
+final class Cycle implements TransactionParticipant {
   private final CycleBody body;
   private final StateAddress address;
   private final EntryKey queryKey;

@@ -3,8 +3,8 @@ package dev.queencell.broker.streams;
 import dev.queencell.broker.entries.EntryStore;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
-import dev.queencell.broker.writer.Rider;
 import dev.queencell.broker.writer.RiderContext;
+import dev.queencell.broker.writer.TransactionParticipant;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
@@ -107,7 +107,7 @@ record StreamQueries(EntryStore store) {
     var value = new AtomicReference<T>();
     store.ride(
         key.tenant(),
-        new Rider() {
+        new TransactionParticipant() {
           @Override
           public List<EntryKey> keys() {
             return List.of(key);

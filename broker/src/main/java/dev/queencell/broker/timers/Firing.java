@@ -8,9 +8,9 @@ import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
-import dev.queencell.broker.writer.Rider;
 import dev.queencell.broker.writer.RiderContext;
 import dev.queencell.broker.writer.Term;
+import dev.queencell.broker.writer.TransactionParticipant;
 import dev.queencell.broker.writer.WriterCalls;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  * the ledger; a timer whose payload can't be opened is tried again, and becomes a dead letter in
  * the end. A schedule's run is a new push: whatever would refuse a push skips the run.
  */
-public final class Firing implements Rider {
+public final class Firing implements TransactionParticipant {
   private static final int ATTEMPTS_MAX = 5;
 
   /** Doubles with each attempt. */

@@ -4,8 +4,8 @@ import dev.queencell.api.plan.ScheduledRuns;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.entries.EntryStore;
 import dev.queencell.broker.store.EntryKey;
-import dev.queencell.broker.writer.Rider;
 import dev.queencell.broker.writer.RiderContext;
+import dev.queencell.broker.writer.TransactionParticipant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -51,7 +51,7 @@ public record Schedules(EntryStore store) {
   }
 
   /** Removes schedules, also those that have run since they were found. */
-  private record Removal(UUID tenant, List<EntryKey> found) implements Rider {
+  private record Removal(UUID tenant, List<EntryKey> found) implements TransactionParticipant {
     @Override
     public List<EntryKey> keys() {
       return Stream.concat(found.stream(), Stream.of(ScheduleTotals.key(tenant))).toList();
@@ -70,7 +70,7 @@ public record Schedules(EntryStore store) {
 
   /** Serves many tenants in the broker's own turn, and fills {@code runs}. */
   private record Reconciling(List<UUID> tenants, Set<UUID> blocked, Map<UUID, ScheduledRuns> runs)
-      implements Rider {
+      implements TransactionParticipant {
     @Override
     public List<EntryKey> keys() {
       return tenants.stream().map(ScheduleTotals::key).toList();

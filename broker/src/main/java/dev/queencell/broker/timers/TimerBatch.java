@@ -9,8 +9,8 @@ import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.timers.TimerOperation.Cancel;
 import dev.queencell.broker.timers.TimerOperation.Put;
-import dev.queencell.broker.writer.Rider;
 import dev.queencell.broker.writer.RiderContext;
+import dev.queencell.broker.writer.TransactionParticipant;
 import dev.queencell.platform.Json;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 import tools.jackson.databind.node.ObjectNode;
 
 /** The timer operations of one call or transaction, from their fields to their results. */
-public final class TimerBatch implements Rider {
+public final class TimerBatch implements TransactionParticipant {
   public static final int OPERATIONS_MAX = 256;
 
   /** How far a negative delay puts a timer ahead of the others, which may be other tenants'. */

@@ -52,7 +52,7 @@ public record DeadLetterCalls(Term term) {
   public Transactions.Outcome replay(UUID tenant, Transactions.Push push, Row row, QueueCaps caps) {
     var request = new Transactions.Request(tenant, List.of(push), List.of(), caps);
     var removal =
-        new Rider() {
+        new TransactionParticipant() {
           @Override
           public List<EntryKey> keys() {
             return List.of();

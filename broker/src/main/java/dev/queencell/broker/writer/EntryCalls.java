@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 
 /**
  * The sums of a term's entries, and the schedule by which timers fire and keys expire. Entries
- * change through a {@link Rider}. Thread-safe; no call waits for the writer.
+ * change through a {@link TransactionParticipant}. Thread-safe; no call waits for the writer.
  */
 public record EntryCalls(Term term) {
 

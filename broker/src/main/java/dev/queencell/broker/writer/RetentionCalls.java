@@ -125,7 +125,7 @@ public final class RetentionCalls {
    * Removes entries of deleted partitions, but for those that have changed since they were read.
    */
   public void removeEntries(List<Entry> read) {
-    WriterCalls.joined(TransactionCalls.start(term, null, Rider.removing(read)));
+    WriterCalls.joined(TransactionCalls.start(term, null, TransactionParticipant.removing(read)));
   }
 
   /** Takes deleted traces out of their tenant's stored bytes. */

@@ -26,9 +26,9 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * All that a {@link Rider} may read and do in its transaction: entries, messages, and a stream's
- * acknowledgement. Queues and partitions are named, and are those of the transaction's tenant.
- * Valid only during the rider's method that gets it, on the writer's thread.
+ * All that a {@link TransactionParticipant} may read and do in its transaction: entries, messages,
+ * and a stream's acknowledgement. Queues and partitions are named, and are those of the
+ * transaction's tenant. Valid only during the rider's method that gets it, on the writer's thread.
  */
 public final class RiderContext {
 
@@ -89,8 +89,8 @@ public final class RiderContext {
   }
 
   /**
-   * The entry of one of the rider's {@link Rider#keys}, or null. Only an entry of the key-value
-   * state comes with its value.
+   * The entry of one of the rider's {@link TransactionParticipant#keys}, or null. Only an entry of
+   * the key-value state comes with its value.
    */
   public Entry entry(EntryKey key) {
     return entries.get(key);
@@ -211,7 +211,7 @@ public final class RiderContext {
 
   /**
    * Ends the transaction unless the ledger has room for some queues and for the partitions of some
-   * items, as far as they are missing. For {@link Rider#decide}.
+   * items, as far as they are missing. For {@link TransactionParticipant#decide}.
    */
   public void requireRoom(List<String> queueNames, List<PushItem> items) {
     for (var name : queueNames) {

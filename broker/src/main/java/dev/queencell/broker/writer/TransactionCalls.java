@@ -43,8 +43,9 @@ public record TransactionCalls(WriterCalls calls) {
    * @throws EngineUnavailableException when this broker does not own the database, or nobody can
    *     tell in time whether it happened
    */
-  public Outcome execute(Request request, List<Rider> riders) {
-    return calls.inOneTerm(term -> execute(request, riders, term, calls.terms.repeatedPushes));
+  public Outcome execute(Request request, List<TransactionParticipant> participants) {
+    return calls.inOneTerm(
+        term -> execute(request, participants, term, calls.terms.repeatedPushes));
   }
 
   /** As {@link TransactionWork#earlierOutcome}, for a request whose messages have tags. */
@@ -54,11 +55,15 @@ public record TransactionCalls(WriterCalls calls) {
   }
 
   /** Does a transaction in a term. */
-  static Outcome execute(Request request, List<Rider> riders, Term term, RepeatedPushes repeats) {
-    if (request.operations().isEmpty() && riders.isEmpty()) {
+  static Outcome execute(
+      Request request,
+      List<TransactionParticipant> participants,
+      Term term,
+      RepeatedPushes repeats) {
+    if (request.operations().isEmpty() && participants.isEmpty()) {
       return Outcome.done(List.of());
     }
-    var work = new TransactionWork(request, riders, repeats);
+    var work = new TransactionWork(request, participants, repeats);
     var refusal = addAcks(request, term, work);
     var outcome = refusal != null ? refusal : WriterCalls.joined(term.start(work));
     if (outcome.reason() == null) {
@@ -70,13 +75,13 @@ public record TransactionCalls(WriterCalls calls) {
   }
 
   /** Runs a rider as a transaction of its own; false when the rider has refused. */
-  public boolean ride(UUID tenant, Rider rider) {
-    return ride(tenant, rider, QueueCaps.NONE);
+  public boolean ride(UUID tenant, TransactionParticipant participant) {
+    return ride(tenant, participant, QueueCaps.NONE);
   }
 
   /** The same under the caps of a request. */
-  public boolean ride(UUID tenant, Rider rider, QueueCaps caps) {
-    return calls.inOneTerm(term -> WriterCalls.joined(start(term, tenant, rider, caps)));
+  public boolean ride(UUID tenant, TransactionParticipant participant, QueueCaps caps) {
+    return calls.inOneTerm(term -> WriterCalls.joined(start(term, tenant, participant, caps)));
   }
 
   /**
@@ -84,14 +89,15 @@ public record TransactionCalls(WriterCalls calls) {
    *
    * @param tenant whose turn it takes; null: the broker's own
    */
-  public static CompletableFuture<Boolean> start(Term term, UUID tenant, Rider rider) {
-    return start(term, tenant, rider, QueueCaps.NONE);
+  public static CompletableFuture<Boolean> start(
+      Term term, UUID tenant, TransactionParticipant participant) {
+    return start(term, tenant, participant, QueueCaps.NONE);
   }
 
   private static CompletableFuture<Boolean> start(
-      Term term, UUID tenant, Rider rider, QueueCaps caps) {
+      Term term, UUID tenant, TransactionParticipant participant, QueueCaps caps) {
     var request = new Request(tenant == null ? Payer.HOUSE : tenant, List.of(), List.of(), caps);
-    var decided = term.start(new TransactionWork(request, List.of(rider), null));
+    var decided = term.start(new TransactionWork(request, List.of(participant), null));
     return decided.thenApply(
         outcome -> {
           if (outcome.reason() == Reason.DB_ERROR) {

@@ -77,7 +77,7 @@ final class TransactionWork extends WriterWork<Outcome> {
   /** For a push whose key an earlier one of the transaction has: that one. */
   private final Map<Integer, Integer> leaders = new HashMap<>();
 
-  private final List<Rider> riders;
+  private final List<TransactionParticipant> participants;
   private final QueueCaps caps;
   private final List<Destination> destinations = new ArrayList<>(0);
   private final List<EntryKey> entryKeys;
@@ -97,11 +97,13 @@ final class TransactionWork extends WriterWork<Outcome> {
   /** A key in a partition, by names: the partition may not exist yet. */
   private record OwnKey(String queue, String partition, TransactionKey key) {}
 
-  TransactionWork(Request request, List<Rider> riders, RepeatedPushes repeats) {
+  TransactionWork(
+      Request request, List<TransactionParticipant> participants, RepeatedPushes repeats) {
     super(request.tenant());
     this.repeats = repeats;
-    this.riders = riders;
-    this.entryKeys = riders.stream().flatMap(rider -> rider.keys().stream()).toList();
+    this.participants = participants;
+    this.entryKeys =
+        participants.stream().flatMap(participant -> participant.keys().stream()).toList();
     this.operations = request.operations();
     this.items = new PushItem[operations.size()];
     this.keys = new TransactionKey[items.length];
@@ -124,10 +126,11 @@ final class TransactionWork extends WriterWork<Outcome> {
     this.caps = request.caps();
     if (!caps.isUnlimited()) {
       destinations.addAll(Destination.of(pushes().toList()));
-      riders.forEach(rider -> destinations.addAll(rider.destinations()));
+      participants.forEach(participant -> destinations.addAll(participant.destinations()));
     }
     this.bytes =
-        pushes().mapToLong(PushWork::bytesOf).sum() + riders.stream().mapToLong(Rider::bytes).sum();
+        pushes().mapToLong(PushWork::bytesOf).sum()
+            + participants.stream().mapToLong(TransactionParticipant::bytes).sum();
   }
 
   @Override
@@ -149,7 +152,7 @@ final class TransactionWork extends WriterWork<Outcome> {
   public boolean lacksRoom(Disk disk) {
     return disk.refuses(tenant)
         && (operations.stream().anyMatch(Push.class::isInstance)
-            || riders.stream().anyMatch(Rider::grows));
+            || participants.stream().anyMatch(TransactionParticipant::grows));
   }
 
   void process(
@@ -181,7 +184,7 @@ final class TransactionWork extends WriterWork<Outcome> {
     if (step == Step.REFUSED) {
       finish(refusal);
     } else if (step == Step.READY) {
-      riders.forEach(rider -> rider.apply(context));
+      participants.forEach(participant -> participant.apply(context));
       var results = new Result[items.length];
       Set<Queue> touched = new HashSet<>();
       applyPushes(appends, directory, results, touched);
@@ -227,11 +230,11 @@ final class TransactionWork extends WriterWork<Outcome> {
     if (!context.knows(entryKeys)) {
       return Step.READING;
     }
-    for (var rider : riders) {
-      if (!rider.isReady(context)) {
+    for (var participant : participants) {
+      if (!participant.isReady(context)) {
         return Step.READING;
       }
-      if (!rider.decide(context)) {
+      if (!participant.decide(context)) {
         refusal = Outcome.refused(Reason.RIDER, null);
         return Step.REFUSED;
       }
@@ -410,6 +413,6 @@ final class TransactionWork extends WriterWork<Outcome> {
   public void namePartitions(PartitionNames names) {
     pushes().forEach(names::addOf);
     batches.keySet().forEach(batch -> names.add(batch.partitionId));
-    riders.forEach(rider -> rider.partitions(names::add, names::add));
+    participants.forEach(participant -> participant.partitions(names::add, names::add));
   }
 }

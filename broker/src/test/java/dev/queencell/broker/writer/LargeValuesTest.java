@@ -54,8 +54,8 @@ class LargeValuesTest {
 
   private CompletableFuture<Boolean> start(
       List<EntryKey> keys, BiConsumer<RiderContext, EntryKey> each) {
-    var rider =
-        new Rider() {
+    var participant =
+        new TransactionParticipant() {
           @Override
           public List<EntryKey> keys() {
             return keys;
@@ -67,7 +67,7 @@ class LargeValuesTest {
           }
         };
     var term = simulation.engine().calls().termNow();
-    return TransactionCalls.start(term, keys.getFirst().tenant(), rider);
+    return TransactionCalls.start(term, keys.getFirst().tenant(), participant);
   }
 
   private void stepUntil(CompletableFuture<?> answer) {

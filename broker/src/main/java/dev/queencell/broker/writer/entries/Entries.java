@@ -21,8 +21,8 @@ import java.util.stream.Stream;
 
 /**
  * Values by key, changed in memory and in the open commit at once: key-value state, timers, and the
- * queries and state of streams. A {@code Rider} names its keys beforehand, and finds them here.
- * Used by the writer's thread, but for what says otherwise.
+ * queries and state of streams. A {@code TransactionParticipant} names its keys beforehand, and
+ * finds them here. Used by the writer's thread, but for what says otherwise.
  */
 public final class Entries {
   /** The number and the stored bytes of each holder's entries; read from anywhere. */

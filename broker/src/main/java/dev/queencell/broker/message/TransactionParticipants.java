@@ -7,7 +7,7 @@ import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.timers.TimerBatch;
-import dev.queencell.broker.writer.Rider;
+import dev.queencell.broker.writer.TransactionParticipant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -17,13 +17,13 @@ import tools.jackson.databind.node.ObjectNode;
  * The arrays {@code kv} and {@code timers} of a transaction. Their results follow those of the
  * pushes and acknowledgements.
  */
-final class Riders implements AutoCloseable {
+final class TransactionParticipants implements AutoCloseable {
   private final KvBatch kv;
   private final TimerBatch timers;
   private final int firstIndex;
 
   /** Reads and checks both arrays. */
-  Riders(
+  TransactionParticipants(
       EntryStore store,
       Maintenance maintenance,
       UUID tenant,
@@ -48,7 +48,7 @@ final class Riders implements AutoCloseable {
     return new Refusal(403, problem.code(), problem.getMessage());
   }
 
-  List<Rider> all() {
+  List<TransactionParticipant> all() {
     return List.of(kv, timers);
   }
 

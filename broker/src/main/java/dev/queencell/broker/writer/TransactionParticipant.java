@@ -14,14 +14,15 @@ import java.util.function.Consumer;
  * methods in their order here, from the start again after each read and after a commit that did not
  * happen. A rider keeps its results for whoever made it.
  */
-public interface Rider {
+public interface TransactionParticipant {
   /** Removes entries that were read outside the writer, but for those that have changed since. */
-  static Rider removing(List<Entry> read) {
+  static TransactionParticipant removing(List<Entry> read) {
     return removing(read, (_, _) -> true);
   }
 
-  private static Rider removing(List<Entry> read, BiPredicate<RiderContext, Entry> goes) {
-    return new Rider() {
+  private static TransactionParticipant removing(
+      List<Entry> read, BiPredicate<RiderContext, Entry> goes) {
+    return new TransactionParticipant() {
       @Override
       public List<EntryKey> keys() {
         return read.stream().map(Entry::key).toList();
@@ -39,7 +40,7 @@ public interface Rider {
   }
 
   /** The same for entries that were read as expired. The clock may have been corrected since. */
-  static Rider expiring(List<Entry> read) {
+  static TransactionParticipant expiring(List<Entry> read) {
     return removing(
         read, (context, entry) -> entry.dueOn(context.timeline()) <= context.nowMicros());
   }
