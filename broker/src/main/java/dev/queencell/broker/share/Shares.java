@@ -29,10 +29,10 @@ public final class Shares {
   public final PushHolds pushHolds;
 
   /** The sessions for reads on the threads of requests. */
-  public final Turns sessions;
+  public final Permits sessions;
 
   /** Lists and searches while their answers are put together. */
-  public final Turns listings;
+  public final Permits listings;
 
   private volatile long ledgerBytes;
 
@@ -45,8 +45,8 @@ public final class Shares {
     this.heap = heap;
     pushHolds = new PushHolds(budget(Part.HELD_PUSHES));
     pace = new WorkPace(Runtime.getRuntime().availableProcessors(), nanoTime);
-    sessions = new Turns(READ_SESSIONS, READ_SESSIONS - 1, pace);
-    listings = new Turns(LISTINGS, LISTINGS_OF_ONE, pace);
+    sessions = new Permits(READ_SESSIONS, READ_SESSIONS - 1, pace);
+    listings = new Permits(LISTINGS, LISTINGS_OF_ONE, pace);
     answers =
         new TenantShares(budget(Part.ANSWERS, answerBytes), "too many large answers are under way");
   }

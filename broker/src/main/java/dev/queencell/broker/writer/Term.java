@@ -10,7 +10,7 @@ import dev.queencell.broker.journal.Journal;
 import dev.queencell.broker.journal.PostgresStorage;
 import dev.queencell.broker.journal.Snapshot.StoredTime;
 import dev.queencell.broker.journal.Storage;
-import dev.queencell.broker.share.Turns;
+import dev.queencell.broker.share.Permits;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.FencedSession;
@@ -54,7 +54,7 @@ public final class Term {
   final Writer writer;
 
   /** Lets one caller at a time remove a tenant's dead letters. */
-  final Turns deadLetterTurns = Turns.oneForEachTenant();
+  final Permits deadLetterTurns = Permits.oneForEachTenant();
 
   /** Samples what the process uses. */
   final ProcessSampler sampler;

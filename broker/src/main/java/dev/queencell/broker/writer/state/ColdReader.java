@@ -2,9 +2,9 @@ package dev.queencell.broker.writer.state;
 
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.journal.Storage;
+import dev.queencell.broker.share.Permits;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.share.TenantShares.Share;
-import dev.queencell.broker.share.Turns;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader;
@@ -62,7 +62,7 @@ public final class ColdReader {
   private final List<Runnable> afterCommit = new ArrayList<>();
   private final Map<Partition, List<WantedId>> wantedIds = new LinkedHashMap<>();
   private final Set<WantedId> unansweredIds = Collections.synchronizedSet(new LinkedHashSet<>());
-  private final Turns turns;
+  private final Permits turns;
 
   /** Reads whose turn comes after the term's end are dropped. */
   private final ExecutorService executor;
@@ -89,7 +89,7 @@ public final class ColdReader {
       EngineCounters counters,
       Shares shares) {
     this.shares = shares;
-    this.turns = new Turns(1, 1, shares.pace);
+    this.turns = new Permits(1, 1, shares.pace);
     this.opener = opener;
     this.executor = executor;
     this.failed = failed;
@@ -366,7 +366,8 @@ public final class ColdReader {
     afterCommit.clear();
   }
 
-  private <T> void run(SqlFunction<Storage.Reader, T> question, Consumer<T> then, Turns.Turn turn) {
+  private <T> void run(
+      SqlFunction<Storage.Reader, T> question, Consumer<T> then, Permits.Permit turn) {
     try {
       if (session == null) {
         session = opener.call();

@@ -12,16 +12,16 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-class TurnsTest {
+class PermitsTest {
   private static final long MS = 1_000_000;
   private final AtomicLong clock = new AtomicLong();
   private final WorkPace pace = new WorkPace(1, clock::get);
   private final UUID heavy = UUID.randomUUID();
   private final UUID quiet = UUID.randomUUID();
   private final List<UUID> order = new CopyOnWriteArrayList<>();
-  private final List<Turns.Turn> given = new CopyOnWriteArrayList<>();
+  private final List<Permits.Permit> given = new CopyOnWriteArrayList<>();
 
-  private void ask(Turns turns, UUID... tenants) {
+  private void ask(Permits turns, UUID... tenants) {
     for (var tenant : tenants) {
       turns.ask(
           tenant,
@@ -39,7 +39,7 @@ class TurnsTest {
 
   @Test
   void oneTenantLeavesAPlaceFree() {
-    ask(new Turns(3, 2, pace), heavy, heavy, heavy, quiet);
+    ask(new Permits(3, 2, pace), heavy, heavy, heavy, quiet);
     assertEquals(List.of(heavy, heavy, quiet), order);
   }
 
@@ -71,7 +71,7 @@ class TurnsTest {
     pace.active(quiet);
     work(heavier, 500 * MS);
     work(heavy, 100 * MS);
-    var turns = new Turns(2, 2, pace);
+    var turns = new Permits(2, 2, pace);
     ask(turns, heavier, heavy, quiet);
     assertEquals(List.of(quiet), order);
 
@@ -84,7 +84,7 @@ class TurnsTest {
 
   @Test
   void aRequestWithoutATurnIsToldToComeAgainAndLeavesTheLine() {
-    var turns = new Turns(1, 1, pace);
+    var turns = new Permits(1, 1, pace);
     ask(turns, heavy);
     assertEquals(429, assertThrows(HttpProblem.class, () -> turns.take(quiet, 1)).status());
     assertEquals(0, turns.waiting());
@@ -92,7 +92,7 @@ class TurnsTest {
 
   @Test
   void aLockForEachTenantHoldsUpOnlyThatTenantAndKeepsNothingAfterwards() {
-    var locks = Turns.oneForEachTenant();
+    var locks = Permits.oneForEachTenant();
     ask(locks, heavy, heavy, quiet);
     assertEquals(List.of(heavy, quiet), order);
     assertEquals(Optional.empty(), locks.await(quiet, 1));

@@ -21,7 +21,7 @@ import java.util.function.Consumer;
  * allows. A heavy tenant holds one place at a time, and never gets the last free one of several.
  * Thread-safe.
  */
-public final class Turns {
+public final class Permits {
   private final int placesOfOneMax;
   private final WorkPace pace;
   private final Budget<UUID> places;
@@ -29,28 +29,28 @@ public final class Turns {
   private boolean isRetryScheduled;
   private long refusals;
 
-  private record TurnRequest(UUID tenant, Consumer<Turn> then) {}
+  private record TurnRequest(UUID tenant, Consumer<Permit> then) {}
 
   /**
    * @param placesOfOneMax the most places that one tenant holds at a time
    */
-  public Turns(int places, int placesOfOneMax, WorkPace pace) {
+  public Permits(int places, int placesOfOneMax, WorkPace pace) {
     this.places = new Budget<>(places);
     this.placesOfOneMax = placesOfOneMax;
     this.pace = pace;
   }
 
   /** A fair lock for each tenant. Its clock stands still, so no tenant ever gets heavy. */
-  public static Turns oneForEachTenant() {
-    return new Turns(Integer.MAX_VALUE, 1, new WorkPace(1, () -> 0));
+  public static Permits oneForEachTenant() {
+    return new Permits(Integer.MAX_VALUE, 1, new WorkPace(1, () -> 0));
   }
 
   /** A tenant's use of a place. Exactly one of the two methods ends it. */
-  public final class Turn {
+  public final class Permit {
     private final UUID tenant;
     private final long beginNanos = pace.nanoTime();
 
-    private Turn(UUID tenant) {
+    private Permit(UUID tenant) {
       this.tenant = tenant;
     }
 
@@ -62,7 +62,7 @@ public final class Turns {
     /** Frees the place, and charges a cost that the caller knows better. */
     public void end(long costNanos) {
       pace.charge(tenant, costNanos);
-      synchronized (Turns.this) {
+      synchronized (Permits.this) {
         places.giveBack(tenant, 1);
         dispatch();
       }
@@ -74,7 +74,7 @@ public final class Turns {
    *
    * @param then gets the turn, on any thread; it must neither block nor end the turn itself
    */
-  public synchronized void ask(UUID tenant, Consumer<Turn> then) {
+  public synchronized void ask(UUID tenant, Consumer<Permit> then) {
     pace.active(tenant);
     waiting.add(new TurnRequest(tenant, then));
     dispatch();
@@ -85,16 +85,16 @@ public final class Turns {
    *
    * @throws HttpProblem 429 when none comes in time
    */
-  public Turn take(UUID tenant, long waitMsMax) {
+  public Permit take(UUID tenant, long waitMsMax) {
     return await(tenant, waitMsMax)
         .orElseThrow(() -> new HttpProblem(429, "too many reads are under way", "rate_limited", 1));
   }
 
   /** Waits for a turn; empty when none comes in time, or after an interrupt. */
-  public Optional<Turn> await(UUID tenant, long waitMsMax) {
-    var given = new ArrayDeque<Turn>(1);
+  public Optional<Permit> await(UUID tenant, long waitMsMax) {
+    var given = new ArrayDeque<Permit>(1);
     var came = new CountDownLatch(1);
-    Consumer<Turn> then =
+    Consumer<Permit> then =
         turn -> {
           given.add(turn);
           came.countDown();
@@ -117,7 +117,7 @@ public final class Turns {
         return;
       }
       places.take(next.tenant, 1);
-      next.then.accept(new Turn(next.tenant));
+      next.then.accept(new Permit(next.tenant));
     }
   }
 
