@@ -9,7 +9,7 @@ import dev.queencell.broker.writer.MoveCalls;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.platform.Housekeeping;
-import dev.queencell.platform.share.Pace;
+import dev.queencell.platform.share.Throttle;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -51,7 +51,7 @@ public final class ReplayRunner implements AutoCloseable {
   /** The in-memory state of a running job. */
   private static final class Run {
     final UUID tenant;
-    final Pace pace;
+    final Throttle pace;
     volatile String waitsFor;
     int faults;
 
@@ -60,7 +60,7 @@ public final class ReplayRunner implements AutoCloseable {
 
     Run(ReplayJob job) {
       tenant = job.tenant();
-      pace = Pace.ofSteps(job.order().perSecond(), System.nanoTime());
+      pace = Throttle.ofSteps(job.order().perSecond(), System.nanoTime());
     }
   }
 

@@ -1,7 +1,7 @@
 package dev.queencell.broker.share;
 
 import dev.queencell.platform.process.BudgetUse;
-import dev.queencell.platform.share.Pace;
+import dev.queencell.platform.share.Throttle;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,7 +14,7 @@ import java.util.function.LongSupplier;
 /**
  * Slows the producers of some queues to a rate, by holding the answers to their pushes. A push is
  * durable and its messages can be delivered before its answer is held, so a hold changes no outcome
- * and no order. Each slowed queue has a {@link Pace}, and its answers leave oldest first.
+ * and no order. Each slowed queue has a {@link Throttle}, and its answers leave oldest first.
  *
  * <p>Holds are bounded in time and in heap; at either bound the oldest answer leaves early. Nobody
  * waits for that heap or is refused, so it has no shares. Time passes only by {@link #due}, which
@@ -44,13 +44,13 @@ public final class PushHolds {
     final ArrayDeque<Held> held = new ArrayDeque<>();
 
     /** Counts answered messages; in debt after a push that was larger than the rest. */
-    final Pace pace;
+    final Throttle pace;
 
     long holdNanosMax;
     long nowNanos;
 
     SlowedQueue(long nanoTime) {
-      pace = new Pace(0, 0, nanoTime);
+      pace = new Throttle(0, 0, nanoTime);
       nowNanos = nanoTime;
     }
 

@@ -1,6 +1,6 @@
 package dev.queencell.broker.share;
 
-import dev.queencell.platform.share.Pace;
+import dev.queencell.platform.share.Throttle;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
@@ -37,7 +37,7 @@ public final class WorkPace {
   private final LongSupplier clock;
 
   /** The work of all heavy tenants together. */
-  private final Pace heavyWork;
+  private final Throttle heavyWork;
 
   private long sweptNanos;
 
@@ -59,7 +59,7 @@ public final class WorkPace {
   public WorkPace(int processors, LongSupplier clock) {
     this.clock = clock;
     long now = clock.getAsLong();
-    heavyWork = Pace.ofCpus(processors * HEAVY_PART, CREDIT_NANOS, now);
+    heavyWork = Throttle.ofCpus(processors * HEAVY_PART, CREDIT_NANOS, now);
     heavyWork.emptyAt(now);
     sweptNanos = now;
     latestNanos = now - ACTIVE_NANOS;

@@ -17,7 +17,7 @@ import dev.queencell.broker.store.SqsOptions.MoveStatus;
 import dev.queencell.broker.store.SqsOptions.MoveTask;
 import dev.queencell.broker.writer.SqsCalls;
 import dev.queencell.platform.Housekeeping;
-import dev.queencell.platform.share.Pace;
+import dev.queencell.platform.share.Throttle;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
@@ -52,7 +52,7 @@ final class MoveRunner implements AutoCloseable {
 
   /** The in-memory state of a running task. */
   private static final class Run {
-    final Pace pace;
+    final Throttle pace;
 
     /** The task skips its steps until then. */
     long restsUntilNanos = System.nanoTime();
@@ -61,7 +61,7 @@ final class MoveRunner implements AutoCloseable {
 
     Run(MoveTask task) {
       int perSecond = task.perSecond() == 0 ? MoveTasks.PER_SECOND_MAX : task.perSecond();
-      pace = Pace.ofSteps(perSecond, System.nanoTime());
+      pace = Throttle.ofSteps(perSecond, System.nanoTime());
     }
   }
 

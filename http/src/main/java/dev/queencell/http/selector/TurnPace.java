@@ -1,6 +1,6 @@
 package dev.queencell.http.selector;
 
-import dev.queencell.platform.share.Pace;
+import dev.queencell.platform.share.Throttle;
 
 /**
  * Decides how long a selector waits before its next turn. Thousands of clients that each send
@@ -26,11 +26,11 @@ final class TurnPace {
   /** A shorter wait costs more than it saves. */
   private static final long WAIT_NANOS_MIN = 500_000;
 
-  private final Pace pace;
+  private final Throttle pace;
   private long turnStartNanos;
 
   TurnPace(double cpus, long nanoTime) {
-    this.pace = Pace.ofCpus(cpus, CREDIT_NANOS, nanoTime);
+    this.pace = Throttle.ofCpus(cpus, CREDIT_NANOS, nanoTime);
     this.turnStartNanos = nanoTime;
   }
 

@@ -1,7 +1,7 @@
 package dev.queencell.http.server;
 
 import dev.queencell.platform.process.BudgetUse;
-import dev.queencell.platform.share.Pace;
+import dev.queencell.platform.share.Throttle;
 import java.io.IOException;
 import java.nio.channels.SocketChannel;
 import java.util.ArrayList;
@@ -64,7 +64,7 @@ public final class ConnectionShares implements Connection.Listener {
   private static final class Holder {
     final String name;
     final Set<Connection> connections = new HashSet<>();
-    final Pace surplus = new Pace(SURPLUS_PER_SECOND, SURPLUS_BURST, System.nanoTime());
+    final Throttle surplus = new Throttle(SURPLUS_PER_SECOND, SURPLUS_BURST, System.nanoTime());
     volatile long limit;
     volatile int count;
 

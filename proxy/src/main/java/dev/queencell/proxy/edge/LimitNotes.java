@@ -2,7 +2,7 @@ package dev.queencell.proxy.edge;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import dev.queencell.platform.share.Pace;
+import dev.queencell.platform.share.Throttle;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.limit.Allowance;
 import dev.queencell.proxy.metrics.EdgeMetrics;
@@ -27,7 +27,8 @@ public final class LimitNotes implements Allowance.Notes {
   private static final long SUBJECTS_MAX = 10_000;
 
   private final EdgeMetrics metrics;
-  private final Pace spoolingLines = new Pace(1 / SPOOLING_SILENCE_SECONDS, 1, System.nanoTime());
+  private final Throttle spoolingLines =
+      new Throttle(1 / SPOOLING_SILENCE_SECONDS, 1, System.nanoTime());
   private final Cache<Subject, Boolean> recent =
       Caffeine.newBuilder().maximumSize(SUBJECTS_MAX).expireAfterWrite(SILENCE).build();
 

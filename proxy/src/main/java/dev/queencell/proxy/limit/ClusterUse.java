@@ -3,7 +3,7 @@ package dev.queencell.proxy.limit;
 import dev.queencell.api.plan.Holdings;
 import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.platform.Interrupts;
-import dev.queencell.platform.share.Pace;
+import dev.queencell.platform.share.Throttle;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
 import java.util.UUID;
@@ -71,7 +71,7 @@ public final class ClusterUse {
   private volatile Holdings holdings;
 
   // Made when it is first needed, which is never for most clusters.
-  private Pace excess;
+  private Throttle excess;
 
   ClusterUse(ClusterView cluster, CellUse cell) {
     this.cell = cell;
@@ -257,7 +257,7 @@ public final class ClusterUse {
   /** Counts a request beyond the cluster's limits, and answers its pause in milliseconds. */
   public synchronized long excessPauseMs(long weight) {
     if (excess == null) {
-      excess = new Pace(EXCESS_PER_SECOND, EXCESS_BURST, cell.clock.getAsLong());
+      excess = new Throttle(EXCESS_PER_SECOND, EXCESS_BURST, cell.clock.getAsLong());
     }
     return Visitors.pauseMs(excess, weight, cell.clock.getAsLong());
   }

@@ -1,6 +1,6 @@
 package dev.queencell.proxy.limit;
 
-import dev.queencell.platform.share.Pace;
+import dev.queencell.platform.share.Throttle;
 
 /**
  * The part of a rate limit that a cluster's consumers can't take from its producers. Consumers
@@ -14,10 +14,10 @@ final class ProducerShare {
   /** Less than a third, so that the pops and acknowledgements of these pushes fit the rate too. */
   private static final double OF_RATE = 0.25;
 
-  private final Pace unused;
+  private final Throttle unused;
 
   ProducerShare(Limit.Rate rate, long nowNs) {
-    unused = new Pace(OF_RATE * rate.perSecond(), burstOf(rate), nowNs);
+    unused = new Throttle(OF_RATE * rate.perSecond(), burstOf(rate), nowNs);
   }
 
   void change(Limit.Rate rate, long nowNs) {

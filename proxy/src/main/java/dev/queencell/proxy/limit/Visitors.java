@@ -2,7 +2,7 @@ package dev.queencell.proxy.limit;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import dev.queencell.platform.share.Pace;
+import dev.queencell.platform.share.Throttle;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -41,11 +41,12 @@ public final class Visitors {
 
   private static final long SIGN_INS_BURST = 3;
 
-  private record Address(Pace calls, Pace refusals, Pace signIns, ReentrantLock lookUps) {}
+  private record Address(
+      Throttle calls, Throttle refusals, Throttle signIns, ReentrantLock lookUps) {}
 
   private final LongSupplier clock;
   private final Cache<String, Address> addresses = cache();
-  private final Cache<String, Pace> sessions = cache();
+  private final Cache<String, Throttle> sessions = cache();
 
   public Visitors(LongSupplier clock) {
     this.clock = clock;
@@ -106,16 +107,16 @@ public final class Visitors {
    * Takes units and returns their pause. A pause that has reached its bound takes nothing more, so
    * that a flood is forgiven soon after its end.
    */
-  static long pauseMs(Pace pace, long units, long nanoTime) {
+  static long pauseMs(Throttle pace, long units, long nanoTime) {
     if (pace.waitNanos(nanoTime) < TimeUnit.MILLISECONDS.toNanos(PAUSE_MS_MAX)) {
       pace.take(units, nanoTime);
     }
     return Math.min(TimeUnit.NANOSECONDS.toMillis(pace.waitNanos(nanoTime)), PAUSE_MS_MAX);
   }
 
-  private Pace session(String hash) {
+  private Throttle session(String hash) {
     return sessions.get(
-        hash, _ -> new Pace(SESSION_CALLS_PER_SECOND, SESSION_CALLS_BURST, clock.getAsLong()));
+        hash, _ -> new Throttle(SESSION_CALLS_PER_SECOND, SESSION_CALLS_BURST, clock.getAsLong()));
   }
 
   private Address address(InetAddress client) {
@@ -123,9 +124,9 @@ public final class Visitors {
         name(client),
         _ ->
             new Address(
-                new Pace(ADDRESS_CALLS_PER_SECOND, ADDRESS_CALLS_BURST, clock.getAsLong()),
-                new Pace(REFUSALS_PER_SECOND, REFUSALS_BURST, clock.getAsLong()),
-                new Pace(SIGN_INS_PER_SECOND, SIGN_INS_BURST, clock.getAsLong()),
+                new Throttle(ADDRESS_CALLS_PER_SECOND, ADDRESS_CALLS_BURST, clock.getAsLong()),
+                new Throttle(REFUSALS_PER_SECOND, REFUSALS_BURST, clock.getAsLong()),
+                new Throttle(SIGN_INS_PER_SECOND, SIGN_INS_BURST, clock.getAsLong()),
                 new ReentrantLock(true)));
   }
 

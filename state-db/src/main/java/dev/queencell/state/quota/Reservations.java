@@ -21,7 +21,7 @@ import tools.jackson.databind.node.ObjectNode;
  *
  * <p>A bucket starts full, a refused ask takes nothing, a debit is unconditional and may leave the
  * bucket below zero, and a change of plan hands out no tokens. The bucket is a row and its time is
- * the database's, so it is no {@code Pace}.
+ * the database's, so it is no {@code Throttle}.
  */
 public final class Reservations {
   /** The kinds of buckets, each with its two limits. */

@@ -1,6 +1,6 @@
 package dev.queencell.state.session;
 
-import dev.queencell.platform.share.Pace;
+import dev.queencell.platform.share.Throttle;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -34,7 +34,7 @@ final class AccountThrottle {
 
   private static final int ENTRIES_MAX = 10_000;
 
-  private final SequencedMap<Object, Pace> buckets = new LinkedHashMap<>();
+  private final SequencedMap<Object, Throttle> buckets = new LinkedHashMap<>();
   private final SequencedSet<Attempt> failed = new LinkedHashSet<>();
 
   /**
@@ -43,7 +43,7 @@ final class AccountThrottle {
   synchronized boolean admit(Attempt attempt, long nanoTime) {
     var bucket =
         buckets.computeIfAbsent(
-            attempt.bucket(), _ -> new Pace(1.0 / REFILL.toSeconds(), BURST, nanoTime));
+            attempt.bucket(), _ -> new Throttle(1.0 / REFILL.toSeconds(), BURST, nanoTime));
     buckets.putLast(attempt.bucket(), bucket);
     if (bucket.available(nanoTime) < 1 + (failed.contains(attempt) ? RESERVED : 0)) {
       return false;

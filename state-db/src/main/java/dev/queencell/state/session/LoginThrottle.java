@@ -10,7 +10,7 @@ import java.util.SequencedMap;
 
 /**
  * Counts attempts to log in per client address: so many in a window that begins with the first of
- * them. A {@code Pace} would let twice as many guesses into that window. Whoever has an IPv6
+ * them. A {@code Throttle} would let twice as many guesses into that window. Whoever has an IPv6
  * address has a network of 2^64, which counts as one. Remembers a bounded number of addresses; the
  * one that began longest ago is forgotten first.
  *

@@ -7,7 +7,7 @@ import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.WriterClock;
 import dev.queencell.platform.process.BudgetUse;
 import dev.queencell.platform.share.Budget;
-import dev.queencell.platform.share.Pace;
+import dev.queencell.platform.share.Throttle;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -87,7 +87,7 @@ public final class OpenBudget {
     long deferredBytes;
 
     /** Null before the first deferral. */
-    Pace deferrals;
+    Throttle deferrals;
 
     /** Messages that were closed since starved cursors were last woken. */
     int freed;
@@ -173,7 +173,7 @@ public final class OpenBudget {
     var account = accounts.computeIfAbsent(group.queue.key.tenant(), _ -> new Account());
     long now = clock.nanoTime();
     if (account.deferrals == null) {
-      account.deferrals = new Pace(DEFERRAL_BYTES_PER_SECOND, DEFERRAL_BURST_BYTES, now);
+      account.deferrals = new Throttle(DEFERRAL_BYTES_PER_SECOND, DEFERRAL_BURST_BYTES, now);
     }
 
     account.deferrals.take((long) bytes + DeferredMessages.ROW_OVERHEAD_BYTES, now);

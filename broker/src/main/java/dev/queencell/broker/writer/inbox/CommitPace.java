@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.inbox;
 
 import dev.queencell.broker.engine.PaceConfig;
-import dev.queencell.platform.share.Pace;
+import dev.queencell.platform.share.Throttle;
 
 /**
  * Decides how long the writer waits before its next commit. A commit costs far more than a request
@@ -31,13 +31,13 @@ public final class CommitPace {
   private static final long BREAK_NANOS = 250_000_000;
   private static final int WELL_SHARED_REQUESTS = 8;
 
-  private final Pace pace;
+  private final Throttle pace;
   private final long waitNanosMax;
   private long breakEndNanos;
   private int futileWaits;
 
   public CommitPace(PaceConfig config, long nanoTime) {
-    this.pace = Pace.ofCpus(config.cpus(), CREDIT_NANOS, nanoTime);
+    this.pace = Throttle.ofCpus(config.cpus(), CREDIT_NANOS, nanoTime);
     this.waitNanosMax = config.waitMsMax() * 1_000_000L;
     this.breakEndNanos = nanoTime;
   }

@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer.pop;
 
-import dev.queencell.platform.share.Pace;
+import dev.queencell.platform.share.Throttle;
 
 /**
  * Notices a group whose consumers poll without {@code wait} far more often than messages come.
@@ -12,14 +12,14 @@ final class EmptyPolls {
   private static final int ANSWERS_BURST = 100;
 
   /** The empty answers that the group gets without a hold; null until it is first served. */
-  private Pace answers;
+  private Throttle answers;
 
   private long servedNanos;
 
   /** Notes that a pop of the group has got messages. */
   void served(long nanoTime) {
     if (answers == null) {
-      answers = new Pace(ANSWERS_PER_SECOND, ANSWERS_BURST, nanoTime);
+      answers = new Throttle(ANSWERS_PER_SECOND, ANSWERS_BURST, nanoTime);
     }
     servedNanos = nanoTime;
   }

@@ -10,7 +10,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
-class PaceTest {
+class ThrottleTest {
   private static final long MS = 1_000_000;
   private static final long SECOND = 1_000 * MS;
 
@@ -21,7 +21,7 @@ class PaceTest {
       @ForAll @IntRange(max = 100) int burst,
       @ForAll long startNanos,
       @ForAll List<@IntRange(max = 20_000_000) Integer> pausesNanos) {
-    var pace = new Pace(perSecond, burst, startNanos);
+    var pace = new Throttle(perSecond, burst, startNanos);
     long now = startNanos;
     long model = burst * SECOND;
     for (long pause : pausesNanos) {
@@ -38,7 +38,7 @@ class PaceTest {
   void aDebtIsPaidAtTheEndOfItsWaitAndNoSooner(
       @ForAll @IntRange(min = 1, max = 1_000_000) int perSecond,
       @ForAll @IntRange(min = 11, max = 1_000_000) int units) {
-    var pace = new Pace(perSecond, 10, 0);
+    var pace = new Throttle(perSecond, 10, 0);
     pace.take(units, 0);
     long waitNanos = pace.waitNanos(0);
 
@@ -48,7 +48,7 @@ class PaceTest {
 
   @Test
   void debtBeyondTheLongestWaitIsForgiven() {
-    var pace = new Pace(100, 0, 0);
+    var pace = new Throttle(100, 0, 0);
     pace.take(1_000, 0);
 
     pace.limitWait(20 * SECOND, 0);
@@ -59,7 +59,7 @@ class PaceTest {
 
   @Test
   void aChangeKeepsTheUnitsUpToTheNewBurst() {
-    var pace = new Pace(10, 10, 0);
+    var pace = new Throttle(10, 10, 0);
 
     pace.change(1, 100, SECOND);
     assertEquals(11, pace.available(2 * SECOND));
@@ -70,7 +70,7 @@ class PaceTest {
 
   @Test
   void aBucketThatIsEmptyAheadGivesNothingUntilThen() {
-    var pace = new Pace(10, 10, 0);
+    var pace = new Throttle(10, 10, 0);
     pace.emptyAt(SECOND);
 
     assertFalse(pace.tryTake(1, SECOND + 99 * MS));
@@ -81,7 +81,7 @@ class PaceTest {
   void aJobKeepsItsRateHoweverLongItsStepsTake(
       @ForAll @IntRange(min = 1, max = 10_000) int perSecond,
       @ForAll List<@IntRange(max = 1_000) Integer> stepsMs) {
-    var pace = Pace.ofSteps(perSecond, 0);
+    var pace = Throttle.ofSteps(perSecond, 0);
     long nowMs = 0;
     long units = 0;
     for (int stepMs : stepsMs) {
@@ -93,7 +93,7 @@ class PaceTest {
 
   @Test
   void aJobMakesUpForOneSecondOfALongPauseAndForNothingOfARest() {
-    var pace = Pace.ofSteps(500, 0);
+    var pace = Throttle.ofSteps(500, 0);
     assertEquals(400, pace.takeAvailable(400, 60 * SECOND));
     assertEquals(100, pace.takeAvailable(400, 60 * SECOND));
     assertEquals(0, pace.takeAvailable(400, 60 * SECOND));

@@ -8,7 +8,7 @@ package dev.queencell.platform.share;
  * <p>Every call passes the time, from one clock like {@link System#nanoTime}. The time may be an
  * earlier one, so that work can be charged from its start. Never allocates. Thread-safe.
  */
-public final class Pace {
+public final class Throttle {
   /** The balance counts billionths of a unit, which keeps whole rates and amounts exact. */
   private static final double SCALE = 1e9;
 
@@ -21,7 +21,7 @@ public final class Pace {
    * @param perSecond units that come in each second; with 0 a debt is never paid
    * @param burst the most units that a rest saves up
    */
-  public Pace(double perSecond, double burst, long nanoTime) {
+  public Throttle(double perSecond, double burst, long nanoTime) {
     this.perSecond = perSecond;
     this.burst = burst;
     set(burst * SCALE, nanoTime);
@@ -32,17 +32,17 @@ public final class Pace {
    *
    * @param restNanosMax the longest rest that counts towards later work
    */
-  public static Pace ofCpus(double cpus, long restNanosMax, long nanoTime) {
-    return new Pace(cpus * 1e9, cpus * restNanosMax, nanoTime);
+  public static Throttle ofCpus(double cpus, long restNanosMax, long nanoTime) {
+    return new Throttle(cpus * 1e9, cpus * restNanosMax, nanoTime);
   }
 
   /**
    * A pace for a job that works in steps with {@link #takeAvailable}. It starts empty. A slow step
    * is made up for by a larger next one, up to the units of one second.
    */
-  public static Pace ofSteps(int perSecond, long nanoTime) {
+  public static Throttle ofSteps(int perSecond, long nanoTime) {
     // The burst has room for a fraction beside them, or a low rate would lose one at every step.
-    var pace = new Pace(perSecond, perSecond + 0.999, nanoTime);
+    var pace = new Throttle(perSecond, perSecond + 0.999, nanoTime);
     pace.emptyAt(nanoTime);
     return pace;
   }
