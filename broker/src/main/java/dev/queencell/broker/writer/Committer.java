@@ -5,7 +5,7 @@ import dev.queencell.broker.journal.Snapshot;
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.writer.JournalStage.Closed;
 import dev.queencell.broker.writer.JournalStage.Written;
-import dev.queencell.broker.writer.inbox.Work;
+import dev.queencell.broker.writer.inbox.Command;
 import java.sql.SQLException;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -109,7 +109,8 @@ final class Committer {
       followCommit(rows);
     } finally {
       if (!carried.isEmpty()) {
-        parts.stage.whenDurable(() -> parts.answering.accept(() -> carried.forEach(Work::answer)));
+        parts.stage.whenDurable(
+            () -> parts.answering.accept(() -> carried.forEach(Command::answer)));
       }
     }
   }

@@ -9,7 +9,7 @@ import dev.queencell.broker.engine.Transactions;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.ReplayJob;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.intake.ReplayWork;
+import dev.queencell.broker.writer.intake.ReplayCommand;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import java.util.List;
 import java.util.UUID;
@@ -73,12 +73,12 @@ public record DeadLetterCalls(Term term) {
 
   /** Moves a job's letters in their order, as far as the destination takes them. */
   public Step step(ReplayJob job, List<Letter> letters) {
-    return WriterCalls.joined(term.start(new ReplayWork(job, letters, QueueCaps.NONE)));
+    return WriterCalls.joined(term.start(new ReplayCommand(job, letters, QueueCaps.NONE)));
   }
 
   /** Writes a new job, and creates its destination. */
   public ReplayJob beginJob(ReplayJob job, QueueCaps caps) {
-    return WriterCalls.joined(term.start(new ReplayWork(job, List.of(), caps))).job();
+    return WriterCalls.joined(term.start(new ReplayCommand(job, List.of(), caps))).job();
   }
 
   /** Writes a job that ends. */

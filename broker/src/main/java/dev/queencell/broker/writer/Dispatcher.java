@@ -2,17 +2,17 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.OptionRefusedException;
-import dev.queencell.broker.writer.ack.AckWork;
+import dev.queencell.broker.writer.ack.AckCommand;
 import dev.queencell.broker.writer.admin.DeferredSweep;
-import dev.queencell.broker.writer.inbox.Work;
-import dev.queencell.broker.writer.inbox.WriterWork;
-import dev.queencell.broker.writer.intake.PushWork;
-import dev.queencell.broker.writer.intake.ReplayWork;
-import dev.queencell.broker.writer.pop.PopWork;
-import dev.queencell.broker.writer.sqs.HandleWork;
+import dev.queencell.broker.writer.inbox.Command;
+import dev.queencell.broker.writer.inbox.WriterCommand;
+import dev.queencell.broker.writer.intake.PushCommand;
+import dev.queencell.broker.writer.intake.ReplayCommand;
+import dev.queencell.broker.writer.pop.PopCommand;
+import dev.queencell.broker.writer.sqs.HandleCommand;
 import dev.queencell.broker.writer.sqs.PopRepeat;
-import dev.queencell.broker.writer.sqs.SqsMoveWork;
-import dev.queencell.broker.writer.sqs.SqsSendWork;
+import dev.queencell.broker.writer.sqs.SqsMoveCommand;
+import dev.queencell.broker.writer.sqs.SqsSendCommand;
 import dev.queencell.broker.writer.tenant.Tenant;
 import dev.queencell.platform.HttpProblem;
 import java.sql.SQLException;
@@ -29,19 +29,19 @@ import java.util.stream.Stream;
  * Hands each work to the room that decides it, and keeps the works that wait: for a read, for free
  * memory, or for their repetition. Used by the writer's thread.
  */
-final class Dispatcher implements WriterWork.Processor {
+final class Dispatcher implements WriterCommand.Processor {
   private final WriterParts parts;
 
-  private final ArrayDeque<Work> repeated = new ArrayDeque<>();
+  private final ArrayDeque<Command> repeated = new ArrayDeque<>();
 
   /** The works that wait for a read or for room, so that the end of the term can refuse them. */
-  private final Set<Work> held = new LinkedHashSet<>();
+  private final Set<Command> held = new LinkedHashSet<>();
 
   Dispatcher(WriterParts parts) {
     this.parts = parts;
   }
 
-  void process(Work work) throws SQLException {
+  void process(Command work) throws SQLException {
     var refusal = parts.tenants.moveRefusal(work.tenant);
     refusal = refusal == null ? parts.residency.refusal(work.tenant) : refusal;
     if (refusal != null && refusal.isForLoad() && !refusal.isForFailedLoad()) {
@@ -57,13 +57,13 @@ final class Dispatcher implements WriterWork.Processor {
       return;
     }
     try {
-      if (work instanceof PopWork pop) {
+      if (work instanceof PopCommand pop) {
         if (pop.request.leaseId() != null) {
           parts.leases.releaseRepeated(pop.request);
         }
         parts.match.arrive(pop);
       } else {
-        decide((WriterWork<?>) work);
+        decide((WriterCommand<?>) work);
       }
       if (parts.tenants.state(work.tenant) == Tenant.State.LOADED) {
         parts.tenants.storeLimits(work.tenant, parts.commit.rows());
@@ -80,7 +80,7 @@ final class Dispatcher implements WriterWork.Processor {
    * Holds a work that the ledger has no room for until the next pass, before which silent tenants
    * are unloaded. The work is refused once no further tenant can leave.
    */
-  private void lacksMemory(Work work, EngineUnavailableException why) throws SQLException {
+  private void lacksMemory(Command work, EngineUnavailableException why) throws SQLException {
     if (work.lackedAtStep != parts.eviction.steps()) {
       work.lackedAtStep = parts.eviction.steps();
       held.add(work);
@@ -96,7 +96,7 @@ final class Dispatcher implements WriterWork.Processor {
     }
   }
 
-  private void decide(WriterWork<?> work) throws SQLException {
+  private void decide(WriterCommand<?> work) throws SQLException {
     work.begin(this);
     try {
       dispatch(work);
@@ -115,16 +115,16 @@ final class Dispatcher implements WriterWork.Processor {
   }
 
   /** Hands a work the parts that it uses. */
-  private void dispatch(WriterWork<?> work) throws SQLException {
+  private void dispatch(WriterCommand<?> work) throws SQLException {
     switch (work) {
-      case PushWork push ->
+      case PushCommand push ->
           push.process(parts.capCheck(), parts.appends, parts.directory, parts.reader);
-      case AckWork ack -> ack.process(parts.acks, parts.directory.formerIds);
-      case SqsSendWork send ->
+      case AckCommand ack -> ack.process(parts.acks, parts.directory.formerIds);
+      case SqsSendCommand send ->
           send.process(parts.appends, parts.directory, parts.entries, parts.commit.nowMicros());
-      case HandleWork byHandles -> byHandles.process(parts.directory, parts.history);
+      case HandleCommand byHandles -> byHandles.process(parts.directory, parts.history);
       case WriterTask<?> task -> task.process(parts);
-      case TransactionWork transaction -> {
+      case TransactionCommand transaction -> {
         var context =
             new RiderContext(
                 work,
@@ -146,8 +146,8 @@ final class Dispatcher implements WriterWork.Processor {
       }
       case PopRepeat repeat ->
           repeat.process(parts.commit, parts.leases, parts.reader, parts.answers);
-      case SqsMoveWork move -> move.process(parts.appends, parts.directory);
-      case ReplayWork replay ->
+      case SqsMoveCommand move -> move.process(parts.appends, parts.directory);
+      case ReplayCommand replay ->
           replay.process(parts.capCheck(), parts.appends, parts.directory, parts.commit);
       case DeferredSweep sweep -> sweep.process(parts.directory, parts.cursors);
       default -> throw new IllegalArgumentException("no room takes a " + work.getClass());
@@ -155,7 +155,7 @@ final class Dispatcher implements WriterWork.Processor {
   }
 
   @Override
-  public void finished(WriterWork<?> work) {
+  public void finished(WriterCommand<?> work) {
     if (!held.isEmpty()) {
       held.remove(work);
     }
@@ -164,17 +164,17 @@ final class Dispatcher implements WriterWork.Processor {
   }
 
   @Override
-  public void abandon(WriterWork<?> work) {
+  public void abandon(WriterCommand<?> work) {
     held.remove(work);
     parts.dedup.release(work);
   }
 
   @Override
-  public void resume(WriterWork<?> work) {
+  public void resume(WriterCommand<?> work) {
     processHeld(work);
   }
 
-  private void lookedUp(Work work) {
+  private void lookedUp(Command work) {
     if (work instanceof WriterTask<?> task && task.flushes) {
       held.remove(work);
       repeated.add(work);
@@ -183,7 +183,7 @@ final class Dispatcher implements WriterWork.Processor {
     }
   }
 
-  private void processHeld(Work work) {
+  private void processHeld(Command work) {
     held.remove(work);
     try {
       process(work);
@@ -193,12 +193,12 @@ final class Dispatcher implements WriterWork.Processor {
   }
 
   /** Queues an earlier term's work for a commit of its own; call before the thread starts. */
-  void repeat(Work work) {
+  void repeat(Command work) {
     repeated.add(work);
   }
 
   /** The first work to repeat whose tenant passes a test; null for none. */
-  Work nextRepeated(Predicate<UUID> isServed) {
+  Command nextRepeated(Predicate<UUID> isServed) {
     return repeated.isEmpty()
         ? null
         : repeated.stream().filter(work -> isServed.test(work.tenant)).findFirst().orElse(null);
@@ -208,20 +208,20 @@ final class Dispatcher implements WriterWork.Processor {
     return parts.discovery.hasWaiting(tenant) || waitingOf(tenant).findAny().isPresent();
   }
 
-  Stream<Work> waitingOf(UUID tenant) {
+  Stream<Command> waitingOf(UUID tenant) {
     return Stream.concat(held.stream(), repeated.stream())
         .filter(work -> work.tenant.equals(tenant));
   }
 
   /** Takes the first work to repeat whose tenant need not be loaded first; null for none. */
-  Work takeRepeated() {
+  Command takeRepeated() {
     var work = nextRepeated(parts.residency::request);
     repeated.remove(work);
     return work;
   }
 
   /** All works that wait here, as a new list. */
-  List<Work> waiting() {
+  List<Command> waiting() {
     var waiting = new ArrayList<>(repeated);
     waiting.addAll(held);
     return waiting;

@@ -21,12 +21,12 @@ import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Timeline;
-import dev.queencell.broker.writer.ack.AckWork;
+import dev.queencell.broker.writer.ack.AckCommand;
 import dev.queencell.broker.writer.ack.FailedBatches;
 import dev.queencell.broker.writer.admin.ExpiryForecast;
 import dev.queencell.broker.writer.admin.QueueViews;
-import dev.queencell.broker.writer.intake.PushWork;
-import dev.queencell.broker.writer.pop.PopWork;
+import dev.queencell.broker.writer.intake.PushCommand;
+import dev.queencell.broker.writer.pop.PopCommand;
 import dev.queencell.broker.writer.state.EngineCounters;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -43,7 +43,7 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The part of an {@link Engine} that the writer answers. A push, pop or acknowledgement becomes a
- * {@code Work} in the inbox of the writer that serves. A subclass adds the ownership of the
+ * {@code Command} in the inbox of the writer that serves. A subclass adds the ownership of the
  * database. Thread-safe.
  */
 public abstract class EngineCalls implements Engine {
@@ -107,7 +107,7 @@ public abstract class EngineCalls implements Engine {
       UUID tenant, List<PushItem> items, QueueCaps caps) {
     var term = terms.required();
     counters.pushRequests.increment();
-    var answer = term.start(new PushWork(tenant, items, caps, terms.repeatedPushes));
+    var answer = term.start(new PushCommand(tenant, items, caps, terms.repeatedPushes));
     // The timeout is removed only after the answer, so it must not reference the payloads.
     var clock = term.clock;
     WriterCalls.whenLate(
@@ -115,7 +115,7 @@ public abstract class EngineCalls implements Engine {
     return answer.thenApply(
         outcomes -> {
           counters.pushMessages.add(items.size());
-          return outcomes == null ? PushWork.failed(items, PushOutcome.IN_DOUBT) : outcomes;
+          return outcomes == null ? PushCommand.failed(items, PushOutcome.IN_DOUBT) : outcomes;
         });
   }
 
@@ -145,7 +145,7 @@ public abstract class EngineCalls implements Engine {
     }
     // Beyond the bound of parked pops, a long poll is answered at once; its client asks again.
     boolean waits = request.waitMs() > 0 && counters.parked.sum() < Limits.PARKED_CONSUMERS_MAX;
-    var work = new PopWork(request, waits, pops);
+    var work = new PopCommand(request, waits, pops);
     pops.enter(work);
     return work;
   }
@@ -184,7 +184,7 @@ public abstract class EngineCalls implements Engine {
       if (id == null) {
         places.forEach(i -> outcomes[i] = AckOutcome.refused(AckOutcome.noUuid(text)));
       } else {
-        var decided = calls.submit(tenant, () -> new AckWork(tenant, group, id, own, failed));
+        var decided = calls.submit(tenant, () -> new AckCommand(tenant, group, id, own, failed));
         parts.add(decided.handle((known, failure) -> place(places, known, failure, outcomes)));
       }
     }

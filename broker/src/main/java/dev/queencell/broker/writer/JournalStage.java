@@ -3,7 +3,7 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.host.Host;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.journal.Journal;
-import dev.queencell.broker.writer.inbox.Work;
+import dev.queencell.broker.writer.inbox.Command;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,7 +41,7 @@ final class JournalStage implements AutoCloseable {
    * @param answers the works that it carries
    * @param messages the number of messages that it appends
    */
-  record Closed(Commit rows, List<Work> answers, int messages) {}
+  record Closed(Commit rows, List<Command> answers, int messages) {}
 
   /**
    * A durable commit.

@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.host.Clock;
-import dev.queencell.broker.writer.pop.PopWork;
+import dev.queencell.broker.writer.pop.PopCommand;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -10,7 +10,7 @@ import java.util.function.Consumer;
  * Brings pops to the writer of the term that serves now, or of the next one, and takes back what
  * did not reach its consumer. Thread-safe.
  */
-record PopCalls(Terms terms, WriterCalls calls) implements PopWork.Calls {
+record PopCalls(Terms terms, WriterCalls calls) implements PopCommand.Calls {
 
   @Override
   public Clock clock() {
@@ -18,7 +18,7 @@ record PopCalls(Terms terms, WriterCalls calls) implements PopWork.Calls {
   }
 
   @Override
-  public void enter(PopWork pop) {
+  public void enter(PopCommand pop) {
     var term = terms.now();
     if (term == null) {
       pop.waitForTerm();
@@ -28,14 +28,14 @@ record PopCalls(Terms terms, WriterCalls calls) implements PopWork.Calls {
   }
 
   @Override
-  public CompletableFuture<?> nextTerm(PopWork pop) {
+  public CompletableFuture<?> nextTerm(PopCommand pop) {
     return pop.waits
         ? terms.servingParked(pop.tenant)
         : terms.serving(pop.tenant, pop.cameNanos + WriterCalls.ANSWER_NANOS_MAX);
   }
 
   @Override
-  public void forget(PopWork pop) {
+  public void forget(PopCommand pop) {
     pop.stopWaitingForTerm();
     var term = terms.now();
     if (term != null) {
@@ -44,7 +44,7 @@ record PopCalls(Terms terms, WriterCalls calls) implements PopWork.Calls {
   }
 
   @Override
-  public void giveBack(PopWork pop, UUID leaseId) {
+  public void giveBack(PopCommand pop, UUID leaseId) {
     if (leaseId != null) {
       Consumer<WriterParts> giveBack =
           writer -> writer.leases.giveBack(pop.tenant, leaseId, pop.number);

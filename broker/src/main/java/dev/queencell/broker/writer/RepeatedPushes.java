@@ -7,7 +7,7 @@ import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.share.Payer;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.SegmentReader;
-import dev.queencell.broker.writer.intake.PushWork;
+import dev.queencell.broker.writer.intake.PushCommand;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -29,7 +29,7 @@ import java.util.concurrent.locks.ReentrantLock;
  * earlier try may still be on its way or in a spool, so from then on only the latest try may
  * append. Outlives terms. Thread-safe.
  */
-final class RepeatedPushes implements PushWork.Tries {
+final class RepeatedPushes implements PushCommand.Tries {
 
   /** Twice the time within which a proxy repeats a push. */
   private static final int SEARCH_SECONDS = 60;

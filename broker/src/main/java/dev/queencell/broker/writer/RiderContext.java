@@ -13,7 +13,7 @@ import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.ack.AckByCount;
 import dev.queencell.broker.writer.entries.Entries;
-import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.intake.Appends;
 import dev.queencell.broker.writer.state.Encryption;
 import dev.queencell.broker.writer.state.Group;
@@ -42,14 +42,14 @@ public final class RiderContext {
   private final Appends appends;
   private final AckByCount streamAcks;
   private final Tenants tenants;
-  private final WriterWork<?> work;
+  private final WriterCommand<?> work;
   private final UUID tenant;
 
   /** What the transaction's riders and pushes have asked of the ledger so far. */
   private long requiredBytes;
 
   RiderContext(
-      WriterWork<?> work,
+      WriterCommand<?> work,
       OpenCommit commit,
       Encryption encryption,
       QueueDirectory directory,

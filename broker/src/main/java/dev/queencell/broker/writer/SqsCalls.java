@@ -18,11 +18,11 @@ import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.broker.store.Timeline;
-import dev.queencell.broker.writer.sqs.HandleWork;
+import dev.queencell.broker.writer.sqs.HandleCommand;
 import dev.queencell.broker.writer.sqs.PopRepeat;
 import dev.queencell.broker.writer.sqs.SqsCounts;
-import dev.queencell.broker.writer.sqs.SqsMoveWork;
-import dev.queencell.broker.writer.sqs.SqsSendWork;
+import dev.queencell.broker.writer.sqs.SqsMoveCommand;
+import dev.queencell.broker.writer.sqs.SqsSendCommand;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -163,7 +163,7 @@ public record SqsCalls(WriterCalls calls) {
               term.counters.pushRequests.increment();
               term.counters.pushMessages.add(sends.size());
               return term.start(
-                  new SqsSendWork(queue, sends, groupsMax, calls.terms.repeatedPushes, stored));
+                  new SqsSendCommand(queue, sends, groupsMax, calls.terms.repeatedPushes, stored));
             });
     var holds = calls.shares().pushHolds;
     if (!holds.slows(queue.tenant(), queue.name())) {
@@ -181,7 +181,7 @@ public record SqsCalls(WriterCalls calls) {
   /** Deletes received messages; one outcome for each, in order. */
   public CompletableFuture<List<HandleOutcome>> complete(SqsQueue queue, List<Handle> handles) {
     return calls.submit(
-        queue.tenant(), () -> new HandleWork.Completion(queue.tenant(), queue.name(), handles));
+        queue.tenant(), () -> new HandleCommand.Completion(queue.tenant(), queue.name(), handles));
   }
 
   /**
@@ -193,7 +193,7 @@ public record SqsCalls(WriterCalls calls) {
       SqsQueue queue, List<VisibilityChange> changes, int secondsMax) {
     return calls.submit(
         queue.tenant(),
-        () -> new HandleWork.DeadlineChange(queue.tenant(), queue.name(), changes, secondsMax));
+        () -> new HandleCommand.DeadlineChange(queue.tenant(), queue.name(), changes, secondsMax));
   }
 
   /**
@@ -213,6 +213,6 @@ public record SqsCalls(WriterCalls calls) {
   /** Does a step of a move task; false when some of the messages are left in the source. */
   public boolean move(SqsQueue source, UUID taskId, List<Move> moves) {
     return Answers.await(
-        calls.submit(source.tenant(), () -> new SqsMoveWork(source, taskId, moves)));
+        calls.submit(source.tenant(), () -> new SqsMoveCommand(source, taskId, moves)));
   }
 }

@@ -18,8 +18,8 @@ import dev.queencell.broker.store.Ring;
 import dev.queencell.broker.store.Rows.HighestIds;
 import dev.queencell.broker.store.TenantSummary;
 import dev.queencell.broker.store.Timeline;
-import dev.queencell.broker.writer.inbox.Work;
-import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.inbox.Command;
+import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.state.EngineCounters;
 import dev.queencell.broker.writer.state.ProcessSampler;
 import dev.queencell.broker.writer.state.QueueIndex;
@@ -106,7 +106,7 @@ public final class Term {
   }
 
   /** Gives the writer work; refused at once when the term is over. */
-  void post(Work work) {
+  void post(Command work) {
     if (parts.inbox.put(work)) {
       host.workArrived();
     } else {
@@ -114,7 +114,7 @@ public final class Term {
     }
   }
 
-  <T> CompletableFuture<T> start(WriterWork<T> work) {
+  <T> CompletableFuture<T> start(WriterCommand<T> work) {
     post(work);
     return work.future;
   }

@@ -6,8 +6,8 @@ import dev.queencell.broker.journal.CommitProbe;
 import dev.queencell.broker.journal.Snapshot;
 import dev.queencell.broker.journal.Storage;
 import dev.queencell.broker.writer.WriterThread.Doubt;
-import dev.queencell.broker.writer.inbox.Work;
-import dev.queencell.broker.writer.intake.PushWork;
+import dev.queencell.broker.writer.inbox.Command;
+import dev.queencell.broker.writer.intake.PushCommand;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +29,7 @@ public final class TermRunner {
   private final Terms terms;
   private final EngineConfig config;
   private final List<Doubt> doubts = new ArrayList<>();
-  private final RepeatedWorks repeated = new RepeatedWorks();
+  private final RepeatedCommands repeated = new RepeatedCommands();
 
   /** Null between terms, so that a term's memory is free before the next one is loaded. */
   private WriterThread current;
@@ -124,7 +124,7 @@ public final class TermRunner {
     // The doubts stay: what turns out to be leased to a client that has gone is given back.
     for (var doubt : doubts) {
       if (config.clock().nanoTime() - doubt.sinceNanos() >= DOUBT_MAX_NANOS) {
-        doubt.refuse(Work.class);
+        doubt.refuse(Command.class);
       }
     }
     repeated.refuse();
@@ -135,12 +135,12 @@ public final class TermRunner {
    * with transaction ids.
    */
   public void refusePushesInDoubt() {
-    doubts.forEach(doubt -> doubt.refuse(PushWork.class));
+    doubts.forEach(doubt -> doubt.refuse(PushCommand.class));
   }
 
   /** This broker will not learn what became of earlier terms' works: refuses them all. */
   public void refuseAll() {
-    doubts.forEach(doubt -> doubt.refuse(Work.class));
+    doubts.forEach(doubt -> doubt.refuse(Command.class));
     doubts.clear();
     repeated.refuse();
   }

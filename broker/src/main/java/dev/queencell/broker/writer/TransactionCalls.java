@@ -24,8 +24,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /**
- * Brings transactions to the writer, each as one {@link TransactionWork}, and decides which lease
- * each of their acknowledgements is held to. Thread-safe.
+ * Brings transactions to the writer, each as one {@link TransactionCommand}, and decides which
+ * lease each of their acknowledgements is held to. Thread-safe.
  */
 public record TransactionCalls(WriterCalls calls) {
 
@@ -48,9 +48,9 @@ public record TransactionCalls(WriterCalls calls) {
         term -> execute(request, participants, term, calls.terms.repeatedPushes));
   }
 
-  /** As {@link TransactionWork#earlierOutcome}, for a request whose messages have tags. */
+  /** As {@link TransactionCommand#earlierOutcome}, for a request whose messages have tags. */
   public Outcome earlierOutcome(Request request) {
-    return new TransactionWork(request, List.of(), calls.terms.repeatedPushes)
+    return new TransactionCommand(request, List.of(), calls.terms.repeatedPushes)
         .earlierOutcome(calls);
   }
 
@@ -63,7 +63,7 @@ public record TransactionCalls(WriterCalls calls) {
     if (request.operations().isEmpty() && participants.isEmpty()) {
       return Outcome.done(List.of());
     }
-    var work = new TransactionWork(request, participants, repeats);
+    var work = new TransactionCommand(request, participants, repeats);
     var refusal = addAcks(request, term, work);
     var outcome = refusal != null ? refusal : WriterCalls.joined(term.start(work));
     if (outcome.reason() == null) {
@@ -97,7 +97,7 @@ public record TransactionCalls(WriterCalls calls) {
   private static CompletableFuture<Boolean> start(
       Term term, UUID tenant, TransactionParticipant participant, QueueCaps caps) {
     var request = new Request(tenant == null ? Payer.HOUSE : tenant, List.of(), List.of(), caps);
-    var decided = term.start(new TransactionWork(request, List.of(participant), null));
+    var decided = term.start(new TransactionCommand(request, List.of(participant), null));
     return decided.thenApply(
         outcome -> {
           if (outcome.reason() == Reason.DB_ERROR) {
@@ -108,7 +108,7 @@ public record TransactionCalls(WriterCalls calls) {
   }
 
   /** Adds the acknowledgements to the work; the refusal of one that can't be done, else null. */
-  private static Outcome addAcks(Request request, Term term, TransactionWork work) {
+  private static Outcome addAcks(Request request, Term term, TransactionCommand work) {
     Map<AckKey, Map<Integer, AckItem>> acks = new LinkedHashMap<>();
     for (int i = 0; i < request.operations().size(); i++) {
       if (request.operations().get(i) instanceof Ack(var group, var item)) {
@@ -132,7 +132,7 @@ public record TransactionCalls(WriterCalls calls) {
       var text = items.getFirst().partitionId();
       var id = entry.getKey().partitionId();
       if (id == null) {
-        return TransactionWork.rejected(indices.getFirst(), AckOutcome.noUuid(text));
+        return TransactionCommand.rejected(indices.getFirst(), AckOutcome.noUuid(text));
       }
       var batch = new AckBatch(id, entry.getKey().group(), unnamed, items, failed);
       batch.inTransaction = true;

@@ -1,9 +1,9 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.journal.Commit;
+import dev.queencell.broker.writer.inbox.Command;
 import dev.queencell.broker.writer.inbox.CommitPace;
 import dev.queencell.broker.writer.inbox.Inbox;
-import dev.queencell.broker.writer.inbox.Work;
 import dev.queencell.broker.writer.residency.Residency;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.WriterClock;
@@ -40,7 +40,7 @@ final class Writer {
   private final Dispatcher dispatcher;
   private final Committer committer;
   private final Residency residency;
-  private final List<Work> gathered = new ArrayList<>();
+  private final List<Command> gathered = new ArrayList<>();
 
   /** Index of the gathered work that is being processed; the list's size once all are done. */
   private int turn;
@@ -146,7 +146,7 @@ final class Writer {
    * @param dropped the works that were gathered or decided after the failed commit was sent
    */
   record Unfinished(
-      List<Work> works, int turn, List<Work> answers, Commit commit, List<Work> dropped) {}
+      List<Command> works, int turn, List<Command> answers, Commit commit, List<Command> dropped) {}
 
   /** The failed pass; call this after the writer's loop has ended. */
   Unfinished unfinished() {
@@ -206,7 +206,7 @@ final class Writer {
   /**
    * Closes reader and inbox after the thread has ended, and returns every work that still waits.
    */
-  List<Work> close() {
+  List<Command> close() {
     parts.reader.close();
     residency.close();
     parts.overload.end();

@@ -19,7 +19,7 @@ import dev.queencell.broker.store.SqlFunction;
 import dev.queencell.broker.store.TenantSummary;
 import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.inbox.PartitionNames;
-import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.platform.process.BudgetUse;
 import dev.queencell.platform.sql.Statements;
@@ -258,7 +258,7 @@ public final class WriterCalls {
   }
 
   /** Starts a work like {@link #start}; each term gets a new one. */
-  <T> CompletableFuture<T> submit(UUID tenant, Supplier<WriterWork<T>> work) {
+  <T> CompletableFuture<T> submit(UUID tenant, Supplier<WriterCommand<T>> work) {
     return start(tenant, term -> term.start(work.get()));
   }
 

@@ -45,10 +45,10 @@ import dev.queencell.broker.writer.paging.Walks;
 import dev.queencell.broker.writer.pop.GroupPops;
 import dev.queencell.broker.writer.pop.Offers;
 import dev.queencell.broker.writer.pop.ParkedPops;
+import dev.queencell.broker.writer.pop.PopCommand;
 import dev.queencell.broker.writer.pop.PopDiscovery;
 import dev.queencell.broker.writer.pop.PopMatch;
 import dev.queencell.broker.writer.pop.PopServer;
-import dev.queencell.broker.writer.pop.PopWork;
 import dev.queencell.broker.writer.residency.Eviction;
 import dev.queencell.broker.writer.residency.Residency;
 import dev.queencell.broker.writer.residency.TenantLoader;
@@ -347,7 +347,7 @@ final class WriterParts {
     tenants.load(snapshot);
   }
 
-  List<PopWork> parkedPops() {
+  List<PopCommand> parkedPops() {
     return parked.all(directory.groups());
   }
 }

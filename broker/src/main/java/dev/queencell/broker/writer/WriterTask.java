@@ -3,13 +3,13 @@ package dev.queencell.broker.writer;
 import static dev.queencell.broker.share.Payer.HOUSE;
 
 import dev.queencell.broker.writer.inbox.PartitionNames;
-import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.inbox.WriterCommand;
 import java.sql.SQLException;
 import java.util.UUID;
 import java.util.function.Consumer;
 
 /** Runs a function on the writer's thread and gives its value once what it changed is durable. */
-final class WriterTask<T> extends WriterWork<T> {
+final class WriterTask<T> extends WriterCommand<T> {
   /** What runs on the writer. */
   interface Body<T> {
     T run(WriterParts writer) throws SQLException;
@@ -17,7 +17,7 @@ final class WriterTask<T> extends WriterWork<T> {
 
   /** A function that may wait for reads, and then runs again; it finishes the work itself. */
   interface Steps<T> {
-    void run(WriterParts writer, WriterWork<T> work) throws SQLException;
+    void run(WriterParts writer, WriterCommand<T> work) throws SQLException;
   }
 
   private final Steps<T> steps;

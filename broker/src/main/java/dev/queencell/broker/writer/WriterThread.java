@@ -3,8 +3,8 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.store.Database;
-import dev.queencell.broker.writer.inbox.Work;
-import dev.queencell.broker.writer.pop.PopWork;
+import dev.queencell.broker.writer.inbox.Command;
+import dev.queencell.broker.writer.pop.PopCommand;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs the writer of a loaded term, and ends it in order or at its first failure. Only a commit in
- * doubt and the {@link RepeatedWorks} outlive the term. Thread-safe.
+ * doubt and the {@link RepeatedCommands} outlive the term. Thread-safe.
  */
 final class WriterThread {
   private static final Logger LOG = LoggerFactory.getLogger(WriterThread.class);
@@ -25,9 +25,9 @@ final class WriterThread {
 
   final Term term;
 
-  private final RepeatedWorks repeated;
+  private final RepeatedCommands repeated;
   private final Thread thread = Thread.ofPlatform().name("writer").unstarted(this::run);
-  private final Set<PopWork> leftPops = Collections.synchronizedSet(new LinkedHashSet<>());
+  private final Set<PopCommand> leftPops = Collections.synchronizedSet(new LinkedHashSet<>());
 
   private volatile boolean refusal;
   private volatile Doubt doubt;
@@ -37,23 +37,23 @@ final class WriterThread {
    *
    * @param sinceNanos when it was sent, at the latest
    */
-  record Doubt(Commit commit, List<Work> answers, long sinceNanos) {
+  record Doubt(Commit commit, List<Command> answers, long sinceNanos) {
     Doubt {
       for (var work : answers) {
-        if (work instanceof PopWork pop) {
+        if (work instanceof PopCommand pop) {
           pop.markInDoubt();
         }
       }
     }
 
     /** Refuses the works of one class as in doubt. */
-    void refuse(Class<? extends Work> kind) {
+    void refuse(Class<? extends Command> kind) {
       var why = EngineUnavailableException.inDoubt("the database went away during the commit");
       answers.stream().filter(kind::isInstance).forEach(work -> work.refuse(why));
     }
   }
 
-  WriterThread(Term term, RepeatedWorks repeated) {
+  WriterThread(Term term, RepeatedCommands repeated) {
     this.term = term;
     this.repeated = repeated;
   }
@@ -108,15 +108,15 @@ final class WriterThread {
     refusal = true;
   }
 
-  private void leave(Work work) {
+  private void leave(Command work) {
     if (!isLeftPop(work)) {
       work.refuse(EngineUnavailableException.termOver());
     }
   }
 
   /** Keeps a pop until the term's end, since it may also be parked; false for other works. */
-  private boolean isLeftPop(Work work) {
-    if (work instanceof PopWork pop) {
+  private boolean isLeftPop(Command work) {
+    if (work instanceof PopCommand pop) {
       leftPops.add(pop);
       return true;
     }
@@ -149,7 +149,7 @@ final class WriterThread {
         repeated.waits(work);
       }
     }
-    List.copyOf(leftPops).forEach(PopWork::waitForTerm);
+    List.copyOf(leftPops).forEach(PopCommand::waitForTerm);
     return Optional.ofNullable(doubt);
   }
 }

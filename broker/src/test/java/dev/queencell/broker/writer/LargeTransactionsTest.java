@@ -28,7 +28,7 @@ class LargeTransactionsTest {
     var item = new PushItem("q", "p", null, null, Slice.utf8("1".repeat(bytes)), null, 0, null);
     var request = new Request(tenant, List.of(new Push(item, null)), List.of());
     var term = simulation.engine().calls().termNow();
-    return term.start(new TransactionWork(request, List.of(), null));
+    return term.start(new TransactionCommand(request, List.of(), null));
   }
 
   @Test

@@ -18,7 +18,7 @@ import dev.queencell.broker.engine.PopRequests;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.Transactions;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.ack.AckWork;
+import dev.queencell.broker.writer.ack.AckCommand;
 import dev.queencell.broker.writer.ack.FailedBatches;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -138,7 +138,7 @@ class OpenMessagesCallsTest {
   @Test
   void deadLettersThatArriveTogetherAreSpreadOverCommits() {
     var texts = IntStream.range(0, 1_000).mapToObj(Integer::toString).toArray(String[]::new);
-    var works = new ArrayList<AckWork>();
+    var works = new ArrayList<AckCommand>();
     for (int i = 0; i < 3; i++) {
       queue.push(texts);
       var got = queue.pop(texts.length);
@@ -150,7 +150,7 @@ class OpenMessagesCallsTest {
                       new AckItem(
                           m.frame().transactionId(), id.toString(), DLQ, null, null, false, -1));
       works.add(
-          new AckWork(
+          new AckCommand(
               queue.tenant(),
               PopRequest.QUEUE_MODE,
               PartitionId.of(id),

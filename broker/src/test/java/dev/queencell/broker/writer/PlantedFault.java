@@ -1,9 +1,9 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.store.Rows.RateRow;
-import dev.queencell.broker.writer.ack.AckWork;
+import dev.queencell.broker.writer.ack.AckCommand;
 import dev.queencell.broker.writer.delivery.MessageCursor;
-import dev.queencell.broker.writer.inbox.Work;
+import dev.queencell.broker.writer.inbox.Command;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.Seek;
 import java.util.Arrays;
@@ -65,7 +65,7 @@ public enum PlantedFault {
     @Override
     void beforeCommit(WriterParts writer) {
       var carried = writer.stage.pending().answers();
-      carried.stream().filter(AckWork.class::isInstance).forEach(Work::answer);
+      carried.stream().filter(AckCommand.class::isInstance).forEach(Command::answer);
     }
   },
 
@@ -76,7 +76,7 @@ public enum PlantedFault {
     @Override
     void beforeCommit(WriterParts writer) {
       if (writer.commit.rows().isEmpty()) {
-        List.copyOf(writer.commit.answers).forEach(Work::answer);
+        List.copyOf(writer.commit.answers).forEach(Command::answer);
       }
     }
   };

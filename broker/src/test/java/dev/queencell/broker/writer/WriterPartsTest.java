@@ -19,13 +19,13 @@ import dev.queencell.broker.host.Host;
 import dev.queencell.broker.journal.Snapshot.StoredTime;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.ack.AckWork;
+import dev.queencell.broker.writer.ack.AckCommand;
 import dev.queencell.broker.writer.ack.FailedBatches;
 import dev.queencell.broker.writer.delivery.Lease;
+import dev.queencell.broker.writer.inbox.Command;
 import dev.queencell.broker.writer.inbox.Inbox;
-import dev.queencell.broker.writer.inbox.Work;
 import dev.queencell.broker.writer.inbox.WorkMeters;
-import dev.queencell.broker.writer.intake.PushWork;
+import dev.queencell.broker.writer.intake.PushCommand;
 import dev.queencell.broker.writer.state.Alarms;
 import dev.queencell.broker.writer.state.FormerIds;
 import dev.queencell.broker.writer.state.WriterClock;
@@ -191,7 +191,7 @@ class WriterPartsTest {
     assertEquals(100, alarms.untilNext(30, 100));
   }
 
-  private static final class Item extends Work {
+  private static final class Item extends Command {
     final String name;
 
     private final long bytes;
@@ -221,7 +221,7 @@ class WriterPartsTest {
   @Test
   void theWriterIsToldOfABurstAtItsEndAndTakesAllOfIt() throws InterruptedException {
     var inbox = new Inbox(Host.system().clock(), new WorkMeters(), _ -> true);
-    var taken = new ArrayList<Work>();
+    var taken = new ArrayList<Command>();
     var writer =
         Thread.ofPlatform()
             .start(
@@ -250,7 +250,7 @@ class WriterPartsTest {
     inbox.put(new Item(heavy, "large", 2 << 20));
     inbox.put(new Item(heavy, "next large", 2 << 20));
     inbox.put(new Item(UUID.randomUUID(), "modest", 100));
-    var first = new ArrayList<Work>();
+    var first = new ArrayList<Command>();
     inbox.gather(first, 0, 100, 8 << 20);
     assertEquals(
         List.of("large", "modest"), first.stream().map(work -> ((Item) work).name).toList());
@@ -263,15 +263,15 @@ class WriterPartsTest {
     var inbox = new Inbox(Host.system().clock(), new WorkMeters(), _ -> true);
     var tenant = UUID.randomUUID();
     var item = new PushItem("q", "p", null, null, Slice.of(new byte[100_000]));
-    var pushes = new ArrayList<Work>();
+    var pushes = new ArrayList<Command>();
     for (int i = 0; i < 200; i++) {
-      pushes.add(new PushWork(tenant, List.of(item), QueueCaps.NONE, new RepeatedPushes()));
+      pushes.add(new PushCommand(tenant, List.of(item), QueueCaps.NONE, new RepeatedPushes()));
       inbox.put(pushes.getLast());
     }
-    var ack = new AckWork(tenant, "g", null, List.of(), FailedBatches.NONE);
+    var ack = new AckCommand(tenant, "g", null, List.of(), FailedBatches.NONE);
     inbox.put(ack);
 
-    var taken = new ArrayList<Work>();
+    var taken = new ArrayList<Command>();
     inbox.gather(taken, 0, 4_096, 2 << 20);
     assertTrue(taken.remove(ack));
     taken.addAll(inbox.close());
@@ -286,7 +286,7 @@ class WriterPartsTest {
       inbox.put(new Item(flooding, "flood" + i));
     }
     inbox.put(new Item(UUID.randomUUID(), "modest"));
-    var first = new ArrayList<Work>();
+    var first = new ArrayList<Command>();
     inbox.gather(first, 0, 100, Long.MAX_VALUE);
     assertTrue(first.stream().anyMatch(work -> ((Item) work).name.equals("modest")));
     assertEquals("flood0", ((Item) first.getFirst()).name);

@@ -74,7 +74,7 @@ public final class AckBatch {
   /** The decision on a batch that is {@link Step#READY}. */
   public Acks acks;
 
-  /** An {@link AckWork} replaces a former id by the present one. */
+  /** An {@link AckCommand} replaces a former id by the present one. */
   public PartitionId partitionId;
 
   final String groupName;

@@ -5,7 +5,7 @@ import dev.queencell.broker.engine.StreamAck;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.writer.delivery.Leases;
 import dev.queencell.broker.writer.delivery.SpanCursor;
-import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.QueueMinutes;
 import java.util.UUID;
@@ -14,7 +14,7 @@ import java.util.UUID;
 public record AckByCount(QueueDirectory directory, Leases leases, QueueMinutes history) {
 
   /** False when the lease's offsets must be read first, for which the work waits. */
-  public boolean isReady(StreamAck ack, WriterWork<?> waiter) {
+  public boolean isReady(StreamAck ack, WriterCommand<?> waiter) {
     var cursor = held(waiter.tenant, ack);
     if (cursor == null || cursor.lease.hasKeys()) {
       return true;

@@ -9,7 +9,7 @@ import dev.queencell.broker.writer.delivery.EndedLeases;
 import dev.queencell.broker.writer.delivery.Leases;
 import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.SpanCursor;
-import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.QueueDirectory;
@@ -34,7 +34,7 @@ public record Acknowledgements(
     DeadLetterFiling deadLetters,
     TenantShares answers) {
   /** Decides, and changes nothing that a client could see. */
-  public Step prepare(AckBatch batch, WriterWork<?> waiter) {
+  public Step prepare(AckBatch batch, WriterCommand<?> waiter) {
     var partition = directory.find(waiter.tenant, batch.partitionId);
     if (partition == null) {
       return batch.refused(AckOutcome.NOT_OWNED);
@@ -66,7 +66,7 @@ public record Acknowledgements(
   }
 
   /** Other reads take their turns between the steps. A search ends with its request's time. */
-  private void search(AckBatch batch, AckLookup lookup, long sinceMicros, WriterWork<?> waiter) {
+  private void search(AckBatch batch, AckLookup lookup, long sinceMicros, WriterCommand<?> waiter) {
     reader.read(
         waiter.tenant,
         stored -> lookup.step(stored, sinceMicros),

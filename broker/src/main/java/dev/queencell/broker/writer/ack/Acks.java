@@ -2,13 +2,13 @@ package dev.queencell.broker.writer.ack;
 
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.rule.AckRules.Verdict;
-import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.inbox.WriterCommand;
 
 /** The decision on an {@link AckBatch}, by the rules of its cursor's mode of delivery. */
 public sealed interface Acks permits SpanAcks, MessageAcks {
 
   /** Decides and changes nothing; called anew after each read, against what is true by then. */
-  AckBatch.Step prepare(WriterWork<?> waiter);
+  AckBatch.Step prepare(WriterCommand<?> waiter);
 
   /** What becomes of an item; after a {@link #prepare} that was ready, like the next two. */
   Verdict verdict(int index);

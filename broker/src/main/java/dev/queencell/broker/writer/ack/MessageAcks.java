@@ -14,7 +14,7 @@ import dev.queencell.broker.writer.delivery.DeadLetterFiling;
 import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.OpenMessage;
 import dev.queencell.broker.writer.delivery.OpenMessage.State;
-import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.OpenCommit;
 import java.util.ArrayList;
@@ -110,7 +110,7 @@ final class MessageAcks implements Acks {
   }
 
   @Override
-  public Step prepare(WriterWork<?> waiter) {
+  public Step prepare(WriterCommand<?> waiter) {
     long now = commit.nowMicros();
     var lookup = batch.lookedUp;
     var named = new HashMap<Name, OpenMessage>();
@@ -158,7 +158,7 @@ final class MessageAcks implements Acks {
   }
 
   /** Loads deferred and shelved messages that the call may name; true when the work waits. */
-  private boolean loadsFromRows(WriterWork<?> waiter, long now) {
+  private boolean loadsFromRows(WriterCommand<?> waiter, long now) {
     var offsets = new TreeSet<Long>();
     var byKey = new ArrayList<Integer>(0);
     for (int i = 0; i < messages.length; i++) {
@@ -195,7 +195,7 @@ final class MessageAcks implements Acks {
     return leaseId != null && (ofLease == null || !ofLease.isHeld(now));
   }
 
-  private boolean waitsForNextCommit(WriterWork<?> waiter) {
+  private boolean waitsForNextCommit(WriterCommand<?> waiter) {
     if (letters.isEmpty() || commit.rows().deadLetters.size() < COMMIT_LETTERS_MAX) {
       return false;
     }
@@ -322,7 +322,7 @@ final class MessageAcks implements Acks {
   }
 
   /** Looks up the target of a redrive, once, so that a transaction with many targets ends. */
-  private boolean looksUpTarget(WriterWork<?> waiter) {
+  private boolean looksUpTarget(WriterCommand<?> waiter) {
     if (letters.isEmpty() || hasLookedUpTarget) {
       return false;
     }
@@ -331,7 +331,7 @@ final class MessageAcks implements Acks {
   }
 
   /** Collects the messages that become dead letters; true when the work waits for a read. */
-  private boolean readsLetters(WriterWork<?> waiter) {
+  private boolean readsLetters(WriterCommand<?> waiter) {
     var wanted = new ArrayList<Long>(0);
     for (var message : deciding.keySet()) {
       if (becomesLetter(message) && !letters.containsKey(message.offset)) {
@@ -363,7 +363,7 @@ final class MessageAcks implements Acks {
     return true;
   }
 
-  private void read(WriterWork<?> waiter, List<Long> offsets) {
+  private void read(WriterCommand<?> waiter, List<Long> offsets) {
     reader.messages(
         cursor,
         offsets,

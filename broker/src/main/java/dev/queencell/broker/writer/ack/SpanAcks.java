@@ -13,7 +13,7 @@ import dev.queencell.broker.writer.delivery.DeadLetterFiling;
 import dev.queencell.broker.writer.delivery.EndedLeases;
 import dev.queencell.broker.writer.delivery.Leases;
 import dev.queencell.broker.writer.delivery.SpanCursor;
-import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.state.GroupCursor.Suspension;
 import dev.queencell.broker.writer.state.QueueMinutes;
 import java.util.ArrayList;
@@ -93,7 +93,7 @@ final class SpanAcks implements Acks {
   }
 
   @Override
-  public Step prepare(WriterWork<?> waiter) {
+  public Step prepare(WriterCommand<?> waiter) {
     var lease = cursor.lease;
     var live = lease != null && lease.isLive(leases.nanoTime()) ? lease : null;
     late = null;
@@ -186,7 +186,7 @@ final class SpanAcks implements Acks {
         });
   }
 
-  private Step decide(WriterWork<?> waiter) {
+  private Step decide(WriterCommand<?> waiter) {
     var options = cursor.options();
     var lease = cursor.lease;
     decision =
@@ -210,7 +210,7 @@ final class SpanAcks implements Acks {
     return decision.deadLetter() < 0 ? Step.READY : findPoison(waiter);
   }
 
-  private Step findPoison(WriterWork<?> waiter) {
+  private Step findPoison(WriterCommand<?> waiter) {
     if (deadLetters.isOverQuota(cursor)) {
       return batch.refused(AckOutcome.DLQ_REJECTED);
     }

@@ -4,7 +4,7 @@ import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.MessageTimeouts;
-import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
@@ -22,7 +22,7 @@ import java.util.function.Function;
  * <p>The first step of a seek by time also decides on the shelved messages whose segments are gone.
  * A step below offset 0 does only that, and follows the move.
  */
-public final class DeferredSweep extends WriterWork<DeferredSweep.Swept> {
+public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
   /** For so long after a step its group defers nothing, which would undo a seek back. */
   private static final long REST_MICROS = 5 * MessageCursor.MICROS;
 

@@ -10,7 +10,7 @@ import dev.queencell.broker.writer.delivery.DeadLetterFiling;
 import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.MessageTimeouts;
 import dev.queencell.broker.writer.delivery.Requeue;
-import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.pop.ParkedPops;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.Group;
@@ -46,7 +46,7 @@ public record GroupAdmin(
       long offset,
       String cause,
       DeadLetterFiling.Lookup lookup,
-      WriterWork<Outcome> work) {
+      WriterCommand<Outcome> work) {
     var cursor = find(key);
     if (cursor == null) {
       work.finish(Outcome.NO_CURSOR);

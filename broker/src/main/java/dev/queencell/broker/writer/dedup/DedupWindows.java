@@ -5,7 +5,7 @@ import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.rule.DedupWindow;
 import dev.queencell.broker.rule.DedupWindow.Seen;
 import dev.queencell.broker.rule.KeySummary;
-import dev.queencell.broker.writer.inbox.Work;
+import dev.queencell.broker.writer.inbox.Command;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Partition;
@@ -39,7 +39,7 @@ public final class DedupWindows {
   public final DedupBudget budget;
   private final DedupReadQueue wholeReads;
   private final Map<Partition, List<PendingLookup>> waiting = new HashMap<>();
-  private final Map<Work, Pins> pins = new HashMap<>();
+  private final Map<Command, Pins> pins = new HashMap<>();
   private final Map<PartitionKey, Verdict> verdicts = new HashMap<>();
 
   private record PendingLookup(Runnable then, List<TransactionKey> keys) {}
@@ -116,7 +116,7 @@ public final class DedupWindows {
   }
 
   /** Reads what the verdicts on some keys need, and pins it until the work's {@link #release}. */
-  public void load(Partition partition, List<TransactionKey> keys, Work work, Runnable then) {
+  public void load(Partition partition, List<TransactionKey> keys, Command work, Runnable then) {
     var own = pins.computeIfAbsent(work, none -> new Pins(new HashSet<>(2), new HashSet<>()));
     if (own.windows().add(partition)) {
       partition.windowPins++;
@@ -236,7 +236,7 @@ public final class DedupWindows {
   }
 
   /** Unpins the windows and verdicts that stayed for a work. */
-  public void release(Work work) {
+  public void release(Command work) {
     var own = pins.isEmpty() ? null : pins.remove(work);
     if (own != null) {
       own.windows().forEach(partition -> partition.windowPins--);

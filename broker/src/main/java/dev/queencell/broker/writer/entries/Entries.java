@@ -5,7 +5,7 @@ import dev.queencell.broker.journal.Snapshot;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.WriterClock;
 import java.sql.SQLException;
@@ -107,7 +107,7 @@ public final class Entries {
   }
 
   /** Whether all keys are cached; if not, the work is resumed once they are. */
-  public boolean knows(List<EntryKey> keys, WriterWork<?> work) {
+  public boolean knows(List<EntryKey> keys, WriterCommand<?> work) {
     return cache.knows(keys, work);
   }
 
@@ -115,7 +115,7 @@ public final class Entries {
    * The same for keys of the kind {@code SQS}, which need no read while all such entries are
    * cached.
    */
-  public boolean knowsSqs(List<EntryKey> keys, WriterWork<?> work) {
+  public boolean knowsSqs(List<EntryKey> keys, WriterCommand<?> work) {
     cache.inferAbsent(work.tenant, keys, sum(work.tenant, EntryKey.Kind.SQS).entries());
     return knows(keys, work);
   }

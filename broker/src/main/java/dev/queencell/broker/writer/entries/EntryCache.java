@@ -3,7 +3,7 @@ package dev.queencell.broker.writer.entries;
 import dev.queencell.broker.share.Payer;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
-import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.platform.share.FairQueue;
 import java.util.ArrayDeque;
@@ -70,7 +70,7 @@ public final class EntryCache {
   private long bytes;
   private volatile long bytesAtCommit;
 
-  private record PendingRead(List<EntryKey> keys, WriterWork<?> work) {}
+  private record PendingRead(List<EntryKey> keys, WriterCommand<?> work) {}
 
   public EntryCache(ColdReader reader, LongSupplier share) {
     this.reader = reader;
@@ -78,7 +78,7 @@ public final class EntryCache {
   }
 
   /** Whether all keys are known; if not, the work is resumed once they are. */
-  boolean knows(List<EntryKey> keys, WriterWork<?> work) {
+  boolean knows(List<EntryKey> keys, WriterCommand<?> work) {
     boolean all = known.keySet().containsAll(keys);
     if (!all) {
       waiting.add(new PendingRead(keys, work));

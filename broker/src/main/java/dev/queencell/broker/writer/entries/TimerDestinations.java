@@ -4,7 +4,7 @@ import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.journal.Storage.TimerName;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.WriterClock;
 import dev.queencell.platform.Json;
@@ -53,7 +53,7 @@ public final class TimerDestinations {
    * The partitions that the timers of a queue name, or for null the queues that have timers.
    * Returns null while they are read, and resumes the work afterwards.
    */
-  public Names of(WriterWork<?> work, String queue) {
+  public Names of(WriterCommand<?> work, String queue) {
     var scope = new Scope(work.tenant, queue);
     var names = cached.get(scope);
     if (names == null) {
@@ -126,7 +126,7 @@ public final class TimerDestinations {
   /** The names of one scope, as hashes, so that long names take no more memory than short ones. */
   public final class Names {
     private final Scope scope;
-    private final List<WriterWork<?>> waiting = new ArrayList<>(0);
+    private final List<WriterCommand<?>> waiting = new ArrayList<>(0);
     private Set<TransactionKey> hashes = new HashSet<>();
     private boolean isStale;
     private long readAtMicros;
@@ -145,7 +145,7 @@ public final class TimerDestinations {
     }
 
     /** Reads stale names again, at most once for a work; true when the work waits for that. */
-    public boolean refresh(WriterWork<?> work) {
+    public boolean refresh(WriterCommand<?> work) {
       boolean isDue =
           isStale
               && readAtMicros < work.awaitedTimersAtMicros
@@ -167,7 +167,7 @@ public final class TimerDestinations {
       }
     }
 
-    private void await(WriterWork<?> work) {
+    private void await(WriterCommand<?> work) {
       work.awaitedTimersAtMicros = Math.min(work.awaitedTimersAtMicros, nowMicros());
       if (!isReading()) {
         weight -= size();
@@ -189,7 +189,7 @@ public final class TimerDestinations {
         readAtMicros = nowMicros();
         var resumed = List.copyOf(waiting);
         waiting.clear();
-        resumed.forEach(WriterWork::resumeInTime);
+        resumed.forEach(WriterCommand::resumeInTime);
       }
     }
   }

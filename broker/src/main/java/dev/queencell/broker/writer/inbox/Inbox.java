@@ -18,7 +18,7 @@ import java.util.function.Predicate;
 /**
  * The works that wait for the writer. Tenants take turns: each gather takes a share of every
  * tenant's queue in rotation, so that one tenant's flood can't starve another's acknowledgement;
- * within a tenant, {@link TenantWorks} has the order. Thread-safe for many producers and the
+ * within a tenant, {@link TenantCommands} has the order. Thread-safe for many producers and the
  * writer's thread.
  *
  * <p>The works of a tenant that is not in memory stay here, in their order, until it is loaded.
@@ -59,11 +59,11 @@ public final class Inbox {
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition filled = lock.newCondition();
-  private final Map<UUID, TenantWorks> byTenant = new HashMap<>();
+  private final Map<UUID, TenantCommands> byTenant = new HashMap<>();
   private final ArrayDeque<UUID> turns = new ArrayDeque<>();
 
   /** The works of tenants that were not admitted. They are in no count until {@link #resume}. */
-  private final Map<UUID, TenantWorks> held = new LinkedHashMap<>();
+  private final Map<UUID, TenantCommands> held = new LinkedHashMap<>();
 
   /** For each lagging tenant: until when its pops and acknowledgements end a pause early. */
   private final Map<UUID, Long> expedited = new HashMap<>();
@@ -90,7 +90,7 @@ public final class Inbox {
   }
 
   /** Appends a work to its tenant's queue; false once the inbox is closed. */
-  public boolean put(Work work) {
+  public boolean put(Command work) {
     lock.lock();
     try {
       if (closed) {
@@ -103,7 +103,7 @@ public final class Inbox {
       }
       var queue = byTenant.get(work.tenant);
       if (queue == null) {
-        queue = new TenantWorks();
+        queue = new TenantCommands();
         byTenant.put(work.tenant, queue);
         turns.add(work.tenant);
       }
@@ -120,7 +120,7 @@ public final class Inbox {
     }
   }
 
-  private void note(Work work) {
+  private void note(Command work) {
     var kind = work.kind();
     if (kind == WorkKind.PUSH || kind == WorkKind.ACK) {
       lastWriteNanos = work.arrivedNanos;
@@ -241,7 +241,7 @@ public final class Inbox {
    * Moves waiting work to {@code into}, up to the bounds; waits for the first at most {@code
    * waitNanos} and returns empty-handed after that or when woken.
    */
-  public void gather(List<Work> into, long waitNanos, int worksMax, long bytesMax)
+  public void gather(List<Command> into, long waitNanos, int worksMax, long bytesMax)
       throws InterruptedException {
     lock.lockInterruptibly();
     try {
@@ -270,7 +270,7 @@ public final class Inbox {
     }
   }
 
-  private long takeTurn(List<Work> into, int worksMax) {
+  private long takeTurn(List<Command> into, int worksMax) {
     var tenant = turns.remove();
     var queue = byTenant.get(tenant);
     if (!admits.test(tenant)) {
@@ -296,11 +296,11 @@ public final class Inbox {
     return taken;
   }
 
-  private void count(TenantWorks queue, int sign) {
-    var all = new ArrayList<Work>();
+  private void count(TenantCommands queue, int sign) {
+    var all = new ArrayList<Command>();
     queue.addAllTo(all);
     works += sign * all.size();
-    bytes += sign * all.stream().mapToLong(Work::bytes).sum();
+    bytes += sign * all.stream().mapToLong(Command::bytes).sum();
   }
 
   /** Gives a tenant that was not admitted its next turn. For the writer's thread. */
@@ -341,11 +341,11 @@ public final class Inbox {
   }
 
   /** Closes the inbox, and returns the works that were waiting. */
-  public List<Work> close() {
+  public List<Command> close() {
     lock.lock();
     try {
       closed = true;
-      var left = new ArrayList<Work>();
+      var left = new ArrayList<Command>();
       byTenant.values().forEach(queue -> queue.addAllTo(left));
       held.values().forEach(queue -> queue.addAllTo(left));
       held.clear();

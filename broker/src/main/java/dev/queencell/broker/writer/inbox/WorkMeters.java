@@ -34,25 +34,25 @@ public final class WorkMeters {
   }
 
   /** Counts a work that enters the inbox. */
-  void arrived(Work work, long nanoTime) {
+  void arrived(Command work, long nanoTime) {
     work.arrivedNanos = nanoTime;
     byKind.get(work.kind()).arrived.increment();
   }
 
   /** Counts a work that the writer has taken from the inbox. */
-  void admitted(Work work, long nanoTime) {
+  void admitted(Command work, long nanoTime) {
     var counters = byKind.get(work.kind());
     counters.admitted.increment();
     counters.waitNanos.add(Math.max(0, nanoTime - work.arrivedNanos));
   }
 
   /** Counts a work that was left in a closed inbox. */
-  void refused(Work work) {
+  void refused(Command work) {
     byKind.get(work.kind()).refused.increment();
   }
 
   /** Counts the works of a durable commit. */
-  public void committed(List<Work> works) {
+  public void committed(List<Command> works) {
     // Summed up here first: a commit carries many works of few kinds.
     var sums = new EnumMap<WorkKind, Sum>(WorkKind.class);
     for (var work : works) {

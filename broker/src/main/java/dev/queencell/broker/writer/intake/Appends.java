@@ -6,7 +6,7 @@ import dev.queencell.broker.rule.DedupWindow;
 import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.writer.dedup.DedupWindows;
-import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.state.Encryption;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.OpenSegment;
@@ -148,7 +148,7 @@ public record Appends(
    *
    * @param keys null for an item that is not looked at
    */
-  public long[] originals(WriterWork<?> work, List<PushItem> items, TransactionKey[] keys) {
+  public long[] originals(WriterCommand<?> work, List<PushItem> items, TransactionKey[] keys) {
     var offsets = new long[keys.length];
     Map<Partition, List<TransactionKey>> unread = new LinkedHashMap<>(0);
     for (int i = 0; i < keys.length; i++) {

@@ -5,7 +5,7 @@ import dev.queencell.broker.engine.Destination;
 import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.writer.entries.Entries;
-import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.platform.HttpProblem;
@@ -35,7 +35,7 @@ public record CapCheck(QueueDirectory directory, Entries entries) {
    * @return false when pending timers must be read first; the work is resumed afterwards
    * @throws HttpProblem 403 when the destinations exceed an enforced cap
    */
-  public boolean admit(WriterWork<?> work, QueueCaps caps, List<Destination> destinations) {
+  public boolean admit(WriterCommand<?> work, QueueCaps caps, List<Destination> destinations) {
     if (caps.isUnlimited()) {
       return true;
     }
@@ -59,7 +59,7 @@ public record CapCheck(QueueDirectory directory, Entries entries) {
     return verdict != Verdict.READING;
   }
 
-  private Verdict checkQueues(WriterWork<?> work, QueueCaps caps, Set<String> added) {
+  private Verdict checkQueues(WriterCommand<?> work, QueueCaps caps, Set<String> added) {
     var queues = directory.queuesOf(work.tenant);
     var names = queues.stream().map(queue -> queue.key.name());
     var verdict = check(work, null, queues.size(), names, added, caps.queuesMax);
@@ -71,7 +71,7 @@ public record CapCheck(QueueDirectory directory, Entries entries) {
   }
 
   private Verdict checkPartitions(
-      WriterWork<?> work, QueueCaps caps, String queueName, Set<String> added) {
+      WriterCommand<?> work, QueueCaps caps, String queueName, Set<String> added) {
     var queue = directory.find(work.tenant, queueName);
     int withWork = queue == null ? 0 : queue.idle.withWork();
     int cap = caps.partitionsMax;
@@ -100,7 +100,7 @@ public record CapCheck(QueueDirectory directory, Entries entries) {
    * @param count the length of {@code counted}, which is evaluated only near the cap
    */
   private Verdict check(
-      WriterWork<?> work,
+      WriterCommand<?> work,
       String queue,
       long count,
       Stream<String> counted,

@@ -4,8 +4,8 @@ import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.journal.Storage;
 import dev.queencell.broker.share.Payer;
 import dev.queencell.broker.store.PagedRows;
+import dev.queencell.broker.writer.inbox.Command;
 import dev.queencell.broker.writer.inbox.PartitionNames;
-import dev.queencell.broker.writer.inbox.Work;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
@@ -67,7 +67,7 @@ public final class Lookups {
   /**
    * Whether a work has to wait for a lookup; it is then resumed with all its partitions in memory.
    */
-  public boolean holds(Work work, Consumer<Work> resume) {
+  public boolean holds(Command work, Consumer<Command> resume) {
     if (directory.pagedOutCount() == 0 || term.equals(work.lookedUpIn)) {
       return false;
     }
@@ -86,7 +86,7 @@ public final class Lookups {
   }
 
   /** The partitions of a queue that some works of its tenant name. */
-  Named namedBy(Stream<Work> works, Queue queue) {
+  Named namedBy(Stream<Command> works, Queue queue) {
     var all = new Collector(directory, queue.key.tenant(), false);
     works.forEach(work -> work.namePartitions(all));
     return all.of(queue);

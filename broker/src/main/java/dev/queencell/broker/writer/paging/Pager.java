@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer.paging;
 
-import dev.queencell.broker.writer.inbox.Work;
+import dev.queencell.broker.writer.inbox.Command;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.PagedReads;
@@ -35,7 +35,7 @@ public record Pager(
     PageOut pageOut,
     Lookups lookups,
     Walks walks,
-    Function<UUID, Stream<Work>> waitingWorks) {
+    Function<UUID, Stream<Command>> waitingWorks) {
   /** The partitions and cursors that one commit pages out, beyond some for each of its segments. */
   private static final int COMMIT_ROWS = 512;
 

@@ -25,7 +25,7 @@ final class BatchLinger {
   private Alarms.Alarm<Runnable> alarm;
 
   /** Whether the pop is not to be served in this pass. */
-  boolean holds(WriterClock clock, Cursors cursors, Group group, PopWork pop, long nanoTime) {
+  boolean holds(WriterClock clock, Cursors cursors, Group group, PopCommand pop, long nanoTime) {
     long holdMs = Math.clamp(group.queue.options.minPopWaitTime(), 0, HOLD_MS_MAX);
     if (holdMs == 0 || !pop.waits || pop.request.batch() == 1) {
       return false;
@@ -52,7 +52,7 @@ final class BatchLinger {
   }
 
   /** Ends the hold of a pop that has timed out during a long commit; true when it was held. */
-  boolean lastCall(GroupPops pops, PopWork pop) {
+  boolean lastCall(GroupPops pops, PopCommand pop) {
     boolean held = alarm != null && !pops.parked.isEmpty() && pops.parked.getFirst() == pop;
     if (held) {
       end();
@@ -69,7 +69,7 @@ final class BatchLinger {
   }
 
   /** Messages that the pop would get now, counted no further than its batch. */
-  private static long available(Cursors cursors, Group group, PopWork pop) {
+  private static long available(Cursors cursors, Group group, PopCommand pop) {
     var request = pop.request;
     boolean narrow = request.width() != PopRequest.Width.AUTOPILOT && request.partitions() > 0;
     int partitionsLeft = narrow ? request.partitions() : request.batch();

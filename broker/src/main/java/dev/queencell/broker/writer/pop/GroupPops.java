@@ -14,19 +14,19 @@ public final class GroupPops implements Group.Consumers {
   final Group group;
 
   /** Pops on the whole queue, in order of arrival. */
-  final LinkedHashSet<PopWork> parked = new LinkedHashSet<>();
+  final LinkedHashSet<PopCommand> parked = new LinkedHashSet<>();
 
   /** Pops on one partition, by its name. */
-  final Map<String, SequencedSet<PopWork>> pinned = new HashMap<>();
+  final Map<String, SequencedSet<PopCommand>> pinned = new HashMap<>();
 
   /** Of the pinned pops, those that want an answer now. */
-  final Map<String, Set<PopWork>> impatientPinned = new HashMap<>();
+  final Map<String, Set<PopCommand>> impatientPinned = new HashMap<>();
 
   /** The partitions whose pinned pops the next match must try. */
   private final Set<String> pinnedDue = new LinkedHashSet<>();
 
   /** Pops on the whole queue that want an answer now, and wait only for a read. */
-  final Set<PopWork> impatient = new LinkedHashSet<>();
+  final Set<PopCommand> impatient = new LinkedHashSet<>();
 
   /** Holds waiting pops for fuller batches. */
   final BatchLinger linger = new BatchLinger();
@@ -79,7 +79,7 @@ public final class GroupPops implements Group.Consumers {
   }
 
   /** The pops that wait in the group. */
-  List<PopWork> waiting() {
+  List<PopCommand> waiting() {
     var all = new ArrayList<>(parked);
     pinned.values().forEach(all::addAll);
     return all;
@@ -89,7 +89,7 @@ public final class GroupPops implements Group.Consumers {
     return !parked.isEmpty() || !pinned.isEmpty();
   }
 
-  void park(PopWork pop) {
+  void park(PopCommand pop) {
     touched.add(this);
     if (pop.request.partition() == null) {
       parked.add(pop);
@@ -118,7 +118,7 @@ public final class GroupPops implements Group.Consumers {
   }
 
   /** Removes a pop; true when the pop was waiting here. */
-  boolean unpark(PopWork pop) {
+  boolean unpark(PopCommand pop) {
     var partition = pop.request.partition();
     if (partition == null) {
       impatient.remove(pop);

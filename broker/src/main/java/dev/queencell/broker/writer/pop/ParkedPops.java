@@ -40,7 +40,7 @@ public final class ParkedPops {
   private final TenantShares answers;
   private final QueueMinutes history;
   private final EngineCounters counters;
-  private final Map<UUID, Set<PopWork>> withoutRoom = new HashMap<>();
+  private final Map<UUID, Set<PopCommand>> withoutRoom = new HashMap<>();
   private boolean checkScheduled;
 
   /** The number of pops without room at the last check; read from anywhere. */
@@ -70,7 +70,7 @@ public final class ParkedPops {
    *
    * @param group null for a discovery pop
    */
-  void park(PopWork pop, Group group) {
+  void park(PopCommand pop, Group group) {
     if (group == null) {
       discovery.arrive(pop);
     } else {
@@ -87,11 +87,11 @@ public final class ParkedPops {
     counters.parked.increment();
   }
 
-  void endAt(PopWork pop, long nanoTime) {
+  void endAt(PopCommand pop, long nanoTime) {
     pop.alarm = clock.at(nanoTime, () -> timedOut(pop));
   }
 
-  private void timedOut(PopWork pop) {
+  private void timedOut(PopCommand pop) {
     if (!pop.isOver() && lastCall(pop)) {
       endAt(pop, clock.nanoTime() + LAST_CALL_NANOS);
       markForMatch(pop);
@@ -110,7 +110,7 @@ public final class ParkedPops {
   }
 
   /** Marks a parked pop for the next match. */
-  private void markForMatch(PopWork pop) {
+  private void markForMatch(PopCommand pop) {
     if (pop.group == null) {
       discovery.mark(pop);
     } else {
@@ -118,13 +118,13 @@ public final class ParkedPops {
     }
   }
 
-  private static boolean lastCall(PopWork pop) {
+  private static boolean lastCall(PopCommand pop) {
     var pops = pop.group == null ? null : GroupPops.of(pop.group);
     return pop.reads.lastCall() || (pops != null && pops.linger.lastCall(pops, pop));
   }
 
   /** Unparks a pop, and ends its reads and its timeout. */
-  public void leave(PopWork pop) {
+  public void leave(PopCommand pop) {
     pop.reads.end(reader);
     if (awaitsRoom(pop)) {
       withoutRoom.get(pop.tenant).remove(pop);
@@ -144,7 +144,7 @@ public final class ParkedPops {
    * A pop that does not wait is answered in the pass it came in, unless a read is under way for it
    * or its answer has no room yet.
    */
-  void endIfImpatient(PopWork pop, boolean readUnderWay) {
+  void endIfImpatient(PopCommand pop, boolean readUnderWay) {
     if (pop.waits || readUnderWay || pop.isOver() || awaitsRoom(pop)) {
       return;
     }
@@ -156,7 +156,7 @@ public final class ParkedPops {
     }
   }
 
-  private void countEmpty(PopWork pop) {
+  private void countEmpty(PopCommand pop) {
     counters.popEmpty.increment();
     if (pop.group != null && !pop.group.queue.awaited) {
       history.add(pop.group.queue, QueueCount.POP_EMPTY, 1);
@@ -164,7 +164,7 @@ public final class ParkedPops {
   }
 
   /** Answers waiting pops without messages. */
-  public void endEmpty(List<PopWork> pops) {
+  public void endEmpty(List<PopCommand> pops) {
     for (var pop : pops) {
       leave(pop);
       pop.endEmpty();
@@ -177,14 +177,14 @@ public final class ParkedPops {
   }
 
   /** The discovery pops of all tenants, and the pops that are parked in some groups. */
-  public List<PopWork> all(Stream<Group> groups) {
+  public List<PopCommand> all(Stream<Group> groups) {
     var all = new ArrayList<>(discovery.all());
     groups.forEach(group -> all.addAll(GroupPops.of(group).waiting()));
     return all;
   }
 
   /** Has a pop wait until its tenant has room for another answer. */
-  void waitForRoom(PopWork pop) {
+  void waitForRoom(PopCommand pop) {
     // Segments that were read for this pop may be what fills the tenant's budget.
     pop.reads.end(reader);
     withoutRoom.computeIfAbsent(pop.tenant, _ -> new LinkedHashSet<>()).add(pop);
@@ -194,11 +194,11 @@ public final class ParkedPops {
     scheduleCheck();
   }
 
-  public boolean awaitsRoom(PopWork pop) {
+  public boolean awaitsRoom(PopCommand pop) {
     return !withoutRoom.isEmpty() && withoutRoom.getOrDefault(pop.tenant, Set.of()).contains(pop);
   }
 
-  private void refuse(PopWork pop) {
+  private void refuse(PopCommand pop) {
     leave(pop);
     pop.reject(answers.noRoom());
   }

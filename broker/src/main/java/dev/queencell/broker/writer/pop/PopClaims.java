@@ -35,7 +35,7 @@ public final class PopClaims {
   private final Offers source;
   private final long nowMicros;
   private final Timeline timeline;
-  final PopWork pop;
+  final PopCommand pop;
   final long nanoTime;
   final UUID leaseId;
 
@@ -77,7 +77,12 @@ public final class PopClaims {
   }
 
   PopClaims(
-      Offers source, PopWork pop, UUID leaseId, long allowance, OpenCommit commit, long nanoTime) {
+      Offers source,
+      PopCommand pop,
+      UUID leaseId,
+      long allowance,
+      OpenCommit commit,
+      long nanoTime) {
     this.source = source;
     this.pop = pop;
     this.leaseId = leaseId;

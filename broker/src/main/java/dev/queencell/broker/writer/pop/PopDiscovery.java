@@ -17,7 +17,7 @@ import java.util.function.Consumer;
  */
 public final class PopDiscovery {
 
-  private final Map<UUID, Set<PopWork>> waiting = new HashMap<>();
+  private final Map<UUID, Set<PopCommand>> waiting = new HashMap<>();
 
   /** The changes since the last match, for each tenant with parked discovery pops. */
   private final Map<UUID, Due> due = new TreeMap<>();
@@ -25,7 +25,7 @@ public final class PopDiscovery {
   /** What may have changed for the pops of one tenant. */
   private static final class Due {
     boolean everything;
-    final Set<PopWork> pops = new LinkedHashSet<>();
+    final Set<PopCommand> pops = new LinkedHashSet<>();
 
     /** Queues that are new or got a message. */
     final Set<Queue> queues = new LinkedHashSet<>();
@@ -34,7 +34,7 @@ public final class PopDiscovery {
     final Set<Group> groups = new LinkedHashSet<>();
 
     /** Whether a change may serve a pop. Plain loops, since this runs for every parked pop. */
-    boolean concerns(PopWork pop) {
+    boolean concerns(PopCommand pop) {
       boolean concerned = everything || pops.contains(pop);
       for (var queue : queues) {
         concerned |= isNewTo(queue, pop);
@@ -45,7 +45,7 @@ public final class PopDiscovery {
       return concerned;
     }
 
-    private static boolean mayServe(Group group, PopWork pop) {
+    private static boolean mayServe(Group group, PopCommand pop) {
       if (!group.name.equals(pop.request.group())) {
         return false;
       }
@@ -54,7 +54,7 @@ public final class PopDiscovery {
       return waitsForReads || (group.readyCount() > 0 && group.queue.matches(pop.request));
     }
 
-    private static boolean isNewTo(Queue queue, PopWork pop) {
+    private static boolean isNewTo(Queue queue, PopCommand pop) {
       if (!queue.matches(pop.request)) {
         return false;
       }
@@ -68,7 +68,7 @@ public final class PopDiscovery {
   }
 
   /** Parks a discovery pop. */
-  void arrive(PopWork pop) {
+  void arrive(PopCommand pop) {
     waiting.computeIfAbsent(pop.tenant, key -> new LinkedHashSet<>()).add(pop);
     mark(pop);
   }
@@ -87,7 +87,7 @@ public final class PopDiscovery {
   }
 
   /** True when the pop was waiting here. */
-  boolean leave(PopWork pop) {
+  boolean leave(PopCommand pop) {
     var pops = waiting.get(pop.tenant);
     boolean waited = pops != null && pops.remove(pop);
     if (waited && pops.isEmpty()) {
@@ -103,7 +103,7 @@ public final class PopDiscovery {
     }
   }
 
-  void mark(PopWork pop) {
+  void mark(PopCommand pop) {
     if (waiting.containsKey(pop.tenant)) {
       dueOf(pop.tenant).pops.add(pop);
     }
@@ -127,12 +127,12 @@ public final class PopDiscovery {
     return due.computeIfAbsent(tenant, key -> new Due());
   }
 
-  List<PopWork> all() {
+  List<PopCommand> all() {
     return waiting.values().stream().flatMap(Set::stream).toList();
   }
 
   /** Visits the pops that a marked change concerns, and clears the marks. */
-  void takeDue(Consumer<PopWork> serve) {
+  void takeDue(Consumer<PopCommand> serve) {
     if (due.isEmpty()) {
       return;
     }

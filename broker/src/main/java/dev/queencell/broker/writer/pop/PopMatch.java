@@ -65,7 +65,7 @@ public final class PopMatch {
   }
 
   /** Subscribes the group of a new pop, and parks the pop for the next match. */
-  public void arrive(PopWork pop) {
+  public void arrive(PopCommand pop) {
     var request = pop.request;
     if (pop.isOver()) {
       return;
@@ -173,7 +173,7 @@ public final class PopMatch {
   }
 
   /** Stops at the first pop that gets nothing, since thousands may wait for one partition. */
-  private void servePinned(SequencedSet<PopWork> waiting, GroupCursor cursor, long nanoTime) {
+  private void servePinned(SequencedSet<PopCommand> waiting, GroupCursor cursor, long nanoTime) {
     boolean served = true;
     while (served && !waiting.isEmpty()) {
       served = serves(waiting.getFirst(), cursor, nanoTime);
@@ -184,7 +184,7 @@ public final class PopMatch {
     }
   }
 
-  private boolean serves(PopWork pop, GroupCursor cursor, long nanoTime) {
+  private boolean serves(PopCommand pop, GroupCursor cursor, long nanoTime) {
     if (!pop.take()) {
       return false;
     }
@@ -224,13 +224,13 @@ public final class PopMatch {
   }
 
   /** The most partitions that a pop can take. */
-  private static int widthMax(PopWork pop) {
+  private static int widthMax(PopCommand pop) {
     var request = pop.request;
     boolean isBound = request.width() != PopRequest.Width.AUTOPILOT && request.partitions() > 0;
     return isBound ? Math.min(request.batch(), request.partitions()) : request.batch();
   }
 
-  private void serveParked(GroupPops pops, PopWork pop, long nanoTime) {
+  private void serveParked(GroupPops pops, PopCommand pop, long nanoTime) {
     if (pop.reads.areUnderWay()) {
       moveBack(pops, pop);
     } else if (pop.take()) {
@@ -245,13 +245,13 @@ public final class PopMatch {
   }
 
   /** Moves a pop that waits for reads to the end, so that later pops can take other partitions. */
-  private static void moveBack(GroupPops pops, PopWork pop) {
+  private static void moveBack(GroupPops pops, PopCommand pop) {
     if (pops.parked.remove(pop)) {
       pops.parked.add(pop);
     }
   }
 
-  private void serveDiscovery(PopWork pop, long nanoTime) {
+  private void serveDiscovery(PopCommand pop, long nanoTime) {
     if (!pop.take()) {
       parked.leave(pop);
       return;

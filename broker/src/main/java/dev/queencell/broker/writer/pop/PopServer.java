@@ -23,8 +23,8 @@ public record PopServer(
   /** A message that was due for longer shows that its consumers lag. */
   private static final long BEHIND_MICROS = 50_000;
 
-  /** Begins the claims of a pop that the writer has {@linkplain PopWork#take taken}. */
-  PopClaims claims(PopWork pop, long nanoTime) {
+  /** Begins the claims of a pop that the writer has {@linkplain PopCommand#take taken}. */
+  PopClaims claims(PopCommand pop, long nanoTime) {
     var chosen = pop.request.leaseId();
     var leaseId = pop.request.autoAck() ? null : chosen == null ? commit.mint() : chosen;
     return new PopClaims(offers, pop, leaseId, answers.allowance(pop.tenant), commit, nanoTime);

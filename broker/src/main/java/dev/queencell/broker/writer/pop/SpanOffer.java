@@ -29,7 +29,7 @@ final class SpanOffer implements PopClaims.Offer {
   private final PopClaims claims;
   private final ColdReader reader;
   private final Leases leases;
-  private final PopWork pop;
+  private final PopCommand pop;
   private final Visibility visible;
   private List<Run> runs;
   private int count;

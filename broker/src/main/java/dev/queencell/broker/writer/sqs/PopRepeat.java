@@ -12,7 +12,7 @@ import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.delivery.Leases;
 import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.OpenMessage;
-import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.pop.MessageOffer;
 import dev.queencell.broker.writer.pop.PopClaims;
 import dev.queencell.broker.writer.state.ColdReader;
@@ -33,7 +33,7 @@ import java.util.UUID;
  * <p>The messages count in their tenant's memory for answers from before their read. A tenant
  * without room gets no repeat, and its receive waits for room like any pop.
  */
-public final class PopRepeat extends WriterWork<Repeated> {
+public final class PopRepeat extends WriterCommand<Repeated> {
   /** What a message counts until it has been read: the largest that SQS takes. */
   private static final long UNREAD_BYTES = 1 << 20;
 

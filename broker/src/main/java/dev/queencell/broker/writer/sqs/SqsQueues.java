@@ -9,7 +9,7 @@ import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.writer.admin.QueueAdmin;
 import dev.queencell.broker.writer.entries.Entries;
-import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.QueueCharge;
 import dev.queencell.broker.writer.state.QueueDirectory;
@@ -23,7 +23,8 @@ import java.util.UUID;
 public record SqsQueues(
     OpenCommit commit, QueueDirectory directory, Entries entries, QueueAdmin admin) {
   /** Creates a queue, unless another queue or a recent deletion holds the name. */
-  public void create(String name, QueueOptions options, int queuesMax, WriterWork<Creation> work) {
+  public void create(
+      String name, QueueOptions options, int queuesMax, WriterCommand<Creation> work) {
     if (!knowsDeletion(name, work)) {
       return;
     }
@@ -44,7 +45,7 @@ public record SqsQueues(
   }
 
   /** Keeps the name of a queue that is about to be deleted. */
-  public void reserve(String name, WriterWork<Void> work) {
+  public void reserve(String name, WriterCommand<Void> work) {
     if (knowsDeletion(name, work)) {
       long untilMicros = commit.nowMicros() + SqsCommands.COOL_DOWN_MICROS;
       entries.put(deletion(work.tenant, name), untilMicros, "", new byte[0]);
@@ -52,7 +53,7 @@ public record SqsQueues(
     }
   }
 
-  private boolean knowsDeletion(String name, WriterWork<?> work) {
+  private boolean knowsDeletion(String name, WriterCommand<?> work) {
     return entries.knowsSqs(List.of(deletion(work.tenant, name)), work);
   }
 

@@ -6,7 +6,7 @@ import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.Rows.PagedRow;
 import dev.queencell.broker.store.Timeline;
-import dev.queencell.broker.writer.inbox.Work;
+import dev.queencell.broker.writer.inbox.Command;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
 import java.util.ArrayList;
@@ -38,7 +38,7 @@ public final class OpenCommit {
   /** Tenants for which the commit answers a lagging consumer. */
   public final Set<UUID> behind = new HashSet<>();
 
-  public final List<Work> answers = new ArrayList<>();
+  public final List<Command> answers = new ArrayList<>();
 
   /** The partitions that have an {@link OpenSegment}. */
   public final List<Partition> opened = new ArrayList<>();
@@ -120,7 +120,7 @@ public final class OpenCommit {
   }
 
   /** Answers a work once the commit is durable. */
-  public void answer(Work work) {
+  public void answer(Command work) {
     answers.add(work);
   }
 

@@ -140,8 +140,8 @@ class CommitPaceTest {
     pause.get(1, TimeUnit.MINUTES);
   }
 
-  private static Work work(UUID tenant, WorkKind kind) {
-    return new Work(tenant) {
+  private static Command work(UUID tenant, WorkKind kind) {
+    return new Command(tenant) {
       @Override
       public WorkKind kind() {
         return kind;

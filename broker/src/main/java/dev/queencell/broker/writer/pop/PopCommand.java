@@ -7,8 +7,8 @@ import dev.queencell.broker.engine.PopTicket;
 import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.share.TenantShares.Share;
+import dev.queencell.broker.writer.inbox.Command;
 import dev.queencell.broker.writer.inbox.PartitionNames;
-import dev.queencell.broker.writer.inbox.Work;
 import dev.queencell.broker.writer.state.Alarms;
 import dev.queencell.broker.writer.state.Group;
 import java.util.List;
@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * A pop, waiting or served. The writer serves it while its client may end or cancel it: one atomic
  * state decides who was first.
  */
-public final class PopWork extends Work implements PopTicket {
+public final class PopCommand extends Command implements PopTicket {
   /** How long before the client's own deadline a long poll is answered. */
   private static final long ANSWER_EARLY_NANOS = 10_000_000;
 
@@ -32,16 +32,16 @@ public final class PopWork extends Work implements PopTicket {
     Clock clock();
 
     /** Completes with the next term, or fails without one. The pop cancels it when it leaves. */
-    CompletableFuture<?> nextTerm(PopWork pop);
+    CompletableFuture<?> nextTerm(PopCommand pop);
 
     /** Posts the pop to the term that serves now, or has the pop wait for the next term. */
-    void enter(PopWork pop);
+    void enter(PopCommand pop);
 
     /** Unparks a pop whose consumer has disconnected. */
-    void forget(PopWork pop);
+    void forget(PopCommand pop);
 
     /** Releases the lease of an answer that did not reach its consumer; does nothing for null. */
-    void giveBack(PopWork pop, UUID leaseId);
+    void giveBack(PopCommand pop, UUID leaseId);
   }
 
   private enum State {
@@ -89,7 +89,7 @@ public final class PopWork extends Work implements PopTicket {
   /** The messages' share of the tenant's heap budget; null until the pop is served. */
   private volatile Share share;
 
-  public PopWork(PopRequest request, boolean waits, Calls calls) {
+  public PopCommand(PopRequest request, boolean waits, Calls calls) {
     super(request.tenant());
     this.request = request;
     this.calls = calls;

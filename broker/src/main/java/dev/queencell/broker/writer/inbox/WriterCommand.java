@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
  * subclass's {@code process} method with the parts that it uses. That method either {@link
  * #finish}es the work, or starts a read whose end {@link #resume}s or finishes it.
  */
-public abstract class WriterWork<T> extends Work {
+public abstract class WriterCommand<T> extends Command {
   public final CompletableFuture<T> future = new CompletableFuture<>();
   private T value;
 
@@ -22,14 +22,14 @@ public abstract class WriterWork<T> extends Work {
 
   /** The writer that has taken the work from its inbox. */
   public interface Processor {
-    void finished(WriterWork<?> work);
+    void finished(WriterCommand<?> work);
 
-    void resume(WriterWork<?> work);
+    void resume(WriterCommand<?> work);
 
-    void abandon(WriterWork<?> work);
+    void abandon(WriterCommand<?> work);
   }
 
-  public WriterWork(UUID tenant) {
+  public WriterCommand(UUID tenant) {
     super(tenant);
   }
 

@@ -10,16 +10,16 @@ import java.util.List;
  * acknowledgement so waits for part of one commit, however many pushes its tenant has sent. Pushes
  * keep their order among themselves. Guarded by the inbox's lock.
  */
-final class TenantWorks {
+final class TenantCommands {
   private static final int PUSHES_AHEAD_MAX = 256;
   private static final long PUSH_BYTES_AHEAD_MAX = 1024 * 1024;
 
-  private final ArrayDeque<Work> line = new ArrayDeque<>();
-  private final ArrayDeque<Work> aside = new ArrayDeque<>(0);
+  private final ArrayDeque<Command> line = new ArrayDeque<>();
+  private final ArrayDeque<Command> aside = new ArrayDeque<>(0);
   private int pushesInLine;
   private long pushBytesInLine;
 
-  void add(Work work) {
+  void add(Command work) {
     if (work.kind() == WorkKind.PUSH) {
       aside.add(work);
       lineUpPushes();
@@ -29,7 +29,7 @@ final class TenantWorks {
   }
 
   /** Takes the next work; null when there is none. */
-  Work poll() {
+  Command poll() {
     var work = line.poll();
     if (work != null && work.kind() == WorkKind.PUSH) {
       pushesInLine--;
@@ -55,7 +55,7 @@ final class TenantWorks {
     return line.isEmpty();
   }
 
-  void addAllTo(List<Work> works) {
+  void addAllTo(List<Command> works) {
     works.addAll(line);
     works.addAll(aside);
   }

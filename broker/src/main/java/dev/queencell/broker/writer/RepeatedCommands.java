@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
-import dev.queencell.broker.writer.inbox.Work;
+import dev.queencell.broker.writer.inbox.Command;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -13,17 +13,17 @@ import java.util.Set;
  * alone. Works that only waited are queued again; pops wait for the next term by themselves.
  * Thread-safe.
  */
-final class RepeatedWorks {
+final class RepeatedCommands {
   /**
    * A work that waits for a read is never alone in its commit; it fails after so many refused ones.
    */
   private static final int STRIKES_MAX = 3;
 
-  private final Set<Work> repeated = new LinkedHashSet<>();
-  private final Set<Work> waiting = new LinkedHashSet<>();
+  private final Set<Command> repeated = new LinkedHashSet<>();
+  private final Set<Command> waiting = new LinkedHashSet<>();
 
   /** Takes the works of a refused commit, and those that were to follow it. */
-  synchronized void refused(List<Work> inCommit, List<Work> behind) {
+  synchronized void refused(List<Command> inCommit, List<Command> behind) {
     if (inCommit.size() == 1 && inCommit.getFirst().strikes > 0) {
       // The work has been refused twice, and this time it was alone in its commit.
       inCommit.getFirst().fail();
@@ -41,7 +41,7 @@ final class RepeatedWorks {
   }
 
   /** Keeps an unprocessed work for the next term, or refuses it if it can't be repeated. */
-  synchronized void waits(Work work) {
+  synchronized void waits(Command work) {
     if (work.again()) {
       waiting.add(work);
     } else {

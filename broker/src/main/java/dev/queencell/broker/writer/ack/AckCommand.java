@@ -7,7 +7,7 @@ import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.writer.ack.AckBatch.LeaseRule;
 import dev.queencell.broker.writer.ack.AckBatch.Step;
 import dev.queencell.broker.writer.inbox.PartitionNames;
-import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.state.FormerIds;
 import java.util.Arrays;
 import java.util.List;
@@ -17,10 +17,10 @@ import java.util.UUID;
  * The acknowledgements of one call that name the same partition and the same lease; they succeed or
  * fail on their own. See {@link AckBatch} for how they are decided.
  */
-public final class AckWork extends WriterWork<AckOutcome[]> {
+public final class AckCommand extends WriterCommand<AckOutcome[]> {
   private final AckBatch batch;
 
-  public AckWork(
+  public AckCommand(
       UUID tenant,
       String groupName,
       PartitionId partitionId,

@@ -27,11 +27,11 @@ import dev.queencell.broker.writer.ack.AckBatch;
 import dev.queencell.broker.writer.ack.AckBatch.Step;
 import dev.queencell.broker.writer.ack.Acknowledgements;
 import dev.queencell.broker.writer.inbox.PartitionNames;
-import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.intake.Appends;
 import dev.queencell.broker.writer.intake.CapCheck;
-import dev.queencell.broker.writer.intake.PushWork;
-import dev.queencell.broker.writer.intake.PushWork.Tries;
+import dev.queencell.broker.writer.intake.PushCommand;
+import dev.queencell.broker.writer.intake.PushCommand.Tries;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.QueueMinutes;
@@ -53,7 +53,7 @@ import java.util.stream.Stream;
  * again after each read that it asks for. It then does all of it, riders first, then pushes, so
  * that one commit carries the whole.
  */
-final class TransactionWork extends WriterWork<Outcome> {
+final class TransactionCommand extends WriterCommand<Outcome> {
   /** Of an id in a refusal's text; the index of the operation says the rest. */
   private static final int ID_CHARS_MAX = 100;
 
@@ -97,7 +97,7 @@ final class TransactionWork extends WriterWork<Outcome> {
   /** A key in a partition, by names: the partition may not exist yet. */
   private record OwnKey(String queue, String partition, TransactionKey key) {}
 
-  TransactionWork(
+  TransactionCommand(
       Request request, List<TransactionParticipant> participants, RepeatedPushes repeats) {
     super(request.tenant());
     this.repeats = repeats;
@@ -129,7 +129,7 @@ final class TransactionWork extends WriterWork<Outcome> {
       participants.forEach(participant -> destinations.addAll(participant.destinations()));
     }
     this.bytes =
-        pushes().mapToLong(PushWork::bytesOf).sum()
+        pushes().mapToLong(PushCommand::bytesOf).sum()
             + participants.stream().mapToLong(TransactionParticipant::bytes).sum();
   }
 

@@ -11,7 +11,7 @@ import dev.queencell.broker.store.SqsOptions.MoveStatus;
 import dev.queencell.broker.store.SqsOptions.MoveTask;
 import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.inbox.PartitionNames;
-import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.intake.Appends;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
@@ -23,12 +23,12 @@ import java.util.UUID;
  * writes the task's progress. A message that is no longer open is skipped, so the step can be
  * repeated after a commit in doubt. The value says whether the step got through all its messages.
  */
-public final class SqsMoveWork extends WriterWork<Boolean> {
+public final class SqsMoveCommand extends WriterCommand<Boolean> {
   private final SqsQueue addressed;
   private final UUID taskId;
   private final List<Move> moves;
 
-  public SqsMoveWork(SqsQueue source, UUID taskId, List<Move> moves) {
+  public SqsMoveCommand(SqsQueue source, UUID taskId, List<Move> moves) {
     super(source.tenant());
     this.addressed = source;
     this.taskId = taskId;
@@ -94,7 +94,7 @@ public final class SqsMoveWork extends WriterWork<Boolean> {
         || SqsCommands.isFifo(item.queue()) != addressed.isFifo()) {
       return failed(task, "The destination of a message does not exist.");
     }
-    if (SqsSendWork.obstacle(appends, destination) != null
+    if (SqsSendCommand.obstacle(appends, destination) != null
         || appends.isDiskFull(tenant)
         || !directory.admits(tenant, item)
         || appends.refusal(source) != null) {

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Messages by their handles, repeated pops and redrives. */
-class HandleWorkTest {
+class HandleCommandTest {
   private final Simulation simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config);
   private final UUID tenant = UUID.randomUUID();
   private final SimulatedQueue shared = queue(tenant, "shared", "shared");

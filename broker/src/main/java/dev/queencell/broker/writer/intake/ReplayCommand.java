@@ -8,7 +8,7 @@ import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.store.ReplayJob;
 import dev.queencell.broker.writer.inbox.PartitionNames;
-import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
@@ -21,7 +21,7 @@ import java.util.UUID;
  * letters and writes the job's row, so a crash loses and doubles nothing. The caller holds the
  * term's turn for dead letters, and so the work is never repeated in another term.
  */
-public final class ReplayWork extends WriterWork<Step> {
+public final class ReplayCommand extends WriterCommand<Step> {
 
   private final List<Letter> letters;
   private final TransactionKey[] keys;
@@ -29,7 +29,7 @@ public final class ReplayWork extends WriterWork<Step> {
   private ReplayJob job;
   private String waitsFor;
 
-  public ReplayWork(ReplayJob job, List<Letter> letters, QueueCaps caps) {
+  public ReplayCommand(ReplayJob job, List<Letter> letters, QueueCaps caps) {
     super(job.tenant());
     this.caps = caps;
     this.job = job;

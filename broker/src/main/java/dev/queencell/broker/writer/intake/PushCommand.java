@@ -12,7 +12,7 @@ import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.writer.inbox.PartitionNames;
-import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
@@ -30,7 +30,7 @@ import java.util.UUID;
  * request's own earlier items always, against the window when the queue has one. Where memory does
  * not know a key it is read first; the whole work waits for that and then starts anew, in order.
  */
-public final class PushWork extends WriterWork<List<PushOutcome>> {
+public final class PushCommand extends WriterCommand<List<PushOutcome>> {
   private static final int ITEM_OVERHEAD_BYTES = 128;
 
   private final Tries repeats;
@@ -67,7 +67,7 @@ public final class PushWork extends WriterWork<List<PushOutcome>> {
   /** A key already used by this request; the same key in another partition is another message. */
   private record OwnKey(long partitionId, TransactionKey key) {}
 
-  public PushWork(UUID tenant, List<PushItem> items, QueueCaps caps, Tries repeats) {
+  public PushCommand(UUID tenant, List<PushItem> items, QueueCaps caps, Tries repeats) {
     super(tenant);
     this.caps = caps;
     this.repeats = repeats;

@@ -9,7 +9,7 @@ import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.OpenMessage;
 import dev.queencell.broker.writer.delivery.OpenMessage.State;
-import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.QueueMinutes;
@@ -21,11 +21,11 @@ import java.util.UUID;
  * for each handle. Unlike an acknowledgement, a handle outlives its lease where the queue keeps no
  * order.
  */
-public abstract class HandleWork extends WriterWork<List<HandleOutcome>> {
+public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
   private final String queueName;
   private final List<Handle> handles;
 
-  HandleWork(UUID tenant, String queueName, List<Handle> handles) {
+  HandleCommand(UUID tenant, String queueName, List<Handle> handles) {
     super(tenant);
     this.queueName = queueName;
     this.handles = handles;
@@ -96,7 +96,7 @@ public abstract class HandleWork extends WriterWork<List<HandleOutcome>> {
   }
 
   /** Completes messages. A message that is gone counts as completed. */
-  public static final class Completion extends HandleWork {
+  public static final class Completion extends HandleCommand {
     public Completion(UUID tenant, String queueName, List<Handle> handles) {
       super(tenant, queueName, handles);
     }
@@ -119,7 +119,7 @@ public abstract class HandleWork extends WriterWork<List<HandleOutcome>> {
   }
 
   /** Gives messages new deadlines, sooner or later ones, up to a time after their delivery. */
-  public static final class DeadlineChange extends HandleWork {
+  public static final class DeadlineChange extends HandleCommand {
     private final List<VisibilityChange> changes;
     private final long sinceDeliveryMicrosMax;
 

@@ -14,9 +14,9 @@ import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.writer.entries.Entries;
 import dev.queencell.broker.writer.inbox.PartitionNames;
-import dev.queencell.broker.writer.inbox.WriterWork;
+import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.intake.Appends;
-import dev.queencell.broker.writer.intake.PushWork.Tries;
+import dev.queencell.broker.writer.intake.PushCommand.Tries;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueCharge;
 import dev.queencell.broker.writer.state.QueueDirectory;
@@ -36,7 +36,7 @@ import java.util.UUID;
  * one with {@code byGroup}. That entry counts only for sends that deduplicate over the queue. So a
  * change of {@code DeduplicationScope} forgets no id.
  */
-public final class SqsSendWork extends WriterWork<List<Sent>> {
+public final class SqsSendCommand extends WriterCommand<List<Sent>> {
   private static final int MESSAGE_OVERHEAD_BYTES = 128;
   private static final byte[] NO_VALUE = {};
 
@@ -70,7 +70,7 @@ public final class SqsSendWork extends WriterWork<List<Sent>> {
    * @param groupsMax the partitions that the tenant's FIFO queues may have together
    * @param stored the ids of the messages that an earlier try has stored, by their tags
    */
-  public SqsSendWork(
+  public SqsSendCommand(
       SqsQueue queue, List<Send> sends, int groupsMax, Tries repeats, Map<Long, UUID> stored) {
     super(queue.tenant());
     this.addressed = queue;

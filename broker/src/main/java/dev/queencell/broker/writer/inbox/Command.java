@@ -9,7 +9,7 @@ import java.util.UUID;
  * One request's work on the writer, which decides it and answers it after the commit that makes it
  * durable; or refuses it when the ownership ends before.
  */
-public abstract class Work {
+public abstract class Command {
   public final UUID tenant;
 
   /** The number of refused commits that carried the work. */
@@ -27,7 +27,7 @@ public abstract class Work {
   /** When the work entered the inbox. */
   long arrivedNanos;
 
-  public Work(UUID tenant) {
+  public Command(UUID tenant) {
     this.tenant = tenant;
   }
 
