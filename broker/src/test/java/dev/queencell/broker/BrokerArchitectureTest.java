@@ -33,7 +33,7 @@ class BrokerArchitectureTest {
   private static final int WRITER_PUBLIC_TYPES_MAX = 20;
 
   private static final String WRITER_ENTRANCES =
-      "\\w+Calls|\\w+Config|Term|Terms|TermRunner|TransactionParticipant|RiderContext";
+      "\\w+Calls|\\w+Config|Term|Terms|TermRunner|TransactionParticipant|ParticipantContext";
 
   private static final List<String> ON_ENTRIES =
       List.of("entries", "http", "json", "maintenance", "writer", "engine", "crypto", "store");

@@ -14,7 +14,7 @@ import dev.queencell.broker.kv.KvOperation.Scan;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
-import dev.queencell.broker.writer.RiderContext;
+import dev.queencell.broker.writer.ParticipantContext;
 import dev.queencell.broker.writer.TransactionParticipant;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
@@ -94,7 +94,7 @@ public final class KvBatch implements TransactionParticipant, AutoCloseable {
   }
 
   @Override
-  public boolean decide(RiderContext context) {
+  public boolean decide(ParticipantContext context) {
     nowMicros = context.nowMicros();
     for (int i = 0; i < entries.length; i++) {
       if (operations.get(i) instanceof OnKey operation) {
@@ -126,7 +126,7 @@ public final class KvBatch implements TransactionParticipant, AutoCloseable {
   }
 
   @Override
-  public void apply(RiderContext context) {
+  public void apply(ParticipantContext context) {
     for (int i = 0; i < entries.length; i++) {
       var verdict = verdicts[i];
       if (operations.get(i) instanceof OnKey operation && verdict.reason() == null) {
@@ -144,7 +144,7 @@ public final class KvBatch implements TransactionParticipant, AutoCloseable {
     }
   }
 
-  private void takePages(RiderContext context) {
+  private void takePages(ParticipantContext context) {
     long bytesLeft = pageBytesMax;
     for (int i = 0; i < pages.length; i++) {
       if (operations.get(i) instanceof Scan scan) {

@@ -6,7 +6,7 @@ import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.RiderContext;
+import dev.queencell.broker.writer.ParticipantContext;
 import dev.queencell.broker.writer.TransactionParticipant;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
@@ -73,7 +73,7 @@ final class LockBatch implements TransactionParticipant {
 
   /** Refuses the batch when a permit must be {@linkplain #searchSlots searched for} first. */
   @Override
-  public boolean decide(RiderContext context) {
+  public boolean decide(ParticipantContext context) {
     nowMicros = context.nowMicros();
     misplaced =
         operations.stream()
@@ -98,7 +98,7 @@ final class LockBatch implements TransactionParticipant {
     return own == null ? 0 : own.slot();
   }
 
-  private List<Permit> held(RiderContext context, LockOperation operation) {
+  private List<Permit> held(ParticipantContext context, LockOperation operation) {
     return permits(operation.slots().stream().map(slot -> context.entry(key(operation, slot))));
   }
 
@@ -108,11 +108,11 @@ final class LockBatch implements TransactionParticipant {
   }
 
   @Override
-  public void apply(RiderContext context) {
+  public void apply(ParticipantContext context) {
     results = operations.stream().map(operation -> apply(context, operation)).toList();
   }
 
-  private ObjectNode apply(RiderContext context, LockOperation operation) {
+  private ObjectNode apply(ParticipantContext context, LockOperation operation) {
     var held = held(context, operation);
     var own = own(held, operation);
     return switch (operation.op()) {
@@ -140,7 +140,8 @@ final class LockBatch implements TransactionParticipant {
     };
   }
 
-  private ObjectNode acquire(RiderContext context, LockOperation operation, List<Permit> held) {
+  private ObjectNode acquire(
+      ParticipantContext context, LockOperation operation, List<Permit> held) {
     int free = 0;
     while (free < held.size() && held.get(free).slot() == free) {
       free++;
@@ -154,7 +155,7 @@ final class LockBatch implements TransactionParticipant {
   }
 
   /** Gives a permit a whole new lifetime, and with it a new token. */
-  private ObjectNode write(RiderContext context, LockOperation operation, Permit permit) {
+  private ObjectNode write(ParticipantContext context, LockOperation operation, Permit permit) {
     var key = key(operation, permit.slot());
     var value =
         Slice.of(
@@ -164,7 +165,7 @@ final class LockBatch implements TransactionParticipant {
   }
 
   /** Gives a permit a whole new lifetime under its token, which an earlier answer may have told. */
-  private ObjectNode prolong(RiderContext context, LockOperation operation, Permit permit) {
+  private ObjectNode prolong(ParticipantContext context, LockOperation operation, Permit permit) {
     return granted(permit, context.prolong(permit.entry(), nowMicros + operation.ttlMicros()));
   }
 

@@ -8,7 +8,7 @@ import dev.queencell.broker.engine.StreamAck;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.RiderContext;
+import dev.queencell.broker.writer.ParticipantContext;
 import dev.queencell.broker.writer.TransactionParticipant;
 import dev.queencell.platform.HttpProblem;
 import java.util.Comparator;
@@ -94,14 +94,14 @@ final class Cycle implements TransactionParticipant {
   }
 
   @Override
-  public boolean isReady(RiderContext context) {
+  public boolean isReady(ParticipantContext context) {
     queue = context.queueOf(address.partitionId());
     return queue == null
         || (context.areKnown(body.pushes()) && (body.ack() == null || context.isReady(body.ack())));
   }
 
   @Override
-  public boolean decide(RiderContext context) {
+  public boolean decide(ParticipantContext context) {
     misuse = queue == null ? null : context.cycleRefusal(queue);
     error = body.problem() == null ? refusal(context) : body.problem();
     if (error != null || misuse != null) {
@@ -111,7 +111,7 @@ final class Cycle implements TransactionParticipant {
     return true;
   }
 
-  private String refusal(RiderContext context) {
+  private String refusal(ParticipantContext context) {
     if (queue == null) {
       return "partition not found";
     }
@@ -131,7 +131,7 @@ final class Cycle implements TransactionParticipant {
   }
 
   @Override
-  public void apply(RiderContext context) {
+  public void apply(ParticipantContext context) {
     boolean seals = context.isEncrypted(queue);
     for (var change : body.changes()) {
       if (change.value() == null) {

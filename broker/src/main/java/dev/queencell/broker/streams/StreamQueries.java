@@ -3,7 +3,7 @@ package dev.queencell.broker.streams;
 import dev.queencell.broker.entries.EntryStore;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
-import dev.queencell.broker.writer.RiderContext;
+import dev.queencell.broker.writer.ParticipantContext;
 import dev.queencell.broker.writer.TransactionParticipant;
 import java.util.List;
 import java.util.UUID;
@@ -49,7 +49,7 @@ record StreamQueries(EntryStore store) {
   private record Begun(Outcome outcome, Entry closed) {}
 
   private static Begun begin(
-      RiderContext context, EntryKey key, Entry stored, StreamQuery wanted, boolean reset) {
+      ParticipantContext context, EntryKey key, Entry stored, StreamQuery wanted, boolean reset) {
     if (stored == null) {
       if (context.entryCount(key.kind()) >= QUERIES_MAX) {
         return new Begun(Outcome.DENIED, null);
@@ -79,7 +79,7 @@ record StreamQueries(EntryStore store) {
     return closed != null;
   }
 
-  private static Entry close(RiderContext context, Entry stored) {
+  private static Entry close(ParticipantContext context, Entry stored) {
     var known = StreamQuery.of(stored);
     return known.configHash() == null ? stored : known.closed().put(context, stored.key());
   }
@@ -87,7 +87,7 @@ record StreamQueries(EntryStore store) {
   /**
    * Removes a closed query's state and takes the last step; false when another caller was first.
    */
-  private boolean finish(Entry closed, Consumer<RiderContext> lastStep) {
+  private boolean finish(Entry closed, Consumer<ParticipantContext> lastStep) {
     var key = closed.key();
     store.removeAll(
         key.tenant(), EntryKey.Kind.STREAM, key.key(), closed.version(), Long.MAX_VALUE);
@@ -103,7 +103,7 @@ record StreamQueries(EntryStore store) {
   }
 
   /** Runs a function on the writer with a query's entry, or with null. */
-  private <T> T onQuery(EntryKey key, BiFunction<RiderContext, Entry, T> step) {
+  private <T> T onQuery(EntryKey key, BiFunction<ParticipantContext, Entry, T> step) {
     var value = new AtomicReference<T>();
     store.ride(
         key.tenant(),
@@ -114,7 +114,7 @@ record StreamQueries(EntryStore store) {
           }
 
           @Override
-          public void apply(RiderContext context) {
+          public void apply(ParticipantContext context) {
             value.set(step.apply(context, context.entry(key)));
           }
         });

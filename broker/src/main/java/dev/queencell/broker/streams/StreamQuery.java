@@ -2,7 +2,7 @@ package dev.queencell.broker.streams;
 
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
-import dev.queencell.broker.writer.RiderContext;
+import dev.queencell.broker.writer.ParticipantContext;
 import dev.queencell.platform.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
@@ -27,7 +27,7 @@ record StreamQuery(String name, String sourceQueue, String sinkQueue, String con
     return Json.snakeCase().readValue(entry.attributes(), StreamQuery.class);
   }
 
-  Entry put(RiderContext context, EntryKey key) {
+  Entry put(ParticipantContext context, EntryKey key) {
     return context.put(key, Entry.NEVER, Json.snakeCase().writeValueAsString(this), new byte[0]);
   }
 

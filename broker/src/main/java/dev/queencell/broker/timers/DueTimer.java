@@ -8,7 +8,7 @@ import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.RiderContext;
+import dev.queencell.broker.writer.ParticipantContext;
 import dev.queencell.platform.HttpProblem;
 import java.util.Base64;
 import java.util.concurrent.TimeUnit;
@@ -56,12 +56,12 @@ record DueTimer(
   }
 
   /** Why the timer can't fire now; null when it can. */
-  String problem(RiderContext context) {
+  String problem(ParticipantContext context) {
     return problem == null ? context.refusal(message.queue()) : problem;
   }
 
   /** The message to append or to file as a dead letter; encrypted again if its timer was. */
-  PushItem toStore(RiderContext context) {
+  PushItem toStore(ParticipantContext context) {
     return decrypted ? context.keptEncrypted(message) : message;
   }
 

@@ -8,7 +8,7 @@ import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
-import dev.queencell.broker.writer.RiderContext;
+import dev.queencell.broker.writer.ParticipantContext;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.TransactionParticipant;
 import dev.queencell.broker.writer.WriterCalls;
@@ -119,12 +119,12 @@ public final class Firing implements TransactionParticipant {
   }
 
   @Override
-  public boolean isReady(RiderContext context) {
+  public boolean isReady(ParticipantContext context) {
     return context.areKnown(timers.stream().map(DueTimer::message).toList());
   }
 
   @Override
-  public void apply(RiderContext context) {
+  public void apply(ParticipantContext context) {
     totals = hasSchedules ? ScheduleTotals.read(context, tenant) : null;
     for (var due : timers) {
       if (!context.isCurrent(due.entry()) || postpones(context, due)) {
@@ -144,7 +144,7 @@ public final class Firing implements TransactionParticipant {
   }
 
   /** Stores another due time for a timer whose time has not come, after a step of the clock. */
-  private static boolean postpones(RiderContext context, DueTimer due) {
+  private static boolean postpones(ParticipantContext context, DueTimer due) {
     var entry = due.entry();
     var timer = due.timer();
     if (due.runs() == null) {
@@ -166,12 +166,12 @@ public final class Firing implements TransactionParticipant {
     return true;
   }
 
-  private static void store(RiderContext context, Entry entry, PendingTimer timer) {
+  private static void store(ParticipantContext context, Entry entry, PendingTimer timer) {
     context.put(
         entry.key(), timer.dueMicros(context.timeline()), timer.attributes(), entry.value());
   }
 
-  private void fire(RiderContext context, DueTimer due) {
+  private void fire(ParticipantContext context, DueTimer due) {
     var key = due.entry().key();
     if (!context.hasRoomFor(due.message())) {
       // A microsecond apart, so that the timers keep their order.
@@ -197,7 +197,7 @@ public final class Firing implements TransactionParticipant {
     }
   }
 
-  private void run(RiderContext context, DueTimer due) {
+  private void run(ParticipantContext context, DueTimer due) {
     var schedule = due.timer().schedule();
     var skip = skip(context, due);
     counts.skips.get(Skip.MISSED).add(due.runs().missed());
@@ -228,7 +228,7 @@ public final class Firing implements TransactionParticipant {
   }
 
   /** Why a schedule's latest due run makes no message; null when it makes one. */
-  private Skipped skip(RiderContext context, DueTimer due) {
+  private Skipped skip(ParticipantContext context, DueTimer due) {
     var queue = due.message().queue();
     var schedule = due.timer().schedule();
     var last = schedule.rule().skipsOverlap() ? schedule.lastRun() : null;
@@ -268,7 +268,7 @@ public final class Firing implements TransactionParticipant {
         + (named < groups.size() ? " and %d more".formatted(groups.size() - named) : "");
   }
 
-  private void removeSchedule(RiderContext context, DueTimer due) {
+  private void removeSchedule(ParticipantContext context, DueTimer due) {
     context.remove(due.entry().key());
     totals = totals.plus(-1, 0);
   }

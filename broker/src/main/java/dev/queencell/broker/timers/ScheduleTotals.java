@@ -2,7 +2,7 @@ package dev.queencell.broker.timers;
 
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
-import dev.queencell.broker.writer.RiderContext;
+import dev.queencell.broker.writer.ParticipantContext;
 import dev.queencell.platform.Json;
 import java.util.UUID;
 
@@ -22,7 +22,7 @@ record ScheduleTotals(long schedules, long runs, boolean blocked) {
     return new EntryKey(tenant, EntryKey.Kind.SCHEDULES, "", "totals");
   }
 
-  static ScheduleTotals read(RiderContext context, UUID tenant) {
+  static ScheduleTotals read(ParticipantContext context, UUID tenant) {
     var entry = context.entry(key(tenant));
     return entry == null ? NONE : Json.mapper().readValue(entry.attributes(), ScheduleTotals.class);
   }
@@ -36,7 +36,7 @@ record ScheduleTotals(long schedules, long runs, boolean blocked) {
   }
 
   /** Stores these totals, unless they are the stored ones. */
-  void store(RiderContext context, UUID tenant) {
+  void store(ParticipantContext context, UUID tenant) {
     if (!equals(read(context, tenant))) {
       context.put(key(tenant), Entry.NEVER, Json.mapper().writeValueAsString(this), new byte[0]);
     }

@@ -4,7 +4,7 @@ import dev.queencell.api.plan.ScheduledRuns;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.entries.EntryStore;
 import dev.queencell.broker.store.EntryKey;
-import dev.queencell.broker.writer.RiderContext;
+import dev.queencell.broker.writer.ParticipantContext;
 import dev.queencell.broker.writer.TransactionParticipant;
 import java.util.HashMap;
 import java.util.List;
@@ -58,7 +58,7 @@ public record Schedules(EntryStore store) {
     }
 
     @Override
-    public void apply(RiderContext context) {
+    public void apply(ParticipantContext context) {
       var schedules =
           found.stream()
               .filter(key -> PendingTimer.scheduleOf(context.entry(key)) != null)
@@ -77,7 +77,7 @@ public record Schedules(EntryStore store) {
     }
 
     @Override
-    public void apply(RiderContext context) {
+    public void apply(ParticipantContext context) {
       runs.clear();
       for (var tenant : tenants) {
         var entry = context.entry(ScheduleTotals.key(tenant));

@@ -9,7 +9,7 @@ import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.timers.TimerOperation.Cancel;
 import dev.queencell.broker.timers.TimerOperation.Put;
-import dev.queencell.broker.writer.RiderContext;
+import dev.queencell.broker.writer.ParticipantContext;
 import dev.queencell.broker.writer.TransactionParticipant;
 import dev.queencell.platform.Json;
 import java.util.ArrayList;
@@ -107,7 +107,7 @@ public final class TimerBatch implements TransactionParticipant {
   }
 
   @Override
-  public boolean decide(RiderContext context) {
+  public boolean decide(ParticipantContext context) {
     refusal = null;
     moreSchedules = 0;
     for (int i = 0; i < before.length && refusal == null; i++) {
@@ -143,7 +143,7 @@ public final class TimerBatch implements TransactionParticipant {
     return refusal == null;
   }
 
-  private static Refusal refusal(RiderContext context, Put put, Schedule schedule) {
+  private static Refusal refusal(ParticipantContext context, Put put, Schedule schedule) {
     String problem = null;
     if (schedule != null && schedule.plannedSeconds() == Cron.NEVER) {
       problem = "cron '%s' never matches".formatted(put.rule().cron().expression());
@@ -162,7 +162,7 @@ public final class TimerBatch implements TransactionParticipant {
   }
 
   @Override
-  public void apply(RiderContext context) {
+  public void apply(ParticipantContext context) {
     timeline = context.timeline();
     for (int i = 0; i < before.length; i++) {
       switch (operations.get(i)) {
@@ -177,7 +177,7 @@ public final class TimerBatch implements TransactionParticipant {
     }
   }
 
-  private PendingTimer put(RiderContext context, Put put, int index) {
+  private PendingTimer put(ParticipantContext context, Put put, int index) {
     var schedule = schedules[index];
     if (schedule != null) {
       schedule = schedule.following(put.key(), context.wallMicros());

@@ -59,12 +59,12 @@ public record DeadLetterCalls(Term term) {
           }
 
           @Override
-          public boolean decide(RiderContext context) {
+          public boolean decide(ParticipantContext context) {
             return hasQueue(row.queueId());
           }
 
           @Override
-          public void apply(RiderContext context) {
+          public void apply(ParticipantContext context) {
             term.parts.directory.remove(row);
           }
         };

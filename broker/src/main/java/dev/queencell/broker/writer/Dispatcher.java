@@ -126,7 +126,7 @@ final class Dispatcher implements WriterCommand.Processor {
       case WriterTask<?> task -> task.process(parts);
       case TransactionCommand transaction -> {
         var context =
-            new RiderContext(
+            new ParticipantContext(
                 work,
                 parts.commit,
                 parts.encryption,

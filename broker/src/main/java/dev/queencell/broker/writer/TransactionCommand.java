@@ -157,7 +157,7 @@ final class TransactionCommand extends WriterCommand<Outcome> {
 
   void process(
       CapCheck capCheck,
-      RiderContext context,
+      ParticipantContext context,
       Appends appends,
       QueueDirectory directory,
       Acknowledgements acks,
@@ -226,7 +226,7 @@ final class TransactionCommand extends WriterCommand<Outcome> {
     return Outcome.done(List.of(results));
   }
 
-  private Step prepareRiders(RiderContext context) {
+  private Step prepareRiders(ParticipantContext context) {
     if (!context.knows(entryKeys)) {
       return Step.READING;
     }
@@ -242,7 +242,7 @@ final class TransactionCommand extends WriterCommand<Outcome> {
     return Step.READY;
   }
 
-  private Step preparePushes(RiderContext context, Appends appends) {
+  private Step preparePushes(ParticipantContext context, Appends appends) {
     for (var item : items) {
       var queue = item == null ? null : context.queue(item.queue());
       var problem = queue == null ? null : appends.refusal(queue);

@@ -21,7 +21,7 @@ public interface TransactionParticipant {
   }
 
   private static TransactionParticipant removing(
-      List<Entry> read, BiPredicate<RiderContext, Entry> goes) {
+      List<Entry> read, BiPredicate<ParticipantContext, Entry> goes) {
     return new TransactionParticipant() {
       @Override
       public List<EntryKey> keys() {
@@ -29,7 +29,7 @@ public interface TransactionParticipant {
       }
 
       @Override
-      public void apply(RiderContext context) {
+      public void apply(ParticipantContext context) {
         for (var entry : read) {
           if (context.isCurrent(entry) && goes.test(context, entry)) {
             context.remove(entry.key());
@@ -67,15 +67,15 @@ public interface TransactionParticipant {
   }
 
   /** False when the rider has asked for another read, for which the work waits. */
-  default boolean isReady(RiderContext context) {
+  default boolean isReady(ParticipantContext context) {
     return true;
   }
 
   /** Decides and changes nothing; false undoes the whole transaction. */
-  default boolean decide(RiderContext context) {
+  default boolean decide(ParticipantContext context) {
     return true;
   }
 
   /** Does what was decided. */
-  void apply(RiderContext context);
+  void apply(ParticipantContext context);
 }

@@ -53,7 +53,7 @@ class LargeValuesTest {
   }
 
   private CompletableFuture<Boolean> start(
-      List<EntryKey> keys, BiConsumer<RiderContext, EntryKey> each) {
+      List<EntryKey> keys, BiConsumer<ParticipantContext, EntryKey> each) {
     var participant =
         new TransactionParticipant() {
           @Override
@@ -62,7 +62,7 @@ class LargeValuesTest {
           }
 
           @Override
-          public void apply(RiderContext context) {
+          public void apply(ParticipantContext context) {
             keys.forEach(key -> each.accept(context, key));
           }
         };

@@ -30,7 +30,7 @@ import java.util.UUID;
  * and a stream's acknowledgement. Queues and partitions are named, and are those of the
  * transaction's tenant. Valid only during the rider's method that gets it, on the writer's thread.
  */
-public final class RiderContext {
+public final class ParticipantContext {
 
   /** A group without a lease counts as idle so long after its last pop or acknowledgement. */
   private static final long IDLE_MICROS = 300_000_000;
@@ -48,7 +48,7 @@ public final class RiderContext {
   /** What the transaction's riders and pushes have asked of the ledger so far. */
   private long requiredBytes;
 
-  RiderContext(
+  ParticipantContext(
       WriterCommand<?> work,
       OpenCommit commit,
       Encryption encryption,
