@@ -65,6 +65,7 @@
     <icu4j.version>78.3</icu4j.version>
     <bucket4j.version>8.19.0</bucket4j.version>
     <caffeine.version>3.3.1</caffeine.version>
+    <conscrypt.version>2.10.0</conscrypt.version>
     <cron-utils.version>9.2.1</cron-utils.version>
     <checker-qual.version>3.55.1</checker-qual.version>
     <commons-compress.version>1.28.0</commons-compress.version>
@@ -360,6 +361,11 @@
         <version>${caffeine.version}</version>
       </dependency>
       <dependency>
+        <groupId>org.conscrypt</groupId>
+        <artifactId>conscrypt-openjdk-uber</artifactId>
+        <version>${conscrypt.version}</version>
+      </dependency>
+      <dependency>
         <groupId>com.cronutils</groupId>
         <artifactId>cron-utils</artifactId>
         <version>${cron-utils.version}</version>
@@ -586,6 +592,16 @@
                     <artifact>com.github.luben:zstd-jni</artifact>
                     <excludes>
                       <exclude>META-INF/versions/**</exclude>
+                    </excludes>
+                  </filter>
+                  <!-- A cell runs on Linux only. -->
+                  <filter>
+                    <artifact>org.conscrypt:conscrypt-openjdk-uber</artifact>
+                    <excludes>
+                      <exclude>**/*.dll</exclude>
+                      <exclude>**/*.dylib</exclude>
+                      <exclude>**/*.html</exclude>
+                      <exclude>*.css</exclude>
                     </excludes>
                   </filter>
                   <!-- Domain names need none of this library's locales and dictionaries. -->
