@@ -44,7 +44,7 @@ public final class BrokerMain implements AutoCloseable {
   private Pushes pushes;
   private BrokerApi api;
   private WarmUp warmUp;
-  private BrokerRehearsal rehearsal;
+  private BrokerWarmUp workload;
 
   private BrokerMain() {}
 
@@ -105,7 +105,7 @@ public final class BrokerMain implements AutoCloseable {
     pushes = new Pushes(engine, spool, maintenance::pushPaused, owner, config.spool().retryMs());
     var gates = new Gates(access, maintenance, pushes, cell.cipher(), owner);
     warmUp = started(new WarmUp(config.warmUpMs()));
-    rehearsal = new BrokerRehearsal(config, gates);
+    workload = new BrokerWarmUp(config, gates);
     awaitShortLoad();
     api =
         BrokerApi.start(
@@ -142,7 +142,7 @@ public final class BrokerMain implements AutoCloseable {
 
   /** Starts the warm-up, which needs the schema, once waiting clients have had time to return. */
   void warmUp() {
-    warmUp.start(RETURN_MS, engine::pushesAndPops, rehearsal);
+    warmUp.start(RETURN_MS, engine::pushesAndPops, workload);
   }
 
   /** The port that is listened on. */

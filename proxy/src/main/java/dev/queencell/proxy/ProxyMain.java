@@ -174,7 +174,7 @@ public final class ProxyMain implements AutoCloseable {
     var warmUp = opened(new WarmUp(config.warmUpMs()));
     var api = new AdminApi(metrics, tls, BuildIdentity.read(), warmUp);
     admin = opened(api.start(config.adminHost(), config.adminPort()));
-    warmUp.start(0, () -> waitingClients + metrics.requestCount(), new ProxyRehearsal(config));
+    warmUp.start(0, () -> waitingClients + metrics.requestCount(), new ProxyWarmUp(config));
   }
 
   private static void follow(

@@ -10,7 +10,7 @@ import java.util.Collections;
 import java.util.UUID;
 
 /**
- * The other side of a {@link ProxyRehearsal}: fixed answers in the shapes of a broker and of the
+ * The other side of a {@link ProxyWarmUp}: fixed answers in the shapes of a broker and of the
  * tenant state.
  */
 final class SampleCell implements AsyncRoutes<AsyncExchange> {

@@ -85,7 +85,7 @@ class AsyncEdgeIT extends EdgeFixture {
     var asked = new AtomicInteger();
 
     int rounds =
-        new ProxyRehearsal(ProxyConfig.read(new Settings(settings)))
+        new ProxyWarmUp(ProxyConfig.read(new Settings(settings)))
             .run(() -> asked.incrementAndGet() <= 60);
 
     assertEquals(60, rounds);

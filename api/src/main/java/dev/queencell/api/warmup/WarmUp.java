@@ -30,7 +30,7 @@ public final class WarmUp implements AutoCloseable {
 
   /** Sends {@link SampleTraffic} through a copy of the service that holds no tenant's data. */
   @FunctionalInterface
-  public interface Rehearsal {
+  public interface Workload {
     /** Returns the number of rounds that it made. */
     int run(BooleanSupplier goesOn) throws Exception;
   }
@@ -64,22 +64,22 @@ public final class WarmUp implements AutoCloseable {
    * @param delayMs before it. The rehearsal's set-up can't be interrupted, and would take seconds
    *     from clients that come meanwhile.
    */
-  public void start(long delayMs, LongSupplier clientRequests, Rehearsal rehearsal) {
+  public void start(long delayMs, LongSupplier clientRequests, Workload workload) {
     if (!over) {
       thread =
           Thread.ofPlatform()
               .daemon()
               .name("warm-up")
-              .start(() -> run(delayMs, clientRequests, rehearsal));
+              .start(() -> run(delayMs, clientRequests, workload));
     }
   }
 
-  private void run(long delayMs, LongSupplier clientRequests, Rehearsal rehearsal) {
+  private void run(long delayMs, LongSupplier clientRequests, Workload workload) {
     try {
       if (closed.await(delayMs, TimeUnit.MILLISECONDS)) {
         return;
       }
-      long leftMs = rehearse(rehearsal, clientRequests, 0, limitMs);
+      long leftMs = runWorkload(workload, clientRequests, 0, limitMs);
       over = true;
       while (leftMs > 0) {
         long before = clientRequests.getAsLong();
@@ -88,7 +88,7 @@ public final class WarmUp implements AutoCloseable {
         }
         long after = clientRequests.getAsLong();
         if (after - before < CLIENT_REQUESTS_MAX) {
-          leftMs = rehearse(rehearsal, clientRequests, after, leftMs);
+          leftMs = runWorkload(workload, clientRequests, after, leftMs);
         }
       }
     } catch (Exception e) {
@@ -102,8 +102,8 @@ public final class WarmUp implements AutoCloseable {
   }
 
   /** Returns the time that is left if clients have interrupted the rehearsal, and else 0. */
-  private long rehearse(
-      Rehearsal rehearsal, LongSupplier clientRequests, long requestsBefore, long leftMs)
+  private long runWorkload(
+      Workload workload, LongSupplier clientRequests, long requestsBefore, long leftMs)
       throws Exception {
     long startNanos = System.nanoTime();
     LongSupplier passedMs = () -> (System.nanoTime() - startNanos) / 1_000_000;
@@ -111,7 +111,7 @@ public final class WarmUp implements AutoCloseable {
         () -> clientRequests.getAsLong() - requestsBefore >= CLIENT_REQUESTS_MAX;
     BooleanSupplier goesOn =
         () -> closed.getCount() > 0 && passedMs.getAsLong() < leftMs && !hasTraffic.getAsBoolean();
-    int rounds = goesOn.getAsBoolean() ? rehearsal.run(goesOn) : 0;
+    int rounds = goesOn.getAsBoolean() ? workload.run(goesOn) : 0;
     LOG.info("warm-up: {} rounds in {} ms", rounds, passedMs.getAsLong());
     return hasTraffic.getAsBoolean() ? leftMs - passedMs.getAsLong() : 0;
   }

@@ -42,7 +42,7 @@ import java.util.function.Consumer;
  * The broker's warm-up: a second listener on loopback, with its own engine, counters and temporary
  * tables. The real code runs from the socket to PostgreSQL, and leaves no row and no count.
  */
-record BrokerRehearsal(BrokerConfig config, Gates gates) implements WarmUp.Rehearsal {
+record BrokerWarmUp(BrokerConfig config, Gates gates) implements WarmUp.Workload {
   private static final int MEMORY_BYTES = 8 * 1024 * 1024;
 
   /** The first compiler takes a method after some hundred calls. */

@@ -30,7 +30,7 @@ import java.util.function.BooleanSupplier;
  * The proxy's warm-up: a second listener on loopback, with its own directory, limits, meter and
  * metrics, in front of a {@link SampleCell}. Brokers and the tenant state see nothing of it.
  */
-record ProxyRehearsal(ProxyConfig config) implements WarmUp.Rehearsal {
+record ProxyWarmUp(ProxyConfig config) implements WarmUp.Workload {
   private static final long METER_MS = 1_000;
 
   /** The optimising compiler takes a method after some thousand calls. */
