@@ -98,7 +98,7 @@ is_restored() {
   printf 'QUEEN_ENCRYPTION_KEY=%s\n' "$(openssl rand -hex 32)" >"$OWN_HOME/conf/broker.local.env"
   run own up
   exits 1
-  has 'has sealed payloads that no encryption key opens'
+  has 'has payloads that no configured key decrypts'
 
   rm "$OWN_HOME/conf/broker.local.env"
   # shellcheck disable=SC2016 # text for another shell
@@ -124,7 +124,7 @@ is_restored() {
   has BACKLOG
   run "$ROOT/tools/queue.sh" --url "$(setting QUEENCELL_PROXY_URL)" --cluster acme --key-file <(echo "$KEY") list
   exits 1
-  has 'no answer from https://127.0.0.2:'
+  has 'no response from https://127.0.0.2:'
 }
 
 @test "a restore never replaces a cell, and a running cell keeps its addresses" {

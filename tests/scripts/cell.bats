@@ -163,7 +163,7 @@ teardown() {
   run kit up --enforce 1
   exits 0
   has 'restart queencell-proxy with --enforce 1'
-  has 'enforce: what is over a limit is refused'
+  has 'enforce: requests over a limit are refused'
   [[ $(pid_of broker) == "$broker" && $(pid_of proxy) != "$proxy" ]]
 
   echo QUEEN_PROXY_RECONCILE_MS=soon >"$CELL_HOME/conf/proxy.local.env"
@@ -184,7 +184,7 @@ teardown() {
 
   run kit up --enforce 0
   exits 0
-  has 'shadow: what is over a limit is counted and passes'
+  has 'shadow: requests over a limit are counted and allowed'
   # Each proxy has sent its usage at its end.
   run "$ROOT/tools/tenant.sh" --home "$CELL_HOME" usage steady --json
   has "\"msgs\" : $(pushes_sent),"

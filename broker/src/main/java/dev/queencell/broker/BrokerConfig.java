@@ -76,7 +76,7 @@ record BrokerConfig(
     var bindAddr = settings.text("QUEEN_BIND_ADDR", "127.0.0.1");
     if (carriesPort(bindAddr)) {
       settings.problem(
-          "QUEEN_BIND_ADDR is '%s'; it takes a host or an address, the port belongs into PORT"
+          "QUEEN_BIND_ADDR is '%s'; it takes a host or an IP address; set the port in PORT"
               .formatted(bindAddr));
     }
     var ownUrl =
@@ -99,7 +99,7 @@ record BrokerConfig(
     boolean trustedProxy = settings.flag("QUEEN_KV_TRUSTED_PROXY", false);
     if (tenancy && !trustedProxy) {
       settings.problem(
-          "QUEEN_TENANCY_HEADER is true, which believes every client's x-queen-tenant; it needs"
+          "QUEEN_TENANCY_HEADER is true, which trusts every client's x-queen-tenant; it needs"
               + " QUEEN_KV_TRUSTED_PROXY=true, set where only a trusted proxy reaches this broker");
     }
     int bodyBytesMax =
@@ -171,7 +171,8 @@ record BrokerConfig(
               .formatted(bytes, DATABASE_BYTES_MIN));
     }
     if (folder != null && !Files.isDirectory(Path.of(folder))) {
-      settings.problem("QUEENCELL_DATABASE_DIR is '%s', which is no folder".formatted(folder));
+      settings.problem(
+          "QUEENCELL_DATABASE_DIR is '%s', which is not a directory".formatted(folder));
     }
     return new DiskWatch.Extent(folder == null || bytes > 0 ? null : Path.of(folder), bytes);
   }

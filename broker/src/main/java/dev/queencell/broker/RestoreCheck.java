@@ -84,8 +84,9 @@ public final class RestoreCheck {
     if (place.isPresent()) {
       throw new IllegalStateException(
           place.get()
-              + " has sealed payloads that no encryption key opens; name their key in the new home's"
-              + " conf/broker.local.env, or accept their loss with --without-key");
+              + " has payloads that no configured key decrypts; set their encryption key in"
+              + " the new home's conf/broker.local.env, or accept their loss with"
+              + " --without-key");
     }
   }
 }

@@ -18,23 +18,27 @@ record ShareMeters(Meters meters, WriterCalls calls) {
     var shares = calls.shares();
     budgets(bodies, server);
     meters.gauge(
-        "queencell.answer.budget.free.bytes", "Free budget of answers", shares.answers::freeBytes);
+        "queencell.answer.budget.free.bytes",
+        "Free memory budget for responses",
+        shares.answers::freeBytes);
     meters.gauge(
-        "queencell.heavy.tenants", "Tenants whose long work is paced", shares.pace::heavyTenants);
+        "queencell.heavy.tenants",
+        "Tenants whose expensive requests are throttled",
+        shares.pace::heavyTenants);
     meters.gauge(
         "queencell.open.messages",
-        "Open messages of shared and ordered queues",
+        "Messages of shared and ordered queues that are tracked individually",
         ofTerm(term -> term.openMessages().used()));
     meters.gauge(
         "queencell.ledger.reserved.bytes",
-        "Bytes of the ledger for cursors that don't exist yet",
+        "Memory reserved for cursors that don't exist yet",
         ofTerm(Term::prepaidBytes));
     meters.gauge(
         "queencell.slowed.queues",
-        "Queues whose producers are slowed because the cell is full",
+        "Queues whose producers are throttled because the cell is full",
         shares.pushHolds::slowedQueues);
     meters.counter(
-        "queencell.held.pushes", "Pushes whose answer was held", shares.pushHolds::heldEver);
+        "queencell.held.pushes", "Pushes whose response was delayed", shares.pushHolds::heldEver);
     waiting("pushes", () -> shares.pushHolds.heldNow() + shares.pushHolds.unread.waiting());
     waiting("bodies", bodies.shares::waiting);
     waiting(
@@ -55,7 +59,7 @@ record ShareMeters(Meters meters, WriterCalls calls) {
         "queencell.unloadable.tenants",
         "Tenants whose last load has failed",
         ofTerm(Term::unloadableTenants));
-    sum("queencell.named.groups", "Named groups, once for each queue", TenantTotals::groups);
+    sum("queencell.named.groups", "Named consumer groups, counted per queue", TenantTotals::groups);
     sum(
         "queencell.dead.letter.bytes",
         "Stored bytes of dead letters",
@@ -90,7 +94,7 @@ record ShareMeters(Meters meters, WriterCalls calls) {
   private void waiting(String resource, DoubleSupplier value) {
     meters.gauge(
         "queencell.share.waiting",
-        "Requests that wait for room or a turn",
+        "Requests waiting for free capacity or a permit",
         value,
         "resource",
         resource);
@@ -99,7 +103,7 @@ record ShareMeters(Meters meters, WriterCalls calls) {
   private void refusals(String resource, DoubleSupplier value) {
     meters.counter(
         "queencell.share.refusals",
-        "Requests that got no room or turn",
+        "Requests refused for lack of capacity or a permit",
         value,
         "resource",
         resource);

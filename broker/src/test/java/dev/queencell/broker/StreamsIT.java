@@ -60,7 +60,8 @@ class StreamsIT {
         client.send("POST", "/streams/v1/cycle", body("'state_ops':[" + upsert("k", "1") + "]"));
 
     assertEquals(400, answer.status());
-    assertTrue(answer.body().contains("a stream's cycle can't go with delivery"), answer.body());
+    assertTrue(
+        answer.body().contains("a stream's cycle can't be combined with delivery"), answer.body());
     assertEquals(0, state("").size());
   }
 

@@ -16,7 +16,7 @@ import picocli.CommandLine.Command;
 /** Entry point of {@code cell.jar}. */
 @Command(
     name = "cell.jar",
-    description = "Computes, prepares and reads what a Queen Cell runs on.",
+    description = "Plans, prepares and inspects the resources of a Queen Cell.",
     mixinStandardHelpOptions = true)
 public final class CellMain extends Program {
   private static final List<Class<?>> SUBCOMMANDS =

@@ -150,7 +150,7 @@ final class Connection {
         boolean ended = !buffer.hasBufferedData() && buffer.fillBuffer(in) < 0;
         head = ended ? null : parser.parse(buffer, in);
         if (head == null) {
-          throw new EOFException("the server closed the connection without an answer");
+          throw new EOFException("the server closed the connection without a response");
         }
       } while (head.getCode() < 200);
       long length =
@@ -168,7 +168,7 @@ final class Connection {
     } catch (HttpException e) {
       throw new ProtocolException(e.getMessage());
     } catch (IOException e) {
-      throw expired ? new SocketTimeoutException("silence for " + timeoutMs + " ms") : e;
+      throw expired ? new SocketTimeoutException("no data received for " + timeoutMs + " ms") : e;
     }
   }
 
@@ -187,7 +187,7 @@ final class Connection {
 
   private byte[] readBody(long length) throws IOException {
     if (length > ANSWER_MAX_BYTES) {
-      throw new IOException("answer of " + length + " bytes is over the limit");
+      throw new IOException("response of " + length + " bytes is over the limit");
     }
     if (length > 0) {
       var body = new byte[(int) length];
@@ -201,7 +201,7 @@ final class Connection {
             : new IdentityInputStream(buffer, in);
     var body = stream.readNBytes(ANSWER_MAX_BYTES + 1);
     if (body.length > ANSWER_MAX_BYTES) {
-      throw new IOException("answer is over " + ANSWER_MAX_BYTES + " bytes");
+      throw new IOException("response is over " + ANSWER_MAX_BYTES + " bytes");
     }
     return body;
   }

@@ -114,7 +114,7 @@ final class ConnectionPool {
         waits.increment();
       }
       if (!found) {
-        throw new ConnectionRequestTimeoutException("all connections stayed in use");
+        throw new ConnectionRequestTimeoutException("timed out waiting for a free connection");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

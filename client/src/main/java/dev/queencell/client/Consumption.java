@@ -54,7 +54,7 @@ public final class Consumption implements AutoCloseable {
     public Settings {
       if (threads < 1 || leaseSeconds < 1) {
         throw new IllegalArgumentException(
-            "threads and leaseSeconds take ≥ 1, got %d, %d".formatted(threads, leaseSeconds));
+            "threads and leaseSeconds must be ≥ 1, got %d, %d".formatted(threads, leaseSeconds));
       }
     }
 
@@ -174,7 +174,7 @@ public final class Consumption implements AutoCloseable {
     stop();
     try {
       if (!await(Duration.ofSeconds(settings.leaseSeconds()))) {
-        LOG.warn("the program ends while a handler works; its messages will come again");
+        LOG.warn("the JVM is shutting down while a handler runs; its messages will be redelivered");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -186,7 +186,7 @@ public final class Consumption implements AutoCloseable {
       await();
       Runtime.getRuntime().removeShutdownHook(hook);
     } catch (InterruptedException | IllegalStateException e) {
-      LOG.debug("the program is ending already");
+      LOG.debug("the JVM is already shutting down");
     }
   }
 

@@ -85,7 +85,7 @@ final class Outbox {
         return;
       }
       if (leftNanos <= 0) {
-        throw noRoom(message, "the buffer had no room for " + options.deliveryTimeoutMs() + " ms");
+        throw noRoom(message, "the buffer stayed full for " + options.deliveryTimeoutMs() + " ms");
       }
       leftNanos = hurry(leftNanos);
     }

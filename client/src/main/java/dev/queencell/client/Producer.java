@@ -99,7 +99,7 @@ public final class Producer implements AutoCloseable {
         new Message(key, "".equals(transactionId) ? null : transactionId, payload, optionalFields);
     if (message.sizeBytes > bufferBytes) {
       throw new IllegalArgumentException(
-          "the message takes %d bytes; bufferBytes is %d"
+          "the message needs %d bytes; bufferBytes is %d"
               .formatted(message.sizeBytes, bufferBytes));
     }
     // An open quote or bracket would reach into the next message; the server checks the rest.

@@ -29,14 +29,14 @@ public record ProducerOptions(
     require("bufferBytes", bufferBytes, 1);
     if (deliveryTimeoutMs <= lingerMs) {
       throw new IllegalArgumentException(
-          "deliveryTimeoutMs is %d; it takes more than lingerMs (%d)"
+          "deliveryTimeoutMs is %d; it must be more than lingerMs (%d)"
               .formatted(deliveryTimeoutMs, lingerMs));
     }
   }
 
   private static void require(String name, long value, long least) {
     if (value < least) {
-      throw new IllegalArgumentException("%s is %d; it takes ≥ %d".formatted(name, value, least));
+      throw new IllegalArgumentException("%s is %d; it must be ≥ %d".formatted(name, value, least));
     }
   }
 

@@ -31,8 +31,8 @@ public final class QueenTransport implements AutoCloseable {
           || responseTimeoutMs < 1
           || idleConnectionsMax < 0) {
         throw new IllegalArgumentException(
-            "connectionsMax, connectTimeoutMs and responseTimeoutMs take ≥ 1, idleConnectionsMax ≥"
-                + " 0,"
+            "connectionsMax, connectTimeoutMs and responseTimeoutMs must be ≥ 1,"
+                + " idleConnectionsMax ≥ 0,"
                 + " got %d, %d, %d, %d"
                     .formatted(
                         connectionsMax, connectTimeoutMs, responseTimeoutMs, idleConnectionsMax));
@@ -79,7 +79,7 @@ public final class QueenTransport implements AutoCloseable {
   public QueenTransport(URI baseUrl, Options options, List<Certificate> trusted) {
     if (baseUrl.getHost() == null || !isHttp(baseUrl.getScheme())) {
       throw new IllegalArgumentException(
-          "'%s' is no base URL; it takes http://HOST:PORT".formatted(baseUrl));
+          "'%s' is not a base URL; it takes http://HOST:PORT".formatted(baseUrl));
     }
     this.options = Objects.requireNonNull(options, "options");
     exchange = new HttpExchange(baseUrl, options, List.copyOf(trusted));

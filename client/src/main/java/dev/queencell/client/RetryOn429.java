@@ -17,7 +17,8 @@ public record RetryOn429(int attemptsMax) {
 
   public RetryOn429 {
     if (attemptsMax < 1) {
-      throw new IllegalArgumentException("attemptsMax is %d; it takes ≥ 1".formatted(attemptsMax));
+      throw new IllegalArgumentException(
+          "attemptsMax is %d; it must be ≥ 1".formatted(attemptsMax));
     }
   }
 

@@ -62,7 +62,7 @@ final class Rows {
         readArray(0);
       }
     } catch (IndexOutOfBoundsException e) {
-      throw BadAnswer.of(request, "the text ends early");
+      throw BadAnswer.of(request, "unexpected end of the response");
     }
   }
 

@@ -88,7 +88,8 @@ public final class Timers {
    */
   public Schedule setSchedule(TimerOperation operation) {
     if (!operation.hasCron()) {
-      throw new IllegalArgumentException("the operation has no Cron; apply takes the others");
+      throw new IllegalArgumentException(
+          "the operation has no Cron; use apply for operations without one");
     }
     return documents.post(PATH, request(List.of(operation)), Schedules.class).results().getFirst();
   }

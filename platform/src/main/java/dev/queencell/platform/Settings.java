@@ -120,7 +120,7 @@ public final class Settings {
    */
   public void conclude() {
     for (var name : origin.namesBeside(read)) {
-      problems.add(name + " is no setting of this service");
+      problems.add(name + " is not a setting of this service");
     }
     if (!problems.isEmpty()) {
       var named = problems.stream().map(origin::withLines).toList();

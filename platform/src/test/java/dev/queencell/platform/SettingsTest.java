@@ -98,7 +98,7 @@ class SettingsTest {
         """
         bad settings:
           PORT is 'x'; it takes a whole number from 0 to 9 (conf/broker.local.env line 7)
-          INTERVALL is no setting of this service (conf/broker.local.env line 4)""",
+          INTERVALL is not a setting of this service (conf/broker.local.env line 4)""",
         refusal.getMessage());
   }
 

@@ -161,7 +161,7 @@ record ProxyConfig(
       return TrustedProxies.parse(settings.text(name, "127.0.0.0/8,::1"));
     } catch (IllegalArgumentException e) {
       settings.problem(
-          "%s: %s; it takes addresses and networks like 10.0.0.0/8, with commas between"
+          "%s: %s; it takes IP addresses and CIDR ranges like 10.0.0.0/8, separated by commas"
               .formatted(name, e.getMessage()));
       return TrustedProxies.parse("");
     }
@@ -192,8 +192,7 @@ record ProxyConfig(
       // Falls through to the one message for every unusable address.
     }
     settings.problem(
-        "QUEENCELL_STATE_URL is '%s'; it takes an address like http://127.0.0.1:6720"
-            .formatted(text));
+        "QUEENCELL_STATE_URL is '%s'; it takes a URL like http://127.0.0.1:6720".formatted(text));
     return null;
   }
 
@@ -205,12 +204,12 @@ record ProxyConfig(
         }) {
       if (settings.text(name, null) != null) {
         settings.problem(
-            name + " is set, but sessions are the tenant-state service's; set it there");
+            name + " is set, but the tenant-state service manages sessions; set it there");
       }
     }
     if (settings.flag("QUEEN_PROXY_DEV_INSECURE", false)) {
       settings.problem(
-          "QUEEN_PROXY_DEV_INSECURE is on, but this proxy lets nobody in without a key");
+          "QUEEN_PROXY_DEV_INSECURE is on, but this proxy always requires authentication");
     }
   }
 }

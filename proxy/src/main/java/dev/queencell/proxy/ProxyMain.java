@@ -154,7 +154,10 @@ public final class ProxyMain implements AutoCloseable {
     var reconciler =
         opened(new Reconciler(state, directory, inventory, cell, config.reconcileMs()));
     follow(follower, edge, reconciler, snapshot, early);
-    metrics.gauge("reconcile_rounds", "Rounds over changed inventories", reconciler::rounds);
+    metrics.gauge(
+        "reconcile_rounds",
+        "Reconciliation passes over changed cluster inventories",
+        reconciler::rounds);
     metrics.gauges(
         "quota_used_ratio",
         "The used share of a cluster's quota",
@@ -203,7 +206,7 @@ public final class ProxyMain implements AutoCloseable {
     metrics.statePurges(follower::purgeAgeSeconds);
     metrics.gauge(
         "change_feed_connected",
-        "1 while the tenant state's changes are followed",
+        "1 while the proxy follows the tenant-state service's change feed",
         () -> follower.isConnected() ? 1 : 0);
     if (tls != null) {
       metrics.gauge(
@@ -213,15 +216,20 @@ public final class ProxyMain implements AutoCloseable {
     }
     metrics.gauge(
         "state_failing",
-        "1 while the tenant state does not answer questions about clusters and keys",
+        "1 while the tenant-state service does not respond to lookups of clusters and API keys",
         () -> directory.isStateFailing() ? 1 : 0);
   }
 
   private SharedLimits share(StateClient state, int replicas, EdgeMetrics metrics) {
     var shared = opened(new SharedLimits(state, replicas));
-    metrics.gauge("shared_limit_calls", "Calls for reserves", shared::roundTrips);
     metrics.gauge(
-        "shared_limit_fallbacks", "Decisions without the tenant state", shared::fallbacks);
+        "shared_limit_calls",
+        "Requests to reserve tokens of shared rate limits",
+        shared::roundTrips);
+    metrics.gauge(
+        "shared_limit_fallbacks",
+        "Rate limit decisions made without the tenant-state service",
+        shared::fallbacks);
     return shared;
   }
 

@@ -35,7 +35,7 @@ record SpoolFolder(Path path, FileChannel lock, boolean isTemporary) implements 
       }
       lock.close();
       throw new IllegalStateException(
-          "another proxy uses the spool %s; each takes a QUEEN_PROXY_SPOOL_DIR of its own"
+          "another proxy uses the spool %s; each needs a QUEEN_PROXY_SPOOL_DIR of its own"
               .formatted(path));
     } catch (IOException e) {
       throw new IllegalStateException("no spool at %s: %s".formatted(wanted, e), e);
@@ -78,8 +78,8 @@ record SpoolFolder(Path path, FileChannel lock, boolean isTemporary) implements 
   private static Path temporary() throws IOException {
     var path = Files.createTempDirectory("queencell-proxy-");
     LOG.warn(
-        "QUEEN_PROXY_SPOOL_DIR is not set: usage that is not told yet is in {}, where the next"
-            + " start won't look",
+        "QUEEN_PROXY_SPOOL_DIR is not set: unreported usage is in {}, where the next start won't"
+            + " look",
         path);
     return path;
   }

@@ -131,7 +131,8 @@ class TlsIT extends EdgeFixture {
     issue(EC);
     openssl(EC, "key.pem");
     var refusal = assertThrows(IllegalStateException.class, this::start).getMessage();
-    assertTrue(refusal.endsWith("the key does not belong to the first certificate"), refusal);
+    assertTrue(
+        refusal.endsWith("the private key does not belong to the first certificate"), refusal);
   }
 
   @Test

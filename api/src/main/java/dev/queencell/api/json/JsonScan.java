@@ -195,7 +195,7 @@ public class JsonScan {
   /** Refuses anything but white space behind the document. */
   public void end() {
     if (grammar.space(at) < body.length) {
-      throw bad("there is more behind the JSON document at byte " + grammar.space(at));
+      throw bad("unexpected data after the JSON document at byte " + grammar.space(at));
     }
   }
 

@@ -72,7 +72,7 @@ public final class PlanHeaders {
           ? NO_LIMIT
           : (int) Math.min(NO_LIMIT, Long.parseUnsignedLong(value) & Long.MAX_VALUE);
     } catch (NumberFormatException e) {
-      throw HttpProblem.badRequest("invalid " + name + " header (must be a number from 0 on)");
+      throw HttpProblem.badRequest("invalid " + name + " header (must be a number of 0 or more)");
     }
   }
 }

@@ -119,7 +119,7 @@ final class Jwks implements AutoCloseable {
       tried = true;
       fetched = new Fetched(read(), true, now);
     } catch (IOException | JacksonException e) {
-      LOG.warn("can't read the keys at {}: {}", url, e.toString());
+      LOG.warn("can't read the JWKS at {}: {}", url, e.toString());
     } finally {
       fetching.unlock();
     }
@@ -151,7 +151,7 @@ final class Jwks implements AutoCloseable {
                       node.path("kid").stringValue(null), node.path("alg").stringValue(null), key))
           .orElse(null);
     } catch (GeneralSecurityException e) {
-      LOG.warn("a published key is left out: {}", e.getMessage());
+      LOG.warn("ignoring a key of the JWKS: {}", e.getMessage());
       return null;
     }
   }

@@ -50,7 +50,7 @@ final class KeyRing implements AutoCloseable {
       wanted = "JWT_SECRET";
     } else {
       usable = (Algorithms.isRsa(algorithm) ? rsa : ed25519) != null || published;
-      wanted = "JWT_PUBLIC_KEY (a PEM block PUBLIC KEY that fits) or JWT_JWKS_URL";
+      wanted = "JWT_PUBLIC_KEY (a PUBLIC KEY in PEM for that algorithm) or JWT_JWKS_URL";
     }
     if (!usable) {
       throw new IllegalStateException(

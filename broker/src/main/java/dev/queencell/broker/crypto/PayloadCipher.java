@@ -75,7 +75,8 @@ public final class PayloadCipher {
     for (var hex : Stream.concat(generalKeys.stream(), queueKeys.stream()).toList()) {
       if (hex.length() != KEY_CHARS || !hex.chars().allMatch(HexFormat::isHexDigit)) {
         throw new IllegalArgumentException(
-            "a key takes exactly 64 hexadecimal characters; this one is no such text of %d"
+            ("an encryption key must be exactly 64 hexadecimal characters; this one is invalid"
+                    + " and has %d")
                 .formatted(hex.length()));
       }
       keys.add(new SecretKeySpec(HexFormat.of().parseHex(hex), "AES"));

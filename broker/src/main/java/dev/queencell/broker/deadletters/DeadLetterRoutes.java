@@ -38,7 +38,7 @@ public record DeadLetterRoutes(
       "No dead-letter row for this address. Only dead letters can be deleted or retried; a live"
           + " message can't.";
   private static final String NO_ROW =
-      "No dead-letter row of this id. It was replayed, deleted or purged, or never was.";
+      "No dead-letter row has this id. It was replayed, deleted or purged, or never existed.";
   private static final String MAINTENANCE =
       "Push maintenance mode is on: nothing was changed. Try again when it is off.";
 

@@ -229,7 +229,7 @@ public record DeadLetters(WriterCalls calls) {
       QueueCaps caps) {
     if (row.group.equals(DeadLetterCommands.TIMER_GROUP)) {
       throw HttpProblem.badRequest(
-          "a timer that could not fire can't be replayed; schedule it anew");
+          "a timer that could not fire can't be replayed; schedule it again");
     }
     var queue = toQueue == null ? row.queue : toQueue;
     var partition = toPartition == null ? row.partition : toPartition;
@@ -323,7 +323,8 @@ public record DeadLetters(WriterCalls calls) {
             || text.indexOf('\0') >= 0
             || Utf8.encodedLength(text) < 0)) {
       throw HttpProblem.badRequest(
-          "signature must be a text of dlq-signatures: at most %d characters, without U+0000"
+          ("signature must be a value returned by dlq-signatures: at most %d characters, without"
+                  + " U+0000")
               .formatted(SIGNATURE_CHARS_MAX));
     }
     return text;

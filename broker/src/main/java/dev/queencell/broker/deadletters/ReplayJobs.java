@@ -74,7 +74,7 @@ record ReplayJobs(WriterCalls calls) {
       if (other.order().overlaps(job.order())) {
         throw new HttpProblem(
             409,
-            "job %s replays these dead letters already; wait for it or stop it"
+            "job %s is already replaying these dead letters; wait for it or stop it"
                 .formatted(other.id()),
             "replay_running");
       }
@@ -82,7 +82,7 @@ record ReplayJobs(WriterCalls calls) {
     if (running.size() >= RUNNING_MAX) {
       throw new HttpProblem(
           409,
-          "%d replay jobs are running, which is the most; wait for one or stop it"
+          "%d replay jobs are running, which is the limit; wait for one or stop it"
               .formatted(RUNNING_MAX),
           "too_many_replays");
     }

@@ -98,7 +98,7 @@ public final class ReplayRunner implements AutoCloseable {
       runs.forEach((id, run) -> step(term, id, run));
       return !runs.isEmpty();
     } catch (EngineUnavailableException e) {
-      LOG.debug("replay jobs wait: {}", e.getMessage());
+      LOG.debug("replay jobs are delayed: {}", e.getMessage());
       return false;
     }
   }

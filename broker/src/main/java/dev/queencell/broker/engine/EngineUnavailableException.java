@@ -67,7 +67,7 @@ public final class EngineUnavailableException extends RuntimeException {
   /** The work would store more, and the disk has no room for its tenant. */
   public static EngineUnavailableException diskFull() {
     return new EngineUnavailableException(
-        "the cell's disk is full; pops, acknowledgements and deletions go on",
+        "the cell's disk is full; pops, acknowledgements and deletions still work",
         null,
         Work.DISK_FULL);
   }

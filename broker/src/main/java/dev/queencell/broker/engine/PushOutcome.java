@@ -28,8 +28,8 @@ public record PushOutcome(Status status, UUID messageId, Slice transactionId, Fa
       new Failure(
           Cause.REFUSED,
           "memory_full",
-          "the cell's memory has no room for new queues, groups or partitions of this cluster;"
-              + " those that exist go on");
+          "the cell has no free memory for new queues, groups or partitions of this cluster;"
+              + " existing ones still work");
 
   /** What a failure means for the item. Decisions go by this, never by the text. */
   public enum Cause {

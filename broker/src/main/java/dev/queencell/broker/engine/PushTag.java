@@ -61,6 +61,8 @@ public record PushTag(long value, long namedAtMs, Object repeat) {
   /** The refusal of a repeat whose first try may have been stored; a further try would not help. */
   public static HttpProblem inDoubt() {
     return HttpProblem.unavailable(
-        "the first try may have been stored, and the broker can't tell", "in_doubt", Done.UNKNOWN);
+        "the first attempt may have been stored, and the broker can't tell",
+        "in_doubt",
+        Done.UNKNOWN);
   }
 }

@@ -95,7 +95,7 @@ public final class TenantLimits {
         return values[i];
       }
     }
-    throw new IllegalArgumentException("no proxy tells the broker " + limit.column());
+    throw new IllegalArgumentException("no proxy sends the broker " + limit.column());
   }
 
   /** A limit's value; {@link #UNLIMITED} also while no proxy has named it. */

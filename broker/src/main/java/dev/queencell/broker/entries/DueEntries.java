@@ -237,9 +237,9 @@ public final class DueEntries implements AutoCloseable {
 
   private void logFailure(RuntimeException failure) {
     if (failure instanceof EngineUnavailableException) {
-      LOG.debug("due entries of the kind {} wait: {}", kind.word(), failure.getMessage());
+      LOG.debug("due entries of the kind {} are delayed: {}", kind.word(), failure.getMessage());
     } else {
-      LOG.warn("due entries of the kind {} are held up", kind.word(), failure);
+      LOG.warn("due entries of the kind {} are stalled", kind.word(), failure);
     }
   }
 

@@ -268,7 +268,10 @@ public final class EntryStore {
       DoubleSupplier count = () -> sum(null, kind).entries();
       DoubleSupplier bytes = () -> sum(null, kind).bytes();
       meters.gauge(
-          "queencell.entries", "Keys, pending timers, queries and state of streams", count, tags);
+          "queencell.entries",
+          "Key-value pairs, pending timers, stream queries and stream state",
+          count,
+          tags);
       meters.gauge("queencell.entries.bytes", "Stored bytes of the entries", bytes, tags);
     }
     meters.gauge("queencell.entry.cache.bytes", "Entries in memory", this::cacheBytes);

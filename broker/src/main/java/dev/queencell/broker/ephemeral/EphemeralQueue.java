@@ -115,7 +115,7 @@ final class EphemeralQueue {
         && (options.dropsOldest() ? isOver(1, sizes.getMax()) : isOver(length, bytes))) {
       throw new HttpProblem(
           429,
-          "the queue takes at most %d messages and %d bytes"
+          "the queue holds at most %d messages and %d bytes"
               .formatted(options.maxLength(), options.maxBytes()),
           "queue_full",
           1);

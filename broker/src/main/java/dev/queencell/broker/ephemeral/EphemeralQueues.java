@@ -111,7 +111,7 @@ final class EphemeralQueues {
     if (bytes > 0 && bytesOf(id) + bytes > tenantBytesMax) {
       throw new HttpProblem(
           403,
-          "the ephemeral queues of a tenant take at most %d bytes of memory"
+          "the ephemeral queues of a tenant may use at most %d bytes of memory"
               .formatted(tenantBytesMax),
           "ephemeral_quota_exceeded");
     }

@@ -53,7 +53,7 @@ public final class EphemeralRoutes implements AutoCloseable {
     this.maintenance = maintenance;
     long startNanos = System.nanoTime();
     var shares = calls.shares();
-    pops = new TenantShares(shares.budget(Part.EPHEMERAL_WAITS), "too many pops are under way");
+    pops = new TenantShares(shares.budget(Part.EPHEMERAL_WAITS), "too many pops are in flight");
     long wholeBytes = Math.min(Options.BYTES_MAX, shares.heap.wholeBytes(Part.EPHEMERAL));
     long tenantBytesMax = config.tenancyHeader() ? wholeBytes / 4 : Long.MAX_VALUE;
     queues =
@@ -115,7 +115,8 @@ public final class EphemeralRoutes implements AutoCloseable {
 
   private JsonOut pop(ApiRequest request) {
     if (request.ctx.req().getMethod().equals("HEAD")) {
-      throw new HttpProblem(405, "a pop takes messages, which HEAD can't", "method_not_allowed");
+      throw new HttpProblem(
+          405, "HEAD is not allowed, since a pop consumes messages", "method_not_allowed");
     }
     var tenant = request.tenant();
     var term = declarations.serving();

@@ -76,7 +76,7 @@ record Options(
       if (!names.contains(name)) {
         throw sent.wrong(
             Utf8.storable(name, Limits.NAME_BYTES_MAX),
-            "is no option; there are " + String.join(", ", names));
+            "is not an option; the options are " + String.join(", ", names));
       }
     }
   }

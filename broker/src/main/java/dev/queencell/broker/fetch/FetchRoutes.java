@@ -52,9 +52,9 @@ public final class FetchRoutes {
     this.cipher = cipher;
     this.changed = new ChangedPartitions(new LogCalls(calls));
     waits = new TenantShares(calls.shares().budget(Part.FETCH_WAITS), "too many waiting fetches");
-    requests = meters.adder("queencell.fetch.requests", "Fetches answered");
+    requests = meters.adder("queencell.fetch.requests", "Fetches served");
     records = meters.adder("queencell.fetch.records", "Records fetched");
-    meters.gauge("queencell.fetch.waiting", "Fetches that wait now", waiting::sum);
+    meters.gauge("queencell.fetch.waiting", "Fetches waiting in a long poll", waiting::sum);
     meters.budget("fetch_wait_bytes", waits::use);
   }
 

@@ -71,9 +71,11 @@ public final class BacklogSeries {
     var groups = measured.stream().filter(sample -> sample.group() != null).toList();
     series.gauge("queencell_group_backlog_messages", "Messages that a group has not completed");
     show(series, measured, Backlog::messages);
-    series.gauge("queencell_group_oldest_age_seconds", "How long the oldest of them has been due");
+    series.gauge(
+        "queencell_group_oldest_age_seconds", "How long a group's oldest message has been due");
     show(series, groups.stream().filter(Backlog::hasAge).toList(), one -> one.group().lagSeconds());
-    series.gauge("queencell_group_idle_seconds", "Since a consumer waited, popped or acknowledged");
+    series.gauge(
+        "queencell_group_idle_seconds", "Time since a consumer last polled or acknowledged");
     show(series, groups, sample -> sample.group().idleSeconds(watchedSince));
     boolean cellPaused = maintenance.popPaused();
     series.gauge("queencell_group_paused", "1 while the pops of the queue or the cell are paused");

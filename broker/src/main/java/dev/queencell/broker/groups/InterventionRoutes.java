@@ -25,7 +25,8 @@ public record InterventionRoutes(GroupCalls groups) {
     var offset = request.json().path("offset");
     if (!offset.isIntegralNumber() || !offset.canConvertToLong() || offset.longValue() < 0) {
       throw HttpProblem.badRequest(
-          "bad body: offset takes the offset of the first message that the group has not completed");
+          "bad body: offset must be the offset of the first message that the group has not"
+              + " completed");
     }
     var outcome = groups.deadLetter(cursor, offset.longValue(), CAUSE);
     return answer(cursor, outcome).put("offset", offset.longValue());
@@ -36,7 +37,8 @@ public record InterventionRoutes(GroupCalls groups) {
     var text = ApiRequest.text(request.json(), "leaseId");
     var leaseId = text == null ? null : Uuids.parse(text);
     if (text != null && leaseId == null) {
-      throw HttpProblem.badRequest("bad body: leaseId takes a UUID, the workerId of the partition");
+      throw HttpProblem.badRequest(
+          "bad body: leaseId must be a UUID, the workerId of the partition");
     }
     return answer(cursor, groups.endLease(cursor, leaseId));
   }
@@ -66,7 +68,8 @@ public record InterventionRoutes(GroupCalls groups) {
       case OVER_QUOTA ->
           throw new HttpProblem(
               403,
-              "the cluster keeps far more than max_retained_bytes allows; delete dead letters or messages",
+              "the cluster stores far more than max_retained_bytes allows; delete dead letters"
+                  + " or messages",
               "storage_quota_exceeded");
     };
   }

@@ -165,7 +165,7 @@ public record ApiRoutes(
         request.ctx.res().getOutputStream().write(piece.body, 0, piece.length);
       }
     } catch (IOException | HttpProblem | EngineUnavailableException e) {
-      LOG.debug("a page was cut: {}", e.toString());
+      LOG.debug("a page of a list was truncated: {}", e.toString());
       HttpServer.cut(request.ctx);
     } catch (RuntimeException | Error e) {
       HttpServer.cut(request.ctx);

@@ -121,7 +121,7 @@ public final class BodyBudget {
   private static byte[] readExactly(InputStream body, int length) throws IOException {
     var bytes = new byte[length];
     if (length > 0 && body.readNBytes(bytes, 0, length) < length) {
-      throw BodyScan.bad("the connection ended inside it");
+      throw BodyScan.bad("the connection closed before the body was complete");
     }
     return bytes;
   }

@@ -78,7 +78,8 @@ public record BrowserGate(String corsOrigin, Set<String> hosts, boolean checksTo
     boolean followsLink = browser.isNavigation() && method.equals("GET") && !pops;
     if (!followsLink && browser.isForeign(pops)) {
       throw forbidden(
-          "a page of another origin asked for this (%s); QUEENCELL_CORS_ORIGIN allows an origin"
+          ("a page of another origin sent this request (%s); QUEENCELL_CORS_ORIGIN allows an"
+                  + " origin")
               .formatted(browser.cause()));
     }
     if (!checksTokens && !browser.isSecureAndForwarded() && !isKnown(ctx.header("Host"))) {

@@ -103,7 +103,7 @@ public final class Fields {
   /** Refuses a body that {@link #namesTenant}. */
   public Fields withoutTenant() {
     if (namesTenant()) {
-      throw wrong("tenant", "comes from the request's identity");
+      throw wrong("tenant", "can't be set in the body; it comes from the request's identity");
     }
     return this;
   }
@@ -232,7 +232,7 @@ public final class Fields {
       return absent;
     }
     if (number.signum() < 0 || number.stripTrailingZeros().scale() > 0) {
-      throw wrong(name, "must be a whole number from 0");
+      throw wrong(name, "must be a whole number of 0 or more");
     }
     return Math.max(min, number.min(BigDecimal.valueOf(max)).longValue());
   }

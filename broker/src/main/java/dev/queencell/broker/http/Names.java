@@ -96,6 +96,7 @@ public final class Names {
   }
 
   private static String dots(String name, int from, int to) {
-    return "has the part '%s', which has no place in a path".formatted(name.substring(from, to));
+    return "has the segment '%s', which is not allowed in a URL path"
+        .formatted(name.substring(from, to));
   }
 }

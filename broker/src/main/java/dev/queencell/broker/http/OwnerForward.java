@@ -220,7 +220,7 @@ public record OwnerForward(
       if (route.acksAndPops()) {
         // An empty answer would pass for a confirmation of the acknowledgements.
         var done = isAsked ? Done.UNKNOWN : Done.NO;
-        throw HttpProblem.unavailable("the owner has not answered", "standby", done);
+        throw HttpProblem.unavailable("the active broker did not respond", "standby", done);
       }
       if (route.is(Operation.EPHEMERAL_POP)) {
         var empty = Json.object().put("queue", Query.of(ctx).text("queue"));
@@ -258,7 +258,8 @@ public record OwnerForward(
       } catch (ExecutionException e) {
         inDoubt |= mayHaveArrived(e.getCause());
         if (inDoubt && !isGone && !route.repeat().isIdempotent(body.bytes())) {
-          throw HttpProblem.unavailable("the owner went away", "standby", Done.UNKNOWN);
+          throw HttpProblem.unavailable(
+              "the connection to the active broker was lost", "standby", Done.UNKNOWN);
         }
         return null;
       } catch (InterruptedException e) {

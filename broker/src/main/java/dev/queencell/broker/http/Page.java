@@ -20,7 +20,7 @@ public record Page(int limit, int offset) {
     int offset = query.integer("offset", 0);
     if (limit < 0 || offset < 0 || offset > OFFSET_MAX) {
       throw HttpProblem.badRequest(
-          "bad query: limit and offset take 0 or more, offset at most " + OFFSET_MAX);
+          "bad query: limit and offset must be 0 or more, offset at most " + OFFSET_MAX);
     }
     return new Page(Math.min(limit, LIMIT_MAX), offset);
   }

@@ -151,7 +151,7 @@ public final class Query {
     }
     var decoded = bytes.toByteArray();
     if (Utf8.firstInvalid(decoded) >= 0) {
-      throw HttpProblem.badRequest("bad query: '%s' is no UTF-8 text".formatted(encoded));
+      throw HttpProblem.badRequest("bad query: '%s' is not valid UTF-8".formatted(encoded));
     }
     return new String(decoded, StandardCharsets.UTF_8);
   }

@@ -44,7 +44,8 @@ public record Refusals(Engine engine, OwnerForward forward, HttpCounters counter
       HttpServer.write(problem, ctx);
     } catch (IOException failure) {
       // What was announced has not been written: the server ends the connection.
-      LOG.debug("client or owner left in the middle of an answer: {}", failure.toString());
+      LOG.debug(
+          "the client or the active broker disconnected during a response: {}", failure.toString());
     }
   }
 

@@ -256,7 +256,7 @@ public final class JsonOut {
 
   private void grow(long needed) {
     if (needed > CAPACITY_MAX) {
-      throw new IllegalStateException("an answer of more than " + CAPACITY_MAX + " bytes");
+      throw new IllegalStateException("a response of more than " + CAPACITY_MAX + " bytes");
     }
     buffer = Arrays.copyOf(buffer, (int) Math.min(CAPACITY_MAX, Math.max(needed, size * 2L)));
   }

@@ -121,7 +121,7 @@ public final class KvBatch implements TransactionParticipant, AutoCloseable {
             .map(i -> entries[i].value().length)
             .sum();
     return bytes > EntryPage.BYTES_MAX
-        ? Refusal.tooLarge("the answer", bytes, (int) EntryPage.BYTES_MAX)
+        ? Refusal.tooLarge("the response", bytes, (int) EntryPage.BYTES_MAX)
         : share.growTo(pageBytesMax + bytes).map(Refusal::new).orElse(null);
   }
 

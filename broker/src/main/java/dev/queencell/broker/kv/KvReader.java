@@ -70,7 +70,7 @@ final class KvReader {
       case "incr" -> {
         if (fields.raw("expect") != null) {
           throw Refusal.wrong(
-              fields, "kv_bad_expect", "expect", "has no place in incr; use min and max");
+              fields, "kv_bad_expect", "expect", "is not allowed in incr; use min and max");
         }
         yield new Incr(
             key(fields),
@@ -85,7 +85,7 @@ final class KvReader {
               fields,
               "kv_unknown_op",
               "op",
-              "is '%s'; it is get, getMany, getPrefix, put, putIfAbsent, delete, incr or check"
+              "is '%s'; expected get, getMany, getPrefix, put, putIfAbsent, delete, incr or check"
                   .formatted(op));
     };
   }
@@ -93,7 +93,10 @@ final class KvReader {
   static void refuseTenant(Fields fields) {
     if (fields.namesTenant()) {
       throw Refusal.wrong(
-          fields, "kv_tenant_not_an_input", "tenant", "comes from the request's identity");
+          fields,
+          "kv_tenant_not_an_input",
+          "tenant",
+          "can't be set in the body; it comes from the request's identity");
     }
   }
 
@@ -139,7 +142,7 @@ final class KvReader {
     }
     var key = address(fields, "ns", text);
     if (!named.add(key)) {
-      throw fields.wrong("key", "is named a second time; a call names a key once");
+      throw fields.wrong("key", "appears twice; a request may use each key only once");
     }
     count(1);
     return key;
@@ -149,7 +152,7 @@ final class KvReader {
     keyCount += keys;
     int keysMax = inTransaction ? RIDER_KEYS_MAX : KEYS_MAX;
     if (keyCount > keysMax) {
-      throw HttpProblem.badRequest("the call names more than " + keysMax + " keys");
+      throw HttpProblem.badRequest("the request has more than " + keysMax + " keys");
     }
   }
 

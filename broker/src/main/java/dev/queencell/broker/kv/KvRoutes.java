@@ -91,7 +91,7 @@ public final class KvRoutes {
     var fields = request.fields();
     for (var name : IN_PATH) {
       if (fields.raw(name) != null) {
-        throw fields.wrong(name, "comes from method and path, and has no place in the body");
+        throw fields.wrong(name, "comes from method and path, and is not allowed in the body");
       }
     }
     fields.with("op", op).with("ns", request.path("ns")).with("key", request.path("key"));

@@ -51,11 +51,11 @@ final class LockBatch implements TransactionParticipant {
     this.tenant = tenant;
     this.operations = asked.stream().map(LockOperation::read).toList();
     if (operations.stream().map(LockOperation::name).distinct().count() < operations.size()) {
-      throw HttpProblem.badRequest("a call names a lock once");
+      throw HttpProblem.badRequest("a request may use each lock only once");
     }
     if (operations.stream().mapToInt(one -> one.slots().size()).sum() > LockOperation.SLOTS_MAX) {
       throw HttpProblem.badRequest(
-          "the call names more than " + LockOperation.SLOTS_MAX + " permits");
+          "the request asks for more than " + LockOperation.SLOTS_MAX + " permits");
     }
   }
 

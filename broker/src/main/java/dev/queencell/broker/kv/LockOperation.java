@@ -31,7 +31,8 @@ record LockOperation(
     var op = fields.text("op", NAME_BYTES_MAX);
     var name = text(fields, "name");
     if (name.contains("#")) {
-      throw fields.wrong("name", "holds '#', which stands between a name and its slot");
+      throw fields.wrong(
+          "name", "contains '#', which is reserved to separate a lock's name from its slot");
     }
     var owner = fields.has("owner") ? text(fields, "owner") : null;
     var slot = List.of(fields.has("slot") ? (int) whole(fields, "slot", 0, SLOTS_MAX - 1) : 0);

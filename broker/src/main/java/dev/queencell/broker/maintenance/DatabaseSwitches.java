@@ -26,7 +26,7 @@ public final class DatabaseSwitches implements Switches {
     if (!hasTable) {
       hasTable = session.call(tx -> tx.list("has_switches", row -> row.getBoolean(1))).getFirst();
       if (!hasTable) {
-        throw new SQLException("the migrations have not made queen.maintenance yet");
+        throw new SQLException("the migrations have not created queen.maintenance yet");
       }
     }
     var enabled = session.call(tx -> tx.list("read_switches", row -> row.getString(1)));

@@ -33,7 +33,9 @@ public final class Maintenance implements AutoCloseable {
   /** Starts to follow the switches. */
   public Maintenance(Switches switches) {
     this.switches = switches;
-    var _ = reader.whileBusy("read the switches", FIRST_READ_MS, REREAD_MS, () -> !refresh());
+    var _ =
+        reader.whileBusy(
+            "read the maintenance switches", FIRST_READ_MS, REREAD_MS, () -> !refresh());
   }
 
   /** Reads the switches now, or keeps the last state; returns whether any state is known. */
@@ -42,7 +44,7 @@ public final class Maintenance implements AutoCloseable {
     try {
       become(switches.read());
     } catch (SQLException e) {
-      LOG.debug("the switches can't be read now: {}", e.getMessage());
+      LOG.debug("the maintenance switches can't be read now: {}", e.getMessage());
     }
     return known();
   }
@@ -103,10 +105,10 @@ public final class Maintenance implements AutoCloseable {
       switches.write(kind, enabled);
       become(switches.read());
     } catch (SQLException e) {
-      LOG.warn("a switch can't be stored: {}", e.getMessage());
+      LOG.warn("a maintenance switch can't be stored: {}", e.getMessage());
       throw new HttpProblem(
           503,
-          "the switch can't be stored: the database does not answer",
+          "the maintenance switch can't be stored: the database does not respond",
           "database_unavailable",
           1);
     }

@@ -78,10 +78,10 @@ final class AckAndPop {
   private void check(List<AckItem> items) {
     query.checkNames();
     if (query.request().autoAck()) {
-      throw HttpProblem.badRequest("bad query: a pop with acknowledgments takes no autoAck");
+      throw HttpProblem.badRequest("bad query: a pop with acknowledgments can't use autoAck");
     }
     if (items.isEmpty()) {
-      throw BodyScan.bad("acknowledgments is empty; a pop without any is a GET");
+      throw BodyScan.bad("acknowledgments is empty; use GET to pop without acknowledging");
     }
     for (int i = 0; i < items.size(); i++) {
       var leaseId = items.get(i).leaseId();

@@ -98,7 +98,8 @@ public record MessageRoutes(
   /** Refuses HEAD with 405: it would lease messages without delivering them. */
   private static void refuseHead(Context ctx) {
     ctx.res().setHeader("Allow", "GET");
-    throw new HttpProblem(405, "a pop takes messages, which HEAD can't", "method_not_allowed");
+    throw new HttpProblem(
+        405, "HEAD is not allowed, since a pop consumes messages", "method_not_allowed");
   }
 
   @Override

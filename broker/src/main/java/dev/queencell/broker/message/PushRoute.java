@@ -115,7 +115,7 @@ public record PushRoute(Engine engine, Pushes pushes) {
       throw PushTag.inDoubt();
     }
     if (!pushes.awaitReplay(tenant, items)) {
-      throw HttpProblem.unavailable("the first try may be in the spool", "loading", UNKNOWN);
+      throw HttpProblem.unavailable("the first attempt may be in the spool", "loading", UNKNOWN);
     }
     var stored = engine.findStored(tenant, uncovered);
     var earlier = earlierOutcomes(items, stored);

@@ -135,8 +135,8 @@ record TransactionBody(
       return switch (type) {
         case "push" -> nested ? readNested() : List.of(counted(reader.transactionPush()));
         case "ack" -> List.of(counted(reader.ack()));
-        case null -> throw reader.wrong("type", "is missing; it is push or ack");
-        default -> throw reader.wrong("type", "is '%s'; it is push or ack".formatted(type));
+        case null -> throw reader.wrong("type", "is missing; expected push or ack");
+        default -> throw reader.wrong("type", "is '%s'; expected push or ack".formatted(type));
       };
     }
 

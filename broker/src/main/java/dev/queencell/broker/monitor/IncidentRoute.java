@@ -31,7 +31,7 @@ public record IncidentRoute(
   private Document scan(ApiRequest request) {
     if (maintenance.popPaused()) {
       throw new HttpProblem(
-          503, "the cell's pops are paused, so every group stands still", "unavailable");
+          503, "the cell's pops are paused, so every group is stalled", "unavailable");
     }
     var tenant = request.tenant();
     int seconds = request.query().integer("afterSeconds", THRESHOLD_SECONDS_DEFAULT);

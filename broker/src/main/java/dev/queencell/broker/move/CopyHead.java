@@ -42,7 +42,7 @@ record CopyHead(
       return Arrays.stream(values())
           .filter(part -> name == null ? part == WHOLE : part.word().equals(name))
           .findAny()
-          .orElseThrow(() -> HttpProblem.badRequest("part is ahead, rest, history or whole"));
+          .orElseThrow(() -> HttpProblem.badRequest("part must be ahead, rest, history or whole"));
     }
 
     String word() {
@@ -68,7 +68,7 @@ record CopyHead(
         return NONE;
       }
       if (!text.matches("[0-9]{1,18}(-[0-9]{1,18}){2}")) {
-        throw HttpProblem.badRequest("after takes the mark that an import has answered");
+        throw HttpProblem.badRequest("after must be the mark that an import returned");
       }
       var numbers = Arrays.stream(text.split("-")).mapToLong(Long::parseLong).toArray();
       return new Mark(numbers[0], numbers[1], numbers[2]);

@@ -76,7 +76,7 @@ public final class MoveRoutes {
     // An export that hangs must not keep its tenant shut out.
     boolean changes = !step.equals("export");
     if (changes && !busy.add(tenant)) {
-      throw new HttpProblem(503, "another step for this cluster is under way", "moving", 1);
+      throw new HttpProblem(503, "another step for this cluster is in progress", "moving", 1);
     }
     try {
       take(ctx, step, tenant, Long.parseLong(id));
@@ -138,7 +138,10 @@ public final class MoveRoutes {
   private static long sinceMicros(Context ctx) {
     var since = Objects.requireNonNullElse(ctx.queryParam("since"), "0");
     return Numbers.parse(since, 0, Long.MAX_VALUE)
-        .orElseThrow(() -> HttpProblem.badRequest("since takes the clockMicros of a description"));
+        .orElseThrow(
+            () ->
+                HttpProblem.badRequest(
+                    "since must be the clockMicros from a cluster's description"));
   }
 
   private void requireFit(ObjectNode source, Move move) throws SQLException {

@@ -37,7 +37,8 @@ record MovedTable(TenantTable stored) {
     for (var table : tables) {
       if (table.owner() == Owner.UNKNOWN) {
         throw refusal(
-            "a move can't tell whose rows the table queen.%s holds".formatted(table.name()));
+            "a move can't determine which tenant owns the rows of queen.%s"
+                .formatted(table.name()));
       }
     }
     return tables.stream().filter(table -> !table.isDerived()).map(MovedTable::new).toList();

@@ -124,7 +124,7 @@ public final class DiskWatch implements AutoCloseable {
         return Optional.of(disk.usage.measured(new QueueCalls(engine.calls()).storedBytes()));
       }
     } catch (EngineUnavailableException | IllegalStateException e) {
-      LOG.debug("the tenants' bytes can't be read now: {}", e.getMessage());
+      LOG.debug("the tenants' storage usage can't be read now: {}", e.getMessage());
     }
     return Optional.empty();
   }
@@ -143,7 +143,7 @@ public final class DiskWatch implements AutoCloseable {
     if (marks != marksTold) {
       marksTold = marks;
       switch (marks) {
-        case 0 -> LOG.info("the database's disk has room again");
+        case 0 -> LOG.info("the database's disk has free space again");
         case 1 -> LOG.warn("the database's disk is nearly full: the largest tenants can't grow");
         default -> LOG.warn("the database's disk is full: no tenant can grow");
       }

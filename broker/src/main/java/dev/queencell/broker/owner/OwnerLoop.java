@@ -81,7 +81,7 @@ final class OwnerLoop implements Runnable {
         } catch (SQLException | RuntimeException e) {
           terms.become(Role.LOADING, null, null);
           roundTripEnded(false);
-          LOG.warn("can't own the database now: {}", e.getMessage());
+          LOG.warn("can't take ownership of the database now: {}", e.getMessage());
           LOG.debug("cause", e);
           database.primary().cutSessions();
           runner.refuseOverdue();

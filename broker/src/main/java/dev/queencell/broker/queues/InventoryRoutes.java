@@ -97,7 +97,7 @@ public final class InventoryRoutes {
   private static List<UUID> tenants(Fields body, String name) {
     var tenants = body.texts(name, TENANTS_MAX, UUID_BYTES).stream().map(Uuids::parse).toList();
     if (tenants.contains(null)) {
-      throw body.wrong(name, "takes a list of UUIDs");
+      throw body.wrong(name, "must be a list of UUIDs");
     }
     return tenants;
   }

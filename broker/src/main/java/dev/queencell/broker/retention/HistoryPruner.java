@@ -44,7 +44,7 @@ final class HistoryPruner {
     try (var session = database.open("history", Ageing.SILENCE_SECONDS)) {
       Ageing.run(session, HistoryTiers.ALL, now, ms -> Interrupts.await(() -> !term.awaitEnd(ms)));
     } catch (SQLException e) {
-      LOG.info("history is pruned later: {}", e.getMessage());
+      LOG.info("can't prune the history, will retry: {}", e.getMessage());
     }
   }
 }

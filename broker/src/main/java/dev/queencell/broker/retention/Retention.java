@@ -151,7 +151,7 @@ public final class Retention implements Runnable {
         disk.notice(failure);
       }
       if (!term.isOver()) {
-        LOG.warn("retention is held up: {}", e.getMessage());
+        LOG.warn("retention is stalled: {}", e.getMessage());
         LOG.debug("cause", e);
       }
       return false;

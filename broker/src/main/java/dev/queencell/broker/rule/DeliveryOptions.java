@@ -91,6 +91,6 @@ public final class DeliveryOptions {
   }
 
   private static String refusal(String what, QueueOptions options, String why) {
-    return "%s can't go with delivery \"%s\": %s".formatted(what, options.delivery(), why);
+    return "%s can't be combined with delivery \"%s\": %s".formatted(what, options.delivery(), why);
   }
 }

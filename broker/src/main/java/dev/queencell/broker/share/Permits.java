@@ -87,7 +87,7 @@ public final class Permits {
    */
   public Permit take(UUID tenant, long waitMsMax) {
     return await(tenant, waitMsMax)
-        .orElseThrow(() -> new HttpProblem(429, "too many reads are under way", "rate_limited", 1));
+        .orElseThrow(() -> new HttpProblem(429, "too many reads are in flight", "rate_limited", 1));
   }
 
   /** Waits for a turn; empty when none comes in time, or after an interrupt. */

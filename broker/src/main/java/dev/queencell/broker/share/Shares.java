@@ -48,7 +48,8 @@ public final class Shares {
     sessions = new Permits(READ_SESSIONS, READ_SESSIONS - 1, pace);
     listings = new Permits(LISTINGS, LISTINGS_OF_ONE, pace);
     answers =
-        new TenantShares(budget(Part.ANSWERS, answerBytes), "too many large answers are under way");
+        new TenantShares(
+            budget(Part.ANSWERS, answerBytes), "too many large responses are in flight");
   }
 
   /** Tells the present size of a part of the heap. */

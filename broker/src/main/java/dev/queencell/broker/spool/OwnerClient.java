@@ -67,12 +67,12 @@ public final class OwnerClient implements AutoCloseable {
     var bytes = ByteBuffer.wrap(body);
     while (bytes.hasRemaining()) {
       if (bytes.remaining() < SpoolRecord.HEADER_BYTES) {
-        throw new IllegalArgumentException("a record is cut off");
+        throw new IllegalArgumentException("a record is truncated");
       }
       int length = bytes.getInt();
       int checksum = bytes.getInt();
       if (length < 0 || length > bytes.remaining()) {
-        throw new IllegalArgumentException("a record is cut off");
+        throw new IllegalArgumentException("a record is truncated");
       }
       var record = new byte[length];
       bytes.get(record);
@@ -99,17 +99,18 @@ public final class OwnerClient implements AutoCloseable {
     try {
       var response = client.fetch(request, Integer.MAX_VALUE);
       if (response.statusCode() == 401 || response.statusCode() == 403) {
-        LOG.warn("the owner takes no spooled messages without a token of an administrator");
+        LOG.warn("the active broker accepts spooled messages only with an administrator's token");
       }
       if (response.statusCode() != 201) {
         if (Json.readObjectOrEmpty(response.body()).path("code").asString("").equals("moved")) {
           throw EngineUnavailableException.moving(true);
         }
-        throw new EngineUnavailableException("the owner answers " + response.statusCode(), null);
+        throw new EngineUnavailableException(
+            "the active broker returned " + response.statusCode(), null);
       }
       return outcomes(items, Json.mapper().readTree(response.body()));
     } catch (IOException | JacksonException e) {
-      throw new EngineUnavailableException("the owner can't be reached: " + e, null);
+      throw new EngineUnavailableException("the active broker can't be reached: " + e, null);
     } finally {
       pushes.release();
     }

@@ -158,7 +158,7 @@ public final class Pushes implements AutoCloseable {
         Answers.await(
             engine.startCapCheck(tenant, all, caps),
             CAP_CHECK_NANOS_MAX,
-            () -> new EngineUnavailableException("the database does not answer", null));
+            () -> new EngineUnavailableException("the database does not respond", null));
       }
     } catch (EngineUnavailableException e) {
       // Without the database, only the spooled names can be counted.

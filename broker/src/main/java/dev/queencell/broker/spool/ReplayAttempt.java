@@ -111,7 +111,7 @@ final class ReplayAttempt {
       rejection = "the tenant has left this cell";
       givenUp.addAll(entries);
     } else {
-      LOG.debug("spooled messages of tenant {} wait: {}", tenant, why.getMessage());
+      LOG.debug("spooled messages of tenant {} are delayed: {}", tenant, why.getMessage());
       isDiskFull = why.isForDisk();
       entries.forEach(this::retry);
     }
@@ -139,7 +139,7 @@ final class ReplayAttempt {
           "{} spooled messages of tenant {} are moved to failed/: {}",
           givenUp.size(),
           tenant,
-          rejection == null ? "they can't be decoded with the loaded keys" : rejection);
+          rejection == null ? "they can't be decoded with the loaded encryption keys" : rejection);
     } catch (IOException e) {
       LOG.error("can't write to the spool's failed/: {}", e.toString());
       remaining.addAll(givenUp);

@@ -291,7 +291,7 @@ public final class Spool implements AutoCloseable {
         deferred) {
       shared.close();
     } catch (IOException e) {
-      LOG.warn("the spool closes badly: {}", e.toString());
+      LOG.warn("can't close the spool: {}", e.toString());
     }
   }
 }

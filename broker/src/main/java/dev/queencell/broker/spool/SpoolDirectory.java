@@ -61,9 +61,10 @@ final class SpoolDirectory implements AutoCloseable {
     if (file.tornBytes() > 0) {
       // Intact records after a damaged one may have been acknowledged.
       if (last && SpoolFile.salvage(file.path, file.durableBytes(), _ -> {}) == 0) {
-        LOG.warn("cuts {} torn bytes off {}", file.tornBytes(), file.path);
+        LOG.warn("truncating {} bytes of an incomplete write from {}", file.tornBytes(), file.path);
       } else {
-        LOG.error("{} is spoiled in its last {} bytes: kept aside", file.path, file.tornBytes());
+        LOG.error(
+            "{} is corrupt in its last {} bytes, which are set aside", file.path, file.tornBytes());
         failed.keepEnd(file.path, file.durableBytes());
       }
       file.cutTorn();

@@ -64,7 +64,7 @@ final class SpoolFile {
         && file.readFully(magic, 0)
         && !Arrays.equals(magic.array(), MAGIC)) {
       channel.close();
-      throw new IOException(path + " is no spool file of this version");
+      throw new IOException(path + " is not a spool file of this version");
     }
     file.replayedBytes = Math.max(MAGIC.length, file.readMark());
     file.durableBytes = Math.min(file.count(into), channel.size());

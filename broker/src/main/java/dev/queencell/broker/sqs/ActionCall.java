@@ -190,7 +190,8 @@ final class ActionCall {
           case EngineUnavailableException e -> SqsError.SERVICE_UNAVAILABLE.because(e.getMessage());
           default -> {
             LOG.error("the SQS action {} failed", action, failure);
-            yield SqsError.INTERNAL_FAILURE.because("The broker has failed, and logged the cause.");
+            yield SqsError.INTERNAL_FAILURE.because(
+                "Internal error; the broker's log has the cause.");
           }
         };
     refusal.headers(protocol, requestId, exchange::answerHeader);

@@ -49,7 +49,8 @@ public final class Actions implements AutoCloseable {
     boolean namesNoQueue =
         call.action == SqsAction.CREATE_QUEUE || call.action == SqsAction.LIST_QUEUES;
     if (namesNoQueue && call.isAtQueue() && call.protocol == SqsProtocol.QUERY) {
-      throw INVALID_ACTION.because(call.action.wireName() + " is called at /, not at a queue.");
+      throw INVALID_ACTION.because(
+          call.action.wireName() + " must be sent to /, not to a queue's URL.");
     }
     switch (call.action) {
       case SEND_MESSAGE, SEND_MESSAGE_BATCH ->
@@ -75,7 +76,7 @@ public final class Actions implements AutoCloseable {
       case CANCEL_MESSAGE_MOVE_TASK -> call.answer(moves.cancel(call, parameters));
       case ADD_PERMISSION, REMOVE_PERMISSION ->
           throw UNSUPPORTED_OPERATION.because(
-              call.action.wireName() + " is not supported: the scopes of a key grant access.");
+              call.action.wireName() + " is not supported: the scopes of an API key grant access.");
     }
   }
 

@@ -73,7 +73,7 @@ final class Batch<T> {
       var id = Objects.requireNonNullElse(entry.text("Id"), "");
       if (!Texts.isWord(id, ID_CHARS_MAX)) {
         throw INVALID_BATCH_ENTRY_ID.because(
-            "The Id of an entry has 1 to 80 letters, digits, '-' and '_', unlike %s."
+            "The Id of an entry must have 1 to 80 letters, digits, '-' and '_'; got %s."
                 .formatted(Texts.quoted(id)));
       }
       if (ids.contains(id)) {

@@ -62,7 +62,7 @@ record MessageAttributes(SortedMap<String, Value> byName) {
       throw bad(name, "needs a name of 1 to 256 letters, digits, '_', '-' and '.'");
     }
     if (name.startsWith(".") || name.endsWith(".") || name.contains("..")) {
-      throw bad(name, "has a dot first, last or doubled in its name");
+      throw bad(name, "has a leading, trailing or repeated dot in its name");
     }
     var lower = name.toLowerCase(Locale.ROOT);
     if (lower.startsWith("aws.") || lower.startsWith("amazon.")) {

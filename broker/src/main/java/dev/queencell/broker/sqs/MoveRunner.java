@@ -104,7 +104,7 @@ final class MoveRunner implements AutoCloseable {
     try {
       goesOn = step(source, task, run);
     } catch (EngineUnavailableException e) {
-      LOG.debug("move task {} waits: {}", task.id(), e.getMessage());
+      LOG.debug("move task {} is delayed: {}", task.id(), e.getMessage());
     } catch (RuntimeException e) {
       LOG.warn("a step of move task {} failed", task.id(), e);
     }

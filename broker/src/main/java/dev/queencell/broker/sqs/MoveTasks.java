@@ -147,7 +147,7 @@ record MoveTasks(SqsCalls calls, Queues queues, MoveRunner runner) {
     var name = ActionCall.queueNameOfArn(arn);
     if (name == null) {
       throw INVALID_PARAMETER_VALUE.because(
-          parameter + " is no ARN of a queue: " + Texts.quoted(arn));
+          parameter + " is not a queue ARN: " + Texts.quoted(arn));
     }
     return queues
         .find(call, name)

@@ -327,7 +327,7 @@ record QueueAttributes(SqsCalls calls, PayloadCipher cipher) {
 
   private static SqsException unknown(String name, String verb) {
     return INVALID_ATTRIBUTE_NAME.because(
-        "%s is no attribute that can be %s on a queue of this kind."
+        "%s is not an attribute that can be %s on a queue of this kind."
             .formatted(Texts.quoted(name), verb));
   }
 

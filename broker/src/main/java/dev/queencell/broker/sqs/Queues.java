@@ -49,8 +49,8 @@ record Queues(SqsCalls calls, QueueAttributes attributes, Schedules schedules) {
     boolean fifo = "true".equalsIgnoreCase(sent.get(Attribute.FIFO_QUEUE.wireName));
     if (!isName(name, fifo)) {
       throw INVALID_PARAMETER_VALUE.because(
-          ("A queue's name has 1 to 80 letters, digits, '-' and '_', and ends in .fifo exactly"
-                  + " when FifoQueue is true, unlike %s.")
+          ("A queue's name must have 1 to 80 letters, digits, '-' and '_', and end in .fifo"
+                  + " exactly when FifoQueue is true; got %s.")
               .formatted(Texts.quoted(name)));
     }
     var set = attributes.checked(call, sent, fifo, () -> find(call, name));
@@ -84,7 +84,7 @@ record Queues(SqsCalls calls, QueueAttributes attributes, Schedules schedules) {
     var differing = QueueAttributes.firstDifference(queue, set);
     if (differing != null) {
       throw QUEUE_NAME_EXISTS.because(
-          "The queue '%s' exists with another %s.".formatted(name, differing.wireName));
+          "The queue '%s' already exists with a different %s.".formatted(name, differing.wireName));
     }
   }
 

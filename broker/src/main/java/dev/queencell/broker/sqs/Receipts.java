@@ -49,7 +49,7 @@ record Receipts(SqsCalls calls) {
     if (bytes.remaining() != HANDLE_BYTES
         || bytes.getInt(ADDRESS_BYTES) != checksum(queueName, bytes.array())) {
       throw RECEIPT_HANDLE_IS_INVALID.because(
-          Texts.quoted(text) + " is no receipt handle of this queue.");
+          Texts.quoted(text) + " is not a receipt handle of this queue.");
     }
     return new Handle(
         new UUID(bytes.getLong(), bytes.getLong()),

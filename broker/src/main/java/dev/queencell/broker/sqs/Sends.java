@@ -67,7 +67,7 @@ record Sends(SqsCalls calls, Maintenance maintenance) {
     }
     if (bytes > BATCH_BYTES_MAX) {
       throw BATCH_REQUEST_TOO_LONG.because(
-          "The messages of a batch have at most %d bytes, not %d."
+          "The messages of a batch may have at most %d bytes, not %d."
               .formatted(BATCH_BYTES_MAX, bytes));
     }
   }
@@ -123,7 +123,7 @@ record Sends(SqsCalls calls, Maintenance maintenance) {
       var message = new Message(body, attributes, system);
       if (message.sizeBytes() > bytesMax) {
         throw INVALID_PARAMETER_VALUE.because(
-            "A message of this queue has at most %d bytes, not %d."
+            "A message of this queue may have at most %d bytes, not %d."
                 .formatted(bytesMax, message.sizeBytes()));
       }
       int delaySeconds = delaySeconds(entry);
@@ -158,8 +158,8 @@ record Sends(SqsCalls calls, Maintenance maintenance) {
       }
       if (!Texts.isAllowed(body)) {
         throw INVALID_MESSAGE_CONTENTS.because(
-            "A body is Unicode text of U+0009, U+000A, U+000D, U+0020 to U+D7FF, U+E000 to U+FFFD"
-                + " and U+10000 to U+10FFFF.");
+            "A message body may contain only U+0009, U+000A, U+000D, U+0020 to U+D7FF, U+E000 to"
+                + " U+FFFD and U+10000 to U+10FFFF.");
       }
       return body;
     }
@@ -212,7 +212,7 @@ record Sends(SqsCalls calls, Maintenance maintenance) {
             || id.length() > ID_CHARS_MAX
             || id.chars().anyMatch(c -> c <= ' ' || c > '~'))) {
       throw INVALID_PARAMETER_VALUE.because(
-          "%s has 1 to 128 ASCII letters, digits and punctuation marks, unlike %s."
+          "%s must have 1 to 128 ASCII letters, digits and punctuation marks; got %s."
               .formatted(name, Texts.quoted(id)));
     }
     return id;
@@ -254,7 +254,8 @@ record Sends(SqsCalls calls, Maintenance maintenance) {
       case PAUSED -> SERVICE_UNAVAILABLE.because("Sends to this queue are paused.");
       case FULL -> OVER_LIMIT.because("The queue holds as many messages as its maxSize allows.");
       case NO_ENCRYPTION_KEY ->
-          SERVICE_UNAVAILABLE.because("The queue is encrypted, and the broker has no key.");
+          SERVICE_UNAVAILABLE.because(
+              "The queue is encrypted, and the broker has no encryption key.");
       case TOO_MANY_GROUPS -> {
         if (!Batch.isBatch(call.action)) {
           call.exchange.answerHeader(SqsHeaders.LIMIT, "message_groups");

@@ -183,7 +183,7 @@ public record SqsFront(
   private static RuntimeException noSuchAction(String name) {
     return name == null
         ? UNKNOWN_OPERATION.because("The request names no action.")
-        : INVALID_ACTION.because(Texts.quoted(name) + " is no action of SQS.");
+        : INVALID_ACTION.because(Texts.quoted(name) + " is not an SQS action.");
   }
 
   private static Parameters parameters(ActionCall call, byte[] body) {

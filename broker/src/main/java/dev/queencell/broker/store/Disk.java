@@ -148,7 +148,7 @@ public final class Disk implements AutoCloseable {
         session.call(tx -> tx.change("disk/checkpoint"));
       }
     } catch (SQLException e) {
-      LOG.debug("no checkpoint now: {}", e.getMessage());
+      LOG.debug("can't run a checkpoint now: {}", e.getMessage());
     }
   }
 

@@ -67,6 +67,6 @@ public final class FencedSession {
       // PostgreSQL has no event for the end of another session.
       Thread.sleep(TERMINATE_PAUSE_MS);
     }
-    throw new SQLException("a session of the former owner does not end", "55006");
+    throw new SQLException("can't terminate a database session of the previous owner", "55006");
   }
 }

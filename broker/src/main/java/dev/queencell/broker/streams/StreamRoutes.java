@@ -154,7 +154,8 @@ public final class StreamRoutes {
       case MISMATCH ->
           throw new HttpProblem(
               409,
-              "config_hash mismatch: the query '%s' is registered with other operators; send reset:true to remove its state, or take another name"
+              ("config_hash mismatch: the query '%s' is registered with other operators; send"
+                      + " reset:true to remove its state, or use another name")
                   .formatted(query.name()),
               null);
       case DENIED ->

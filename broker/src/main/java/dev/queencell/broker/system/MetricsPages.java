@@ -46,7 +46,7 @@ import tools.jackson.databind.node.ObjectNode;
 public final class MetricsPages {
 
   private static final double NANOS_PER_SECOND = 1e9;
-  private static final String OF_CELL = "What all brokers of the cell did";
+  private static final String OF_CELL = "Total over all brokers of the cell";
 
   private final Engine engine;
   private final BuildIdentity build;
@@ -56,7 +56,7 @@ public final class MetricsPages {
   public final Meters meters = new Meters(registry);
   private final QueueSeries series = new QueueSeries(meters);
   private final MultiGauge primary =
-      meters.series("queencell.db.primary", "1 for the primary's address");
+      meters.series("queencell.db.primary", "1 for the PostgreSQL host that is the primary");
 
   /** Writes the series of groups to a page: all of them for true, else a bounded number. */
   private final BiConsumer<Boolean, StringBuilder> groupSeries;
@@ -92,13 +92,19 @@ public final class MetricsPages {
         "queencell.jvm.allocated.bytes", "Heap bytes allocated", JvmAllocation::totalBytes);
     meters.counter("queencell.http.request.body.bytes", "Request bytes read", bodies::bytesRead);
     meters.counter(
-        "queencell.http.pop.answer.bytes", "Bytes of pop answers", http.popAnswerBytes::sum);
+        "queencell.http.pop.answer.bytes", "Bytes of pop responses", http.popAnswerBytes::sum);
     meters.counter(
-        "queencell.http.pops.abandoned", "Pops whose client left", http.popsAbandoned::sum);
-    meters.counter("queencell.http.redirects", "Requests sent to the owner", http.redirects::sum);
-    meters.counter("queencell.http.unavailable", "Requests refused for now", http.unavailable::sum);
+        "queencell.http.pops.abandoned", "Pops whose client disconnected", http.popsAbandoned::sum);
+    meters.counter(
+        "queencell.http.redirects", "Requests sent to the active broker", http.redirects::sum);
+    meters.counter(
+        "queencell.http.unavailable",
+        "Requests refused as temporarily unavailable",
+        http.unavailable::sum);
     meters.gauge(
-        "queencell.http.body.budget.free.bytes", "Free request budget", bodies.shares::freeBytes);
+        "queencell.http.body.budget.free.bytes",
+        "Free memory budget for request bodies",
+        bodies.shares::freeBytes);
   }
 
   /** The JSON page. Rates are always 0, as in Queen MQ: whoever wants one takes two pages. */
@@ -172,7 +178,7 @@ public final class MetricsPages {
         "queen.uptime.seconds", "Seconds since the start", () -> ProcessUse.uptimeMs() / 1000.0);
     meters.gauge(
         "queen.process.resident.memory.bytes", "Resident memory", ProcessUse::residentBytes);
-    gauge("queen.parked.long.polls", "Pops that wait now", EngineStats::parkedConsumers);
+    gauge("queen.parked.long.polls", "Pops waiting in a long poll", EngineStats::parkedConsumers);
   }
 
   /** The cell's counters are those of this process, since only one broker serves. */
@@ -208,7 +214,7 @@ public final class MetricsPages {
         () -> engine.primary().synchronous());
     meters.gauge(
         "queencell.db.last.switch.timestamp.seconds",
-        "When a promotion was last followed",
+        "When the broker last switched to a promoted primary",
         () ->
             Objects.requireNonNullElse(engine.primary().lastSwitchAt(), Instant.EPOCH)
                 .getEpochSecond());
@@ -226,11 +232,12 @@ public final class MetricsPages {
     meters.gauge("queen.db.pool.idle", "Sessions idle", () -> metering.sessions().idle());
     meters.gauge(
         "queen.db.pool.active",
-        "Sessions in use",
+        "Database sessions in use",
         () -> metering.sessions().open() - metering.sessions().idle());
     var disk = pushes.spoolDirectory().map(Path::toFile).orElse(null);
     if (disk != null) {
-      meters.gauge("queencell.disk.free.bytes", "Free on the spool's disk", disk::getUsableSpace);
+      meters.gauge(
+          "queencell.disk.free.bytes", "Free bytes on the spool's disk", disk::getUsableSpace);
       meters.gauge("queencell.disk.size.bytes", "Size of the spool's disk", disk::getTotalSpace);
     }
     meters.budget("spool_bytes", pushes::spoolUse);
@@ -238,7 +245,7 @@ public final class MetricsPages {
         "queen.file.buffer.pending", "Pushes spooled", () -> pushes.status().pendingRecords());
     meters.gauge(
         "queen.file.buffer.failed",
-        "Files of pushes set aside",
+        "Spool files with pushes that could not be stored",
         () -> pushes.status().failedFiles());
     flag(
         "queen.file.buffer.db.healthy",
@@ -255,16 +262,18 @@ public final class MetricsPages {
         () -> disk.level().sizeBytes());
     meters.gauge(
         "queencell.database.disk.free.bytes",
-        "Free on the database's disk",
+        "Free bytes on the database's disk",
         () -> disk.level().freeBytes());
     meters.gauge(
-        "queencell.database.disk.marks", "Water marks passed: 0, 1 or 2", disk::marksPassed);
+        "queencell.database.disk.marks", "Disk watermarks exceeded: 0, 1 or 2", disk::marksPassed);
     meters.gauge(
         "queencell.tenant.deletion.age.seconds",
         "Age of the oldest deletion of a tenant that may still have rows",
         disk.deletionAgeSeconds::get);
     meters.gauge(
-        "queencell.database.disk.reserve.bytes", "Held in reserve", disk.reserve::heldBytes);
+        "queencell.database.disk.reserve.bytes",
+        "Disk space held in reserve",
+        disk.reserve::heldBytes);
     meters.counter(
         "queencell.database.disk.refusals", "Requests refused for a full disk", disk.refusals::sum);
   }
@@ -276,7 +285,7 @@ public final class MetricsPages {
       var name = kind.name().toLowerCase(Locale.ROOT);
       DoubleSupplier waiting = () -> metering.works(kind).waiting();
       meters.gauge(
-          "queen.admission.waiting", "Works that wait for the writer", waiting, "lane", name);
+          "queen.admission.waiting", "Commands waiting for the writer", waiting, "lane", name);
       of(name, "queen.admission.admitted", "lane", m -> m.works(kind).admitted());
       of(
           name,
@@ -297,22 +306,28 @@ public final class MetricsPages {
 
   private void of(String value, String name, String label, ToDoubleFunction<Metering> read) {
     DoubleSupplier count = () -> read.applyAsDouble(engine.metering());
-    meters.counter(name, "Since the start of the process", count, label, value);
+    meters.counter(name, "Total since the process started", count, label, value);
   }
 
   private void engineMeters() {
-    counter("queencell.pops.empty", "Pops answered with nothing", EngineStats::popEmpty);
+    counter("queencell.pops.empty", "Pops that returned no message", EngineStats::popEmpty);
     counter("queencell.acks.failed", "Acknowledgements refused", EngineStats::ackFailed);
-    counter("queencell.leases.expired", "Leases that ran out", EngineStats::leasesExpired);
+    counter("queencell.leases.expired", "Leases that expired", EngineStats::leasesExpired);
     counter("queencell.redeliveries", "Messages delivered again", EngineStats::redeliveries);
     counter("queencell.commits", "Transactions of the journal", EngineStats::commits);
-    counter("queencell.commit.messages", "Messages those appended", EngineStats::commitMessages);
+    counter(
+        "queencell.commit.messages",
+        "Messages appended by journal commits",
+        EngineStats::commitMessages);
     meters.counter(
         "queencell.commit.seconds",
-        "Time spent waiting for them",
+        "Time spent waiting for journal commits",
         () -> stats.commitNanos() / NANOS_PER_SECOND);
-    counter("queencell.cold.reads", "Reads behind the tail cache", EngineStats::coldReads);
-    counter("queencell.takeovers", "Times ownership was taken", EngineStats::takeovers);
+    counter("queencell.cold.reads", "Reads that missed the tail cache", EngineStats::coldReads);
+    counter(
+        "queencell.takeovers",
+        "Times this broker took ownership of the database",
+        EngineStats::takeovers);
     gauge("queencell.queues", "Queues known", EngineStats::queues);
     gauge("queencell.partitions", "Partitions in memory", EngineStats::partitions);
     gauge("queencell.tail.cache.bytes", "Segments in memory", EngineStats::tailCacheBytes);

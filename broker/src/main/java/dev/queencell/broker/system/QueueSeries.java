@@ -55,7 +55,7 @@ public final class QueueSeries {
     meters.gauge("queen.dlq.depth", "Dead letters of all queues", () -> depth, "scope", "cluster");
     meters.gauge(
         "queen.queue.metrics.age.seconds",
-        "Since the end of the minute that the queues' series are of; -1: none yet",
+        "Time since the end of the minute that the per-queue series cover; -1: none yet",
         () -> ageSeconds);
   }
 
@@ -89,12 +89,13 @@ public final class QueueSeries {
     var series = new SeriesText(page);
     GAUGES.forEach(
         (count, name) -> {
-          series.gauge(name, "In the newest minute");
+          series.gauge(name, "Count per queue in the latest minute");
           queues.forEach(
               one ->
                   series.add((double) one.counts().get(count), labels(one.tenant(), one.queue())));
         });
-    series.gauge("queen_queue_pop_lag_milliseconds", "Age of the oldest message that pops got");
+    series.gauge(
+        "queen_queue_pop_lag_milliseconds", "Age of the oldest message that pops returned");
     for (var one : queues) {
       long samples = one.counts().get(QueueCount.POPS);
       if (samples > 0) {

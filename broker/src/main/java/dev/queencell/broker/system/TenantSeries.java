@@ -101,7 +101,7 @@ final class TenantSeries {
   private static SeriesText write(
       String name, Map<String, TenantCounts> tenants, StringBuilder page) {
     var series =
-        new SeriesText(page).counter("queencell_tenant_" + name + "_total", "What a tenant did");
+        new SeriesText(page).counter("queencell_tenant_" + name + "_total", "Total per tenant");
     var count = COUNTERS.get(name);
     tenants.forEach(
         (tenant, counts) ->

@@ -154,7 +154,8 @@ final class CronSyntax {
       return PARSER.parse(expression.replace("SUN-SUN", "0-0").replace("SUN-", "0-"));
     } catch (IllegalArgumentException e) {
       var cause = e.getCause() == null ? e : e.getCause();
-      throw new IllegalArgumentException("is no cron expression: " + cause.getMessage(), e);
+      throw new IllegalArgumentException(
+          "is not a valid cron expression: " + cause.getMessage(), e);
     }
   }
 

@@ -38,8 +38,8 @@ record DueTimer(
     if (plain == null) {
       problem =
           opened == null
-              ? "no key of this broker opens the payload"
-              : "the payload is no zstd frame of at most "
+              ? "no encryption key of this broker decrypts the payload"
+              : "the payload is not a zstd frame of at most "
                   + PendingTimer.PAYLOAD_BYTES_MAX
                   + " bytes";
     }

@@ -16,9 +16,9 @@ final class FiringCounts {
   FiringCounts(Meters meters, SkippingSchedules skipping) {
     this.skipping = skipping;
     fired = meters.adder("queencell.timers.fired", "Timers that became messages");
-    failed = meters.adder("queencell.timers.failed", "Tries to fire that failed");
-    runs = meters.adder("queencell.schedule.runs", "Messages that schedules made");
-    var text = "Runs of schedules that made no message";
+    failed = meters.adder("queencell.timers.failed", "Failed attempts to fire a timer");
+    runs = meters.adder("queencell.schedule.runs", "Messages that schedules created");
+    var text = "Runs of schedules that created no message";
     for (var why : Skip.values()) {
       skips.put(why, meters.adder("queencell.schedule.skips", text, "reason", why.word));
     }

@@ -54,7 +54,7 @@ record ScheduleRule(Cron cron, boolean skipsMissed, boolean skipsOverlap, int ji
   private static boolean skips(Fields fields, String name, String byDefault) {
     var word = fields.textOr(byDefault, name, WORD_BYTES_MAX);
     if (!word.equals(byDefault) && !word.equals(SKIP)) {
-      throw fields.wrong(name, "is '%s'; it is %s or %s".formatted(word, byDefault, SKIP));
+      throw fields.wrong(name, "is '%s'; expected %s or %s".formatted(word, byDefault, SKIP));
     }
     return word.equals(SKIP);
   }

@@ -64,7 +64,7 @@ public final class TimerBatch implements TransactionParticipant {
       operations.add(TimerOperation.read(tenant, fields));
       ignored.add(IgnoredFields.shown(fields.unread()));
       if (!named.add(operations.getLast().key())) {
-        throw fields.wrong("timerKey", "is named a second time; a call names a timer once");
+        throw fields.wrong("timerKey", "appears twice; a request may use each timer only once");
       }
     }
     before = new PendingTimer[asked.size()];

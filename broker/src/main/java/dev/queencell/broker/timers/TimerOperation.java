@@ -80,7 +80,8 @@ sealed interface TimerOperation {
               keyOf(tenant, fields.only(CANCEL_FIELDS)), fields.textOr(null, "txn", TXN_BYTES_MAX));
       case "schedule", "reschedule" -> put(keyOf(tenant, fields), fields);
       default ->
-          throw fields.wrong("op", "is '%s'; it is schedule, reschedule or cancel".formatted(op));
+          throw fields.wrong(
+              "op", "is '%s'; expected schedule, reschedule or cancel".formatted(op));
     };
   }
 
@@ -103,7 +104,8 @@ sealed interface TimerOperation {
       if (name.startsWith("_") || REFUSED.contains(name)) {
         throw fields.wrong(
             Utf8.storable(name, Limits.NAME_BYTES_MAX),
-            "is no input; a timer has op, queue, timerKey, delayMs or cron, txn and a payload in base64");
+            "is not an accepted field; a timer has op, queue, timerKey, delayMs or cron, txn and"
+                + " a payload in base64");
       }
     }
   }

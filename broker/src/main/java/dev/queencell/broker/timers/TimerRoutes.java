@@ -94,7 +94,9 @@ public record TimerRoutes(EntryStore store, Maintenance maintenance) {
     }
     if (mode != null) {
       throw new Refusal(
-          400, "timers_read_mode_unknown", "mode is count or partitions, or absent for a list");
+          400,
+          "timers_read_mode_unknown",
+          "mode must be count or partitions; omit it to list timers");
     }
     if (query.text("prefix") != null) {
       throw new Refusal(400, "timers_count_mode_required", "prefix needs mode=count");
@@ -125,7 +127,9 @@ public record TimerRoutes(EntryStore store, Maintenance maintenance) {
         DUE_CURSOR.matcher(Objects.requireNonNullElse(request.query().text("after"), "-1:"));
     if (!after.matches()) {
       throw new Refusal(
-          400, "timers_after_invalid", "with order=due, after takes a page's nextAfter");
+          400,
+          "timers_after_invalid",
+          "with order=due, after must be the previous page's nextAfter");
     }
     var found =
         store.nextTimers(
@@ -153,10 +157,10 @@ public record TimerRoutes(EntryStore store, Maintenance maintenance) {
   private static String countedPrefix(Query query) {
     var prefix = query.text("prefix");
     if (query.text("after") != null || query.text("limit") != null) {
-      throw new Refusal(400, "timers_count_no_paging", "a count takes neither after nor limit");
+      throw new Refusal(400, "timers_count_no_paging", "mode=count takes neither after nor limit");
     }
     if (prefix == null) {
-      throw new Refusal(400, "timers_count_prefix_required", "a count needs a prefix");
+      throw new Refusal(400, "timers_count_prefix_required", "mode=count needs a prefix");
     }
     if (Utf8.encodedLength(prefix) > PREFIX_BYTES_MAX || prefix.indexOf('\0') >= 0) {
       throw new Refusal(

@@ -150,7 +150,8 @@ final class Dispatcher implements WriterCommand.Processor {
       case ReplayCommand replay ->
           replay.process(parts.capCheck(), parts.appends, parts.directory, parts.commit);
       case DeferredSweep sweep -> sweep.process(parts.directory, parts.cursors);
-      default -> throw new IllegalArgumentException("no room takes a " + work.getClass());
+      default ->
+          throw new IllegalArgumentException("no handler for the command " + work.getClass());
     }
   }
 
@@ -188,7 +189,7 @@ final class Dispatcher implements WriterCommand.Processor {
     try {
       process(work);
     } catch (SQLException e) {
-      throw new IllegalStateException("a work that has waited has flushed", e);
+      throw new IllegalStateException("a command flushed the commit after it had waited", e);
     }
   }
 

@@ -82,7 +82,8 @@ public record MoveCalls(Term term) {
     long deadlineNanos = WriterCalls.deadlineNanos(term.clock);
     while (!term.call(null, step)) {
       if (term.clock.nanoTime() - deadlineNanos >= 0 || !Interrupts.sleep(RETRY_MS)) {
-        throw new EngineUnavailableException("the cluster's reads don't end", null);
+        throw new EngineUnavailableException(
+            "timed out waiting for the cluster's reads to finish", null);
       }
     }
   }

@@ -31,7 +31,7 @@ public final class Terms {
   private static final String WAITED = "timeout: " + LOADING;
 
   private static final String STOPPING = "the broker is stopping";
-  private static final String FULL = "too many requests wait for the broker";
+  private static final String FULL = "too many requests are waiting for the broker";
 
   private final Clock clock;
 

@@ -83,7 +83,7 @@ public final class WriterCalls {
 
   private static RuntimeException failure(SQLException e) {
     return Database.sessionLost(e)
-        ? new EngineUnavailableException("the database does not answer", null)
+        ? new EngineUnavailableException("the database does not respond", null)
         : new IllegalStateException("a read failed", e);
   }
 
@@ -285,7 +285,7 @@ public final class WriterCalls {
   }
 
   private static EngineUnavailableException tooLate() {
-    return inDoubt("the database does not answer in time");
+    return inDoubt("the database did not respond in time");
   }
 
   private <T> CompletableFuture<T> limit(CompletableFuture<T> answer, long deadlineNanos) {

@@ -48,7 +48,8 @@ final class WriterThread {
 
     /** Refuses the works of one class as in doubt. */
     void refuse(Class<? extends Command> kind) {
-      var why = EngineUnavailableException.inDoubt("the database went away during the commit");
+      var why =
+          EngineUnavailableException.inDoubt("the database became unavailable during the commit");
       answers.stream().filter(kind::isInstance).forEach(work -> work.refuse(why));
     }
   }

@@ -388,7 +388,8 @@ class DeliveryModesIT {
 
   @Test
   void whatCannotGoWithTheWayOfDeliveryIsRefusedWithTheReason() {
-    assertRefused(configure("{\"partitionRate\":1}"), "options.partitionRate can't go with");
+    assertRefused(
+        configure("{\"partitionRate\":1}"), "options.partitionRate can't be combined with");
     assertEquals(List.of(), pop(1));
     queue("shared", "", "a");
     assertRefused(configure("{\"windowBuffer\":1}"), "use minPopWaitTime");
@@ -397,7 +398,7 @@ class DeliveryModesIT {
     assertRefused(configure("{\"delivery\":\"span\"}"), "delete its consumer groups");
     assertRefused(
         client.get("/api/v1/pop/queue/q?consumerGroup=g&conflation=true"),
-        "conflation can't go with");
+        "conflation can't be combined with");
 
     var replace = Json.object().put("queue", "q").put("mode", "replace");
     replace.putObject("options");

@@ -380,6 +380,6 @@ class SpoolIT {
     var answer = api.postAs(BOB, "/internal/api/spool", "nothing of the kind");
     assertEquals(400, answer.status());
     assertEquals(
-        Json.mapper().readTree("{\"error\":\"bad body: a record is cut off\"}"), answer.json());
+        Json.mapper().readTree("{\"error\":\"bad body: a record is truncated\"}"), answer.json());
   }
 }

@@ -228,7 +228,7 @@ class SpoolTest {
   void aFileOfAnotherKindEndsTheStart() throws IOException {
     Files.writeString(directory.resolve("0000000000000001.spool"), "something else");
     var problem = assertThrows(IllegalStateException.class, this::open);
-    assertTrue(problem.getMessage().contains("no spool file"), problem.getMessage());
+    assertTrue(problem.getMessage().contains("not a spool file"), problem.getMessage());
   }
 
   @Test

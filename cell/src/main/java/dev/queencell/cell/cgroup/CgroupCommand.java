@@ -19,7 +19,9 @@ public final class CgroupCommand {
       @Option(names = "--cpus", defaultValue = "0", description = "cap in CPUs; 0 = none")
           double cpus,
       @Option(names = "--mem", defaultValue = "0", description = "cap in GiB; 0 = none") double gib,
-      @Option(names = "--made", description = "somebody else made them: only checks them")
+      @Option(
+              names = "--made",
+              description = "only checks the groups, which another manager created")
           boolean made) {
     var caps = Caps.of(cpus, gib);
     if (made) {

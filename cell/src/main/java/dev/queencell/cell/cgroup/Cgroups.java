@@ -78,7 +78,7 @@ public abstract sealed class Cgroups permits CgroupsV1, CgroupsV2 {
       cap(cell, caps);
       keep = true;
     } catch (IOException e) {
-      throw new IllegalStateException("can't make the control group " + cell + ": " + text(e), e);
+      throw new IllegalStateException("can't create the control group " + cell + ": " + text(e), e);
     } finally {
       if (!keep) {
         removeQuietly(cell);

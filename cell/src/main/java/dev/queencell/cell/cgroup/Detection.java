@@ -63,8 +63,7 @@ public record Detection(Optional<Cgroups> cgroups, String reason) {
     }
     return new Detection(
         found,
-        "cgroup v%d is writable and a cap on CPU and memory reads back"
-            .formatted(cgroups.version()));
+        "cgroup v%d is writable and accepts caps on CPU and memory".formatted(cgroups.version()));
   }
 
   private static Optional<Cgroups> present(Hierarchies hierarchies, Kernel kernel) {
@@ -103,7 +102,7 @@ public record Detection(Optional<Cgroups> cgroups, String reason) {
     boolean isRealRoot = !Files.exists(top.resolve("cgroup.type"));
     boolean hasProcesses = !KernelFile.lines(top.resolve("cgroup.procs")).isEmpty();
     return !isRealRoot && hasProcesses
-        ? "; processes sit in %s itself, so it can't hand its controllers down".formatted(top)
+        ? "; %s itself contains processes, so it can't delegate its controllers".formatted(top)
         : "";
   }
 }

@@ -148,7 +148,7 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
         "-XX:+ExitOnOutOfMemoryError",
         "",
         "a service that ran out of memory is restarted, not kept half alive");
-    add(flags, "-XX:-UsePerfData", "", "its mapped file makes a pause wait for the disk");
+    add(flags, "-XX:-UsePerfData", "", "its mapped file can make a GC pause wait for the disk");
     return List.copyOf(flags);
   }
 
@@ -165,10 +165,18 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
         mib(Math.min(heapBytes, Math.max(heapBytes / (needsYoung ? 2 : 4), 32 * MIB))),
         "starts small, so that an idle cell stays small, and needs no growing at once");
     if (needsYoung) {
-      add(flags, "-XX:NewSize=", mib(heapBytes / 4), "most waiting pops end before a collection");
+      add(
+          flags,
+          "-XX:NewSize=",
+          mib(heapBytes / 4),
+          "most long polls end before a garbage collection");
     } else if (name.equals("broker") && (isSerial() || processors <= 1)) {
       long youngBytes = Math.min(heapBytes / 6, FIXED_YOUNG_BYTES_MAX);
-      add(flags, "-Xmn", mib(youngBytes), "the old generation holds the whole ledger");
+      add(
+          flags,
+          "-Xmn",
+          mib(youngBytes),
+          "the old generation holds the whole memory budget for queues");
     }
   }
 
@@ -181,7 +189,7 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
         "-XX:MaxInlineLevel=",
         "6",
         "few CPUs: small units compile in a fraction of the time");
-    add(flags, "-XX:FreqInlineSize=", "80", "few CPUs: long methods are called, not copied");
+    add(flags, "-XX:FreqInlineSize=", "80", "few CPUs: long methods are called, not inlined");
     add(flags, "-XX:InlineSmallCode=", "500", "few CPUs: compiled methods are not compiled again");
     add(flags, "-XX:LoopOptsCount=", "5", "few CPUs: fewer passes over each loop");
     add(flags, "-XX:LoopUnrollLimit=", "0", "few CPUs: the loops here are too short to unroll");
@@ -198,7 +206,8 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
         flags,
         "-XX:-AOTReplayTraining",
         "",
-        "few CPUs: a cache's profiles would have all compiled at once, while a restart catches up");
+        "few CPUs: the AOT cache's profiles would trigger all compilations at once after a"
+            + " restart");
   }
 
   /** Keeps the code that the proxy's warm-up has compiled, whichever branches the tenants take. */
@@ -230,7 +239,7 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
         flags,
         "-XX:ParallelGCThreads=",
         Integer.toString(threads),
-        "a burst of more threads than CPUs spends a quota period and stops everything");
+        "more GC threads than CPUs would use up the CPU quota and throttle the whole cell");
     add(
         flags,
         "-XX:ConcGCThreads=",

@@ -11,7 +11,7 @@ import picocli.CommandLine.Option;
     name = "plan",
     description = {
       "Divides a cell's CPUs and memory among its processes.",
-      "Without an option for the format: where the memory goes."
+      "Without a format option, prints how the memory is divided."
     })
 public final class PlanCommand extends Subcommand implements Runnable {
 
@@ -33,7 +33,7 @@ public final class PlanCommand extends Subcommand implements Runnable {
 
   /** At most one of them. */
   private static final class Format {
-    @Option(names = "--json", description = "everything, for machines")
+    @Option(names = "--json", description = "the whole plan as JSON")
     private boolean json;
 
     @Option(names = "--explain", description = "every number with its reason")

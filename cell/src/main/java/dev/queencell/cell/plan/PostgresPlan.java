@@ -59,7 +59,7 @@ record PostgresPlan(long sharedBytes, long privateBytes, List<Setting> settings)
     settings.add(
         "max_connections",
         busySessions + SPARE_CONNECTIONS,
-        "the broker's %d busy sessions, and samplers, psql and a restart's overlap beside them"
+        "the broker's %d busy sessions, plus samplers, psql and the overlap during a restart"
             .formatted(busySessions));
     settings.add("work_mem", mb(workMem), "1/256 of the memory; few statements here sort");
     settings.add(
@@ -124,7 +124,7 @@ record PostgresPlan(long sharedBytes, long privateBytes, List<Setting> settings)
   }
 
   private static void addDurability(Settings settings) {
-    var reason = "what was confirmed survives a crash: never tuned away";
+    var reason = "acknowledged writes must survive a crash, so this is always on";
     settings.add("fsync", "on", reason);
     settings.add("synchronous_commit", "on", reason);
     settings.add("full_page_writes", "on", reason);
@@ -139,13 +139,13 @@ record PostgresPlan(long sharedBytes, long privateBytes, List<Setting> settings)
     settings.add(
         "max_wal_size",
         mb(maxWal),
-        "half the memory, 1 to 16 GB on disk: checkpoints come by time, not by volume");
+        "half the memory, 1 to 16 GB on disk: checkpoints are triggered by time, not by volume");
     settings.add("min_wal_size", mb(maxWal / 4), "segments are recycled, not created under load");
     settings.add(
         "checkpoint_timeout",
         "15min",
         "a page changed again costs a full image once per checkpoint; recovery stays in minutes");
-    settings.add("checkpoint_completion_target", "0.9", "writes back evenly");
+    settings.add("checkpoint_completion_target", "0.9", "spreads a checkpoint's writes evenly");
     settings.add(
         "backend_flush_after",
         "1MB",
@@ -161,7 +161,8 @@ record PostgresPlan(long sharedBytes, long privateBytes, List<Setting> settings)
     settings.add(
         "max_slot_wal_keep_size",
         mb(slotWalBytes),
-        "a replication slot that falls further behind is given up, before its WAL fills the disk");
+        "a replication slot that falls further behind is invalidated before its WAL fills the"
+            + " disk");
   }
 
   private static void addIo(Settings settings, Budget budget) {
@@ -187,7 +188,7 @@ record PostgresPlan(long sharedBytes, long privateBytes, List<Setting> settings)
     settings.add(
         "huge_pages",
         "off",
-        "they come from a pool of the machine's that the cap is not charged for");
+        "huge pages come from a machine-wide pool that does not count against the cap");
     settings.add("random_page_cost", "1.1", "solid-state disks");
     settings.add("update_process_title", "off", "saves a write per statement");
     settings.add("track_io_timing", "on", "read and write times for the samplers");

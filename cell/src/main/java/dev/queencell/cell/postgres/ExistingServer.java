@@ -35,8 +35,8 @@ public final class ExistingServer {
       requireUsable(facts(first), version);
       if (!keepsItsSession(first, second)) {
         throw new IllegalStateException(
-            "a pooler is between us and PostgreSQL and hands its sessions from client to client"
-                + " (transaction mode); the broker needs session mode or a direct connection");
+            "a connection pooler shares PostgreSQL's sessions between clients (transaction"
+                + " mode); the broker needs session mode or a direct connection");
       }
       return "PostgreSQL " + version + ", a connection keeps its session";
     } catch (SQLException e) {
@@ -47,14 +47,14 @@ public final class ExistingServer {
   static void requireUsable(Facts facts, String version) {
     if (facts.major() < MAJOR_MIN) {
       throw new IllegalStateException(
-          "the server is PostgreSQL %s; it takes %d or newer".formatted(version, MAJOR_MIN));
+          "the server is PostgreSQL %s; the cell needs %d or newer".formatted(version, MAJOR_MIN));
     }
     if (facts.isStandby()) {
-      throw new IllegalStateException("the server is a standby and takes no writes");
+      throw new IllegalStateException("the server is a standby and accepts no writes");
     }
     if (!facts.encoding().equals("UTF8")) {
       throw new IllegalStateException(
-          "the database's encoding is %s; it takes UTF8".formatted(facts.encoding()));
+          "the database's encoding is %s; the cell needs UTF8".formatted(facts.encoding()));
     }
     if (!facts.mayCreate()) {
       throw new IllegalStateException(

@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
     name = "empty",
     description = {
       "Drops the broker's schema with all messages and nothing else; prints the time. The broker",
-      "must not run, and makes the schema anew when it starts."
+      "must be stopped, and recreates the schema when it starts."
     })
 final class PgEmptyCommand extends Subcommand implements Runnable {
 
@@ -27,7 +27,7 @@ final class PgEmptyCommand extends Subcommand implements Runnable {
 
   @Option(
       names = "--check",
-      description = "changes nothing: exits 1 with the reason when it could not be done")
+      description = "dry run: exits 1 with the reason if the schema can't be dropped")
   private boolean checkOnly;
 
   @Override
@@ -60,7 +60,7 @@ final class PgEmptyCommand extends Subcommand implements Runnable {
   private static void requireAllowed(ResultSet facts) throws SQLException {
     if (!facts.getBoolean("is_brokers")) {
       throw new IllegalStateException(
-          "the schema queen was not made by the broker; nothing in it is touched");
+          "the schema queen was not created by the broker; nothing in it is touched");
     }
     if (!facts.getBoolean("may_drop")) {
       throw new IllegalStateException("the role does not own the schema queen and may not drop it");
@@ -71,7 +71,7 @@ final class PgEmptyCommand extends Subcommand implements Runnable {
     }
     if (facts.getString("used_by") != null) {
       throw new IllegalStateException(
-          "something outside of the schema queen is made of its tables and would go with them: "
+          "objects outside the schema queen depend on its tables and would be dropped with them: "
               + facts.getString("used_by"));
     }
   }

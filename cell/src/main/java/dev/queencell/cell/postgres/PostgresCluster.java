@@ -197,7 +197,7 @@ public record PostgresCluster(PostgresBinaries binaries, ServiceUser user, Path 
 
   private static String quoted(String value) {
     if (value.indexOf('\n') >= 0) {
-      throw new IllegalArgumentException("a setting's value has a line end in it");
+      throw new IllegalArgumentException("a setting's value contains a line break");
     }
     return "'" + value.replace("\\", "\\\\").replace("'", "''") + "'";
   }

@@ -26,7 +26,7 @@ record CellCap(String how, String why) {
         return new CellCap("systemd", why);
       } catch (IllegalStateException e) {
         // A container may show systemd control groups that it can't write.
-        why = "systemd took the caps, but " + e.getMessage();
+        why = "systemd accepted the caps, but " + e.getMessage();
         if (wanted.equals("systemd")) {
           throw new IllegalStateException(why, e);
         }

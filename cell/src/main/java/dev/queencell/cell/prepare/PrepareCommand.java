@@ -18,9 +18,9 @@ import picocli.CommandLine.Option;
 @Command(
     name = "prepare",
     description = {
-      "Makes a home ready for its processes, as its cell.env has them. Prints a line 'VALUE|NOTE'",
-      "after each step: the folder of PostgreSQL's programs; nothing, once each existing server was",
-      "checked and once the databases are prepared; who carries the cap."
+      "Prepares a cell's home as its cell.env specifies. Prints a line 'VALUE|NOTE'",
+      "after each step. VALUE is PostgreSQL's bin directory; then empty, for each existing server",
+      "checked and for the prepared databases; then the mechanism that enforces the cap."
     })
 public final class PrepareCommand extends Subcommand implements Runnable {
   /** After so long the driver leaves a frozen host for the next one. */

@@ -103,8 +103,8 @@ record Servers(CellHome home, PostgresBinaries binaries, int major, CellPlan pla
     var made = Files.readString(cluster.data().resolve("PG_VERSION")).strip();
     if (!made.equals(Integer.toString(major))) {
       throw new IllegalArgumentException(
-          ("the data in %s was made by PostgreSQL %s and this cell would run %d; use the --pg that it"
-                  + " was made with, or remove the data with down --purge")
+          ("the data in %s was created by PostgreSQL %s and this cell would run %d; use the"
+                  + " --pg that it was created with, or remove the data with down --purge")
               .formatted(cluster.data(), made, major));
     }
   }

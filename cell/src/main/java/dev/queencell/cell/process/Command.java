@@ -39,7 +39,7 @@ public final class Command {
       if (!process.waitFor(deadline.toMillis(), TimeUnit.MILLISECONDS)) {
         process.destroyForcibly().waitFor();
         throw new IllegalStateException(
-            "%s did not end within %d ms".formatted(command.getFirst(), deadline.toMillis()));
+            "%s did not finish within %d ms".formatted(command.getFirst(), deadline.toMillis()));
       }
       var printed = Files.readString(out);
       if (process.exitValue() != 0) {

@@ -77,7 +77,7 @@ public record ServiceUser(Optional<String> name) {
     try {
       return ((Integer) Files.getAttribute(Path.of("/proc/self"), "unix:uid")) == 0;
     } catch (IOException e) {
-      throw new IllegalStateException("can't tell who runs this: " + e, e);
+      throw new IllegalStateException("can't determine the current user: " + e, e);
     }
   }
 

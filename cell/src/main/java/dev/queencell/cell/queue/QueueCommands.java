@@ -156,7 +156,7 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
                 Table.excerpt(message.path("payload"))));
     if (!found.path("complete").asBoolean(true)) {
       note(
-          "the broker stopped at a bound and left messages out; narrow the search with"
+          "the broker reached its scan limit and left messages out; narrow the search with"
               + " --partition");
     }
   }
@@ -265,14 +265,14 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
     }
     var job = post("dlq/replay", body);
     if (text(job.json(), "total").equals("0")) {
-      note("no dead letter fits; 'causes' lists the texts that --cause takes");
+      note("no dead letter matches; 'causes' lists the texts that --cause takes");
     }
     if (options.waits) {
       job = follow(job);
     }
     showJob(job);
     if (!text(job.json(), "state").matches("running|done")) {
-      throw new IllegalStateException("the job ended before its last letter");
+      throw new IllegalStateException("the job ended before all dead letters were replayed");
     }
   }
 
@@ -388,7 +388,8 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
 
   Answer requireSuccess(Answer answer) {
     if (answer.status() == 0) {
-      throw new IllegalStateException("no answer from %s: %s".formatted(api.url(), answer.body()));
+      throw new IllegalStateException(
+          "no response from %s: %s".formatted(api.url(), answer.body()));
     }
     var json = answer.json();
     if (answer.isSuccess() && !json.isMissingNode()) {

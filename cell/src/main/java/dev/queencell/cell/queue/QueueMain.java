@@ -95,7 +95,7 @@ public final class QueueMain {
       // An open broker would ignore the key, and act on another tenant's queues.
       QueueOptions.refuseIf(
           key.startsWith("qk_") && options.cluster.isEmpty() && options.url.isEmpty(),
-          "a cluster's key needs --cluster");
+          "a cluster's API key needs --cluster");
       headers.put("Authorization", "Bearer " + key);
     }
     var ofHome = options.cluster.isEmpty() ? options.brokerUrl : options.proxyUrl;
@@ -108,7 +108,7 @@ public final class QueueMain {
     try (var in = Files.newInputStream(file)) {
       var key = TextFile.decode(in.readNBytes(KEY_BYTES_MAX)).replaceFirst("[\\r\\n]+\\z", "");
       if (!key.matches("\\p{Graph}+")) {
-        throw new IllegalStateException(file + " must hold one key and nothing else");
+        throw new IllegalStateException(file + " must hold one API key and nothing else");
       }
       return key;
     } catch (IOException e) {

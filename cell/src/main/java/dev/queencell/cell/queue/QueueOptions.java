@@ -144,7 +144,7 @@ final class QueueOptions {
   @Option(names = "--proxy-url")
   String proxyUrl = "";
 
-  @Option(names = "--patience", description = "The factor of every deadline.")
+  @Option(names = "--patience", description = "Multiplies every timeout.")
   int patience = 1;
 
   @Option(names = "--check", description = "Checks the command line, and calls no server.")
@@ -173,7 +173,7 @@ final class QueueOptions {
           "no option '%s' of %s".formatted(option, command));
     }
     switch (command) {
-      case "list" -> refuseIf(!name.isEmpty(), "'" + name + "' is one word too many");
+      case "list" -> refuseIf(!name.isEmpty(), "unexpected argument '" + name + "'");
       case "groups", "jobs" -> {}
       case "stop" -> refuseIf(name.isEmpty(), "stop needs a job");
       case "ack" ->
@@ -191,7 +191,7 @@ final class QueueOptions {
     checkWhole("--per-second", perSecond, PER_SECOND_MAX);
     refuseIf(
         command.equals("purge") && !yes,
-        "purge deletes the messages of '" + name + "' for good; add --yes");
+        "purge deletes the messages of '" + name + "' permanently; add --yes");
     if (command.equals("dead-letter") || command.equals("end-lease")) {
       checkIntervention();
     }

@@ -44,7 +44,7 @@ final class HttpHealth implements AutoCloseable {
                   "answered %d %s".formatted(answer.statusCode(), shortened(answer.body())));
       return health.with(Ages.of(json), Clocks.of(json, Clocks.SYSTEM_RULES));
     } catch (IOException e) {
-      return Health.unwell("no answer (%s)".formatted(e.getClass().getSimpleName()));
+      return Health.unwell("no response (%s)".formatted(e.getClass().getSimpleName()));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return Health.unwell("interrupted");

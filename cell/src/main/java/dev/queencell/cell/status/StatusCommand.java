@@ -30,7 +30,7 @@ public final class StatusCommand extends Subcommand implements Callable<Integer>
       names = "--answer-seconds",
       defaultValue = "5",
       paramLabel = "S",
-      description = "how long each process may take to answer; default ${DEFAULT-VALUE}")
+      description = "how long each process may take to respond; default ${DEFAULT-VALUE}")
   private int answerSeconds;
 
   @Override

@@ -58,7 +58,8 @@ final class StatusText {
               .formatted(caps.how(), cpus(inForce.cpus()), memory(inForce.memoryBytes())));
     } else {
       text.append(
-          "*** UNCAPPED (%s): no number measured here is a capped one ***%n".formatted(caps.how()));
+          "*** UNCAPPED (%s): measurements here are not limited by a cap ***%n"
+              .formatted(caps.how()));
     }
     if (!caps.why().isEmpty()) {
       text.append("  why: ").append(caps.why()).append('\n');
@@ -118,8 +119,8 @@ final class StatusText {
 
   private static String mode(CellStatus status) {
     return status.isEnforcing()
-        ? "enforce: what is over a limit is refused"
-        : "shadow: what is over a limit is counted and passes";
+        ? "enforce: requests over a limit are refused"
+        : "shadow: requests over a limit are counted and allowed";
   }
 
   private static String disk(CellStatus.Disk disk) {
@@ -148,7 +149,7 @@ final class StatusText {
     }
     var named = clusters.stream().limit(CLUSTERS_NAMED_MAX).toList();
     int more = clusters.size() - named.size();
-    return "  storage counts more since an upgrade, which has raised max_retained_bytes of: %s%s%n"
+    return "  an upgrade counts more data as storage, and has raised max_retained_bytes of: %s%s%n"
         .formatted(
             String.join(", ", named), more == 0 ? "" : " and " + more + " more (see --json)");
   }
@@ -179,7 +180,7 @@ final class StatusText {
 
   private static String ages(Ages ages) {
     if (ages == null) {
-      return "  ages: unknown; its service tells none%n".formatted();
+      return "  ages: unknown; its service reports none%n".formatted();
     }
     var snapshot =
         ages.snapshotHolder().isEmpty()

@@ -110,7 +110,7 @@ class CgroupsV2Test {
     var detection = Detection.of(mounts, kernel, 1);
     assertTrue(detection.cgroups().isEmpty());
     assertTrue(
-        detection.reason().contains("processes sit in " + root.resolve("v2") + " itself"),
+        detection.reason().contains(root.resolve("v2") + " itself contains processes"),
         detection::reason);
     assertFalse(Files.exists(root.resolve("v2/queencell-probe-1")));
   }

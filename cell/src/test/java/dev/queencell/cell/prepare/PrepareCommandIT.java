@@ -73,7 +73,7 @@ class PrepareCommandIT {
     }
 
     Files.writeString(home.resolve("pg/PG_VERSION"), "15\n");
-    assertTrue(prepare(1).contains("was made by PostgreSQL 15"));
+    assertTrue(prepare(1).contains("was created by PostgreSQL 15"));
   }
 
   @Test

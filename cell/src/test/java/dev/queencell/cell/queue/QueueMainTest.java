@@ -34,8 +34,8 @@ class QueueMainTest {
           nonsense                                  | no command 'nonsense'
           peek                                      | peek needs a queue
           stop                                      | stop needs a job
-          list orders                               | 'orders' is one word too many
-          purge orders                              | purge deletes the messages of 'orders' for good
+          list orders                               | unexpected argument 'orders'
+          purge orders                              | purge deletes the messages of 'orders' permanently
           purge orders --yes --cause x              | no option '--cause' of purge
           replay orders --per-second 0              | --per-second is '0'; it takes a whole number from 1 to 10000
           peek orders --limit 1.5                   | --limit is '1.5'
@@ -63,7 +63,7 @@ class QueueMainTest {
       throws IOException, InterruptedException {
     var key = Files.writeString(folder.resolve("key"), "qk_a_b\r\n", StandardCharsets.UTF_16);
     assertEquals(2, run("list", "--key-file", key.toString()));
-    assertTrue(err.toString().contains("a cluster's key needs --cluster"), err::toString);
+    assertTrue(err.toString().contains("a cluster's API key needs --cluster"), err::toString);
   }
 
   @Test
@@ -71,7 +71,7 @@ class QueueMainTest {
       throws IOException, InterruptedException {
     var key = Files.writeString(folder.resolve("key"), "one\nX-Other: two\n");
     assertEquals(1, run("list", "--key-file", key.toString()));
-    assertTrue(err.toString().contains("must hold one key and nothing else"), err::toString);
+    assertTrue(err.toString().contains("must hold one API key and nothing else"), err::toString);
   }
 
   @Test

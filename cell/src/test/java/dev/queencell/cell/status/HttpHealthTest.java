@@ -82,7 +82,7 @@ class HttpHealthTest {
       assertFalse(answer.isHealthy());
       // On a slow machine the time is over before the connection stands.
       assertTrue(
-          answer.detail().matches("no answer \\(Http(Connect)?TimeoutException\\)"),
+          answer.detail().matches("no response \\(Http(Connect)?TimeoutException\\)"),
           answer::detail);
     }
   }
@@ -95,7 +95,7 @@ class HttpHealthTest {
     }
     try (var health = new HttpHealth(DEADLINE)) {
       var answer = health.ask("http://127.0.0.1:%d/health".formatted(port));
-      assertEquals(Health.unwell("no answer (ConnectException)"), answer);
+      assertEquals(Health.unwell("no response (ConnectException)"), answer);
     }
   }
 

@@ -194,7 +194,7 @@ class StatusOutputTest {
     var text = StatusText.of(cell(caps(CAPPED), broker(RUNNING, Health.well(""))));
     assertTrue(text.contains("pg  PostgreSQL 18.6 (embedded), database 9 MiB"), text);
     assertTrue(text.contains("  shared_buffers=2GB\n"), text);
-    assertTrue(text.contains("enforce: what is over a limit is refused"), text);
+    assertTrue(text.contains("enforce: requests over a limit are refused"), text);
   }
 
   @Test

@@ -219,7 +219,7 @@ final class ClientConnection extends AbstractConnection
     } catch (IOException e) {
       ended();
     } catch (RuntimeException e) {
-      LOG.error("an answer could not be handed on", e);
+      LOG.error("a response callback failed", e);
       ended();
     } finally {
       selectorClient.buffers.giveBack(buffer);

@@ -184,10 +184,10 @@ final class LinkClient extends LinkEnd implements Transport {
           over(number);
           call.broke(this);
         }
-        default -> throw new IOException(kind + " from the end that answers");
+        default -> throw new IOException(kind + " from the link's server");
       }
     } catch (RuntimeException e) {
-      LOG.error("an answer could not be handed on", e);
+      LOG.error("a response callback failed", e);
       drop(call);
       call.broke(this);
     }
@@ -232,7 +232,7 @@ final class LinkClient extends LinkEnd implements Transport {
   private void take(Call call, ByteBuffer content) throws IOException {
     call.bytesToCome -= content.remaining();
     if (call.bytesToCome < 0) {
-      throw new IOException("more of an answer than was announced");
+      throw new IOException("the response is longer than its declared length");
     }
     if (content.hasRemaining()) {
       call.receiver.piece(content);

@@ -229,7 +229,7 @@ abstract class LinkEnd extends AbstractConnection {
     if (closed) {
       out.clear();
     } else if (out.position() > BACKLOG_BYTES_MAX) {
-      LOG.warn("a link's other end takes nothing: {} bytes wait for it", out.position());
+      LOG.warn("a link's peer is not reading: {} bytes are waiting to be sent", out.position());
       end();
     }
     int needed = Integer.BYTES + FRAME_HEADER_BYTES + contentBytes;
@@ -275,7 +275,7 @@ abstract class LinkEnd extends AbstractConnection {
     }
     heartbeatNanos = now;
     if (now - lastReadNanos >= SILENCE_NANOS_MAX) {
-      LOG.warn("a link's other end is silent");
+      LOG.warn("a link's peer timed out");
       end();
       return;
     }
@@ -307,7 +307,7 @@ abstract class LinkEnd extends AbstractConnection {
     } catch (IOException e) {
       LOG.debug("a link broke: {}", e.toString());
     } catch (RuntimeException e) {
-      LOG.error("what came over a link could not be taken", e);
+      LOG.error("can't process data received over a link", e);
     } finally {
       // Also after an Error: without read interest the link would hang.
       if (!readable) {
@@ -414,7 +414,7 @@ abstract class LinkEnd extends AbstractConnection {
     try {
       task.run();
     } catch (RuntimeException e) {
-      LOG.error("the end of a link could not be told", e);
+      LOG.error("a link's close callback failed", e);
     }
   }
 

@@ -127,7 +127,7 @@ public final class LinkServer extends LinkEnd {
         }
       }
       case ROOM -> roomBytes += number;
-      default -> throw new IOException(kind + " from the end that asks");
+      default -> throw new IOException(kind + " from the link's client");
     }
   }
 

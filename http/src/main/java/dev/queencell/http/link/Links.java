@@ -136,7 +136,7 @@ final class Links {
       while (head.indexOf("\r\n\r\n") < 0) {
         int next = in.read();
         if (next < 0 || head.length() == HANDSHAKE_BYTES_MAX) {
-          throw new IOException("no answer to an upgrade");
+          throw new IOException("no response to the upgrade request");
         }
         head.append((char) next);
       }

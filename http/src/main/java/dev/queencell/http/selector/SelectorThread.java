@@ -132,7 +132,7 @@ public final class SelectorThread extends ManagedSelector {
     try {
       now(task);
     } catch (RuntimeException | Error e) {
-      LOG.error("something failed on the selector's thread", e);
+      LOG.error("a task failed on the selector thread", e);
     }
   }
 }

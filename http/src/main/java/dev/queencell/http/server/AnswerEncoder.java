@@ -70,7 +70,7 @@ final class AnswerEncoder {
       return chunk(out, piece, bytes, last);
     }
     if (last ? bytes != bytesLeft : bytes > bytesLeft) {
-      throw new IOException("the body does not have its announced length");
+      throw new IOException("the body does not have its declared length");
     }
     bytesLeft -= bytes;
     if (bytes > Math.min(COPIED_BYTES_MAX, out.remaining())) {

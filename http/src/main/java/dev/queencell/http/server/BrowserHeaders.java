@@ -71,7 +71,7 @@ public record BrowserHeaders(UnaryOperator<String> header) {
       return shown(SITE);
     }
     if (!has(ORIGIN) && !has(REFERER)) {
-      return "the browser names no page";
+      return "the request has no Origin or Referer header";
     }
     return "%s, but %s and %s; a reverse proxy must pass the host with its port in one of the two"
         .formatted(shown(has(ORIGIN) ? ORIGIN : REFERER), shown("Host"), shown("X-Forwarded-Host"));

@@ -260,7 +260,7 @@ public final class ConnectionShares implements Connection.Listener {
     evicted.addAll(chosen);
     if (!chosen.isEmpty() && System.nanoTime() - loggedAtNs >= LOG_INTERVAL_NS) {
       loggedAtNs = System.nanoTime();
-      LOG.warn("too many connections of {}: closing {} of {}", whose, chosen.size(), before);
+      LOG.warn("too many connections from {}: closing {} of {}", whose, chosen.size(), before);
     }
   }
 

@@ -98,7 +98,7 @@ final class DirectExchange extends HttpExchange {
     var body = new CompletableFuture<byte[]>();
     readBody(bodyBytes, body::complete, () -> body.complete(null));
     if (body.join() == null) {
-      throw new IOException("the body broke off", bodyTimedOut ? new TimeoutException() : null);
+      throw new IOException("the body was truncated", bodyTimedOut ? new TimeoutException() : null);
     }
     return body.join();
   }
@@ -255,7 +255,7 @@ final class DirectExchange extends HttpExchange {
     boolean isComplete;
     try {
       if (isOver || isWriting) {
-        throw new IOException("the answer is over, or a piece is still being written");
+        throw new IOException("the response is complete, or a chunk is still being written");
       }
       var date = connection.connector.getServer().getDateField();
       buffers = answer.encode(selector().writeBuffer(), date, piece, last);
@@ -301,7 +301,7 @@ final class DirectExchange extends HttpExchange {
   }
 
   private void failed(Throwable cause, Runnable onFailed) {
-    LOG.debug("client left before its answer: {}", cause.toString());
+    LOG.debug("client disconnected before the response: {}", cause.toString());
     try {
       onFailed.run();
     } finally {

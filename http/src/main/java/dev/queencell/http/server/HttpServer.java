@@ -316,7 +316,7 @@ public final class HttpServer implements AutoCloseable {
       Graceful.shutdown(javalin.jettyServer().server())
           .get(CONNECTIONS_END_MS_MAX, TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException e) {
-      LOG.info("the stop cuts the connections that are still open");
+      LOG.info("shutdown closes the connections that are still open");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -349,13 +349,13 @@ public final class HttpServer implements AutoCloseable {
 
   /** The refusal of a body whose connection ended inside it. */
   public static HttpProblem brokenBody() {
-    return HttpProblem.badRequest("bad body: the connection ended inside it");
+    return HttpProblem.badRequest("bad body: the connection closed before the body was complete");
   }
 
   /** The refusal of a body that stood still, or came too slowly. */
   public static HttpProblem bodyTimedOut() {
     return new HttpProblem(
-        408, "bad body: it timed out; it stood still or came too slowly", "request_timeout");
+        408, "bad body: it timed out; the upload stalled or was too slow", "request_timeout");
   }
 
   static boolean isTimeout(Throwable failure) {
@@ -430,7 +430,7 @@ public final class HttpServer implements AutoCloseable {
     try {
       json(ctx, problem.status(), problem.body());
     } catch (IOException e) {
-      LOG.debug("client left before its answer: {}", e.toString());
+      LOG.debug("client disconnected before the response: {}", e.toString());
     }
   }
 

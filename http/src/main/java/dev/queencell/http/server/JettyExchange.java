@@ -126,7 +126,7 @@ final class JettyExchange extends HttpExchange {
         };
     Consumer<Throwable> failed =
         cause -> {
-          LOG.debug("client left before its answer: {}", cause.toString());
+          LOG.debug("client disconnected before the response: {}", cause.toString());
           selector().addUnwritten(-lentBytes);
           try {
             onFailed.run();
@@ -147,7 +147,7 @@ final class JettyExchange extends HttpExchange {
   public void abandon() {
     // Closed first: to a client that still reads, the server would answer the failure with 500.
     bridge.close();
-    callback.failed(new EofException("the client has gone"));
+    callback.failed(new EofException("the client has disconnected"));
   }
 
   @Override

@@ -106,7 +106,7 @@ public record Listener(
           ? Optional.of(socket)
           : Optional.empty();
     } catch (IOException e) {
-      throw new IllegalStateException("can't take the socket of standard input: " + e, e);
+      throw new IllegalStateException("can't inherit the socket from standard input: " + e, e);
     }
   }
 

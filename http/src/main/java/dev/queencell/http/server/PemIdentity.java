@@ -78,7 +78,8 @@ final class PemIdentity {
       requirePair(key, certified);
       return key;
     } catch (GeneralSecurityException e) {
-      throw new GeneralSecurityException("the key does not belong to the first certificate", e);
+      throw new GeneralSecurityException(
+          "the private key does not belong to the first certificate", e);
     }
   }
 

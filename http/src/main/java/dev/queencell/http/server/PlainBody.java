@@ -111,7 +111,8 @@ final class PlainBody extends Request.Wrapper implements AutoCloseable {
       }
       end = Content.Chunk.EOF;
     } catch (ZipException | EOFException e) {
-      var failure = encoding == null ? e : new ZipException("it can't be unpacked as " + encoding);
+      var failure =
+          encoding == null ? e : new ZipException("it can't be decompressed as " + encoding);
       end = Content.Chunk.from(failure);
     } catch (IOException | RuntimeException e) {
       end = Content.Chunk.from(e);

@@ -122,7 +122,7 @@ public final class Tls implements AutoCloseable {
         noteEnd(store);
       }
     } catch (Exception e) {
-      LOG.warn("{}; the former certificate stays", problem(e));
+      LOG.warn("{}; the previous certificate stays in use", problem(e));
     }
   }
 

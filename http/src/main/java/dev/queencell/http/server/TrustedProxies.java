@@ -62,7 +62,8 @@ public final class TrustedProxies {
         return new Network(address.getAddress(), Integer.parseInt(parts[1]));
       }
     }
-    throw new IllegalArgumentException("'%s' is no address and no network".formatted(entry));
+    throw new IllegalArgumentException(
+        "'%s' is not an IP address or a CIDR range".formatted(entry));
   }
 
   /** The client's address, by who holds the connection and the headers of the request. */

@@ -137,7 +137,7 @@ class HttpServerTest {
       assertEquals(413, echo(server, "Content-Encoding", "gzip", large).statusCode());
       var cut = echo(server, "Content-Encoding", "gzip", Arrays.copyOf(gzip, gzip.length - 9));
       assertEquals(400, cut.statusCode());
-      assertEquals("{\"error\":\"bad body: it can't be unpacked as gzip\"}", cut.body());
+      assertEquals("{\"error\":\"bad body: it can't be decompressed as gzip\"}", cut.body());
       assertEquals(
           400,
           echo(server, "Content-Encoding", "gzip", text.getBytes(StandardCharsets.UTF_8))
@@ -377,7 +377,8 @@ class HttpServerTest {
       socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
       socket.shutdownOutput();
       var answer = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-      assertTrue(answer.contains("bad body: the connection ended inside it"), answer);
+      assertTrue(
+          answer.contains("bad body: the connection closed before the body was complete"), answer);
     }
   }
 }

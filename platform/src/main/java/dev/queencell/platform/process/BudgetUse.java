@@ -9,7 +9,7 @@ import java.lang.management.MemoryType;
  */
 public record BudgetUse(long used, long capacity) {
   public static final String USED = "queencell.budget.used";
-  public static final String USED_HELP = "What is taken of a budget that all tenants share";
+  public static final String USED_HELP = "Used part of a budget that all tenants share";
   public static final String CAPACITY = "queencell.budget.capacity";
   public static final String CAPACITY_HELP = "The size of a budget that all tenants share";
 

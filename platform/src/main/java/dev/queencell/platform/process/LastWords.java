@@ -28,7 +28,7 @@ public final class LastWords {
   private static void died(String service, PrintStream out, Thread thread, Throwable cause) {
     boolean ends = !thread.isVirtual() && (cause instanceof Error || thread.getName().equals(MAIN));
     try {
-      var what = ends ? "ends, since its thread" : "goes on, though its thread";
+      var what = ends ? "exits because its thread" : "keeps running although its thread";
       out.printf("%s: %s %s died of %s%n", service, what, thread.getName(), cause);
       cause.printStackTrace(out);
     } finally {

@@ -60,7 +60,7 @@ public final class RepeatedMessages extends ConsoleAppender<ILoggingEvent> {
     longer.setLoggerName(event.getLoggerName());
     longer.setMDCPropertyMap(Map.of());
     longer.setMessage(
-        "%s (%d more like it were left out)".formatted(event.getFormattedMessage(), leftOut));
+        "%s (%d similar messages were suppressed)".formatted(event.getFormattedMessage(), leftOut));
     if (event.getThrowableProxy() instanceof ThrowableProxy cause) {
       longer.setThrowableProxy(cause);
     }

@@ -128,7 +128,7 @@ public final class Ageing {
         throw e;
       }
       session.rollback();
-      LOG.info("{} is in use; its old rows go later", table);
+      LOG.info("{} is in use; its old rows will be deleted later", table);
     }
   }
 

@@ -86,7 +86,7 @@ final class HostSession {
     // The driver would wait for a silent host a second time, without TLS.
     if (socket != null
         && System.nanoTime() - socketMadeNanos >= TimeUnit.SECONDS.toNanos(loginSeconds)) {
-      throw new SocketTimeoutException("no answer");
+      throw new SocketTimeoutException("no response");
     }
     socket = next;
     socketMadeNanos = System.nanoTime();

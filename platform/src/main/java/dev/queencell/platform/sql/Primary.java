@@ -195,8 +195,8 @@ public final class Primary {
   private static String reason(Throwable failure) {
     var text = String.valueOf(failure.getMessage());
     return switch (failure.getCause()) {
-      case SocketTimeoutException _ -> "does not answer";
-      case UnknownHostException _ -> "is an unknown name";
+      case SocketTimeoutException _ -> "does not respond";
+      case UnknownHostException _ -> "can't be resolved";
       case IOException cause -> "can't be used: " + cause.getMessage();
       case null, default -> text.contains("targetServerType") ? "is a standby or read-only" : text;
     };

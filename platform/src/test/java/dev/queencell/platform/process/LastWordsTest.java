@@ -65,7 +65,8 @@ class LastWordsTest {
       var said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
       assertEquals(70, process.waitFor(), said);
       assertTrue(
-          said.startsWith("service: ends, since its thread " + thread + " died of " + cause), said);
+          said.startsWith("service: exits because its thread " + thread + " died of " + cause),
+          said);
     } finally {
       process.destroyForcibly();
     }

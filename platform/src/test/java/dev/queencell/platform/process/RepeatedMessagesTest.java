@@ -50,10 +50,10 @@ class RepeatedMessagesTest {
     assertEquals(
         List.of(
             "no database: 0",
-            "no database: 4 (3 more like it were left out)",
-            "no database: 12 (7 more like it were left out)",
-            "no database: 28 (15 more like it were left out)",
-            "no database: 60 (31 more like it were left out)"),
+            "no database: 4 (3 similar messages were suppressed)",
+            "no database: 12 (7 similar messages were suppressed)",
+            "no database: 28 (15 similar messages were suppressed)",
+            "no database: 60 (31 similar messages were suppressed)"),
         texts);
     complainFor(24 * 3600);
     assertTrue(shown.size() < 200, "lines of a day: " + shown.size());
@@ -77,7 +77,7 @@ class RepeatedMessagesTest {
       nanoTime.addAndGet(SECOND / 4);
     }
     var last = shown.getLast();
-    assertEquals("x failed (3 more like it were left out)", last.getFormattedMessage());
+    assertEquals("x failed (3 similar messages were suppressed)", last.getFormattedMessage());
     assertEquals("why", last.getThrowableProxy().getMessage());
   }
 }

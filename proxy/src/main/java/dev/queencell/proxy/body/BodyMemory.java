@@ -227,7 +227,7 @@ public final class BodyMemory {
       length += read;
       long seconds = TimeUnit.NANOSECONDS.toSeconds(share.readingNs);
       if (length < whole && seconds > READ_SECONDS + length / BYTES_PER_SECOND_MIN) {
-        throw new SocketTimeoutException("the body comes too slowly");
+        throw new SocketTimeoutException("the request body arrives too slowly");
       }
     }
     if (length < body.length) {

@@ -329,7 +329,7 @@ public final class PushScan {
   private static void refuseWideEncodings(byte[] body) {
     for (int i = 0; i < Math.min(body.length, 4); i++) {
       if (body[i] == 0 || body[i] == (byte) 0xfe || body[i] == (byte) 0xff) {
-        throw new HttpProblem(400, "bad body: it takes JSON in UTF-8", "invalid_request");
+        throw new HttpProblem(400, "bad body: expected JSON in UTF-8", "invalid_request");
       }
     }
   }

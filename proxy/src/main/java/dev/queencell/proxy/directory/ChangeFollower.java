@@ -107,12 +107,14 @@ public final class ChangeFollower implements AutoCloseable {
       } catch (StateAwayException e) {
         directory.recall();
         if (directory.clusters() > 0) {
-          LOG.warn("{}; starting with what was known before", e.getMessage());
+          LOG.warn("{}; starting from the cached tenant directory", e.getMessage());
           return Optional.empty();
         }
         if (System.nanoTime() - deadlineNs >= 0) {
           throw new IllegalStateException(
-              "no tenant state at %s: %s".formatted(service.base, e.getMessage()), e);
+              "the tenant-state service is unavailable at %s: %s"
+                  .formatted(service.base, e.getMessage()),
+              e);
         }
         Interrupts.sleep(START_PAUSE_MS);
       }
@@ -194,7 +196,7 @@ public final class ChangeFollower implements AutoCloseable {
     take(service.feed(id, directory.position, pollMs()));
     if (!connected) {
       connected = true;
-      LOG.info("the tenant state is back; following its changes");
+      LOG.info("the tenant-state service is available again; following its changes");
     }
     if (loading != null) {
       loadPage();
@@ -216,7 +218,7 @@ public final class ChangeFollower implements AutoCloseable {
       noteAway(e);
       Interrupts.sleep(RETRY_PAUSE_MS);
     } catch (RuntimeException e) {
-      LOG.error("a page of the change feed is unusable; loading everything anew", e);
+      LOG.error("a page of the change feed is unusable; reloading the tenant directory", e);
       directory.freshness.lost();
       directory.position = null;
       Interrupts.sleep(RETRY_PAUSE_MS);
@@ -298,7 +300,7 @@ public final class ChangeFollower implements AutoCloseable {
         applied.run();
       }
     } catch (StateAwayException e) {
-      LOG.debug("a page of the directory is loaded later: {}", e.getMessage());
+      LOG.debug("can't load a page of the tenant directory, will retry: {}", e.getMessage());
       directory.recall();
     }
   }
@@ -308,7 +310,7 @@ public final class ChangeFollower implements AutoCloseable {
     if (connected && !closed) {
       lostAtNanos = System.nanoTime();
       connected = false;
-      LOG.warn("{}; working from memory", e.getMessage());
+      LOG.warn("{}; serving from the cached tenant directory", e.getMessage());
       directory.recall();
     }
   }

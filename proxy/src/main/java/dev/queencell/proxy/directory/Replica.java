@@ -218,7 +218,8 @@ final class Replica<V> {
     try {
       return question.get(ANSWER_WAIT_MS, TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException e) {
-      throw new StateAwayException("the tenant state is away: a look-up has no answer", e);
+      throw new StateAwayException(
+          "the tenant-state service is unavailable: a lookup got no response", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new StateAwayException("a look-up was interrupted", e);

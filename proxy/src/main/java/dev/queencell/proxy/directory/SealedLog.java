@@ -146,7 +146,7 @@ final class SealedLog implements AutoCloseable {
 
   private byte[] opened(byte[] record, byte[] before) throws GeneralSecurityException {
     if (record.length < NONCE_BYTES) {
-      throw new GeneralSecurityException("it is cut off");
+      throw new GeneralSecurityException("it is truncated");
     }
     return cipher(Cipher.DECRYPT_MODE, record, before)
         .doFinal(record, NONCE_BYTES, record.length - NONCE_BYTES);

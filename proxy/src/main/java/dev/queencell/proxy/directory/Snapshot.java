@@ -147,7 +147,7 @@ public final class Snapshot implements AutoCloseable {
         pause();
       }
     } catch (IOException e) {
-      LOG.warn("the file of known tenants can't be closed: {}", e.toString());
+      LOG.warn("can't close the tenant directory's snapshot: {}", e.toString());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -203,7 +203,7 @@ public final class Snapshot implements AutoCloseable {
     } catch (IOException | GeneralSecurityException e) {
       rewriteAtBytes = 0;
       isUnread = false;
-      LOG.warn("what is known of the tenants can't be kept on disk: {}", e.toString());
+      LOG.warn("can't write the tenant directory's snapshot: {}", e.toString());
     }
   }
 
@@ -263,9 +263,9 @@ public final class Snapshot implements AutoCloseable {
           record -> eachRecord.accept(replay(Json.mapper().readTree(record), kept)),
           whole -> restoreFirstFormat(Json.mapper().readTree(whole)));
     } catch (NoSuchFileException e) {
-      LOG.debug("nothing is known from before");
+      LOG.debug("there is no snapshot of the tenant directory");
     } catch (IOException | GeneralSecurityException | JacksonException e) {
-      LOG.warn("what was known of the tenants can't be read: {}", e.toString());
+      LOG.warn("can't read the tenant directory's snapshot: {}", e.toString());
       rewriteAtBytes = 0;
       isUnread = false;
     }

@@ -32,7 +32,8 @@ public final class StateClient {
   /** How the service answered, whatever that was. */
   public record Answer(int status, List<Header> headers, byte[] body) {
     public StateAwayException unexpected() {
-      return new StateAwayException("the tenant state is away: it answered " + status, null);
+      return new StateAwayException(
+          "the tenant-state service is unavailable: it returned " + status, null);
     }
 
     /**
@@ -44,7 +45,8 @@ public final class StateClient {
       try {
         return (ObjectNode) Json.mapper().readTree(body);
       } catch (JacksonException | ClassCastException e) {
-        throw new StateAwayException("the tenant state is away: it answered no JSON", e);
+        throw new StateAwayException(
+            "the tenant-state service is unavailable: its response is not JSON", e);
       }
     }
   }
@@ -134,7 +136,9 @@ public final class StateClient {
       var page =
           ask("/api/edge/clusters" + query)
               .orElseThrow(
-                  () -> new StateAwayException("the tenant state lists no clusters", null));
+                  () ->
+                      new StateAwayException(
+                          "the tenant-state service returned no list of clusters", null));
       page.path("clusters").valueStream().flatMap(QuotaUse::of).forEach(quotas::add);
       query =
           page.path("next_after")
@@ -222,7 +226,9 @@ public final class StateClient {
     try {
       var page =
           ask(path, waitMs + timeoutMs())
-              .orElseThrow(() -> new StateAwayException("the tenant state has no feed", null));
+              .orElseThrow(
+                  () ->
+                      new StateAwayException("the tenant-state service has no change feed", null));
       feedAnswers.set(true);
       return new Feed(
           Position.of(page),
@@ -289,7 +295,7 @@ public final class StateClient {
       return new Answer(answer.status(), answer.headers(), answer.body());
     } catch (IOException e) {
       requestsFailed.incrementAndGet();
-      throw new StateAwayException("the tenant state is away: " + e.getMessage(), e);
+      throw new StateAwayException("the tenant-state service is unavailable: " + e.getMessage(), e);
     }
   }
 
@@ -307,7 +313,7 @@ public final class StateClient {
     try {
       return URI.create(base + pathAndQuery);
     } catch (IllegalArgumentException e) {
-      throw new StateAwayException("the tenant state can't be asked for that", e);
+      throw new StateAwayException("invalid request to the tenant-state service", e);
     }
   }
 

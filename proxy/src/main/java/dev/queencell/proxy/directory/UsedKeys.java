@@ -35,7 +35,7 @@ public final class UsedKeys implements AutoCloseable {
 
   public UsedKeys(StateClient service) {
     this.service = service;
-    telling.every("tell which keys were used", FIRST_MS, INTERVAL_MS, this::flush);
+    telling.every("report which API keys were used", FIRST_MS, INTERVAL_MS, this::flush);
   }
 
   /** Costs one lookup for a key that was noted already. */
@@ -62,7 +62,7 @@ public final class UsedKeys implements AutoCloseable {
         }
       }
     } catch (StateAwayException e) {
-      LOG.debug("which keys were used is told later: {}", e.getMessage());
+      LOG.debug("can't report which API keys were used, will retry: {}", e.getMessage());
     }
   }
 }

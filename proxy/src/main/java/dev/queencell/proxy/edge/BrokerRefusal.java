@@ -57,7 +57,7 @@ record BrokerRefusal(Trouble trouble, HttpProblem problem) {
     Trouble trouble = null;
     if (status == ELSEWHERE) {
       trouble = Trouble.REFUSED;
-      text = "another broker takes over";
+      text = "another broker is taking over";
       code = "standby";
     } else if (done != null && !IN_DOUBT_CODE.equals(code)) {
       trouble = done.equals("no") ? Trouble.REFUSED : Trouble.IN_DOUBT;

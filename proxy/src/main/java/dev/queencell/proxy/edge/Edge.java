@@ -172,40 +172,60 @@ public final class Edge implements ChangeFollower.Listener {
   private void showGauges() {
     metrics.gauge("connections", "Open connections of clients", connections::open);
     metrics.gauge(
-        "connections_max", "The most connections there may be", connections::connectionsMax);
-    metrics.gauge("connections_closed", "Connections closed to make room", connections::closed);
-    metrics.gauge("refusals_held", "Refusals that were answered slowly", heldRefusals::sum);
-    metrics.gauge("calls_running", "Calls at a broker, parked pops aside", () -> gate.use().used());
-    metrics.gauge("calls_waiting", "Calls that wait for their turn", gate::waiting);
-    metrics.gauge("direct_requests", "Requests that took no thread", directRequests::sum);
-    metrics.gauge("body_free_bytes", "Memory for bodies that is not taken", memory::freeBytes);
+        "connections_max", "Maximum number of client connections", connections::connectionsMax);
+    metrics.gauge("connections_closed", "Connections closed to free capacity", connections::closed);
+    metrics.gauge("refusals_held", "Refusals whose response was delayed", heldRefusals::sum);
+    metrics.gauge(
+        "calls_running",
+        "Requests in flight at a broker, without long polls",
+        () -> gate.use().used());
+    metrics.gauge("calls_waiting", "Requests waiting for a permit", gate::waiting);
+    metrics.gauge(
+        "direct_requests", "Requests served without a thread of their own", directRequests::sum);
+    metrics.gauge("body_free_bytes", "Free memory for request bodies", memory::freeBytes);
     metrics.gauge(
         "late_acknowledgements",
         "Acknowledgements carried out after their clients had given up",
         lateAcknowledgements::sum);
-    metrics.gauge("broker_waits", "Requests that wait for a broker that is away", room::waiting);
-    metrics.gauge("broker_wait_bytes", "Memory that they hold", () -> room.byteUse().used());
-    metrics.gauge("broker_waits_ended", "Requests that were sent after such a wait", room::wentOn);
-    metrics.gauge("broker_waits_late", "Requests that gave up waiting", room::gaveUp);
-    metrics.gauge("broker_waits_refused", "Requests for which there was no room", room::refused);
-    metrics.gauge("parked_pops", "Pops that wait at a broker", cell::parked);
+    metrics.gauge("broker_waits", "Requests waiting for an unavailable broker", room::waiting);
+    metrics.gauge(
+        "broker_wait_bytes",
+        "Memory held by requests waiting for a broker",
+        () -> room.byteUse().used());
+    metrics.gauge(
+        "broker_waits_ended", "Requests forwarded after waiting for a broker", room::wentOn);
+    metrics.gauge(
+        "broker_waits_late", "Requests that timed out waiting for a broker", room::gaveUp);
+    metrics.gauge(
+        "broker_waits_refused",
+        "Requests refused because too many were waiting for a broker",
+        room::refused);
+    metrics.gauge("parked_pops", "Long polls waiting at a broker", cell::parked);
     metrics.gauge("clusters_in_use", "Clusters with limits in memory", cell::clusters);
     metrics.gauge("clusters_known", "Clusters remembered", directory::clusters);
     metrics.gauge("keys_known", "Keys remembered", directory::keys);
     metrics.gauge(
-        "broker_connections_in_use", "Connections with a call", brokers::connectionsInUse);
+        "broker_connections_in_use",
+        "Broker connections with a request in flight",
+        brokers::connectionsInUse);
     metrics.gauge("broker_connections_idle", "Connections kept", brokers::connectionsIdle);
-    metrics.gauge("broker_repeats", "Reads that were sent once more", brokers::repeats);
-    metrics.gauge("state_requests", "Requests to the tenant state", state::requests);
+    metrics.gauge("broker_repeats", "Reads that were retried", brokers::repeats);
+    metrics.gauge("state_requests", "Requests to the tenant-state service", state::requests);
     metrics.gauge(
-        "state_requests_failed", "Of these, those without an answer", state::requestsFailed);
-    metrics.gauge("enforce", "1 while limits refuse", () -> enforcement.isOn() ? 1 : 0);
+        "state_requests_failed",
+        "Requests to the tenant-state service that got no response",
+        state::requestsFailed);
+    metrics.gauge("enforce", "1 while plan limits are enforced", () -> enforcement.isOn() ? 1 : 0);
     metrics.gauge(
-        "usage_batches_waiting",
-        "Usage that waits for the tenant state",
-        () -> meter.spoolUse().used());
-    metrics.gauge("usage_batches_taken", "Usage that the tenant state took", meter::taken);
-    metrics.gauge("usage_batches_rejected", "Usage that is on disk for good", meter::rejected);
-    metrics.gauge("usage_messages_lost", "Messages that nobody counts", meter::lost);
+        "usage_batches_waiting", "Usage batches waiting to be sent", () -> meter.spoolUse().used());
+    metrics.gauge(
+        "usage_batches_taken",
+        "Usage batches that the tenant-state service accepted",
+        meter::taken);
+    metrics.gauge(
+        "usage_batches_rejected",
+        "Usage batches set aside on disk and not billed",
+        meter::rejected);
+    metrics.gauge("usage_messages_lost", "Messages missing from the usage records", meter::lost);
   }
 }

@@ -139,7 +139,7 @@ public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
     }
     if (pauseMs == Visitors.PAUSE_MS_MAX) {
       edge.metrics.refused("rate_limited");
-      throw Refusals.rateLimited("too many calls from this session or address", 1);
+      throw Refusals.rateLimited("too many requests from this session or IP address", 1);
     }
   }
 

@@ -35,7 +35,7 @@ public final class Enforcement {
       isReadMissed = false;
     } catch (StateAwayException e) {
       isReadMissed = true;
-      LOG.warn("the settings are not known: {}", e.getMessage());
+      LOG.warn("can't read the cell's settings: {}", e.getMessage());
     }
   }
 

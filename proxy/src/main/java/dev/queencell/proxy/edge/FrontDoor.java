@@ -104,7 +104,7 @@ record FrontDoor(
         && request.getRequestURI().equals("/auth/login")
         && browser.isForeign(false)) {
       throw new HttpProblem(
-          403, "another site asked to log in here: " + browser.cause(), "forbidden");
+          403, "cross-site login request refused: " + browser.cause(), "forbidden");
     }
   }
 

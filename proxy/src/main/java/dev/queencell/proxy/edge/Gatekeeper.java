@@ -186,7 +186,7 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, E
       }
       throw new HttpProblem(
           421,
-          "no cluster answers to this host name, and no valid key names one",
+          "no cluster has this host name, and the request has no valid API key",
           "cluster_unknown");
     }
     if (!sharing) {
@@ -357,7 +357,7 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, E
     if (!Scope.allow(session == null ? principal.key().scopes() : session.scopes(), routeClass)) {
       throw session == null
           ? Refusals.missingScope(neededScope(routeClass))
-          : Refusals.forbidden("a role that may do it on this cluster");
+          : Refusals.forbidden("a role that allows it on this cluster");
     }
   }
 

@@ -47,7 +47,7 @@ record ManagementBodies(Allowance quota) {
       quota.deny(
           new Denial(
               Denial.Reason.REPLAY_DEST,
-              "a replay elsewhere names queue and partition; %s is missing"
+              "a replay to another destination needs both queue and partition; %s is missing"
                   .formatted(queue == null ? "queue" : "partition")));
     }
   }

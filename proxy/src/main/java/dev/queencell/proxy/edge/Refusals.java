@@ -88,7 +88,7 @@ public final class Refusals {
   }
 
   static HttpProblem notConfigured() {
-    return retryable(503, "sign-in and console are away", "not_configured");
+    return retryable(503, "sign-in and console are unavailable", "not_configured");
   }
 
   static HttpProblem routeBlocked() {
@@ -96,7 +96,7 @@ public final class Refusals {
   }
 
   public static HttpProblem stateAway() {
-    return retryable(502, "the tenant state is away", "bad_gateway");
+    return retryable(502, "the tenant-state service is unavailable", "bad_gateway");
   }
 
   static HttpProblem brokerUnreachable() {
@@ -105,19 +105,21 @@ public final class Refusals {
 
   static HttpProblem brokerBrokeOff() {
     return retryable(
-        502, "the broker broke off; the request may have been carried out", "bad_gateway");
+        502,
+        "the connection to the broker was lost; the request may have been carried out",
+        "bad_gateway");
   }
 
   static HttpProblem brokerTimedOut() {
-    return retryable(504, "the broker did not answer in time", "upstream_timeout");
+    return retryable(504, "the broker did not respond in time", "upstream_timeout");
   }
 
   static HttpProblem bodyCutShort() {
-    return new HttpProblem(400, "the body ended before its announced end", "invalid_request");
+    return new HttpProblem(400, "the body is shorter than its declared length", "invalid_request");
   }
 
   public static HttpProblem forbidden(String need) {
-    return new HttpProblem(403, "this takes " + need, "forbidden");
+    return new HttpProblem(403, "this request requires " + need, "forbidden");
   }
 
   public static HttpProblem missingScope(String scope) {

@@ -140,7 +140,7 @@ public final class BrokerInventory implements Inventory {
     }
     var answer = calls.send(request, TIMEOUT_MS, ANSWER_BYTES_MAX);
     if (answer.status() >= 500) {
-      throw new IOException("the broker answered " + answer.status());
+      throw new IOException("the broker returned " + answer.status());
     }
     return answer.status() == 200 ? Json.readObjectOrEmpty(answer.body()) : Json.object();
   }
@@ -200,7 +200,7 @@ public final class BrokerInventory implements Inventory {
         default -> Optional.empty();
       };
     } catch (IOException | JacksonException e) {
-      LOG.debug("no inventory of {}: {}", cluster.slug(), e.toString());
+      LOG.debug("can't read the inventory of {}: {}", cluster.slug(), e.toString());
       return Optional.empty();
     }
   }

@@ -137,9 +137,9 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
       byCell.forEach(this::reconcile);
       quotas = state.fullestQuotas();
     } catch (StateAwayException e) {
-      LOG.debug("the use of quotas is read next time: {}", e.getMessage());
+      LOG.debug("can't read quota usage, will retry: {}", e.getMessage());
     } catch (RuntimeException e) {
-      LOG.error("a round over the clusters broke off", e);
+      LOG.error("a reconciliation pass over the clusters failed", e);
     }
     rounds.incrementAndGet();
   }
@@ -167,7 +167,7 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
       int idleMax = BrokerInventory.BATCH_MAX + clusters.size() / IDLE_ROUNDS;
       read(cell, Stream.concat(due.stream(), idle.stream().limit(idleMax)), true);
     } catch (IOException e) {
-      LOG.debug("no inventories of {}: {}", cell, e.toString());
+      LOG.debug("can't read the inventories of {}: {}", cell, e.toString());
     }
   }
 
@@ -202,7 +202,7 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
       try {
         read(cell, byCell.get(cell).stream(), true);
       } catch (IOException e) {
-        LOG.debug("blocks are told to {} next time: {}", cell, e.toString());
+        LOG.debug("can't send push blocks to {}, will retry: {}", cell, e.toString());
       }
     }
   }
@@ -249,7 +249,7 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
       new Reports(state).send(found);
       found.keySet().forEach(cluster -> reported.put(cluster.id(), cluster));
     } catch (StateAwayException e) {
-      LOG.debug("{} inventories are told next time: {}", found.size(), e.getMessage());
+      LOG.debug("can't report {} inventories, will retry: {}", found.size(), e.getMessage());
       undecided.forEach(this::takeLocally);
     }
   }

@@ -65,7 +65,8 @@ record Reports(StateClient state) {
   /** A cluster that is gone needs no report. */
   private static void requireTaken(int status) {
     if (status != 200 && status != 404) {
-      throw new StateAwayException("the tenant state answered inventories with " + status, null);
+      throw new StateAwayException(
+          "the tenant-state service responded to an inventory report with " + status, null);
     }
   }
 

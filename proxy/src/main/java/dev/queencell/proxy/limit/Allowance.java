@@ -203,14 +203,13 @@ public final class Allowance {
     if (isBatch && messages.count() > itemsMax) {
       throw new Denial(
           Reason.ITEMS,
-          "the request carries %d messages; it takes at most %d"
-              .formatted(messages.count(), itemsMax));
+          "the request carries %d messages; the limit is %d".formatted(messages.count(), itemsMax));
     }
     long payloadMax = limits.get(PlanLimit.MAX_PAYLOAD_BYTES);
     if (payloadMax != ClusterLimits.UNLIMITED && messages.largestBytes() > payloadMax) {
       throw new Denial(
           Reason.SIZE,
-          "the payload of item %d is %d bytes; it takes at most %d"
+          "the payload of item %d is %d bytes; the limit is %d"
               .formatted(messages.largestIndex(), messages.largestBytes(), payloadMax));
     }
     long burst = use.messageBurst();

@@ -28,7 +28,7 @@ public interface Deadline {
     } catch (CompletionException e) {
       throw switch (e.getCause()) {
         case TimeoutException _ ->
-            new HttpProblem(504, "upstream timeout: a look-up is late", "upstream_timeout", 1);
+            new HttpProblem(504, "upstream timeout: a lookup took too long", "upstream_timeout", 1);
         case RuntimeException refusal -> refusal;
         default -> e;
       };

@@ -58,10 +58,10 @@ public final class Denial extends RuntimeException {
     var held = holdings == null ? "" : holdings.inWords();
     return new Denial(
         Reason.STORAGE,
-        "the cluster keeps as much as max_retained_bytes allows; consuming and deleting still work."
-            + " "
+        "the cluster stores as much as max_retained_bytes allows; consuming and deleting still"
+            + " work. "
             + (held.isEmpty()
-                ? "GET /api/v1/account tells what holds the space"
+                ? "GET /api/v1/account shows what uses the space"
                 : "At the last measurement: " + held));
   }
 

@@ -135,7 +135,8 @@ public final class SharedLimits implements AutoCloseable {
       grants.add(new Grant(granted, grant.path("retry_after_ms").asLong(0)));
     }
     if (grants.size() != expected) {
-      throw new StateAwayException("reservations answered another number of grants", null);
+      throw new StateAwayException(
+          "the number of grants differs from the number of reservations", null);
     }
     return grants;
   }
@@ -176,7 +177,7 @@ public final class SharedLimits implements AutoCloseable {
     try {
       ask(asks.values());
     } catch (StateAwayException e) {
-      LOG.debug("reserves were not settled: {}", e.getMessage());
+      LOG.debug("can't settle the reservations of shared rate limits: {}", e.getMessage());
       // A debit is carried again, a give-back is not: both err on the strict side.
       asks.forEach((limit, ask) -> limit.takeRegardless(ask.debit()));
     }

@@ -120,7 +120,7 @@ final class UsageFile {
   static UsageBatch read(Path path) throws IOException {
     long size = Files.size(path);
     if (size > BYTES) {
-      throw new IOException("%d bytes are no file of usage".formatted(size));
+      throw new IOException("%d bytes is not a valid size for a usage file".formatted(size));
     }
     var bytes = Files.readAllBytes(path);
     var longs = MemorySegment.ofArray(new long[LONGS]);
@@ -183,7 +183,7 @@ final class UsageFile {
         longs.force();
       }
     } catch (UncheckedIOException e) {
-      LOG.warn("the disk did not take the usage, the kernel has it: {}", e.toString());
+      LOG.warn("can't sync usage to disk, so it is only in the page cache: {}", e.toString());
     }
   }
 

@@ -154,7 +154,10 @@ final class UsageSender {
   private void noteAway(boolean now) {
     if (now != away) {
       away = now;
-      LOG.info(now ? "usage waits on disk: the tenant state is away" : "usage is sent again");
+      LOG.info(
+          now
+              ? "usage is spooled to disk: the tenant-state service is unavailable"
+              : "usage reporting has resumed");
     }
   }
 }

@@ -170,10 +170,12 @@ final class UsageSpool {
       if (rejectedFiles() < REJECTED_MAX) {
         Files.write(name, lines, CREATE, TRUNCATE_EXISTING, WRITE, DSYNC);
         var reason = refused.values().iterator().next();
-        LOG.error("usage that the tenant state refuses is not billed, see {}: {}", name, reason);
+        LOG.error(
+            "usage that the tenant-state service refuses is not billed, see {}: {}", name, reason);
       } else {
         LOG.error(
-            "refused usage is in no file, {} are there; it begins with {}",
+            "refused usage is discarded, since the limit of {} files is reached; its first line:"
+                + " {}",
             REJECTED_MAX,
             lines.getFirst());
       }
@@ -220,7 +222,7 @@ final class UsageSpool {
       try {
         Files.move(path, Path.of(path + UNREADABLE));
       } catch (IOException stays) {
-        LOG.warn("it stays where it is: {}", stays.toString());
+        LOG.warn("can't move the usage file aside: {}", stays.toString());
       }
     }
   }
@@ -233,7 +235,7 @@ final class UsageSpool {
       Files.deleteIfExists(path);
     } catch (IOException e) {
       // Sent again after a start, where its id tells that it was taken.
-      LOG.warn("a batch of usage that was taken can't be deleted: {}", e.toString());
+      LOG.warn("can't delete an accepted usage batch: {}", e.toString());
     }
   }
 }

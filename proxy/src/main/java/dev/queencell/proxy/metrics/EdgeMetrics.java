@@ -44,7 +44,7 @@ public final class EdgeMetrics implements AutoCloseable {
   private final List<BiConsumer<SeriesText, Boolean>> ofTenants = new CopyOnWriteArrayList<>();
   private final Counter clientsGone =
       Counter.builder("queencell_proxy_clients_gone")
-          .description("Requests whose client left before its answer")
+          .description("Requests whose client disconnected before the response")
           .register(registry);
 
   public EdgeMetrics() {
@@ -176,7 +176,7 @@ public final class EdgeMetrics implements AutoCloseable {
 
   private Timer timer(Outcome outcome) {
     return Timer.builder("queencell_proxy_requests")
-        .description("Requests by route class and status group, whole time at the proxy")
+        .description("Request duration at the proxy, by route class and status group")
         .tag("class", outcome.routeClass())
         .tag("status", outcome.statusGroup() + "xx")
         .register(registry);

@@ -29,7 +29,7 @@ final class CallerIdentity {
       }
     }
     throw SqsError.UNSUPPORTED_OPERATION.because(
-        "of the service sts only " + ACTION + " is offered here");
+        "of the service sts, only the action " + ACTION + " is supported");
   }
 
   /** The answer in XML. The id is that of a live pair, and so needs no escapes. */

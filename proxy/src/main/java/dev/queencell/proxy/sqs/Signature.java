@@ -143,7 +143,8 @@ final class Signature {
     }
     if (parts.isEmpty()) {
       throw SqsError.MISSING_AUTHENTICATION_TOKEN.because(
-          "the request is not signed; sign it with Signature Version 4 and the SQS pair of a key");
+          "the request is not signed; sign it with Signature Version 4 and an API key's SQS"
+              + " credentials");
     }
     if (!ALGORITHM.equals(parts.get("Algorithm"))) {
       throw incomplete("X-Amz-Algorithm must be " + ALGORITHM);
@@ -178,7 +179,7 @@ final class Signature {
   void checkScope(Instant now) {
     if (now.isBefore(signedAt.minus(SKEW_MAX)) || now.isAfter(signedAt.plus(life))) {
       throw SqsError.REQUEST_EXPIRED.because(
-          "the request was signed at %s, and it is %s here".formatted(signedAt, now));
+          "the request was signed at %s, but the server's time is %s".formatted(signedAt, now));
     }
     if (!scope.regionMatches(0, time, 0, "YYYYMMDD".length())) {
       throw SqsError.SIGNATURE_DOES_NOT_MATCH.because(
@@ -186,7 +187,7 @@ final class Signature {
     }
     if (!service.equals("sqs") && !service.equals(CallerIdentity.SERVICE)) {
       throw SqsError.UNSUPPORTED_OPERATION.because(
-          "the service %s is not offered here, only sqs".formatted(service));
+          "the service %s is not supported, only sqs".formatted(service));
     }
   }
 

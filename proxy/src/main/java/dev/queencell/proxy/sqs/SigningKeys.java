@@ -29,8 +29,8 @@ final class SigningKeys {
     var key = isKept ? kept.mac() : signature.signingKey(secret);
     if (!signature.matches(key, body)) {
       throw SqsError.SIGNATURE_DOES_NOT_MATCH.because(
-          "the signature is not the one that this key's secret gives; check the secret, and that"
-              + " nothing on the way changes Host or another signed part of the request");
+          "the signature does not match; check the secret access key, and that nothing in"
+              + " transit changes Host or another signed part of the request");
     }
     if (!isKept) {
       bySecret.put(secret, new SigningKey(signature.scope(), key));

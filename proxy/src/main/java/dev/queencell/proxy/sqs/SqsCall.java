@@ -74,7 +74,7 @@ record SqsCall(SqsAction action, int messages, int waitSeconds) {
       return SqsError.UNKNOWN_OPERATION.because("the request names no action");
     }
     var shown = name.substring(0, Math.min(name.length(), VALUE_BYTES_MAX));
-    return SqsError.INVALID_ACTION.because("'%s' is no action of SQS".formatted(shown));
+    return SqsError.INVALID_ACTION.because("'%s' is not an SQS action".formatted(shown));
   }
 
   /** The parameters as they were sent. */

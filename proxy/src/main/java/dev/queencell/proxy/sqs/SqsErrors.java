@@ -21,7 +21,7 @@ final class SqsErrors {
   static HttpProblem unknownPair() {
     return problem(
         SqsError.INVALID_CLIENT_TOKEN_ID.because(
-            "the access key id belongs to no live API key that has an SQS pair"));
+            "the access key id does not belong to an active API key with SQS credentials"));
   }
 
   /** An error that only SQS has, as a refusal that is counted and paced like any other. */

@@ -27,7 +27,8 @@ public final class SqsFront implements AsyncRoutes<HttpExchange> {
     this.edge = edge;
     int heldMax = edge.policy.connectionsMax() / HeldReceive.CONNECTION_PARTS;
     edge.metrics.budget("held_receives", () -> new BudgetUse(held.get(), heldMax));
-    edge.metrics.gauge("receives_held", "SQS receives held in place of a refusal", held::get);
+    edge.metrics.gauge(
+        "receives_held", "SQS receives that are delayed instead of refused", held::get);
   }
 
   @Override
@@ -71,7 +72,7 @@ public final class SqsFront implements AsyncRoutes<HttpExchange> {
    */
   private byte[] pair(Credential credential) {
     if (credential.keyHash() == null) {
-      throw Refusals.forbidden("an API key; a session has no SQS pair");
+      throw Refusals.forbidden("an API key; a session has no SQS credentials");
     }
     try {
       var key =
@@ -79,7 +80,7 @@ public final class SqsFront implements AsyncRoutes<HttpExchange> {
       if (key.sqsSecret() == null) {
         throw new HttpProblem(
             404,
-            "there are no SQS pairs: the tenant state has no QUEENCELL_SQS_SECRET",
+            "SQS credentials are disabled: the tenant-state service has no QUEENCELL_SQS_SECRET",
             "not_configured");
       }
       return Json.bytes(

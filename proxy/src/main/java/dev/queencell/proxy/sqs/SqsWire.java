@@ -101,7 +101,8 @@ final class SqsWire implements Wire {
             .orElseThrow(SqsErrors::unknownPair);
     var cluster = gatekeeper.clusterOf(exchange, live, mayAsk);
     if (namesOtherCluster(HostName.whole(exchange.headers.get("Host")), cluster, mayAsk)) {
-      throw new HttpProblem(403, "the host names another cluster than the key's", "forbidden");
+      throw new HttpProblem(
+          403, "the host name and the API key belong to different clusters", "forbidden");
     }
     // A call of STS has no action of SQS.
     boolean creates = action() != null && action().access() == SqsAction.Access.WRITE;

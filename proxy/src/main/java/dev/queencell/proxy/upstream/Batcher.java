@@ -47,7 +47,8 @@ public final class Batcher<Q, A> {
    */
   public synchronized CompletableFuture<A> ask(Q question) {
     if (waiting.size() >= WAITING_MAX) {
-      return CompletableFuture.failedFuture(new RejectedExecutionException("too many questions"));
+      return CompletableFuture.failedFuture(
+          new RejectedExecutionException("too many lookups are waiting"));
     }
     var answer = new CompletableFuture<A>();
     waiting.add(new Waiting<>(question, answer));

@@ -74,7 +74,7 @@ public final class HttpCalls implements AutoCloseable {
             return new Answer(response.getCode(), List.of(response.getHeaders()), body);
           });
     } catch (IllegalStateException e) {
-      throw new IOException("closed under the call", e);
+      throw new IOException("the HTTP client was closed during the request", e);
     }
   }
 

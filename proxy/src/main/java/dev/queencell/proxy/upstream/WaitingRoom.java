@@ -127,7 +127,7 @@ public final class WaitingRoom implements AutoCloseable {
         callback.run();
       } catch (RuntimeException e) {
         // The remaining requests must still be released.
-        LOG.error("a request that waited for its broker could not be called", e);
+        LOG.error("a request that waited for its broker could not be resumed", e);
       }
     }
   }

@@ -53,7 +53,7 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
   public interface Tries {
     /** Its cause keeps the item out of the spool. */
     Failure SUPERSEDED =
-        new Failure(PushOutcome.Cause.REFUSED, "in_doubt", "another try has begun");
+        new Failure(PushOutcome.Cause.REFUSED, "in_doubt", "another attempt has begun");
 
     /** The refusal of a try that is superseded; nobody waits for its answer. */
     static EngineUnavailableException superseded() {

@@ -103,7 +103,7 @@ public final class ReplayCommand extends WriterCommand<Step> {
       waitsFor =
           directory.admits(tenant, letter.item())
               ? obstacle(appends, directory, destination, letter.item().partition())
-              : "the cell's memory has no room for a new partition";
+              : "the cell has no free memory for a new partition";
       if (waitsFor != null) {
         break;
       }

@@ -77,7 +77,7 @@ public final class TenantRows {
     private static final long serialVersionUID = 1L;
 
     TooLargeException() {
-      super("the heap has no room for the queues");
+      super("the heap has no free capacity for the queues");
     }
   }
 

@@ -85,7 +85,7 @@ public final class SqsMoveCommand extends WriterCommand<Boolean> {
     }
     var item = move.item();
     if (item == null) {
-      return failed(task, "A message names no queue that it came from; set a DestinationArn.");
+      return failed(task, "A message has no recorded source queue; set a DestinationArn.");
     }
     var destination = directory.find(tenant, item.queue());
     if (destination == null

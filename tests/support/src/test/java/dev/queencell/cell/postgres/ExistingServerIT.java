@@ -45,7 +45,7 @@ class ExistingServerIT {
 
   @Test
   void anOldReleaseAStandbyAForeignEncodingAndMissingRightsAreRefused() {
-    assertRefused(new Facts(15, false, true, "UTF8"), "it takes 16 or newer");
+    assertRefused(new Facts(15, false, true, "UTF8"), "the cell needs 16 or newer");
     assertRefused(new Facts(18, true, true, "UTF8"), "is a standby");
     assertRefused(new Facts(18, false, true, "LATIN1"), "encoding is LATIN1");
     assertRefused(new Facts(18, false, false, "UTF8"), "grant it CREATE");

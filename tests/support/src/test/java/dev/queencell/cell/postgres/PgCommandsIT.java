@@ -63,7 +63,7 @@ class PgCommandsIT {
     sql("postgres", "DROP VIEW report", "DROP TABLE queen.flyway_schema_history");
     var others = pg(connected("empty", "postgres"));
     assertEquals(1, others.exitCode);
-    assertTrue(others.err.contains("was not made by the broker"), others.err);
+    assertTrue(others.err.contains("was not created by the broker"), others.err);
     assertTrue(sql("postgres", "SELECT id FROM queen.partitions").out.contains("(1 row)"));
     sql("postgres", "DROP SCHEMA queen CASCADE");
   }

@@ -138,7 +138,7 @@ class StatusCommandIT {
           "QUEENCELL_BROKER_URL=http://127.0.0.1:" + silent.getLocalPort());
       recordRunning("broker", oneThread.pid());
       var broker = status("--json", "--answer-seconds=2").json().at("/processes/3");
-      assertTrue(broker.path("detail").asString().startsWith("no answer"), broker::toString);
+      assertTrue(broker.path("detail").asString().startsWith("no response"), broker::toString);
       assertTrue(broker.path("cpuPercent").asDouble() < 120, broker::toString);
     } finally {
       oneThread.destroyForcibly();
