@@ -273,6 +273,23 @@ class BrokerConformanceIT {
   }
 
   @Test
+  void aRefusedRequestHeadNamesItsLimit() throws Exception {
+    var large = "x".repeat(16_384);
+    assertBadHead("GET /health?" + large, "", 414, "at most 16384 bytes");
+    assertBadHead("GET /health", "X-Large: " + large + "\r\n", 431, "at most 16384 bytes");
+    assertBadHead("GET /health", "Expect: more\r\n", 417, "only 100-continue");
+  }
+
+  private static void assertBadHead(String line, String headers, int status, String limit)
+      throws Exception {
+    try (var connection = new RawConnection(api.port())) {
+      var response = connection.send(line, headers, "").answer();
+      assertEquals(status, response.status());
+      assertTrue(response.body().contains(limit), response::body);
+    }
+  }
+
+  @Test
   void check16AMissingQueueIsDeletedWithoutAnError() {
     var path = "/api/v1/resources/queues/" + queue;
     var answer =

@@ -149,6 +149,21 @@ class ForwardingIT extends ForwardingFixture {
   }
 
   @Test
+  void aRefusedRequestHeadNamesItsLimit() {
+    var large = "x".repeat(16_384);
+    assertBadHead(call("GET", "/x?" + large).send(), 414, "at most 16384 bytes");
+    assertBadHead(call("GET", "/x").header("X-Large", large).send(), 431, "at most 16384 bytes");
+    assertBadHead(call("GET", "/x").header("Expect", "more").send(), 417, "only 100-continue");
+    assertEquals(0, broker.seen().size());
+  }
+
+  private static void assertBadHead(EdgeClient.Answer response, int status, String limit) {
+    assertEquals(status, response.status());
+    assertEquals("bad_request", response.code());
+    assertTrue(response.error().contains(limit), response::text);
+  }
+
+  @Test
   void oneConnectionServesManyRequestsInARow() throws Exception {
     try (var socket = new Socket(InetAddress.getLoopbackAddress(), proxy.port())) {
       for (int i = 0; i < 20; i++) {

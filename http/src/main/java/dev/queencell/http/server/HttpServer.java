@@ -440,10 +440,23 @@ public final class HttpServer implements AutoCloseable {
   }
 
   private static boolean writeJettyError(Request request, Response response, Callback callback) {
-    var problem = new HttpProblem(response.getStatus(), "bad request", "bad_request");
+    int status = response.getStatus();
+    var problem = new HttpProblem(status, jettyErrorText(status), "bad_request");
     response.getHeaders().put(HttpHeader.CONTENT_TYPE, "application/json");
     response.write(true, ByteBuffer.wrap(problem.body()), callback);
     return true;
+  }
+
+  private static String jettyErrorText(int status) {
+    var limit =
+        "the request line and headers together may have at most %d bytes"
+            .formatted(Listener.REQUEST_HEADER_BYTES_MAX);
+    return switch (status) {
+      case 414 -> "the URL is too long; " + limit;
+      case 417 -> "the Expect header supports only 100-continue";
+      case 431 -> "the headers are too large; " + limit;
+      default -> "bad request";
+    };
   }
 
   private static QueuedThreadPool threadPool(Executor virtualThreads) {

@@ -63,7 +63,7 @@ public record Listener(
    */
   private static final int HEADER_CACHE_BYTES = 0;
 
-  private static final int REQUEST_HEADER_BYTES_MAX = 16 * 1024;
+  static final int REQUEST_HEADER_BYTES_MAX = 16 * 1024;
 
   private static final long SILENT_CONNECTION_END_MS = 50;
 
