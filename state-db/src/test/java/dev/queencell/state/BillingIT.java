@@ -50,7 +50,7 @@ class BillingIT {
   void theManualsTableGivesEveryTermOfTheStockPlans() throws Exception {
     var page = Files.readString(Path.of("../docs/developers/limits.md"));
     var rows =
-        page.substring(page.indexOf("| term |"))
+        page.substring(page.indexOf("| limit or feature |"))
             .lines()
             .takeWhile(line -> !line.isEmpty())
             .map(line -> List.of(line.replace("`", "").substring(2).split(" \\| ?", -1)))
