@@ -448,7 +448,7 @@ begin_point() {
 
 @test "the manual names the bound of every file in the home" {
   # The names in the first column of its table, where NAME is a process, and a folder stands for all in it.
-  mapfile -t listed < <(sed -n '/^## Files/,$p' "$ROOT/docs/contributors/bounds.md" | grep '^|' | cut -d'|' -f2 | grep -o '`[^`]*`' |
+  mapfile -t listed < <(sed -n '/^## Files/,$p' "$ROOT/docs/operators/bounds.md" | grep '^|' | cut -d'|' -f2 | grep -o '`[^`]*`' |
     tr -d '`' | sed 's/NAME/@(pg|statepg|state|broker|proxy)/; s|/$|/*|')
   files=$(find "$CELL_HOME" ! -type d -printf '%P\n' 2>/dev/null || true)
   [[ $files == *log/broker.log* ]]
@@ -457,7 +457,7 @@ begin_point() {
     # shellcheck disable=SC2053 # a pattern is meant
     [[ $file == $pattern ]] || printf '%s\n' "$file"
   done <<<"$files")
-  printf 'not in docs/contributors/bounds.md: %s\n' "$unlisted"
+  printf 'not in docs/operators/bounds.md: %s\n' "$unlisted"
   [[ -z $unlisted ]]
 }
 

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Holds {@code docs/contributors/bounds.md} to both schemas; {@code cell.bats} holds it to a home's
+ * Holds {@code docs/operators/bounds.md} to both schemas; {@code cell.bats} holds it to a home's
  * files.
  */
 class TableBoundsIT {
@@ -26,7 +26,7 @@ class TableBoundsIT {
   void theManualNamesTheBoundOfEveryTableAndOfNoOther() throws Exception {
     var listed = new ArrayList<String>();
     for (var section :
-        Files.readString(Sources.root().resolve("docs/contributors/bounds.md"))
+        Files.readString(Sources.root().resolve("docs/operators/bounds.md"))
             .split("\n## ", -1)) {
       var schema = SCHEMA.matcher(section);
       if (schema.find()) {
@@ -36,7 +36,7 @@ class TableBoundsIT {
     try (var session = DATABASE.connect()) {
       var unlisted = new ArrayList<>(Schemas.tables(session));
       listed.removeIf(unlisted::remove);
-      assertEquals(List.of(), unlisted, "tables without a bound in docs/contributors/bounds.md");
+      assertEquals(List.of(), unlisted, "tables without a bound in docs/operators/bounds.md");
       assertEquals(List.of(), listed, "listed twice, or in no schema");
     }
   }
