@@ -81,9 +81,9 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * The broker's HTTP API on an engine. The messages' own requests go without a thread, see {@link
- * MessageRoutes}; every other one has a virtual thread, which blocks on the engine until its answer
- * is durable.
+ * The broker's HTTP API on an engine. Messages, transactions and key-value calls go without a
+ * thread, see {@link MessageRoutes}; every other one has a virtual thread, which blocks on the
+ * engine until its answer is durable.
  *
  * <p>{@link #close()} stops the listener and leaves the engine alone; close the engine first, so
  * that parked pops are answered.
@@ -133,6 +133,11 @@ public final class BrokerApi implements AutoCloseable {
     var firing = Firing.start(calls, gates.cipher(), gates.maintenance(), meters, skipping);
     ephemeral.measure(meters);
     var messages = new MessageRoutes(engine, pushRoute, popRoute, tenancy, bodies, refusals);
+    var maintenance = gates.maintenance();
+    var transactions =
+        new TransactionRoutes(
+            new TransactionCalls(calls), store, tenancy, bodies, refusals, maintenance);
+    var keyValues = new KvRoutes(store, tenancy, bodies, refusals, maintenance, meters);
     var actions = sqsActions(engine, calls, pops, store, gates);
     var sqs = new SqsFront(engine, actions, gates.access(), tenancy, bodies, refusals);
     var moves = moves(calls, tenancy, gates, ephemeral, replays);
@@ -141,10 +146,9 @@ public final class BrokerApi implements AutoCloseable {
           beforeEveryRoute(routes, config, gates.access(), sqs);
           // Routes are tried in this order: the busiest stand first.
           messages.register(routes);
-          new TransactionRoutes(
-                  new TransactionCalls(calls), store, tenancy, bodies, gates.maintenance())
-              .register(routes);
+          transactions.register(routes);
           var api = new ApiRoutes(routes, engine, tenancy, bodies);
+          keyValues.register(api);
           stateAndFetch(api, calls, gates, store, meters, moves.deletion());
           ephemeral.register(api);
           management(api, calls, gates, store, replays, analytics);
@@ -156,7 +160,7 @@ public final class BrokerApi implements AutoCloseable {
           new ApiDocument().register(routes);
           refusals.register(routes);
         };
-    var threadless = gated(messages, config, gates.access(), sqs);
+    var threadless = gated(messages.with(transactions, keyValues), config, gates.access(), sqs);
     var listener = new Listener(socket, null, config.probes());
     var server =
         HttpServer.start(listener, config.stopTimeoutMs(), all, threadless, NamedPaths::whole);
@@ -230,7 +234,6 @@ public final class BrokerApi implements AutoCloseable {
       EntryStore store,
       Meters meters,
       TenantDeletion deletion) {
-    new KvRoutes(store, gates.maintenance(), meters).register(api);
     new TimerRoutes(store, gates.maintenance()).register(api);
     new StreamRoutes(calls, store, gates.maintenance(), meters).register(api);
     new EntryRoutes(

@@ -9,11 +9,17 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.route.Repeat;
+import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
+import java.io.IOException;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Map;
+import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -78,6 +84,67 @@ class KvIT {
     assertEquals("false", fields(client.get("kv/n/k"), "found", "value"));
     one(put("k", "null", ""));
     assertEquals("true null", fields(client.get("kv/n/k"), "found", "value"));
+  }
+
+  @Test
+  void callsStayOnTheLinkUnlessTheirKeyHasEscapesOrTheyAreRetried() throws IOException {
+    try (var link = RawConnection.link(cell.api.port(), "")) {
+      var put = send(link, "PUT kv/n/a:b/c", "{'value':1,'forever':true,'tll':1}").answer();
+      assertEquals("a:b/c [\"tll\"]", shown(put, "key", "ignoredFields"));
+      var read = send(link, "GET kv/n/a:b/c", "").answer();
+      assertEquals("ETag: \"" + shown(put, "version") + "\"\r\n", read.fields());
+      assertEquals(client.send("GET", "kv/n/a%3Ab/c", "").body(), read.body());
+      assertEquals(
+          "kv_bad_request", shown(send(link, "DELETE kv/n/a:b/c", "{'expct':1}").answer(), "code"));
+      assertEquals("true", shown(send(link, "DELETE kv/n/a:b/c", "").answer(), "applied"));
+      assertEquals(200, send(link, "POST locks", "[{'op':'get','name':'l'}]").answer().status());
+
+      var once = "{'operations':[],'kv':[" + put("k", "1", ",'expect':0,'required':true") + "]}";
+      assertEquals("true", shown(send(link, "POST transaction", once).answer(), "success"));
+      assertEquals(
+          "kv_precondition", shown(send(link, "POST transaction", once).answer(), "reason"));
+
+      assertEquals(RawConnection.HANDED_BACK, send(link, "GET kv/n/a%2Fb", "").answer().status());
+      var retry = OwnerForward.LEASE_HEADER + ": " + UUID.randomUUID() + Repeat.AGAIN + "\r\n";
+      assertEquals(
+          RawConnection.HANDED_BACK,
+          link.send("POST /api/v1/transaction", retry, "{}").answer().status());
+    }
+  }
+
+  @Test
+  void callsThatWaitForHeapBlockNoSelectorAndReleaseTheirShares() throws IOException {
+    var many = "[{'op':'getMany','ns':'n','keys':['k']}]";
+    var bodies =
+        Map.of(
+            "kv",
+            many,
+            "transaction",
+            "{'operations':[],'kv':" + many + "}",
+            "locks",
+            "[{'op':'get','name':'l'}]");
+    var answers = cell.engine.shares().answers;
+    for (var call : bodies.entrySet()) {
+      try (var link = RawConnection.link(cell.api.port(), "")) {
+        try (var all = answers.open(client.tenant())) {
+          all.resize(answers.budgetBytes());
+          send(link, "POST " + call.getKey(), call.getValue());
+          Await.until("the call waits for heap", () -> answers.waiting() == 1);
+          assertEquals("false", shown(send(link.nextNumber(), "GET kv/n/k", "").answer(), "found"));
+        }
+        assertEquals(200, link.answer().status());
+      }
+      Await.until("the share is released", () -> answers.use().used() == 0);
+    }
+  }
+
+  private RawConnection send(RawConnection link, String call, String body) throws IOException {
+    var tenant = "x-queen-tenant: " + client.tenant() + "\r\n";
+    return link.send(call.replace(" ", " /api/v1/"), tenant, body.replace('\'', '"'));
+  }
+
+  private static String shown(RawConnection.Answer answer, String... names) {
+    return fields(Json.mapper().readTree(answer.body()), names);
   }
 
   @Test

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 
 /**
  * A client's HTTP connection or a proxy's link, by hand: a test decides how it ends, and a request
- * can't fall back from the link to HTTP unseen. Carries one request at a time.
+ * can't fall back from the link to HTTP unseen.
  */
 final class RawConnection implements AutoCloseable {
   /** The status of a request that a link has handed back, to be sent over HTTP. */
@@ -29,6 +29,7 @@ final class RawConnection implements AutoCloseable {
   private final Socket socket = new Socket();
   private final DataInputStream in;
   private boolean isLink;
+  private int number = 1;
 
   /**
    * An answer; over a link, its first piece.
@@ -63,9 +64,15 @@ final class RawConnection implements AutoCloseable {
     return this;
   }
 
+  /** Lets a link carry the next request while the last one is in flight. */
+  RawConnection nextNumber() {
+    number++;
+    return this;
+  }
+
   private void write(byte kind, byte[] content) throws IOException {
     var frame = ByteBuffer.allocate(9 + content.length).putInt(5 + content.length).put(kind);
-    socket.getOutputStream().write(isLink ? frame.putInt(1).put(content).array() : content);
+    socket.getOutputStream().write(isLink ? frame.putInt(number).put(content).array() : content);
   }
 
   Answer answer() throws IOException {

@@ -22,6 +22,7 @@ import dev.queencell.platform.sql.Tx;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -69,6 +70,11 @@ public final class EntryStore {
   /** The same under the caps of a request. */
   public boolean ride(UUID tenant, TransactionParticipant participant, QueueCaps caps) {
     return transactions.ride(tenant, participant, caps);
+  }
+
+  /** Like {@link #ride}, without blocking. */
+  public CompletableFuture<Boolean> start(UUID tenant, TransactionParticipant participant) {
+    return transactions.start(tenant, participant, QueueCaps.NONE);
   }
 
   /**

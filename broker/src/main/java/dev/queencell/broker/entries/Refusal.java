@@ -3,13 +3,13 @@ package dev.queencell.broker.entries;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.http.Answer;
+import dev.queencell.broker.http.Exchange;
 import dev.queencell.broker.http.Fields;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
-import io.javalin.http.Context;
 import io.javalin.http.Handler;
-import java.io.IOException;
 import java.io.Serial;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * A refused call of key-value state or timers. Their clients read the code from {@code error}; the
@@ -52,35 +52,58 @@ public final class Refusal extends RuntimeException {
     return ctx -> {
       try {
         route.handle(ctx);
-      } catch (Refusal e) {
-        send(ctx, e.problem, e.problem.code());
-      } catch (HttpProblem e) {
-        switch (e.status()) {
-          case 400 -> send(ctx, e, family + "_bad_request");
-          case 413 -> send(ctx, e, "payload_too_large");
-          case 429 -> send(ctx, e, e.code());
-          default -> throw e;
-        }
-      } catch (EngineUnavailableException e) {
-        boolean isNoOutage = e.isForMove() || e.isForRoom() || e.isForLoad();
-        if (engine.role() == Engine.Role.STANDBY || isNoOutage) {
+      } catch (RuntimeException e) {
+        var coded = Coded.of(family, engine, e);
+        if (coded == null) {
           throw e;
         }
-        var done = e.inDoubt() ? HttpProblem.Done.UNKNOWN : HttpProblem.Done.NO;
-        send(ctx, HttpProblem.unavailable(e.getMessage(), null, done), family + "_unavailable");
+        coded.problem.headers(ctx.res()::setHeader);
+        Answer.send(ctx, coded.problem.status(), coded.body());
       }
     };
   }
 
-  private static void send(Context ctx, HttpProblem problem, String code) throws IOException {
-    problem.headers(ctx.res()::setHeader);
-    Answer.send(
-        ctx,
-        problem.status(),
-        Json.object()
-            .put("error", code)
-            .put("code", code)
-            .put("reason", code)
-            .put("detail", problem.getMessage()));
+  /** The same for the failure of a route on an {@link Exchange}. */
+  public static void send(
+      String family, Engine engine, Exchange exchange, RuntimeException failure) {
+    var coded = Coded.of(family, engine, failure);
+    if (coded == null) {
+      exchange.fail(failure);
+    } else {
+      exchange.refuse(coded.problem, Json.bytes(coded.body()));
+    }
+  }
+
+  private record Coded(HttpProblem problem, String code) {
+    /** Returns null for a failure that all routes report alike. */
+    static Coded of(String family, Engine engine, RuntimeException failure) {
+      return switch (failure) {
+        case Refusal e -> new Coded(e.problem, e.problem.code());
+        case HttpProblem e ->
+            switch (e.status()) {
+              case 400 -> new Coded(e, family + "_bad_request");
+              case 413 -> new Coded(e, "payload_too_large");
+              case 429 -> new Coded(e, e.code());
+              default -> null;
+            };
+        case EngineUnavailableException e -> {
+          boolean isNoOutage = e.isForMove() || e.isForRoom() || e.isForLoad();
+          var done = e.inDoubt() ? HttpProblem.Done.UNKNOWN : HttpProblem.Done.NO;
+          yield engine.role() == Engine.Role.STANDBY || isNoOutage
+              ? null
+              : new Coded(
+                  HttpProblem.unavailable(e.getMessage(), null, done), family + "_unavailable");
+        }
+        default -> null;
+      };
+    }
+
+    ObjectNode body() {
+      return Json.object()
+          .put("error", code)
+          .put("code", code)
+          .put("reason", code)
+          .put("detail", problem.getMessage());
+    }
   }
 }

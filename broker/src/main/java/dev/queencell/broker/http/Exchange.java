@@ -9,6 +9,7 @@ import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.http.selector.ClientWatch;
 import dev.queencell.http.selector.MessageCount;
+import dev.queencell.platform.HttpProblem;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -17,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * A request and its one answer, on the selector's thread or on a thread of its own. A route is
@@ -145,6 +147,18 @@ public abstract sealed class Exchange implements Executor permits SelectorExchan
   }
 
   /**
+   * Runs a step with the result of a task. A task that needs a thread, because it may block or take
+   * long, gets a virtual one unless the request has its own. The task must not respond.
+   *
+   * @param failed gets what the task or the step throws
+   */
+  public final <T> void compute(
+      boolean needsThread, Supplier<T> task, Consumer<T> step, Consumer<RuntimeException> failed) {
+    Executor executor = needsThread && !hasThread() ? Thread::startVirtualThread : Runnable::run;
+    then(CompletableFuture.supplyAsync(task, executor), step, failed);
+  }
+
+  /**
    * Watches for the client's disconnect or half-close, and reports an earlier one at once.
    *
    * @param onGone runs on any thread, under the connection's lock
@@ -201,6 +215,20 @@ public abstract sealed class Exchange implements Executor permits SelectorExchan
       share.resize(length > TenantShares.SMALL_BYTES ? body.length : 0);
     }
     write(status, body, length, onFailed);
+  }
+
+  /**
+   * Responds with 200, and keeps the body's share unchanged until the response has left memory. For
+   * a route that counts the stored values of its response in a share of its own.
+   */
+  public final void sendKeepingShare(JsonOut json) {
+    write(200, json.buffer(), json.size(), () -> {});
+  }
+
+  /** Responds with the status and headers of a refusal, and a body in the route's own format. */
+  public final void refuse(HttpProblem problem, byte[] body) {
+    problem.headers(this::answerHeader);
+    send(problem.status(), body, body.length);
   }
 
   abstract void write(int status, byte[] body, int length, Runnable onFailed);

@@ -1,5 +1,6 @@
 package dev.queencell.broker.http;
 
+import dev.queencell.api.route.Route;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.http.selector.AsyncExchange;
@@ -38,6 +39,15 @@ public final class SelectorExchange extends Exchange {
   public boolean tryReserveBody() {
     share = bodies.tryTake(request, request.bodyBytes());
     return share != null;
+  }
+
+  /** Serves a request with a body; false, and nothing taken, when the body needs a thread. */
+  public boolean tryServe(Route row, Consumer<Exchange> route) {
+    boolean begins = bodyFits(row.bodyBytesMax()) && tryReserveBody();
+    if (begins) {
+      serve(route);
+    }
+    return begins;
   }
 
   @Override

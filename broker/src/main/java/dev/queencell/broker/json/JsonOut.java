@@ -42,6 +42,12 @@ public final class JsonOut {
     buffer = new byte[Math.max(capacityBytes, 64)];
   }
 
+  /** Takes over finished JSON without copying it. */
+  public JsonOut(byte[] json) {
+    buffer = json;
+    size = json.length;
+  }
+
   /** The bytes of a literal, for constants. */
   public static byte[] ascii(String literal) {
     return literal.getBytes(StandardCharsets.ISO_8859_1);

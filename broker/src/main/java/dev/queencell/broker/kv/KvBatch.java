@@ -5,6 +5,7 @@ import dev.queencell.broker.entries.EntryPage;
 import dev.queencell.broker.entries.EntryStore;
 import dev.queencell.broker.entries.Refusal;
 import dev.queencell.broker.http.Fields;
+import dev.queencell.broker.http.SelectorExchange;
 import dev.queencell.broker.kv.KvOperation.Delete;
 import dev.queencell.broker.kv.KvOperation.Get;
 import dev.queencell.broker.kv.KvOperation.Incr;
@@ -46,10 +47,10 @@ public final class KvBatch implements TransactionParticipant, AutoCloseable {
 
   private final boolean inTransaction;
 
-  /** Null without operations. */
-  private final TenantShares.Share share;
-
-  private final long pageBytesMax;
+  private final UUID tenant;
+  private final boolean readsPages;
+  private TenantShares.Share share;
+  private long pageBytesMax;
   private Refusal refusal;
   private long nowMicros;
   private int failedIndex;
@@ -62,11 +63,35 @@ public final class KvBatch implements TransactionParticipant, AutoCloseable {
     this.entries = new Entry[operations.size()];
     this.pages = new EntryPage[operations.size()];
     this.inTransaction = inTransaction;
-    this.share =
-        operations.isEmpty()
-            ? null
-            : store.share(tenant, this.operations.stream().anyMatch(Scan.class::isInstance));
-    this.pageBytesMax = share == null ? 0 : share.bytes();
+    this.tenant = tenant;
+    this.readsPages = this.operations.stream().anyMatch(Scan.class::isInstance);
+    this.share = store.share(tenant, false);
+  }
+
+  /** Whether any operation is a {@code getMany} or {@code getPrefix}. */
+  public boolean readsPages() {
+    return readsPages;
+  }
+
+  /** Reserves heap for pages, before the batch starts. Blocks only if it {@link #readsPages}. */
+  public KvBatch reservePages() {
+    if (readsPages) {
+      share = store.share(tenant, true);
+      pageBytesMax = share.bytes();
+    }
+    return this;
+  }
+
+  /**
+   * Whether the {@link #results} may read the database, or are too large for a selector's thread.
+   */
+  public boolean resultsNeedThread() {
+    return readsPages || share.bytes() > SelectorExchange.BODY_BYTES_MAX;
+  }
+
+  /** The heap that the batch holds for its results. */
+  TenantShares.Share share() {
+    return share;
   }
 
   @Override
@@ -107,7 +132,7 @@ public final class KvBatch implements TransactionParticipant, AutoCloseable {
         }
       }
     }
-    refusal = share == null ? null : makeRoom();
+    refusal = operations.isEmpty() ? null : makeRoom();
     return refusal == null;
   }
 
@@ -255,8 +280,6 @@ public final class KvBatch implements TransactionParticipant, AutoCloseable {
 
   @Override
   public void close() {
-    if (share != null) {
-      share.close();
-    }
+    share.close();
   }
 }

@@ -1,33 +1,84 @@
 package dev.queencell.broker.kv;
 
+import dev.queencell.api.route.Route;
+import dev.queencell.api.route.RouteTable;
 import dev.queencell.broker.entries.EntryStore;
 import dev.queencell.broker.entries.Refusal;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
+import dev.queencell.broker.http.BodyBudget;
 import dev.queencell.broker.http.Document;
+import dev.queencell.broker.http.Exchange;
 import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.Meters;
+import dev.queencell.broker.http.MissingFeatures;
+import dev.queencell.broker.http.Refusals;
+import dev.queencell.broker.http.Routing;
+import dev.queencell.broker.http.SelectorExchange;
+import dev.queencell.broker.http.Tenancy;
+import dev.queencell.broker.http.ThreadExchange;
+import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.maintenance.Switches;
+import dev.queencell.broker.share.Payer;
+import dev.queencell.broker.share.TenantShares;
+import dev.queencell.broker.share.TenantShares.Share;
+import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.platform.Json;
+import io.javalin.http.Context;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
  * {@code /api/v1/kv}: batches, single keys, locks, and the lists for a console. A lost race and a
  * missing key are answered with 200.
+ *
+ * <p>All but the lists are written on an {@link Exchange}: {@link #begin} serves them on the
+ * selector's thread, and {@link #register} on a thread of their own.
  */
 public final class KvRoutes {
   private static final String ONE = "/api/v1/kv/{ns}/<key>";
   private static final List<String> IN_PATH = List.of("op", "ns", "namespace", "key");
 
+  private static final Route BATCH = RouteTable.row("POST", "/api/v1/kv");
+  private static final Route LOCKS = RouteTable.row("POST", "/api/v1/locks");
+  private static final Map<String, Route> SINGLE =
+      Stream.of("GET", "PUT", "DELETE")
+          .collect(
+              Collectors.toUnmodifiableMap(
+                  method -> method, method -> RouteTable.row(method, ONE)));
+
+  /** A key's path without escapes, and without segments that are empty or begin with a dot. */
+  private static final Pattern PLAIN_PATH =
+      Pattern.compile("/api/v1/kv(?!.*/(?:[./]|$))/([\\w.-]+)/([\\w.:@=,~/-]+)");
+
   private final EntryStore store;
+  private final Tenancy tenancy;
+  private final BodyBudget bodies;
+  private final Refusals refusals;
   private final Maintenance maintenance;
   private final LongAdder operations;
 
-  public KvRoutes(EntryStore store, Maintenance maintenance, Meters meters) {
+  public KvRoutes(
+      EntryStore store,
+      Tenancy tenancy,
+      BodyBudget bodies,
+      Refusals refusals,
+      Maintenance maintenance,
+      Meters meters) {
+    this.tenancy = tenancy;
+    this.bodies = bodies;
+    this.refusals = refusals;
     this.store = store;
     this.maintenance = maintenance;
     operations =
@@ -35,17 +86,43 @@ public final class KvRoutes {
   }
 
   public void register(ApiRoutes api) {
-    var routes =
+    api.server().post(BATCH.path(), ctx -> new ThreadExchange(ctx, bodies).serve(this::batch));
+    api.server().post(LOCKS.path(), ctx -> new ThreadExchange(ctx, bodies).serve(this::locks));
+    api.server().get(ONE, this::singleOnThread);
+    api.server().put(ONE, this::singleOnThread);
+    api.server().delete(ONE, this::singleOnThread);
+    var lists =
         api.wrapped(route -> Refusal.coded("kv", api.engine(), route))
-            .guarded(_ -> refuseWhilePaused());
-    routes.post("/api/v1/kv", this::batch);
-    routes.post("/api/v1/locks", this::locks);
-    var withoutQuery = routes.guarded(ctx -> refuseQuery(ctx.req().getQueryString()));
-    withoutQuery.get(ONE, request -> single(request, "get"));
-    withoutQuery.put(ONE, request -> single(request, "put"));
-    withoutQuery.delete(ONE, request -> single(request, "delete"));
-    withoutQuery.get("/api/v1/resources/kv/namespaces", this::namespaces);
-    withoutQuery.post("/api/v1/resources/kv/list", this::list);
+            .guarded(_ -> refuseWhilePaused())
+            .guarded(ctx -> refuseQuery(ctx.req().getQueryString()));
+    lists.get("/api/v1/resources/kv/namespaces", this::namespaces);
+    lists.post("/api/v1/resources/kv/list", this::list);
+  }
+
+  private void singleOnThread(Context ctx) {
+    new ThreadExchange(ctx, bodies)
+        .serve(
+            exchange ->
+                single(exchange, Routing.of(ctx), ctx.pathParam("ns"), ctx.pathParam("key")));
+  }
+
+  /** Begins a call on the selector's thread; false for another route, or when it needs a thread. */
+  public boolean begin(AsyncExchange request) {
+    var path = request.path();
+    if (request.method().equals("POST")) {
+      return path.equals(BATCH.path())
+          ? begin(request, BATCH, this::batch)
+          : path.equals(LOCKS.path()) && begin(request, LOCKS, this::locks);
+    }
+    var row = SINGLE.get(request.method());
+    var names = PLAIN_PATH.matcher(path);
+    return row != null
+        && names.matches()
+        && begin(request, row, exchange -> single(exchange, row, names.group(1), names.group(2)));
+  }
+
+  private boolean begin(AsyncExchange request, Route row, Consumer<Exchange> route) {
+    return new SelectorExchange(request, bodies, refusals).tryServe(row, route);
   }
 
   private void refuseWhilePaused() {
@@ -63,54 +140,152 @@ public final class KvRoutes {
     }
   }
 
-  private ObjectNode batch(ApiRequest request) {
-    var asked = operationsOf(request);
-    return answer(request, asked, results -> Json.object().putPOJO("results", results));
+  private void batch(Exchange exchange) {
+    var call = new Call(exchange, BATCH);
+    call.read(
+        body ->
+            call.run(
+                call.operationsOf(body),
+                results ->
+                    Json.object().set("results", Json.mapper().createArrayNode().addAll(results))));
   }
 
-  private Document locks(ApiRequest request) {
-    var asked = operationsOf(request);
-    var batch = new LockBatch(store, request.tenant(), asked);
-    var share = request.hold(store.share(request.tenant(), batch.readsHolders()));
-    while (!store.ride(request.tenant(), batch)) {
-      try (var search = store.share(request.tenant(), true)) {
-        batch.searchSlots(search.bytes());
+  private void locks(Exchange exchange) {
+    var call = new Call(exchange, LOCKS);
+    call.read(body -> call.runLocks(call.operationsOf(body)));
+  }
+
+  private void single(Exchange exchange, Route row, String namespace, String key) {
+    var call = new Call(exchange, row);
+    call.read(body -> call.run(List.of(call.operationOf(body, namespace, key)), List::getFirst));
+  }
+
+  /** A successful response; {@code version} is null unless it shows one key that was found. */
+  private record Written(JsonOut json, JsonNode version) {}
+
+  /** One request, from its body to its response. */
+  private final class Call {
+    private final Exchange exchange;
+    private final Route row;
+    private Fields fields;
+
+    /** The heap of the results, and then of the response until the client has taken it. */
+    private Share share;
+
+    Call(Exchange exchange, Route row) {
+      this.exchange = exchange;
+      this.row = row;
+    }
+
+    void read(Consumer<byte[]> step) {
+      try {
+        refuseWhilePaused();
+        if (row.path().equals(ONE)) {
+          refuseQuery(exchange.query());
+        }
+        MissingFeatures.refuse(row, exchange.query());
+      } catch (RuntimeException e) {
+        refuse(e);
+        return;
       }
+      exchange.readBody(step, this::refuse);
     }
-    operations.add(asked.size());
-    return Document.of("results", EntryStore.afterChanges(() -> batch.results(share.bytes())));
-  }
 
-  private static List<Fields> operationsOf(ApiRequest request) {
-    var fields = request.batchFields().require("operations");
-    KvReader.refuseTenant(fields);
-    return fields.objects("operations", KvBatch.OPERATIONS_MAX);
-  }
+    List<Fields> operationsOf(byte[] body) {
+      fields = Fields.ofBatch(body).require("operations");
+      KvReader.refuseTenant(fields);
+      return fields.objects("operations", KvBatch.OPERATIONS_MAX);
+    }
 
-  private ObjectNode single(ApiRequest request, String op) {
-    var fields = request.fields();
-    for (var name : IN_PATH) {
-      if (fields.raw(name) != null) {
-        throw fields.wrong(name, "comes from method and path, and is not allowed in the body");
+    Fields operationOf(byte[] body, String namespace, String key) {
+      if (row.takes() != null) {
+        row.takes().check(exchange.query(), body);
       }
+      fields = Fields.of(body);
+      for (var name : IN_PATH) {
+        if (fields.raw(name) != null) {
+          throw fields.wrong(name, "comes from method and path, and is not allowed in the body");
+        }
+      }
+      return fields
+          .with("op", row.method().toLowerCase(Locale.ROOT))
+          .with("ns", namespace)
+          .with("key", key);
     }
-    fields.with("op", op).with("ns", request.path("ns")).with("key", request.path("key"));
-    return answer(request, List.of(fields), List::getFirst);
-  }
 
-  private ObjectNode answer(
-      ApiRequest request, List<Fields> asked, Function<List<ObjectNode>, ObjectNode> answerOf) {
-    var tenant = request.tenant();
-    var batch = request.hold(new KvBatch(store, tenant, asked, false));
-    var answer =
-        store.ride(tenant, batch)
-            ? answerOf.apply(EntryStore.afterChanges(batch::results))
-            : batch.lostPrecondition(0);
-    operations.add(asked.size());
-    if (answer.path("found").asBoolean(false)) {
-      request.ctx.res().setHeader("ETag", "\"" + answer.get("version") + "\"");
+    void run(List<Fields> asked, Function<List<ObjectNode>, ObjectNode> documentOf) {
+      var tenant = tenancy.of(exchange);
+      var batch = new KvBatch(store, tenant, asked, false);
+      Function<Boolean, Written> write =
+          applied -> {
+            var document =
+                applied
+                    ? documentOf.apply(EntryStore.afterChanges(batch::results))
+                    : batch.lostPrecondition(0);
+            operations.add(asked.size());
+            boolean found = document.path("found").asBoolean(false);
+            return new Written(
+                new JsonOut(Document.bytes(document)), found ? document.get("version") : null);
+          };
+      Consumer<Boolean> respond =
+          applied ->
+              exchange.compute(
+                  batch.resultsNeedThread(),
+                  () -> Payer.as(tenant, () -> write.apply(applied)),
+                  this::send,
+                  this::refuse);
+      exchange.compute(
+          batch.readsPages(),
+          batch::reservePages,
+          _ -> {
+            hold(batch.share());
+            exchange.then(store.start(tenant, batch), respond, this::refuse);
+          },
+          this::refuse);
     }
-    return answer;
+
+    /** Locks take a thread, since any renewal or release may have to search the stored permits. */
+    void runLocks(List<Fields> asked) {
+      var tenant = tenancy.of(exchange);
+      exchange.compute(
+          true, () -> Payer.as(tenant, () -> awaitLocks(tenant, asked)), this::send, this::refuse);
+    }
+
+    private Written awaitLocks(UUID tenant, List<Fields> asked) {
+      var batch = new LockBatch(store, tenant, asked);
+      hold(store.share(tenant, batch.readsHolders()));
+      while (!store.ride(tenant, batch)) {
+        try (var search = store.share(tenant, true)) {
+          batch.searchSlots(search.bytes());
+        }
+      }
+      operations.add(asked.size());
+      var results = EntryStore.afterChanges(() -> batch.results(share.bytes()));
+      return new Written(new JsonOut(Document.bytes(Document.of("results", results))), null);
+    }
+
+    private void hold(Share reserved) {
+      share = reserved;
+      exchange.onEnd(share::close);
+    }
+
+    private void send(Written written) {
+      if (written.version != null) {
+        exchange.answerHeader("ETag", "\"" + written.version + "\"");
+      }
+      // A destructive call has refused the inputs that it does not know.
+      if (row.takes() == null) {
+        exchange.ignored.addQuery(exchange.query());
+        fields.reportUnread(exchange.ignored);
+      }
+      var json = exchange.nameIgnored(written.json);
+      share.resize(json.size() > TenantShares.SMALL_BYTES ? json.buffer().length : 0);
+      exchange.sendKeepingShare(json);
+    }
+
+    private void refuse(RuntimeException failure) {
+      Refusal.send("kv", refusals.engine(), exchange, failure);
+    }
   }
 
   private Document namespaces(ApiRequest request) {

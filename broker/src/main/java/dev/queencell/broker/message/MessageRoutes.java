@@ -21,6 +21,7 @@ import dev.queencell.broker.http.ThreadExchange;
 import dev.queencell.broker.http.Uuids;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.json.JsonOut;
+import dev.queencell.broker.kv.KvRoutes;
 import dev.queencell.broker.share.PushAdmission.Ticket;
 import dev.queencell.broker.spool.OwnerClient;
 import dev.queencell.http.selector.AsyncExchange;
@@ -124,14 +125,8 @@ public record MessageRoutes(
     return path.startsWith(LEASE) && beginRenewal(request, path);
   }
 
-  /** Begins a request with a body; false when the body needs a thread. */
   private boolean begin(AsyncExchange request, Route row, Consumer<Exchange> route) {
-    var exchange = new SelectorExchange(request, bodies, refusals);
-    boolean begins = exchange.bodyFits(row.bodyBytesMax()) && exchange.tryReserveBody();
-    if (begins) {
-      exchange.serve(route);
-    }
-    return begins;
+    return new SelectorExchange(request, bodies, refusals).tryServe(row, route);
   }
 
   private boolean beginPush(AsyncExchange request) {
@@ -181,6 +176,26 @@ public record MessageRoutes(
     return path.endsWith(EXTEND)
         && Uuids.parse(leaseId) != null
         && begin(request, RENEWAL, exchange -> renew(exchange, leaseId));
+  }
+
+  /**
+   * Adds transactions and key-value calls to these routes. They take a thread unless this broker is
+   * the owner: a loading broker may become a standby, which forwards the requests that have waited.
+   */
+  public AsyncRoutes<AsyncExchange> with(TransactionRoutes transactions, KvRoutes keyValues) {
+    return new AsyncRoutes<>() {
+      @Override
+      public boolean begin(AsyncExchange request) {
+        return MessageRoutes.this.begin(request)
+            || (engine.role() == Engine.Role.OWNER
+                && (transactions.begin(request) || keyValues.begin(request)));
+      }
+
+      @Override
+      public Runnable burst() {
+        return engine.burst();
+      }
+    };
   }
 
   @Override

@@ -18,9 +18,10 @@ import tools.jackson.databind.node.ObjectNode;
  * pushes and acknowledgements.
  */
 final class TransactionParticipants implements AutoCloseable {
-  private final KvBatch kv;
+  final KvBatch kv;
   private final TimerBatch timers;
   private final int firstIndex;
+  private final List<TransactionParticipant> all = new ArrayList<>(2);
 
   /** Reads and checks both arrays. */
   TransactionParticipants(
@@ -40,6 +41,12 @@ final class TransactionParticipants implements AutoCloseable {
       throw paused("timers");
     }
     kv = new KvBatch(store, tenant, body.kv(), true);
+    if (!body.kv().isEmpty()) {
+      all.add(kv);
+    }
+    if (!body.timers().isEmpty()) {
+      all.add(timers);
+    }
   }
 
   /** Refuses with 403, not 503: a consumer that kept retrying would only lose its lease. */
@@ -49,7 +56,7 @@ final class TransactionParticipants implements AutoCloseable {
   }
 
   List<TransactionParticipant> all() {
-    return List.of(kv, timers);
+    return all;
   }
 
   /**

@@ -1,6 +1,9 @@
 package dev.queencell.broker.message;
 
 import dev.queencell.api.plan.PlanHeaders;
+import dev.queencell.api.route.Repeat;
+import dev.queencell.api.route.Route;
+import dev.queencell.api.route.RouteTable;
 import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.engine.Transactions;
 import dev.queencell.broker.engine.Transactions.Ack;
@@ -11,21 +14,21 @@ import dev.queencell.broker.engine.Transactions.Reason;
 import dev.queencell.broker.engine.Transactions.Result;
 import dev.queencell.broker.entries.EntryStore;
 import dev.queencell.broker.entries.Refusal;
-import dev.queencell.broker.http.Answer;
 import dev.queencell.broker.http.BodyBudget;
+import dev.queencell.broker.http.Exchange;
 import dev.queencell.broker.http.OwnerForward;
+import dev.queencell.broker.http.Refusals;
+import dev.queencell.broker.http.SelectorExchange;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.http.ThreadExchange;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.maintenance.Maintenance;
-import dev.queencell.broker.share.Payer;
 import dev.queencell.broker.writer.TransactionCalls;
 import dev.queencell.http.TraceContext;
+import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import io.javalin.config.RoutesConfig;
-import io.javalin.http.Context;
-import java.io.IOException;
 import java.util.List;
 import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
@@ -34,79 +37,133 @@ import tools.jackson.databind.node.ObjectNode;
  * {@code POST /api/v1/transaction}: messages, acknowledgements, keys and timers, all or nothing.
  * What was processed is 200, also when it was rolled back; what can't be read is 400, in the same
  * envelope.
+ *
+ * <p>The route is written on an {@link Exchange}. On a selector, only these steps take a thread:
+ * timers, whose cron expressions may be costly, the wait for the heap of a {@code getMany}, and
+ * large results.
  */
 public record TransactionRoutes(
     TransactionCalls transactions,
     EntryStore store,
     Tenancy tenancy,
     BodyBudget bodies,
+    Refusals refusals,
     Maintenance maintenance) {
+  private static final Route ROUTE = RouteTable.row("POST", "/api/v1/transaction");
   private static final int BAD_REQUEST = 400;
   private static final int RESULT_BYTES = 224;
 
   public void register(RoutesConfig routes) {
-    routes.post("/api/v1/transaction", this::execute);
+    routes.post(ROUTE.path(), ctx -> new ThreadExchange(ctx, bodies).serve(this::serve));
   }
 
-  private void execute(Context ctx) throws IOException {
-    var exchange = new ThreadExchange(ctx, bodies);
-    var tenant = tenancy.of(exchange);
-    var producer = exchange.producer();
-    try (var body = bodies.read(ctx)) {
-      var parsed =
-          TransactionBody.parse(
-              body.bytes(),
-              producer,
-              TraceContext.ofRequest(exchange::headerValues),
-              exchange.ignored);
-      exchange.ignored.addQuery(exchange.query());
+  /**
+   * Begins a transaction on the selector's thread; false for another route, or when it needs a
+   * thread.
+   */
+  boolean begin(AsyncExchange request) {
+    if (!request.method().equals("POST") || !request.path().equals(ROUTE.path())) {
+      return false;
+    }
+    // A retry searches the stored messages for its earlier tries.
+    var name = request.header(OwnerForward.LEASE_HEADER);
+    return (name == null || !name.endsWith(Repeat.AGAIN))
+        && new SelectorExchange(request, bodies, refusals).tryServe(ROUTE, this::serve);
+  }
 
-      var tag = OwnerForward.tagOf(ctx.header(OwnerForward.LEASE_HEADER), false);
-      var request =
+  private void serve(Exchange exchange) {
+    var call = new Call(exchange, tenancy.of(exchange));
+    exchange.readBody(call::read, call::refuse);
+  }
+
+  /** One transaction, from its body to its response. */
+  private final class Call {
+    private final Exchange exchange;
+    private final UUID tenant;
+    private TransactionBody parsed;
+    private Transactions.Request request;
+    private TransactionParticipants participants;
+
+    Call(Exchange exchange, UUID tenant) {
+      this.exchange = exchange;
+      this.tenant = tenant;
+    }
+
+    void read(byte[] body) {
+      var producer = exchange.producer();
+      var trace = TraceContext.ofRequest(exchange::headerValues);
+      parsed = TransactionBody.parse(body, producer, trace, exchange.ignored);
+      exchange.ignored.addQuery(exchange.query());
+      var tag = OwnerForward.tagOf(exchange.header(OwnerForward.LEASE_HEADER), false);
+      request =
           new Transactions.Request(
               tenant, parsed.tagged(tag), parsed.requiredLeases(), exchange.caps());
       var earlier = PushTag.isRepeat(tag) ? transactions.earlierOutcome(request) : null;
       if (earlier != null) {
         // The results of keys and timers are kept nowhere.
-        if (!parsed.kv().isEmpty() || !parsed.timers().isEmpty()) {
+        if (!parsed.kv().isEmpty() || hasTimers()) {
           throw PushTag.inDoubt();
         }
-        Answer.send(ctx, 200, exchange.nameIgnored(document(parsed, earlier, List.of())));
+        send(document(parsed, earlier, List.of()));
         return;
       }
-      int schedulesMax = PlanHeaders.limit(ctx::header, PlanHeaders.SCHEDULES_MAX);
-      try (var participants =
-          new TransactionParticipants(store, maintenance, tenant, producer, schedulesMax, parsed)) {
-        parsed.kv().forEach(fields -> fields.reportUnread(exchange.ignored));
-        parsed.timers().forEach(fields -> fields.reportUnread(exchange.ignored));
-        var outcome = transactions.execute(request, participants.all());
-        exchange.nameExceededCap();
-        if (outcome.reason() == null) {
-          Answer.send(
-              ctx,
-              200,
-              exchange.nameIgnored(
-                  document(parsed, outcome, Payer.as(tenant, participants::results))));
-        } else {
-          Answer.send(
-              ctx,
-              200,
-              exchange.nameIgnored(JsonOut.of(Json.bytes(undone(outcome, participants)))));
+      int schedulesMax = PlanHeaders.limit(exchange::header, PlanHeaders.SCHEDULES_MAX);
+      exchange.compute(
+          hasTimers(),
+          () ->
+              new TransactionParticipants(
+                  store, maintenance, tenant, producer, schedulesMax, parsed),
+          this::start,
+          this::refuse);
+    }
+
+    private boolean hasTimers() {
+      return !parsed.timers().isEmpty();
+    }
+
+    private void start(TransactionParticipants checked) {
+      participants = checked;
+      exchange.onEnd(participants::close);
+      parsed.kv().forEach(fields -> fields.reportUnread(exchange.ignored));
+      parsed.timers().forEach(fields -> fields.reportUnread(exchange.ignored));
+      exchange.compute(
+          participants.kv.readsPages(),
+          participants.kv::reservePages,
+          _ ->
+              exchange.then(
+                  transactions.submit(request, participants.all()), this::respond, this::refuse),
+          this::refuse);
+    }
+
+    private void respond(Outcome outcome) {
+      exchange.nameExceededCap();
+      if (outcome.reason() == null) {
+        exchange.compute(
+            hasTimers() || participants.kv.resultsNeedThread(),
+            () -> document(parsed, outcome, participants.results()),
+            this::send,
+            this::refuse);
+      } else {
+        send(new JsonOut(Json.bytes(undone(outcome, participants))));
+      }
+    }
+
+    private void send(JsonOut json) {
+      exchange.sendKeepingShare(exchange.nameIgnored(json));
+    }
+
+    void refuse(RuntimeException cause) {
+      switch (cause) {
+        case Refusal e -> {
+          var code = e.problem.code();
+          var reason = e.problem.status() == BAD_REQUEST ? "bad_request" : code;
+          var body = failure(reason, code + ": " + e.getMessage()).put("code", code);
+          exchange.refuse(e.problem, Json.bytes(body));
         }
+        case HttpProblem e when e.status() == BAD_REQUEST ->
+            exchange.refuse(e, Json.bytes(failure("bad_request", e.getMessage())));
+        default -> exchange.fail(cause);
       }
-    } catch (Refusal e) {
-      var code = e.problem.code();
-      var answer =
-          failure(
-              e.problem.status() == BAD_REQUEST ? "bad_request" : code,
-              code + ": " + e.getMessage());
-      e.problem.headers(ctx.res()::setHeader);
-      Answer.send(ctx, e.problem.status(), answer.put("code", code));
-    } catch (HttpProblem e) {
-      if (e.status() != BAD_REQUEST) {
-        throw e;
-      }
-      Answer.send(ctx, BAD_REQUEST, failure("bad_request", e.getMessage()));
     }
   }
 

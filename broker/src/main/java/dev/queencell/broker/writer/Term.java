@@ -34,6 +34,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
+import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -153,9 +154,17 @@ public final class Term {
    * for the load of an absent tenant.
    */
   PartitionId present(UUID tenant, PartitionId named) {
+    return WriterCalls.joined(presentIds(tenant)).apply(named);
+  }
+
+  /** The same for any of a tenant's ids, without blocking. */
+  CompletableFuture<UnaryOperator<PartitionId>> presentIds(UUID tenant) {
     var former = parts.directory.formerIds;
     var table = tenants.isUnloaded(tenant) ? null : former.of(tenant);
-    return table != null ? table.present(named) : call(tenant, _ -> former.present(tenant, named));
+    return table != null
+        ? CompletableFuture.completedFuture(table::present)
+        : ask(tenant, _ -> former.of(tenant))
+            .thenApply(loaded -> loaded == null ? UnaryOperator.identity() : loaded::present);
   }
 
   /** A session that may write for as long as this term owns the database. */

@@ -13,6 +13,7 @@ import dev.queencell.broker.share.Payer;
 import dev.queencell.broker.writer.ack.AckBatch;
 import dev.queencell.broker.writer.ack.AckBatch.LeaseRule;
 import dev.queencell.broker.writer.ack.FailedBatches;
+import dev.queencell.broker.writer.state.EngineCounters;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -21,6 +22,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
@@ -38,20 +40,23 @@ public record TransactionCalls(WriterCalls calls) {
   private record AckKey(PartitionId partitionId, String group) {}
 
   /**
-   * Does a transaction, durably, and returns; or leaves everything as it was.
+   * Starts a transaction, which either becomes durable or leaves everything as it was. Does not
+   * block.
    *
-   * @throws EngineUnavailableException when this broker does not own the database, or nobody can
-   *     tell in time whether it happened
+   * @return fails with {@link EngineUnavailableException} when this broker does not own the
+   *     database, or the outcome is not known in time
    */
-  public Outcome execute(Request request, List<TransactionParticipant> participants) {
-    return calls.inOneTerm(
-        term -> execute(request, participants, term, calls.terms.repeatedPushes));
+  public CompletableFuture<Outcome> submit(
+      Request request, List<TransactionParticipant> participants) {
+    return calls
+        .start(
+            request.tenant(), term -> post(request, participants, term, calls.terms.repeatedPushes))
+        .thenApply(outcome -> counted(request, outcome, calls.terms.counters));
   }
 
-  /** As {@link TransactionCommand#earlierOutcome}, for a request whose messages have tags. */
-  public Outcome earlierOutcome(Request request) {
-    return new TransactionCommand(request, List.of(), calls.terms.repeatedPushes)
-        .earlierOutcome(calls);
+  /** Like {@link #submit}, and waits for the outcome. */
+  public Outcome execute(Request request, List<TransactionParticipant> participants) {
+    return WriterCalls.joined(submit(request, participants));
   }
 
   /** Does a transaction in a term. */
@@ -60,28 +65,78 @@ public record TransactionCalls(WriterCalls calls) {
       List<TransactionParticipant> participants,
       Term term,
       RepeatedPushes repeats) {
+    return counted(
+        request, WriterCalls.joined(post(request, participants, term, repeats)), term.counters);
+  }
+
+  /** As {@link TransactionCommand#earlierOutcome}, for a request whose messages have tags. */
+  public Outcome earlierOutcome(Request request) {
+    return new TransactionCommand(request, List.of(), calls.terms.repeatedPushes)
+        .earlierOutcome(calls);
+  }
+
+  /** Returns the command's own future, by which the writer notices a timeout. */
+  private static CompletableFuture<Outcome> post(
+      Request request,
+      List<TransactionParticipant> participants,
+      Term term,
+      RepeatedPushes repeats) {
     if (request.operations().isEmpty() && participants.isEmpty()) {
-      return Outcome.done(List.of());
+      return CompletableFuture.completedFuture(Outcome.done(List.of()));
     }
     var work = new TransactionCommand(request, participants, repeats);
-    var refusal = addAcks(request, term, work);
-    var outcome = refusal != null ? refusal : WriterCalls.joined(term.start(work));
+    if (ackCount(request) == 0) {
+      return term.start(work);
+    }
+    var _ =
+        term.presentIds(work.tenant)
+            .thenApply(presentId -> addAcks(request, presentId, work))
+            .whenComplete(
+                (refusal, failure) -> {
+                  if (failure != null) {
+                    work.future.completeExceptionally(WriterCalls.cause(failure));
+                  } else if (refusal != null) {
+                    work.future.complete(refusal);
+                  } else if (!work.future.isDone()) {
+                    term.post(work);
+                  }
+                });
+    return work.future;
+  }
+
+  private static Outcome counted(Request request, Outcome outcome, EngineCounters counters) {
     if (outcome.reason() == null) {
-      long acks = request.operations().stream().filter(Ack.class::isInstance).count();
-      term.counters.ackMessages.add(acks);
-      term.counters.pushMessages.add(request.operations().size() - acks);
+      long acks = ackCount(request);
+      counters.ackMessages.add(acks);
+      counters.pushMessages.add(request.operations().size() - acks);
     }
     return outcome;
   }
 
-  /** Runs a rider as a transaction of its own; false when the rider has refused. */
+  private static int ackCount(Request request) {
+    int acks = 0;
+    for (var operation : request.operations()) {
+      acks += operation instanceof Ack ? 1 : 0;
+    }
+    return acks;
+  }
+
+  /** Runs a participant as a transaction of its own; false when the participant has refused. */
   public boolean ride(UUID tenant, TransactionParticipant participant) {
     return ride(tenant, participant, QueueCaps.NONE);
   }
 
   /** The same under the caps of a request. */
   public boolean ride(UUID tenant, TransactionParticipant participant, QueueCaps caps) {
-    return calls.inOneTerm(term -> WriterCalls.joined(start(term, tenant, participant, caps)));
+    return WriterCalls.joined(start(tenant, participant, caps));
+  }
+
+  /** Starts the same without blocking. */
+  public CompletableFuture<Boolean> start(
+      UUID tenant, TransactionParticipant participant, QueueCaps caps) {
+    return calls
+        .submit(tenant, () -> alone(tenant, participant, caps))
+        .thenApply(TransactionCalls::isApplied);
   }
 
   /**
@@ -91,28 +146,30 @@ public record TransactionCalls(WriterCalls calls) {
    */
   public static CompletableFuture<Boolean> start(
       Term term, UUID tenant, TransactionParticipant participant) {
-    return start(term, tenant, participant, QueueCaps.NONE);
+    return term.start(alone(tenant, participant, QueueCaps.NONE))
+        .thenApply(TransactionCalls::isApplied);
   }
 
-  private static CompletableFuture<Boolean> start(
-      Term term, UUID tenant, TransactionParticipant participant, QueueCaps caps) {
+  private static TransactionCommand alone(
+      UUID tenant, TransactionParticipant participant, QueueCaps caps) {
     var request = new Request(tenant == null ? Payer.HOUSE : tenant, List.of(), List.of(), caps);
-    var decided = term.start(new TransactionCommand(request, List.of(participant), null));
-    return decided.thenApply(
-        outcome -> {
-          if (outcome.reason() == Reason.DB_ERROR) {
-            throw new EngineUnavailableException(outcome.error(), null);
-          }
-          return outcome.reason() == null;
-        });
+    return new TransactionCommand(request, List.of(participant), null);
+  }
+
+  private static boolean isApplied(Outcome outcome) {
+    if (outcome.reason() == Reason.DB_ERROR) {
+      throw new EngineUnavailableException(outcome.error(), null);
+    }
+    return outcome.reason() == null;
   }
 
   /** Adds the acknowledgements to the work; the refusal of one that can't be done, else null. */
-  private static Outcome addAcks(Request request, Term term, TransactionCommand work) {
+  private static Outcome addAcks(
+      Request request, UnaryOperator<PartitionId> presentId, TransactionCommand work) {
     Map<AckKey, Map<Integer, AckItem>> acks = new LinkedHashMap<>();
     for (int i = 0; i < request.operations().size(); i++) {
       if (request.operations().get(i) instanceof Ack(var group, var item)) {
-        var id = term.present(work.tenant, PartitionId.parse(item.partitionId()));
+        var id = presentId.apply(PartitionId.parse(item.partitionId()));
         var key = new AckKey(id, group);
         acks.computeIfAbsent(key, none -> new LinkedHashMap<>()).put(i, item);
       }
