@@ -74,6 +74,9 @@ class AsyncEdgeIT extends EdgeFixture {
     assertEquals(POP + "/partition/a%2Fb?batch=3", bench.broker.last().pathAndQuery());
     assertEquals(204, taken(true, call("GET", POP + "/partition/a/b")).status());
     assertEquals(POP + "/partition/a%2Fb", bench.broker.last().pathAndQuery());
+    assertEquals(200, taken(true, call("POST", "/api/v1/transaction").body("{}")).status());
+    assertEquals(200, taken(true, call("POST", "/api/v1/kv").body("[]")).status());
+    assertEquals(200, taken(true, call("GET", "/api/v1/kv/n/k")).status());
     var atTheBound = new byte[65_536];
     assertEquals(200, taken(true, call("POST", "/api/v1/ack").body(atTheBound)).status());
     assertArrayEquals(atTheBound, bench.broker.last().body());

@@ -17,6 +17,8 @@ public enum Operation {
   TRACES_WRITE,
   KV_BATCH,
   KV_PUT,
+  /** Reads or deletes the key in its path. */
+  KV_KEY,
   TIMERS_BATCH,
   EPHEMERAL_PUSH,
   EPHEMERAL_POP,
@@ -41,6 +43,9 @@ public enum Operation {
 
   /** True for the operations of most requests: these need no thread and can go over a link. */
   public boolean isFrequent() {
-    return this == PUSH || this == POP || this == ACK || this == RENEWAL;
+    return switch (this) {
+      case PUSH, POP, ACK, RENEWAL, TRANSACTION, KV_BATCH, KV_PUT, KV_KEY -> true;
+      default -> false;
+    };
   }
 }

@@ -23,9 +23,10 @@ import java.util.function.Supplier;
  * forwarded: turns the request into questions to its cluster's {@link Allowance}. Refusals are
  * thrown, and {@link Reply} words them.
  *
- * <p>Pushes, pops and acknowledgements are mostly judged on the selector's thread. Everything else
- * takes a thread of its own, which may wait: for the tenant state, for a large body or one of
- * unknown length, for a queue's options, for the cluster's byte rate.
+ * <p>Pushes, pops, acknowledgements, transactions and key-value calls are mostly judged on the
+ * selector's thread. Everything else takes a thread of its own, which may wait: for the tenant
+ * state, for a large body or one of unknown length, for a queue's options, for the cluster's byte
+ * rate.
  *
  * <p>Serves one request, one step at a time.
  */
@@ -74,6 +75,8 @@ public final class Admission {
     var purpose = purpose();
     boolean mayPause = purpose != Purpose.SETTLE && exchange.limits.use().bytesPauseMs() > 0;
     mayPause |= exchange.wire.lacksTokens(exchange);
+    // At a limit, the body decides whether the request passes as a settlement.
+    mayPause |= Inspection.maySettle(exchange.route.operation()) && isAtLimit();
     if (mayPause || (bodyRead == null && !exchange.share.tryTake(exchange.bodyLength))) {
       return false;
     }
@@ -85,7 +88,7 @@ public final class Admission {
           exchange.limits.moved(exchange.bodyLength);
           if (pauseMs > 0) {
             exchange.after(pauseMs, () -> guarded(() -> forward(bodyRead)));
-          } else if (purpose == Purpose.SETTLE) {
+          } else if (purpose == Purpose.SETTLE || exchange.route.is(Operation.KV_KEY)) {
             forward(bodyRead);
           } else if (bodyRead != null) {
             forward(inspected());
@@ -229,10 +232,7 @@ public final class Admission {
 
   private void inspectAtOnce(byte[] body) {
     exchange.bytesIn = body.length;
-    var messages = exchange.route.is(Operation.PUSH) ? new Inspection(exchange).pushed(body) : null;
-    if (messages != null) {
-      exchange.limits.admit(messages);
-    }
+    exchange.wire.inspect(exchange, () -> body);
     forward(body);
   }
 

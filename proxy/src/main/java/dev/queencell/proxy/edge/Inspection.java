@@ -42,7 +42,8 @@ record Inspection(Exchange exchange) {
   }
 
   /**
-   * Applies the limits of the request's operation. May wait for the broker.
+   * Applies the limits of the request's operation. Never blocks for a {@linkplain
+   * Operation#isFrequent frequent} operation; others may wait for the broker.
    *
    * @param body is read only for an operation that has such limits
    */
@@ -71,16 +72,11 @@ record Inspection(Exchange exchange) {
     }
   }
 
-  /** The messages of a push, if their sizes allow them; null when the broker has to refuse it. */
-  Messages pushed(byte[] body) {
-    var found = scan(body, PushScan.Shape.PUSH);
-    return found == null ? null : checked(found, PushScan.Shape.PUSH);
-  }
-
+  /** A push that can't be read is left for the broker to refuse. */
   private void push(byte[] body) {
-    var messages = pushed(body);
-    if (messages != null) {
-      exchange.limits.admit(messages);
+    var found = scan(body, PushScan.Shape.PUSH);
+    if (found != null) {
+      exchange.limits.admit(checked(found, PushScan.Shape.PUSH));
     }
   }
 

@@ -36,6 +36,8 @@ public final class RouteClassifier {
           RouteTable.row("POST", "/api/v1/ack/batch"),
           RouteTable.row("POST", "/api/v1/ack"),
           RouteTable.row("POST", "/api/v1/pop/queue/{queue}"),
+          RouteTable.row("POST", "/api/v1/transaction"),
+          RouteTable.row("POST", "/api/v1/kv"),
           RouteTable.row("POST", "/api/v1/lease/{leaseId}/extend"));
 
   private RouteClassifier() {}
