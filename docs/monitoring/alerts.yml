@@ -88,7 +88,7 @@ groups:
         expr: queencell_database_disk_marks > 0
         labels: {severity: critical}
         annotations:
-          summary: "The database's disk of {{ $labels.instance }} has passed water mark {{ $value }}, and tenants are refused"
+          summary: "The database's disk of {{ $labels.instance }} has passed watermark {{ $value }}, and tenants are refused"
 
       - alert: QueenCellDeletionLate
         expr: max by (cell) (queencell_tenant_deletion_age_seconds) > 12 * 3600
@@ -123,7 +123,7 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "The heap of {{ $labels.job }} at {{ $labels.instance }} is {{ $value | humanizePercentage }} full after a collection"
+          summary: "The heap of {{ $labels.job }} at {{ $labels.instance }} is {{ $value | humanizePercentage }} full after garbage collection"
 
       # A budget of requests under way is empty in one scrape and full in the next, so its mean decides.
       - alert: QueenCellBudgetNear
@@ -156,7 +156,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "A transaction or replica has held back the clean-up of the {{ $labels.database }} database for {{ $value | humanizeDuration }}"
+          summary: "A transaction or replica has held back the vacuuming of the {{ $labels.database }} database for {{ $value | humanizeDuration }}"
 
       - alert: QueenCellSlotBehind
         expr: >-
@@ -165,7 +165,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "A replication slot of the {{ $labels.database }} database has no consumer, or keeps much WAL"
+          summary: "A replication slot of the {{ $labels.database }} database has no consumer, or retains too much WAL"
 
       - alert: QueenCellArchivingFails
         expr: max by (cell, database) (queencell_db_wal_archive_age_seconds) > 60
@@ -193,7 +193,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "The proxy at {{ $labels.instance }} gets no answer from the tenant state"
+          summary: "The proxy at {{ $labels.instance }} gets no response from the tenant-state service"
 
       - alert: QueenCellMailFailing
         expr: max by (cell) (queencell_mail_consecutive_failures) >= 3
@@ -220,4 +220,4 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.job }} at {{ $labels.instance }} does not answer"
+          summary: "{{ $labels.job }} at {{ $labels.instance }} does not respond"

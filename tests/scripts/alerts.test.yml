@@ -82,9 +82,9 @@ tests:
         alertname: QueenCellTenantStateAway
         exp_alerts:
           - exp_labels: {severity: critical, instance: a}
-            exp_annotations: {summary: "The proxy at a gets no answer from the tenant state"}
+            exp_annotations: {summary: "The proxy at a gets no response from the tenant-state service"}
           - exp_labels: {severity: critical, instance: b}
-            exp_annotations: {summary: "The proxy at b gets no answer from the tenant state"}
+            exp_annotations: {summary: "The proxy at b gets no response from the tenant-state service"}
 
   # Certificates that end after 20 minutes and after a year.
   - interval: 1m
@@ -120,16 +120,16 @@ tests:
         alertname: QueenCellSnapshotOld
         exp_alerts:
           - exp_labels: {severity: warning, cell: c, database: messages}
-            exp_annotations: {summary: "A transaction or replica has held back the clean-up of the messages database for 20m 0s"}
+            exp_annotations: {summary: "A transaction or replica has held back the vacuuming of the messages database for 20m 0s"}
       - {eval_time: 22m, alertname: QueenCellSnapshotOld, exp_alerts: []}
       - {eval_time: 15m, alertname: QueenCellSlotBehind, exp_alerts: []}
       - eval_time: 70m
         alertname: QueenCellSlotBehind
         exp_alerts:
           - exp_labels: {severity: warning, cell: c, database: messages}
-            exp_annotations: {summary: "A replication slot of the messages database has no consumer, or keeps much WAL"}
+            exp_annotations: {summary: "A replication slot of the messages database has no consumer, or retains too much WAL"}
           - exp_labels: {severity: warning, cell: c, database: state}
-            exp_annotations: {summary: "A replication slot of the state database has no consumer, or keeps much WAL"}
+            exp_annotations: {summary: "A replication slot of the state database has no consumer, or retains too much WAL"}
       - eval_time: 10m
         alertname: QueenCellTransactionIdsOld
         exp_alerts:
@@ -180,7 +180,7 @@ tests:
         alertname: QueenCellDiskFull
         exp_alerts:
           - exp_labels: {severity: critical, instance: a}
-            exp_annotations: {summary: "The database's disk of a has passed water mark 1, and tenants are refused"}
+            exp_annotations: {summary: "The database's disk of a has passed watermark 1, and tenants are refused"}
 
   # A broker refuses new partitions for two minutes, and lists all the time.
   - interval: 1m
@@ -233,7 +233,7 @@ tests:
         alertname: QueenCellHeapFull
         exp_alerts:
           - exp_labels: {severity: critical, budget: heap_bytes, job: broker, instance: a}
-            exp_annotations: {summary: "The heap of broker at a is 95% full after a collection"}
+            exp_annotations: {summary: "The heap of broker at a is 95% full after garbage collection"}
       - eval_time: 16m
         alertname: QueenCellBudgetNear
         exp_alerts:

@@ -202,13 +202,13 @@ public final class Edge implements ChangeFollower.Listener {
         room::refused);
     metrics.gauge("parked_pops", "Long polls waiting at a broker", cell::parked);
     metrics.gauge("clusters_in_use", "Clusters with limits in memory", cell::clusters);
-    metrics.gauge("clusters_known", "Clusters remembered", directory::clusters);
-    metrics.gauge("keys_known", "Keys remembered", directory::keys);
+    metrics.gauge("clusters_known", "Clusters cached", directory::clusters);
+    metrics.gauge("keys_known", "API keys cached", directory::keys);
     metrics.gauge(
         "broker_connections_in_use",
         "Broker connections with a request in flight",
         brokers::connectionsInUse);
-    metrics.gauge("broker_connections_idle", "Connections kept", brokers::connectionsIdle);
+    metrics.gauge("broker_connections_idle", "Idle broker connections", brokers::connectionsIdle);
     metrics.gauge("broker_repeats", "Reads that were retried", brokers::repeats);
     metrics.gauge("state_requests", "Requests to the tenant-state service", state::requests);
     metrics.gauge(
