@@ -12,8 +12,8 @@ Usage: reset-cell-db.sh [--home DIR] [--with-proxy] [--force]
 Stops the broker, drops its schema (queen) with all messages, and starts it again. Prints the time it
 took. Nothing else in that database is touched.
 
-  --with-proxy  restart the proxy too, which then knows no counts and caches nothing
-  --force       also while a measured point is running (it will be worthless)
+  --with-proxy  restart the proxy too, which clears its counters and caches
+  --force       even during a measurement, which invalidates its results
   --home DIR    the cell's home (default $QUEENCELL_HOME, else .cell here)
 
 Example: reset-cell-db.sh --with-proxy
@@ -51,7 +51,7 @@ need_running_cell "$OPT_HOME"
 lock_home
 adopt_cell
 refuse_during_point
-step "look at the rights in the broker's database" empty_schema --check
+step "check privileges in the broker's database" empty_schema --check
 stopped=()
 trap start_stopped EXIT
 trap 'exit 130' INT TERM HUP

@@ -7,56 +7,56 @@ usage() {
   cat <<'END'
 Usage: vm-cell.sh try|up|down|rollback|status|logs|psql [OPTIONS]
 
-  try      up (a new cell gets 1 CPU and 4 GiB), make tenants, measure one point, print the verdict
-           and the console's address; takes the options of up; exit 3 when the verdict is FAIL
+  try      up (a new cell gets 1 CPU and 4 GiB), create tenants, run one measurement, print the verdict
+           and the console's URL; takes the options of up; exit 3 when the verdict is FAIL
   up       build what is missing, start the five processes under one cap, print the status;
            on a cell that is up: change only what differs (caps, --enforce, settings, jars),
            while the tenants' port stays open
   down     stop them in reverse order; the data stays
-  rollback after an upgrade that failed: put back the data from before it, for the former release
-  status   caps in force, processes, settings; exit 0 all well, 3 something is not, 4 nothing is up
+  rollback after a failed upgrade: restore the data from before it, for the previous release
+  status   caps in force, processes, settings; exit 0 healthy, 3 unhealthy, 4 not running
   logs     [UNIT] one unit's log, or the end of every one
   psql     [pg|statepg] an SQL session on a database of the cell
 
 Options
   --cell-cpus N      CPUs for the whole cell, fractions allowed, 0 = no cap      (up; default 2)
   --cell-mem G       GiB of memory for the whole cell, 0 = no cap                (up; default 8)
-                     both less on a smaller machine; --cell-cpus 0 alone is the whole
-                     machine, its memory too
+                     both defaults shrink to fit the machine; --cell-cpus 0 alone removes
+                     the memory cap too
                      an up without them reuses the caps that the home remembers
-  --enforce 0|1      proxy: 0 counts and lets pass, 1 refuses what is over limit (up; default 0)
+  --enforce 0|1      requests over a plan limit: 0 counts them, 1 refuses them   (up; default 0)
   --cap HOW          auto, systemd, cgroup or none                               (up; default auto)
   --pg WHERE         embedded, system or postgres://USER:PASSWORD@HOST:PORT/DB   (up; default embedded)
-                     in QUEENCELL_PG instead, the address is in no list of processes
-                     a URL takes several hosts by commas, and ?sslmode=MODE&sslrootcert=FILE
+                     or set QUEENCELL_PG, which keeps the URL out of the process list
+                     a URL may have comma-separated hosts, and ?sslmode=MODE&sslrootcert=FILE
   --state-pg WHERE   the tenant state: embedded or such a URL                    (up; default embedded)
                      or in QUEENCELL_STATE_PG
-  --listen ADDRESS   where the proxy listens; 0.0.0.0 is everywhere              (up; default 127.0.0.1)
+  --listen ADDRESS   where the proxy listens; 0.0.0.0 is all interfaces          (up; default 127.0.0.1)
   --tls-cert FILE, --tls-key FILE, --no-tls
                      TLS at the proxy, in PEM; renewed files are picked up       (up; default none)
   --listen-broker ADDRESS
                      where the broker listens; only on a closed network          (up; default 127.0.0.1)
   --cell NAME        a new cell's name in the tenant state                       (up; default bench)
-  --replace-brokers  the tenant state forgets the cell's other brokers           (up)
-  --restore DIR      make a new cell from a backup, see docs/operators/backup.md (up)
-  --without-key      restore although sealed payloads don't open                 (up)
+  --replace-brokers  unregister the cell's other brokers                         (up)
+  --restore DIR      create a cell from a backup (docs/operators/backup.md)      (up)
+  --without-key      restore even if some payloads can't be decrypted            (up)
   --home DIR         where everything of the cell lives     (default $QUEENCELL_HOME, else .cell here)
   --port-base N      first of six ports                     (up; default: the usual ports)
   --build|--no-build always or never build the jars         (up; default: when older than the sources)
   --no-way-back      upgrade without a copy of the data     (up)
-  --force            also while a measured point is running (it will be worthless)    (up, down)
+  --force            even during a measurement, which invalidates its results         (up, down)
   --rate N           messages per second                    (try; default 1000)
-  --seconds N        of warming up, and then of measuring   (try; default 20)
+  --seconds N        length of warm-up, and of measurement  (try; default 20)
   --purge            remove the data too                    (down)
-  --json             for machines                           (status)
+  --json             print JSON                             (status)
   --follow           keep printing                          (logs)
   --version          the release of these scripts; status shows that of the running cell
   -h, --help         this text
 
 Environment: JAVA_HOME; QUEENCELL_HOME; QUEENCELL_USER, whom the services run as when root starts
-them (default queencell, made when missing); PGSS=1 preloads pg_stat_statements at up;
+them (default queencell, created if missing); PGSS=1 preloads pg_stat_statements at up;
 QUEENCELL_AOT=0 starts the JVMs without their ahead-of-time caches; QUEENCELL_PATIENCE=N multiplies
-every deadline, for a slow machine; QUEENCELL_INSTALL=0 forbids installing a missing JDK or Maven
+every timeout, for a slow machine; QUEENCELL_INSTALL=0 forbids installing a missing JDK or Maven
 into the cache.
 
 Example: vm-cell.sh up --cell-cpus 2 --cell-mem 8 --enforce 1
@@ -120,7 +120,7 @@ cmd_psql() {
   if [[ $which != @(pg|statepg) ]]; then wrong_use "psql takes pg or statepg, not '$which'"; fi
   need_running_cell "$OPT_HOME"
   user=$(pg_get "${which^^}" USER) password_file=$(pg_get "${which^^}" PASSWORD_FILE)
-  if [[ ! -r $password_file ]]; then die "can't read $password_file; run this as the one who brought the cell up"; fi
+  if [[ ! -r $password_file ]]; then die "can't read $password_file; run this as the user who started the cell"; fi
   if command -v psql >/dev/null; then
     PGPASSWORD=$(secret_text "$password_file") PGUSER=$user exec psql "$(libpq_url "${which^^}")"
   fi

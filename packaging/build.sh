@@ -39,7 +39,7 @@ link_runtime() {
   case $(od -An -j18 -N1 -tx1 -- "$runtime/bin/java") in
     *3e) ARCH=x64 DEBIAN_ARCH=amd64 MACHINE=x86_64 POSTGRES_ARCH=amd64 POSTGRES_ARCHIVE=postgres-linux-x86_64.txz ;;
     *b7) ARCH=arm64 DEBIAN_ARCH=arm64 MACHINE=aarch64 POSTGRES_ARCH=arm64v8 POSTGRES_ARCHIVE=postgres-linux-arm_64.txz ;;
-    *) die 'the JDK is for another processor than x64 and arm64, the two that have a PostgreSQL here' ;;
+    *) die 'the JDK is neither for x64 nor for arm64, the only architectures with an embedded PostgreSQL' ;;
   esac
   if [[ $MACHINE == "$HOSTTYPE" ]]; then "$runtime/bin/java" -Xshare:dump >/dev/null; fi
   for library in /usr/{lib/"$MACHINE"-linux-gnu,"$MACHINE"-linux-gnu/lib}/lib{stdc++.so.6,gcc_s.so.1}; do

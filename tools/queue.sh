@@ -11,13 +11,13 @@ Usage: tools/queue.sh COMMAND … [--json]
   list                       queues with backlog, dead letters and pauses
   partitions QUEUE [--partition NAME] [--limit N]
                              those with a backlog first, then the newest (20, at most 250); or one by name
-  groups [QUEUE]             consumer groups, why each stands still, its holder and last error
+  groups [QUEUE]             consumer groups, why each is stalled, its lease holder and last error
   peek QUEUE [--partition NAME] [--contains TEXT] [--id TRANSACTION-ID] [--limit N]
                              the newest messages (20); takes no lease
   push QUEUE --payload JSON [--partition NAME] [--id TRANSACTION-ID]
                              store a message
   pop QUEUE [--group NAME] [--partition NAME] [--limit N] [--wait]
-                             lease messages (1); they come again unless they are acknowledged
+                             lease messages (1); they are redelivered unless acknowledged
   ack PARTITION-ID --id TRANSACTION-ID --lease ID [--group NAME]
          [--status completed|failed|dlq] [--error TEXT]
                              acknowledge a message by the ids that pop shows
@@ -26,31 +26,31 @@ Usage: tools/queue.sh COMMAND … [--json]
   dead-letter QUEUE --partition NAME --offset N [--group NAME] --yes
                              send the group's first message of a partition to the dead letters
   end-lease QUEUE --partition NAME [--group NAME] [--lease ID] --yes
-                             take the partition from its consumer; the messages come again
+                             take the partition from its consumer; the messages are redelivered
   causes QUEUE [--group NAME]
                              all dead letters, counted by cause
   letters QUEUE [--cause TEXT] [--contains TEXT] [--group NAME] [--limit N]
                              the newest dead letters (20)
   replay QUEUE [--cause TEXT] [--group NAME] [--before TIME] [--limit N] [--to QUEUE]
          [--per-second N] [--wait]
-                             start a job that sends dead letters back (100 a second);
+                             start a job that replays dead letters (100 per second);
                              --wait follows it, and Ctrl-C leaves it running
   jobs [QUEUE]               replay jobs and their progress
-  stop JOB                   stop a replay job; the other letters stay
+  stop JOB                   stop a replay job; the remaining dead letters stay
   pause QUEUE [--pops] [--pushes]
-                             deliver nothing (the default), take nothing, or both
+                             pause pops (the default), pushes, or both
   resume QUEUE [--pops] [--pushes]
-                             end both pauses (the default), or one
+                             resume both pops and pushes (the default), or one of them
   purge QUEUE [--partition NAME] --yes
                              delete all messages; options, groups and dead letters stay
 
   --home DIR                 the cell (default $QUEENCELL_HOME, else .cell beside the scripts)
-  --cluster SLUG             ask the cell's proxy for this cluster, not its broker; needs a key
-  --key-file FILE            a cluster's key, or a token for the broker
+  --cluster SLUG             call this cluster through the cell's proxy; needs an API key
+  --key-file FILE            a cluster's API key, or a token for the broker
   --tenant UUID              at the broker: the queues of this tenant
   --url URL                  a broker or proxy elsewhere, in place of --home
   --ca-file FILE             the certificate to trust for https
-  --json                     print the answer instead of a table
+  --json                     print the response instead of a table
 
 Exit codes: 0 done, 1 refused or failed, 2 bad command line.
 

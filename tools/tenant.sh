@@ -9,64 +9,64 @@ usage() {
 Usage: tools/tenant.sh [--home DIR] COMMAND … [--json]
 
   create SLUG [--name TEXT] [--cluster SLUG] [--plan CODE] [--cell SLUG] [--email ADDRESS]
-         [--password-file FILE]     a tenant with a cluster and a key, which is shown this once
+         [--password-file FILE]     create a tenant with a cluster and an API key (shown only once)
   list [--search TEXT] [--idle-days N] [--rows N] [--after SLUG]
                                     all tenants by slug; with --rows, one page
   top [--search TEXT] [--sort COLUMN] [--troubled] [--idle-days N] [--rows N] [--offset N]
                                     clusters with backlog, rate, dead letters and refusals, worst first
   find EMAIL | SLUG                 tenants, deleted ones too, with billing contacts and accepted terms
   show SLUG                         a tenant and its clusters
-  plans [CODE]                      the plans, and the single messages a second that each carries;
+  plans [CODE]                      the plans, and the unbatched messages per second that each allows;
                                     with CODE, every limit of that plan
   define-plan CODE [LIMIT=VALUE …] [FEATURE=on|off …] [--like CODE] [--class shared|dedicated]
-                                    make a plan, or change it for all its clusters; a new plan
+                                    create a plan, or change it for all its clusters; a new plan
                                     starts from --like, else without limits
-  delete-plan CODE                  a plan that no cluster uses
+  delete-plan CODE                  delete a plan that no cluster uses
   plan CLUSTER CODE                 move a cluster to another plan
   override CLUSTER LIMIT=VALUE …    VALUE is a number, 'unlimited', or 'plan' for the plan's own;
                                     --clear drops all overrides first
   override CLUSTER FEATURE=on|off|plan …
                                     grant or withhold kv, timers, ephemeral, streams, traces, sqs
-  grace | suspend | resume SLUG     a tenant's status: no pushes, nothing, everything
-  reopen SLUG                       undo a closing, by an admin or by dormancy, within its seven days
-  block | unblock CLUSTER           pushes of one cluster
-         [--reason TEXT]            with grace, suspend and block: what the tenant is told
+  grace | suspend | resume SLUG     refuse a tenant's pushes | refuse its requests | allow all again
+  reopen SLUG                       reopen a tenant closed by an admin or as idle, within seven days
+  block | unblock CLUSTER           refuse or allow the pushes of one cluster
+         [--reason TEXT]            with grace, suspend and block: the reason shown to the tenant
   key CLUSTER [--name TEXT] [--scopes produce,consume,admin,read]
-                                    one more key, with its pair for SQS programs
-  keys CLUSTER                      keys and their lives
-  rotate KEY-ID [--overlap SECONDS] a new key; the old one works through the overlap (a day)
-  revoke KEY-ID                     takes effect at once
+                                    create an API key, with its SQS credentials
+  keys CLUSTER                      list the cluster's API keys
+  rotate KEY-ID [--overlap SECONDS] replace an API key; the old one works during the overlap (a day)
+  revoke KEY-ID                     revoke an API key, with immediate effect
   user SLUG EMAIL [--password-file FILE]
-                                    an account in a tenant, or a new password for the account
+                                    create an account in a tenant, or set its password
   users SLUG                        a tenant's accounts, also those without a role
-  delete-user EMAIL [--tenant SLUG] an account, unless it is an operator or a cluster's last admin
+  delete-user EMAIL [--tenant SLUG] delete an account, except an operator or a cluster's last admin
   reset-second-factor EMAIL [--tenant SLUG]
                                     for a person who has lost the device and the recovery codes
   member CLUSTER EMAIL ROLE         admin, producer, consumer, viewer, or none
   members CLUSTER
   link CLUSTER EMAIL [--invite ROLE] [--copy]
                                     a one-time link that resets a password, or invites; it is
-                                    printed where the cell has no mail, and with --copy
+                                    printed if the cell can't send mail, or with --copy
   sign-up [off|code|open] [--plan CODE] [--per-day N] [--contact TEXT] [--terms-file FILE]
           [--service-name TEXT] [--new-code]
-                                    show or change how strangers sign up; a code is shown this once
-  sign-up-link REQUEST-ID           the link of a request that waits because the cell has no mail
+                                    show or change self-service sign-up; a code is shown only once
+  sign-up-link REQUEST-ID           print a pending sign-up's link, if the cell can't send mail
   mail                              sent and failed mails, and the last error
   incidents CLUSTER [--mail on|off] stalled groups, new dead letters and skipping schedules
-  usage SLUG [--month 2026-11]      the numbers of an invoice
+  usage SLUG [--month 2026-11]      a tenant's usage in a month, for its invoice
   export [--month 2026-11]          a month of all tenants, deleted ones too, as CSV
-  audit SLUG [--rows N]             what was done, newest first
-  enforce on | off | default        limits for all proxies; default: each one's own setting
+  audit SLUG [--rows N]             the audit log, newest first
+  enforce on | off | default        enforce plan limits at all proxies; default: each proxy's setting
   cells                             all cells, with their brokers and their number of clusters
   cell CELL BROKER-URL … [--capacity N] [--class shared|dedicated] [--secret-file FILE]
                                     register a cell, or replace its brokers
   move CLUSTER CELL [--max-seconds N] [--drop-ephemeral]
-                                    a cluster with all its data; its requests wait during the copy
-  purge SLUG --yes                  shut out, and remove all messages at the broker
-  delete SLUG --yes [--force]       purge, then forget; --force forgets without a purge
+                                    move a cluster with its data; its requests wait during the copy
+  purge SLUG --yes                  lock a tenant out, and delete its messages at the broker
+  delete SLUG --yes [--force]       purge, then delete the tenant; --force skips the purge
 
 --home is the cell's home (default $QUEENCELL_HOME, else .cell beside the scripts). --json prints the
-answer instead of a table. Exit codes: 0 done, 1 refused or failed, 2 bad command line.
+response instead of a table. Exit codes: 0 done, 1 refused or failed, 2 bad command line.
 
 Example: tools/tenant.sh create acme --plan dev --email ann@acme.example
 END

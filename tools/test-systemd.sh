@@ -25,16 +25,16 @@ Exits 0 when every check passed, 1 otherwise.
 
   --work DIR      where the machine's disks are kept, about 4 GiB  (default /var/tmp/queencell-systemd)
   --mem GIB       memory of each machine                            (default 3)
-  --deadline MIN  minutes until the machine is given up             (default 120)
+  --deadline MIN  timeout of the whole run, in minutes              (default 120)
   --suite NAME    release of Debian in the machine                  (default: this machine's, else bookworm)
   --sources FILE  apt's sources for it                              (default: this machine's)
-  --short         only a cell's way from up through a measured point to down, and the backend
+  --short         only up, one measurement and down, and the backend
                   with small programs
-  --only TEXT     only the checks whose sentence matches TEXT
-  --fresh         make the system's disk anew
+  --only TEXT     only the checks whose name matches TEXT
+  --fresh         rebuild the system disk
   -h, --help      this text
 
-QUEENCELL_PATIENCE=N multiplies the deadlines in the machine, for a host that has others to serve.
+QUEENCELL_PATIENCE=N multiplies the timeouts in the virtual machines, for a busy host.
 
 Needs root (for the disk's files), mmdebstrap, mke2fs, linux.uml, dpkg-deb, zip, the built jars and a
 JDK that the machine gets a copy of. The system's disk is made once and kept; a run changes nothing on it.
@@ -247,7 +247,7 @@ check_whole --mem "$OPT_MEM" 2 1024
 check_whole --deadline "$OPT_DEADLINE" 1 10000
 need_tools
 if [[ ! -e $WORK/.lock ]] && ! is_unused "$WORK"; then die "$WORK has files of something else; --work takes a folder of its own"; fi
-mkdir -p -- "$WORK" || die "can't make $WORK"
+mkdir -p -- "$WORK" || die "can't create $WORK"
 exec 9>>"$WORK/.lock"
 flock -n 9 || die "another run is using $WORK; give this one a --work of its own"
 # The parts of the kit that build and find jars speak of a home.
@@ -255,7 +255,7 @@ QUEENCELL_HOME=$WORK MACHINE_PIDS=()
 trap 'send_signal TERM "${MACHINE_PIDS[@]}"' EXIT
 trap 'exit 130' INT TERM
 step 'find a JDK' find_jdk
-step 'look at the jars' need_jars
+step 'check the jars' need_jars
 choose_sources
 step 'make the disk of the system' make_system_disk
 step 'make the disk of the kit' make_kit_disk

@@ -8,7 +8,7 @@ if ! getent passwd queencell >/dev/null; then
 fi
 install -d /var/lib/queencell
 if [[ -d /run/systemd/system ]]; then systemctl daemon-reload; fi
-if [[ -z ${2:-} ]]; then echo 'To start a cell that lasts: systemctl enable --now queencell@default'; fi
+if [[ -z ${2:-} ]]; then echo 'To start a cell now and at every boot: systemctl enable --now queencell@default'; fi
 for home in /var/lib/queencell/*; do
   if [[ -e $home/up ]]; then echo "The cell in $home runs the former release until: systemctl reload queencell@${home##*/}"; fi
 done

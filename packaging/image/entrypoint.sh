@@ -27,7 +27,7 @@ serve() {
   rm -rf -- "$tmp"
   mkdir -- "$tmp" || die "/var/lib/queencell must be a volume that user $EUID can write"
   if [[ $1 == state && -n ${QUEENCELL_STATE_CELL:-} ]]; then
-    if [[ -z ${QUEENCELL_BROKER_URL:-} ]]; then die 'QUEENCELL_STATE_CELL needs QUEENCELL_BROKER_URL, the address of its broker'; fi
+    if [[ -z ${QUEENCELL_BROKER_URL:-} ]]; then die 'QUEENCELL_STATE_CELL needs QUEENCELL_BROKER_URL, the URL of its broker'; fi
     { (register) || kill $$; } &
   fi
   note "$1 gets ${flags[*]}"
@@ -105,9 +105,9 @@ usage() {
 Usage: queencell COMMAND
 
   broker | proxy | state     run that service, with its settings from the environment
-  tenant COMMAND…            in the container of state: make and manage tenants; 'tenant -h' says how
-  queue COMMAND…             in the container of state: look into queues and recover them; 'queue -h' says how
-  probe PORT PATH            exit with 0 when the service in this container answers 200
+  tenant COMMAND…            in the state container: create and manage tenants; see 'tenant -h'
+  queue COMMAND…             in the state container: inspect and recover queues; see 'queue -h'
+  probe PORT PATH            exit with 0 when the service in this container returns 200
 END
 }
 

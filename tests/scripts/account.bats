@@ -64,7 +64,7 @@ setup() { open_folder; }
   has nobody
   QUEENCELL_USER=wanted run kit_shell find_account
   exits 1
-  has "the user 'wanted' (QUEENCELL_USER) does not exist and useradd could not make it"
+  has "the user 'wanted' (QUEENCELL_USER) does not exist and useradd could not create it"
 }
 
 @test "a home that the services' user can't reach is refused, naming the folder and another home" {

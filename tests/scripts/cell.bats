@@ -328,7 +328,7 @@ teardown() {
   broker=$(pid_of broker)
   run "$ROOT/reset-cell-db.sh" --home "$CELL_HOME" 3>&-
   exits 1
-  has "look at the rights in the broker's database: "
+  has "check privileges in the broker's database: "
   has 'view report'
   [[ $(pid_of broker) == "$broker" ]]
   kit psql <<<'DROP VIEW public.report;' >/dev/null
@@ -360,7 +360,7 @@ begin_point() {
   begin_point
   run kit down
   exits 1
-  has "a measured point is running (process $point) and would be worthless; wait for it or use --force"
+  has "a measured point is running (process $point) and its results would be invalid; wait for it or use --force"
   run kit up --enforce 1
   exits 1
   has "a measured point is running (process $point)"

@@ -56,7 +56,7 @@ setup() { open_folder; }
   echo "touch $FOLDER/ran" >>"$FOLDER/home/cell.env"
   run kit_shell "resolve_home '$FOLDER/home'; load_cell_env"
   exits 1
-  has 'cell.env line 4 is no setting'
+  has 'cell.env line 4 is not a setting'
   [[ ! -e $FOLDER/ran ]]
 }
 

@@ -43,7 +43,7 @@ as_customer() { curl -fsS --noproxy '*' -H "Authorization: Bearer $(<"$BATS_FILE
   [[ -z $(why_live OPT_DESTROY_DATA=1) ]]
   run "$ROOT/tools/chaos.sh" --home "$CELL_HOME" --out "$BATS_TEST_TMPDIR/out" --faults kill-broker
   exits 1
-  has 'has tenants that no measurement made (acme); --destroy-data'
+  has 'has tenants that no measurement created (acme); --destroy-data'
 }
 
 @test "a series refuses a live cell as its second side, and a live cell's database for a new home" {
@@ -52,7 +52,7 @@ as_customer() { curl -fsS --noproxy '*' -H "Authorization: Bearer $(<"$BATS_FILE
   for option in "--b-home=$CELL_HOME" "--pg=$url"; do
     run "${series[@]}" "$option"
     exits 1
-    has 'has tenants that no measurement made'
+    has 'has tenants that no measurement created'
     has --destroy-data
     [[ ! -e $BATS_TEST_TMPDIR/new ]]
   done

@@ -71,7 +71,7 @@ no_units() { [[ -z $(systemctl list-units --all --no-legend --plain "$1*") ]]; }
 # bats test_tags=short
 @test "up takes systemd by itself, and status says so" {
   run cat "$BATS_FILE_TMPDIR/up.out"
-  has "make the cap: $CAP_TEXT and 1.25 GiB, by systemd"
+  has "apply the cap: $CAP_TEXT and 1.25 GiB, by systemd"
   run kit status --json
   becomes_well all_well
   for text in '"by" : "systemd"' '"capped" : true' "\"cpus\" : $(awk -v c="$CAP_CPUS" 'BEGIN {printf "%.1f", c}')" '"memoryBytes" : 1342177280'; do has "$text"; done
@@ -331,7 +331,7 @@ copy_databases() {
   else
     # On version 1 systemd hands no controllers to users.
     has 'THIS CELL RUNS UNCAPPED'
-    has 'has not handed the cpu and memory controllers to this user'
+    has 'has not delegated the cpu and memory controllers to this user'
     no_groups queencell28000
     run as_somebody status --json
     exits 0

@@ -74,9 +74,9 @@ ends_with() {
 
 @test "a word too many is refused" {
   refused up broker
-  has "'broker' is one word too many"
+  has "unexpected argument 'broker'"
   refused logs broker proxy
-  has "'proxy' is one word too many"
+  has "unexpected argument 'proxy'"
 }
 
 @test "-h at the end of a command line that is right shows the usage" {
@@ -183,7 +183,7 @@ ends_with() {
     QUEENCELL_PG=$url refused up
     lacks sesame
     refused up "$url"
-    has 'one word too many'
+    has 'unexpected argument'
     lacks sesame
   done
 }
@@ -272,7 +272,7 @@ ends_with() {
 @test "down --purge touches no folder that is not a cell's home" {
   mkdir -p "$BATS_TEST_TMPDIR/precious/pg"
   ends_with 1 down --purge --home "$BATS_TEST_TMPDIR/precious"
-  has "is no cell's home"
+  has "is not a cell's home"
   [[ -d $BATS_TEST_TMPDIR/precious/pg ]]
 }
 

@@ -81,7 +81,7 @@ summary() { tr -d ' \n' <"$RECORD/p1.summary.json"; }
   wrong "$RECORD" p1 -mode max
   has "no option '-mode'; the loader's options come after --"
   wrong "$RECORD" p1 p2 -- -mode max
-  has "'p2' is one word too many"
+  has "unexpected argument 'p2'"
   for id in ../p1 .p1 -p1 'p 1' 'p/1' "$(printf 'p%.0s' {1..101})"; do
     wrong "$RECORD" "$id" -- -mode max
   done

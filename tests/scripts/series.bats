@@ -135,7 +135,7 @@ points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
 @test "options that all of them have are checked" {
   for name in ceiling compare bench; do
     wrong "no option '--fast'" "$name" --fast
-    wrong "'out' is one word too many" "$name" out
+    wrong "unexpected argument 'out'" "$name" out
     for option in --home --out --cell-cpus --cell-mem --cap --pg --port-base --seconds --drain --warmup; do
       wrong "$option needs a value" "$name" "$option"
       wrong "$option needs a value" "$name" "$option="

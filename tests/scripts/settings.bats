@@ -90,7 +90,7 @@ QUEENCELL_SETTINGS_LINES=RETENTION_INTERVAL:2" ]]
     : >"$FOLDER/conf/$name"
     run kit_shell "QUEENCELL_HOME='$FOLDER'; check_settings"
     exits 1
-    has "conf/$name is nobody's settings; it takes one of pg.local.env"
+    has "conf/$name matches no service; expected one of pg.local.env"
     rm "$FOLDER/conf/$name"
   done
 }

@@ -284,7 +284,7 @@ END
   mkdir "$FOLDER/mark"
   QUEENCELL_SYSTEMD_MARK=$FOLDER/mark run as_up 'offer_cap; echo "$QUEENCELL_CAP in $QUEENCELL_CGROUP: $CAP_WHY"'
   exits 0
-  [[ $output == 'systemd in queencell.slice: systemd runs this machine' ]]
+  [[ $output == 'systemd in queencell.slice: systemd is running' ]]
 }
 
 @test "a user needs both controllers handed over" {
@@ -292,7 +292,7 @@ END
   mkdir -p "$FOLDER/mark" "$FOLDER/sys/user.slice/user-$EUID.slice/user@$EUID.service"
   echo 'memory pids' >"$FOLDER/sys/user.slice/user-$EUID.slice/user@$EUID.service/cgroup.controllers"
   QUEENCELL_CGROUP_ROOT=$FOLDER/sys QUEENCELL_SYSTEMD_MARK=$FOLDER/mark run as_up 'systemd_usable || echo "$CAP_WHY"'
-  has 'has not handed the cpu and memory controllers to this user (handed over: memory pids'
+  has 'has not delegated the cpu and memory controllers to this user (delegated: memory pids'
   echo 'cpu memory pids' >"$FOLDER/sys/user.slice/user-$EUID.slice/user@$EUID.service/cgroup.controllers"
   QUEENCELL_CGROUP_ROOT=$FOLDER/sys QUEENCELL_SYSTEMD_MARK=$FOLDER/mark run as_up 'systemd_usable && echo yes'
   has yes
@@ -301,5 +301,5 @@ END
 @test "--cap systemd where there is none says why" {
   QUEENCELL_SYSTEMD_MARK=$FOLDER/nothing run as_up 'QUEENCELL_CAP_WANTED=systemd; offer_cap'
   exits 1
-  has "--cap systemd can't be used here: systemd does not run this machine"
+  has "--cap systemd can't be used here: this machine does not run systemd"
 }

@@ -200,7 +200,7 @@ teardown() {
   : >"$BATS_TEST_TMPDIR/file/x"
   run "$ROOT/vm-cell.sh" up --no-build --home "$BATS_TEST_TMPDIR/file/x/home"
   exits 1
-  has "can't make the home"
+  has "can't create the home"
 }
 
 @test "a new jar or JDK asks for training, which also works for a service that has a cache" {

@@ -53,7 +53,7 @@ teardown() { own down --purge >/dev/null 2>&1 || true; }
   begin_sending "$OWN_HOME"
   ROOT=$LATER run own up
   exits 0
-  has 'keep a way back: '
+  has 'copy the data for a rollback: '
   [[ $(own psql statepg <<<"SELECT 'rows ' || count(*) FROM public.later;") == *'rows 0'* ]]
   run own up
   exits 1
@@ -78,7 +78,7 @@ teardown() { own down --purge >/dev/null 2>&1 || true; }
   run own up
   exits 1
   has 'from an unknown release'
-  has '1 MiB are free; make room, or upgrade with --no-way-back'
+  has '1 MiB are free; free some space, or upgrade with --no-way-back'
   install -D /dev/null "$OWN_HOME/before-upgrade/restoring"
   run own up
   exits 1

@@ -25,7 +25,7 @@ make_account() {
     return 0
   fi
   if [[ -n ${QUEENCELL_USER:-} && $QUEENCELL_USER != "$ACCOUNT_DEFAULT" ]]; then
-    die "the user '$QUEENCELL_USER' (QUEENCELL_USER) does not exist and useradd could not make it"
+    die "the user '$QUEENCELL_USER' (QUEENCELL_USER) does not exist and useradd could not create it"
   fi
   ACCOUNT=$ACCOUNT_FALLBACK
   if ! getent passwd "$ACCOUNT" >/dev/null; then die "neither '$ACCOUNT_DEFAULT' nor '$ACCOUNT_FALLBACK' exists; name an unprivileged user in QUEENCELL_USER"; fi

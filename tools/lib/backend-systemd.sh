@@ -36,18 +36,18 @@ systemd_usable() {
   local controllers uid=$EUID
   controllers=$(cat "${QUEENCELL_CGROUP_ROOT:-/sys/fs/cgroup}/user.slice/user-$uid.slice/user@$uid.service/cgroup.controllers" 2>/dev/null || true)
   if [[ ! -d ${QUEENCELL_SYSTEMD_MARK:-/run/systemd/system} ]]; then
-    CAP_WHY='systemd does not run this machine'
+    CAP_WHY='this machine does not run systemd'
   elif ! command -v systemd-run >/dev/null || ! command -v systemctl >/dev/null; then
-    CAP_WHY='systemd runs this machine, but systemd-run or systemctl is missing'
+    CAP_WHY='systemd is running, but systemd-run or systemctl is missing'
   elif ((uid == 0)); then
-    CAP_WHY='systemd runs this machine'
+    CAP_WHY='systemd is running'
     return 0
   elif ! systemctl --user show-environment >/dev/null 2>&1; then
-    CAP_WHY='systemd runs this machine, but this user has no manager of its own (no login session; see loginctl enable-linger)'
+    CAP_WHY='systemd is running, but this user has no manager of its own (no login session; see loginctl enable-linger)'
   elif [[ " $controllers " != *' cpu '* || " $controllers " != *' memory '* ]]; then
-    CAP_WHY="systemd runs this machine, but has not handed the cpu and memory controllers to this user (handed over: ${controllers:-none}; see Delegate= in user@.service)"
+    CAP_WHY="systemd is running, but has not delegated the cpu and memory controllers to this user (delegated: ${controllers:-none}; see Delegate= in user@.service)"
   else
-    CAP_WHY="systemd runs this machine and hands cpu and memory to this user's manager"
+    CAP_WHY="systemd is running and delegates cpu and memory to this user's manager"
     return 0
   fi
   return 1

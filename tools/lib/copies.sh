@@ -30,7 +30,7 @@ ports_serve_another_cell() (
 # refuse_other_cell: for commands that talk to the addresses in cell.env.
 refuse_other_cell() {
   if is_displaced && ! home_is_up; then
-    die "$QUEENCELL_HOME was copied or moved from $HOME_WRITTEN_IN and has not been up since; its addresses are that cell's" "$(cell_command up)"
+    die "$QUEENCELL_HOME was copied or moved from $HOME_WRITTEN_IN and has not been up since; its URLs still point to that cell" "$(cell_command up)"
   fi
   if ports_serve_another_cell; then die "the cell in $QUEENCELL_HOME is down, and another program has its ports" "$(cell_command status)"; fi
 }

@@ -11,7 +11,7 @@ cmd_down() {
     say "no cell in $QUEENCELL_HOME"
     return 0
   fi
-  if ! [[ -f $QUEENCELL_HOME/cell.env || -d $QUEENCELL_HOME/secrets ]]; then die "$QUEENCELL_HOME is no cell's home; nothing in it is touched"; fi
+  if ! [[ -f $QUEENCELL_HOME/cell.env || -d $QUEENCELL_HOME/secrets ]]; then die "$QUEENCELL_HOME is not a cell's home; nothing in it is touched"; fi
   lock_home
   if [[ -e $QUEENCELL_HOME/up || -n $OPT_PURGE ]]; then refuse_during_point; fi
   if load_running_cell; then
@@ -41,7 +41,7 @@ adopt_cell() {
 stop_unit_noting() {
   if [[ $("${BACKEND}_state" "$1") == down ]]; then STEP_NOTE='was down'; fi
   stop_unit "$1"
-  if unit_running "$1"; then die "it does not end" "$(cell_command logs "$1")"; fi
+  if unit_running "$1"; then die "the process does not stop" "$(cell_command logs "$1")"; fi
 }
 
 purge_home() {

@@ -117,7 +117,7 @@ refuse_during_point() {
   local pid
   if [[ -n ${OPT_FORCE:-} ]]; then return 0; fi
   pid=$(running_point)
-  if [[ -n $pid ]]; then die "a measured point is running (process $pid) and would be worthless; wait for it or use --force" "$(quoted ps -fp "$pid")"; fi
+  if [[ -n $pid ]]; then die "a measured point is running (process $pid) and its results would be invalid; wait for it or use --force" "$(quoted ps -fp "$pid")"; fi
 }
 
 exists() { [[ -e $1 ]]; }

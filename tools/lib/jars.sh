@@ -159,7 +159,7 @@ install_runtime() {
   if [[ -n ${OPT_BUILD:-} ]]; then die '--build needs the sources, and this is a package'; fi
   if [[ ! -d $to ]]; then
     said=$("$QUEENCELL_ROOT/runtime/bin/java" -version 2>&1) ||
-      die "$(<"$QUEENCELL_ROOT/RELEASE") needs glibc and its own kind of processor, and does not run on this $(uname -m): ${said%%$'\n'*}"
+      die "$(<"$QUEENCELL_ROOT/RELEASE") needs glibc and the CPU architecture that it was built for, and does not run on this $(uname -m): ${said%%$'\n'*}"
     rm -rf -- "$to.draft"
     cp -R --reflink=auto -- "$QUEENCELL_ROOT/runtime" "$to.draft" || die "can't copy it into $QUEENCELL_HOME/lib ($(free_space_text "$QUEENCELL_HOME"))"
     chmod -R a+rX -- "$to.draft"

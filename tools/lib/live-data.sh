@@ -13,7 +13,7 @@ why_live() (
   if ! tenants=$(live_tenants); then
     say "the tenants of the cell in $1 can't be read ($tenants)"
   elif [[ -n $tenants ]]; then
-    say "the cell in $1 has tenants that no measurement made ($tenants)"
+    say "the cell in $1 has tenants that no measurement created ($tenants)"
   fi
 )
 
@@ -24,7 +24,7 @@ refuse_live() {
   if [[ -n $why ]]; then die_of_live_cell "$why"; fi
 }
 
-die_of_live_cell() { die "$1; measure another cell, or give up the data of all its tenants with --destroy-data"; }
+die_of_live_cell() { die "$1; measure another cell, or delete the data of all its tenants with --destroy-data"; }
 
 # live_tenants: prints the first names. When a database does not answer, it prints the reason and fails.
 live_tenants() {

@@ -42,7 +42,7 @@ url_host() {
 take_network() {
   FORMER_BROKER_URL=${QUEENCELL_BROKER_URL:-}
   QUEENCELL_CELL_SLUG=${QUEENCELL_CELL_SLUG:-${OPT_CELL:-$CELL_SLUG_DEFAULT}}
-  if [[ ${OPT_CELL:-$QUEENCELL_CELL_SLUG} != "$QUEENCELL_CELL_SLUG" ]]; then die "this cell is called $QUEENCELL_CELL_SLUG, and its clusters know it so; --cell names a new cell"; fi
+  if [[ ${OPT_CELL:-$QUEENCELL_CELL_SLUG} != "$QUEENCELL_CELL_SLUG" ]]; then die "this cell is called $QUEENCELL_CELL_SLUG, and its clusters refer to that name; --cell names a new cell"; fi
   QUEENCELL_LISTEN=${OPT_LISTEN:-${QUEENCELL_LISTEN:-$LOOPBACK}}
   QUEENCELL_LISTEN_BROKER=${OPT_LISTEN_BROKER:-${QUEENCELL_LISTEN_BROKER:-$LOOPBACK}}
   QUEENCELL_TLS_CERT=${OPT_TLS_CERT:-${QUEENCELL_TLS_CERT:-}} QUEENCELL_TLS_KEY=${OPT_TLS_KEY:-${QUEENCELL_TLS_KEY:-}}
@@ -58,7 +58,7 @@ check_network() {
     if [[ -n $file ]] && ! as_account test -r "$file"; then die "the services' user '$ACCOUNT' can't read $file" "$(quoted namei -l "$file")"; fi
   done
   if ! is_loopback "$QUEENCELL_LISTEN" && [[ -z $QUEENCELL_TLS_CERT ]]; then
-    note "the proxy listens on $QUEENCELL_LISTEN without TLS: keys and passwords cross the network in plain text"
+    note "the proxy listens on $QUEENCELL_LISTEN without TLS: API keys and passwords cross the network in plain text"
   fi
   if ! is_loopback "$QUEENCELL_LISTEN_BROKER"; then
     note "whoever reaches $QUEENCELL_BROKER_URL can act as any tenant, unless the broker asks for tokens; keep that network closed"
@@ -78,7 +78,7 @@ register_cell() {
     tell_state POST /api/cp/cells "{\"slug\":\"$QUEENCELL_CELL_SLUG\",\"base_url\":\"$QUEENCELL_BROKER_URL\"${alone:+,\"standby_urls\":[]}}"
   fi
   if [[ $HTTP_STATUS != 20[01] ]]; then
-    die_with_log "state-db answered $HTTP_STATUS ${HTTP_BODY:0:200}" "$(unit_log state)" "$(cell_command logs state)"
+    die_with_log "state-db returned $HTTP_STATUS ${HTTP_BODY:0:200}" "$(unit_log state)" "$(cell_command logs state)"
   fi
   rm -f -- "$(restored_mark)"
 }
@@ -91,6 +91,6 @@ join_cell() {
   fi
   tell_state POST "/api/cp/cells/$QUEENCELL_CELL_SLUG/brokers" "{$body}"
   if [[ $HTTP_STATUS == 409 && $HTTP_BODY =~ \"error\":\"([^\"]+)\" ]]; then
-    die "${BASH_REMATCH[1]}. To join, use that cell's --pg while its owner runs; for a new cell, say --cell NAME; where those brokers are gone for good, say --replace-brokers"
+    die "${BASH_REMATCH[1]}. To join, use that cell's --pg while its owner runs; for a new cell, pass --cell NAME; if those brokers are permanently gone, pass --replace-brokers"
   fi
 }

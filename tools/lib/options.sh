@@ -54,7 +54,7 @@ take_options() {
       -?*) wrong_use "no option '$1'$hint" ;;
       *)
         WORDS+=("$1")
-        if ((${#WORDS[@]} > words_max)); then wrong_use "'$1' is one word too many"; fi
+        if ((${#WORDS[@]} > words_max)); then wrong_use "unexpected argument '$1'"; fi
         ;;
     esac
     shift
@@ -128,13 +128,13 @@ take_point_options() {
 refuse_taken_run_id() {
   local file
   for file in "$OUT/$RUN_ID"{.*,-interval.csv}; do
-    if [[ -e $file || -L $file ]]; then wrong_use "there is a record of '$RUN_ID' in $OUT already (${file##*/}); take another RUN-ID"; fi
+    if [[ -e $file || -L $file ]]; then wrong_use "there is a record of '$RUN_ID' in $OUT already (${file##*/}); choose another RUN-ID"; fi
   done
 }
 
 # make_out DIR: makes the folder for records and sets OUT to its absolute path.
 make_out() {
-  mkdir -p -- "$1" 2>/dev/null || die "can't make the folder $1"
+  mkdir -p -- "$1" 2>/dev/null || die "can't create the folder $1"
   OUT=$(cd -- "$1" && pwd -P)
   if [[ ! -w $OUT ]]; then die "can't write in $OUT"; fi
 }

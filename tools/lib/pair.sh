@@ -111,7 +111,7 @@ failover_begin() {
       pair_ctl "$PAIR_PRIMARY" -m fast stop
       pair_promote
       pair_follow
-      FAULT_HELD='' FAULT_NOTE='primary and standby have changed places in order'
+      FAULT_HELD='' FAULT_NOTE='primary and standby have swapped roles in a planned switchover'
       ;;
     kill-primary)
       pair_kill "$PAIR_PRIMARY"
@@ -120,7 +120,7 @@ failover_begin() {
     freeze-primary)
       pair_freeze "$PAIR_PRIMARY"
       pair_promote
-      FAULT_NOTE='the primary stands still and the standby is promoted; then the former primary wakes'
+      FAULT_NOTE='the primary is frozen and the standby is promoted; then the former primary wakes'
       ;;
     standby-away | stale-standby)
       pair_ctl "$PAIR_STANDBY" -m fast stop

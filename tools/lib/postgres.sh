@@ -64,7 +64,7 @@ parse_pg_hosts() {
   local -a entries
   IFS=, read -r -a entries <<<"$3,"
   for one in "${entries[@]}"; do
-    if [[ ! $one =~ $pattern ]] || ((${BASH_REMATCH[3]:-0} > 65535)); then wrong_use "$2 has a host that can't be used; it takes HOST, HOST:PORT or [IPV6]:PORT, by commas"; fi
+    if [[ ! $one =~ $pattern ]] || ((${BASH_REMATCH[3]:-0} > 65535)); then wrong_use "$2 has a host that can't be used; it takes HOST, HOST:PORT or [IPV6]:PORT, separated by commas"; fi
     port=${BASH_REMATCH[3]:-5432}
     if [[ -z $list ]]; then pg_set "$1" EXTERNAL_PORT "$port"; fi
     list+=${list:+,}${BASH_REMATCH[1]}:$port

@@ -30,7 +30,7 @@ resume_restore() {
     variable=OPT_${SETTING_NAMES[i]}
     if [[ -z ${!variable:-} ]]; then printf -v "$variable" '%s' "${SETTING_VALUES[i]}"; fi
   done
-  note "the restore from $OPT_RESTORE is unfinished, and begins again; to give it up: $(cell_command down --purge)"
+  note "the restore from $OPT_RESTORE is unfinished, and begins again; to abandon it: $(cell_command down --purge)"
 }
 
 # check_restore: a restore never replaces data.
@@ -38,7 +38,7 @@ check_restore() {
   local name
   if [[ "$OPT_PG $OPT_STATE_PG" == *://* ]]; then die "--restore fills the cell's own servers; restore an existing server with its own tools (docs/operators/backup.md)"; fi
   if ! all is_unused "$QUEENCELL_HOME"/{cell.env,pg,statepg}; then
-    die "--restore makes a new cell, and $QUEENCELL_HOME holds one; choose another --home"
+    die "--restore creates a new cell, and $QUEENCELL_HOME holds one; choose another --home"
   fi
   for name in pg statepg; do
     if [[ ! -r $OPT_RESTORE/$name.dump && ! -r $OPT_RESTORE/$name/backup_manifest ]]; then die "$OPT_RESTORE has neither $name.dump nor a whole base backup in $name/"; fi

@@ -13,7 +13,7 @@ read_settings() {
     number=$((number + 1))
     if [[ $line =~ ^[[:blank:]]*(#.*)?$ ]]; then continue; fi
     if ! [[ $line =~ ^[[:blank:]]*(export[[:blank:]]+)?([A-Za-z_][A-Za-z0-9_.]*)[[:blank:]]*=(.*)$ ]]; then
-      die "$1 line $number is no setting; it takes NAME=VALUE"
+      die "$1 line $number is not a setting; it takes NAME=VALUE"
     fi
     name=${BASH_REMATCH[2]}
     read_value "${BASH_REMATCH[3]}" "$name" || die "$1 line $number: the value of $name $VALUE_PROBLEM"
@@ -44,7 +44,7 @@ read_value() {
     value=$text
     while [[ $value =~ $behind ]]; do
       if [[ $2 == *@(PASSWORD|SECRET|TOKEN|KEY)* ]]; then
-        VALUE_PROBLEM='has a # behind a blank in it, which begins a comment; put the secret into quotes'
+        VALUE_PROBLEM='has a # after a space, which begins a comment; put the secret into quotes'
         return 1
       fi
       value=${BASH_REMATCH[1]}

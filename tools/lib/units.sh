@@ -94,7 +94,7 @@ check_settings() {
     if [[ ! -e $file ]]; then continue; fi
     name=${file##*/}
     if [[ " ${UNITS[*]/%/.local.env} " != *" $name "* ]]; then
-      die "$file is nobody's settings; it takes one of ${UNITS[*]/%/.local.env}"
+      die "$file matches no service; expected one of ${UNITS[*]/%/.local.env}"
     fi
     read_settings "$file"
   done
@@ -231,7 +231,7 @@ start_unit() {
 
 # await_unit NAME: until it is well; a process that ends or is started again meanwhile has failed.
 await_unit() {
-  local how="it was not well after $((UNIT_READY_DEADLINE_MS / 1000)) s without progress" ended=''
+  local how="it was not healthy after $((UNIT_READY_DEADLINE_MS / 1000)) s without progress" ended=''
   if wait_while_progressing unit_settled "$1"; then
     if [[ -z $ended ]]; then return 0; fi
     wait_until $((2000 * PATIENCE)) exit_is_known "$1" || true
@@ -270,7 +270,7 @@ start_all() {
 }
 
 # await_warm_up: broker and proxy serve while they warm up, so one that takes too long fails nothing.
-await_warm_up() { wait_until "$UNIT_READY_DEADLINE_MS" is_warm || STEP_NOTE='not over yet'; }
+await_warm_up() { wait_until "$UNIT_READY_DEADLINE_MS" is_warm || STEP_NOTE='still running'; }
 
 is_warm() {
   http GET "$QUEENCELL_PORT_PROXY_ADMIN" /healthz

@@ -39,7 +39,7 @@ ensure_up() {
   trap 'exit 130' INT TERM HUP
   trap 'undo_failed_up' EXIT
   if is_package; then
-    step 'take the Java runtime of the package' install_runtime
+    step 'install the Java runtime of the package' install_runtime
   else
     check_ports_before_build
     provide_toolchain
@@ -75,9 +75,9 @@ check_up_options() {
   take_whole_machine
   number_in "${OPT_CELL_MEM:-0}" "$CELL_MEM_MIN" "$CELL_MEM_MAX" ||
     wrong_use "--cell-mem is '$OPT_CELL_MEM'; it takes GiB from $CELL_MEM_MIN to $CELL_MEM_MAX, fractions allowed, no unit, or 0 for no cap"
-  case $OPT_ENFORCE in '' | 0 | 1) ;; *) wrong_use "--enforce is '$OPT_ENFORCE'; it takes 0 (count and let pass) or 1 (refuse what is over a limit)" ;; esac
+  case $OPT_ENFORCE in '' | 0 | 1) ;; *) wrong_use "--enforce is '$OPT_ENFORCE'; it takes 0 (only count requests over a limit) or 1 (refuse them)" ;; esac
   case $OPT_CAP in '' | auto | systemd | cgroup | none) ;; *) wrong_use "--cap is '$OPT_CAP'; it takes auto, systemd, cgroup or none" ;; esac
-  if [[ -n ${OPT_WITHOUT_KEY:-} && -z ${OPT_RESTORE:-} ]]; then wrong_use '--without-key belongs to --restore'; fi
+  if [[ -n ${OPT_WITHOUT_KEY:-} && -z ${OPT_RESTORE:-} ]]; then wrong_use '--without-key requires --restore'; fi
   case ${PGSS:-0} in 0 | 1) ;; *) wrong_use "PGSS is '$PGSS'; it takes 0 or 1" ;; esac
   if [[ -n $OPT_PG ]]; then (parse_pg "$OPT_PG") || exit 2; fi
   if [[ -n $OPT_STATE_PG ]]; then (parse_statepg "$OPT_STATE_PG") || exit 2; fi
@@ -97,14 +97,14 @@ refuse_foreign_home() {
     if [[ $one == secrets && $(ls -A -- "$QUEENCELL_HOME/secrets") == operator-password$'\n'?(queue-key$'\n')session-secret?($'\n'sqs-secret) ]]; then continue; fi
     # Settings may be there before the first `up`.
     if [[ $one == conf && -z $(find "$QUEENCELL_HOME/conf" -type f ! -name '*.local.env*' 2>/dev/null) ]]; then continue; fi
-    die "$QUEENCELL_HOME is no cell's home and has a '$one' already, which a cell would take for its own; choose another --home"
+    die "$QUEENCELL_HOME is not a cell's home and has a '$one' already, which a cell would take for its own; choose another --home"
   done
 }
 
 make_home_folder() {
   refuse_foreign_home
   if ! mkdir -p -- "$QUEENCELL_HOME"/{lib,conf,log,run,spool,secrets} 2>/dev/null; then
-    die "can't make the home $QUEENCELL_HOME (is its parent yours, and is there room?)" "$(quoted ls -ld "${QUEENCELL_HOME%/*}")"
+    die "can't create the home $QUEENCELL_HOME (is its parent yours, and is there free space?)" "$(quoted ls -ld "${QUEENCELL_HOME%/*}")"
   fi
 }
 
@@ -166,7 +166,7 @@ bring_up() {
   fi
   step 'prepare the databases' await_prepared
   make_queue_key
-  step 'make the cap' take_cap
+  step 'apply the cap' take_cap
   exec {PREPARING}<&-
   QUEENCELL_PLANNED_CPUS=$QUEENCELL_CELL_CPUS QUEENCELL_PLANNED_MEM=$QUEENCELL_CELL_MEM
   write_cell_env
@@ -189,7 +189,7 @@ bring_up() {
   fi
   step 'start queencell-state and queencell-broker' start_all state broker
   step 'register the cell' register_cell
-  step 'make the operator'\''s account' make_operator
+  step 'create the operator'\''s account' make_operator
   step 'start queencell-proxy' start_all proxy
   remove_mark "$(unfinished_up)"
   step 'warm up' await_warm_up
@@ -205,7 +205,7 @@ check_room() {
   fi
   STEP_NOTE="$QUEENCELL_PORT_PG $QUEENCELL_PORT_STATEPG $QUEENCELL_PORT_STATE $QUEENCELL_PORT_BROKER $QUEENCELL_PORT_PROXY $QUEENCELL_PORT_PROXY_ADMIN, $((free / 1024)) GiB free"
   if (($(thousandths "$QUEENCELL_CELL_MEM") > $(thousandths "$(machine_mem_gib)"))); then
-    note "--cell-mem $QUEENCELL_CELL_MEM is more than this machine's $(machine_mem_gib) GiB; that cap can't bite"
+    note "--cell-mem $QUEENCELL_CELL_MEM is more than this machine's $(machine_mem_gib) GiB; that cap has no effect"
   fi
 }
 
@@ -271,7 +271,7 @@ make_operator() {
     QUEENCELL_OPERATOR=$OPERATOR_EMAIL QUEENCELL_OPERATOR_PASSWORD_FILE=$file STEP_NOTE=$OPERATOR_EMAIL
   else
     QUEENCELL_OPERATOR='' QUEENCELL_OPERATOR_PASSWORD_FILE='' STEP_NOTE=refused
-    note "$OPERATOR_EMAIL did not get the password in $file: state-db answered $HTTP_STATUS ${HTTP_BODY:0:200}"
+    note "$OPERATOR_EMAIL did not get the password in $file: state-db returned $HTTP_STATUS ${HTTP_BODY:0:200}"
   fi
   write_cell_env
 }

@@ -15,7 +15,7 @@ begin_upgrade() {
   local -a folders=()
   check_upgrade
   "$@"
-  if [[ -n $changes && -z ${OPT_NO_WAY_BACK:-} ]]; then step 'keep a way back' keep_way_back; fi
+  if [[ -n $changes && -z ${OPT_NO_WAY_BACK:-} ]]; then step 'copy the data for a rollback' keep_way_back; fi
 }
 
 # check_upgrade: sets begin_upgrade's `changes` to the migrations that the new jars bring.
@@ -33,7 +33,7 @@ check_upgrade() {
   fi
   if [[ -z $changes ]]; then return 0; fi
   say "$changes"
-  note_external_data 'no copy is made of a database that somebody else runs: its own backup is the way back'
+  note_external_data 'an external database is not copied: a rollback needs its own backup'
   if [[ -z ${OPT_NO_WAY_BACK:-} && ! -d $(way_back) ]]; then measure_way_back; fi
 }
 
@@ -50,7 +50,7 @@ measure_way_back() {
   done
   size=$(size_mb "${folders[@]}" "${linked_wal[@]}" "$QUEENCELL_HOME"/lib/*.jar) free=$(free_space_mb "$QUEENCELL_HOME")
   if ((free < size + DISK_FREE_MIN_MB)); then
-    die "the copy and the cell need $((size + DISK_FREE_MIN_MB)) MiB, and $free MiB are free; make room, or upgrade with --no-way-back"
+    die "the copy and the cell need $((size + DISK_FREE_MIN_MB)) MiB, and $free MiB are free; free some space, or upgrade with --no-way-back"
   fi
 }
 
@@ -83,7 +83,7 @@ copy_jars() {
 }
 
 end_upgrade() {
-  if [[ -d $(way_back) ]] && of_units all unit_healthy; then step 'remove the way back, since the cell is healthy' drop_way_back; fi
+  if [[ -d $(way_back) ]] && of_units all unit_healthy; then step 'remove the rollback copy, since the cell is healthy' drop_way_back; fi
 }
 
 # Renamed first: a half removed copy must never be put back.
@@ -95,20 +95,20 @@ drop_way_back() {
 
 note_failed_upgrade() {
   if [[ -d $(way_back) ]]; then
-    note "the upgrade is unfinished; mend the cause and run up again, or return to the data of $(way_back_time) with: $(cell_command rollback)"
+    note "the upgrade is unfinished; fix the cause and run up again, or return to the data of $(way_back_time) with: $(cell_command rollback)"
   fi
 }
 
 cmd_rollback() {
   resolve_home "$OPT_HOME"
-  if [[ ! -d $(way_back) ]]; then die "$QUEENCELL_HOME has no unfinished upgrade; after a finished one, only a backup leads back"; fi
+  if [[ ! -d $(way_back) ]]; then die "$QUEENCELL_HOME has no unfinished upgrade; after a finished one, restore a backup to go back"; fi
   lock_home
   if load_running_cell; then die 'the cell is up; take it down first' "$(cell_command down)"; fi
   refuse_shared_folders
-  step "put back the data of $(way_back_time)" restore_way_back
+  step "restore the data of $(way_back_time)" restore_way_back
   load_cell_env
-  note_external_data 'a database that somebody else runs was not touched: restore it from its own backup'
-  say 'now run up of the former release'
+  note_external_data 'an external database was not touched: restore it from its own backup'
+  say 'now run up with the previous release'
 }
 
 # The folders themselves stay, since each may be a disk of its own.
