@@ -51,7 +51,7 @@ public final class Enforcement {
     boolean wanted = enforce.orElse(configured);
     if (wanted != on) {
       on = wanted;
-      LOG.info("limits are {} from now on", wanted ? "enforced" : "only noted");
+      LOG.info("limits are {} from now on", wanted ? "enforced" : "in shadow mode");
     }
   }
 }

@@ -86,7 +86,7 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
     // Proxies that start together need not ask together.
     long pauseMs = intervalMs - ThreadLocalRandom.current().nextLong(intervalMs / 10 + 1);
     looking.every("reconcile", pauseMs, pauseMs, this::round);
-    looking.every("tell blocks", CHANGES_PAUSE_MS, CHANGES_PAUSE_MS, this::tellBlocks);
+    looking.every("send push blocks", CHANGES_PAUSE_MS, CHANGES_PAUSE_MS, this::tellBlocks);
   }
 
   @Override
