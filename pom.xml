@@ -87,7 +87,7 @@
     <!-- For the client library alone, which has to run under Spring Boot 3. -->
     <jackson2.version>2.23.0</jackson2.version>
     <javalin.version>7.2.3</javalin.version>
-    <!-- The module http relies on Jetty's inner behaviour: see docs/contributors/internals.md. -->
+    <!-- The module http relies on Jetty's internals: see docs/contributors/internals/requests.md. -->
     <jetty.version>12.1.15</jetty.version>
     <jmustache.version>1.16</jmustache.version>
     <jmh.version>1.37</jmh.version>
