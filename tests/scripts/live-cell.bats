@@ -30,7 +30,7 @@ as_customer() { curl -fsS --noproxy '*' -H "Authorization: Bearer $(<"$BATS_FILE
   [[ $status == 0 && -z $output ]]
   curl -fsS --noproxy '*' "$(setting QUEENCELL_BROKER_URL)/api/v1/push" -d '{"items":[{"queue":"hello","payload":1}]}'
   run why_live
-  has 'no measurement made (broker-default)'
+  has 'no measurement created (broker-default)'
   curl -fsS --noproxy '*' -X DELETE "$(setting QUEENCELL_BROKER_URL)/api/v1/resources/queues/hello"
 }
 
@@ -104,7 +104,7 @@ as_customer() { curl -fsS --noproxy '*' -H "Authorization: Bearer $(<"$BATS_FILE
   has paid
   kit down
   run why_live
-  has 'no measurement made (acme)'
+  has 'no measurement created (acme)'
   rm "$CELL_HOME/statepg/PG_VERSION"
   run why_live
   has "can't be read"

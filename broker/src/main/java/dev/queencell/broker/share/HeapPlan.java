@@ -104,7 +104,7 @@ public record HeapPlan(long heapBytes) {
   public String describe() {
     var line =
         new StringBuilder(
-            "heap plan in MiB: heap %d; queue memory 0 to %d"
+            "heap plan in MiB: heap %d; queue state 0 to %d"
                 .formatted(heapBytes >> 20, ledgerBytes() >> 20));
     for (var part : Part.values()) {
       long whole = wholeBytes(part);
