@@ -6,7 +6,7 @@ import dev.queencell.http.link.AsyncClient;
 import dev.queencell.http.server.EarlyAcceptor;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
-import dev.queencell.http.server.Tls;
+import dev.queencell.http.tls.Tls;
 import dev.queencell.platform.SeriesText;
 import dev.queencell.platform.Settings;
 import dev.queencell.platform.process.BuildIdentity;

@@ -3,6 +3,7 @@ package dev.queencell.http.server;
 import dev.queencell.http.link.AsyncClient;
 import dev.queencell.http.selector.ClientProbes;
 import dev.queencell.http.selector.SelectorConnector;
+import dev.queencell.http.tls.Tls;
 import dev.queencell.platform.process.ServerHeapPlan;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -7,7 +7,7 @@ import dev.queencell.http.selector.ClientProbes;
 import dev.queencell.http.server.HttpExchange;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
-import dev.queencell.http.server.Tls;
+import dev.queencell.http.tls.Tls;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.Json;

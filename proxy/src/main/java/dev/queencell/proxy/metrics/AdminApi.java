@@ -2,7 +2,7 @@ package dev.queencell.proxy.metrics;
 
 import dev.queencell.api.warmup.WarmUp;
 import dev.queencell.http.server.HttpServer;
-import dev.queencell.http.server.Tls;
+import dev.queencell.http.tls.Tls;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.process.BuildIdentity;
 import io.javalin.config.RoutesConfig;

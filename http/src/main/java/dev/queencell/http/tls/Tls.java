@@ -1,4 +1,4 @@
-package dev.queencell.http.server;
+package dev.queencell.http.tls;
 
 import java.io.FileInputStream;
 import java.io.IOException;
@@ -95,7 +95,7 @@ public final class Tls implements AutoCloseable {
   }
 
   /** Puts TLS before the HTTP of a listener. */
-  void secure(ServerConnector connector, HttpConfiguration http) {
+  public void secure(ServerConnector connector, HttpConfiguration http) {
     // The Host header names a cluster, and need not be a name of the certificate.
     http.addCustomizer(new SecureRequestCustomizer(false));
     connector.addFirstConnectionFactory(

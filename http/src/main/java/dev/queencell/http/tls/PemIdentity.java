@@ -1,4 +1,4 @@
-package dev.queencell.http.server;
+package dev.queencell.http.tls;
 
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
