@@ -2,11 +2,10 @@ package dev.queencell.proxy.limit;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import dev.queencell.platform.share.ClientNetwork;
 import dev.queencell.platform.share.Throttle;
-import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.time.Duration;
-import java.util.HexFormat;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
@@ -25,9 +24,6 @@ public final class Visitors {
 
   private static final int KNOWN_MAX = 10_000;
   private static final Duration FORGOTTEN_AFTER = Duration.ofMinutes(1);
-
-  /** Whoever has an IPv6 address has a network of 2^64, which counts as one. */
-  private static final int NETWORK_BYTES = 8;
 
   private static final long SESSION_CALLS_PER_SECOND = 25;
   private static final long SESSION_CALLS_BURST = 200;
@@ -91,7 +87,7 @@ public final class Visitors {
    * address whose refusals are being held back asks one question at a time.
    */
   public <T> T lookUp(InetAddress client, Supplier<T> question) {
-    var address = addresses.getIfPresent(name(client));
+    var address = addresses.getIfPresent(ClientNetwork.of(client));
     if (address == null || address.refusals.waitNanos(clock.getAsLong()) == 0) {
       return question.get();
     }
@@ -121,19 +117,13 @@ public final class Visitors {
 
   private Address address(InetAddress client) {
     return addresses.get(
-        name(client),
+        ClientNetwork.of(client),
         _ ->
             new Address(
                 new Throttle(ADDRESS_CALLS_PER_SECOND, ADDRESS_CALLS_BURST, clock.getAsLong()),
                 new Throttle(REFUSALS_PER_SECOND, REFUSALS_BURST, clock.getAsLong()),
                 new Throttle(SIGN_INS_PER_SECOND, SIGN_INS_BURST, clock.getAsLong()),
                 new ReentrantLock(true)));
-  }
-
-  private static String name(InetAddress client) {
-    return client instanceof Inet6Address
-        ? HexFormat.of().formatHex(client.getAddress(), 0, NETWORK_BYTES)
-        : client.getHostAddress();
   }
 
   private static <V> Cache<String, V> cache() {

@@ -1,10 +1,9 @@
 package dev.queencell.state.session;
 
-import java.net.Inet6Address;
+import dev.queencell.platform.share.ClientNetwork;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 
@@ -23,7 +22,6 @@ final class LoginThrottle {
   static final Duration WINDOW = Duration.ofSeconds(60);
 
   private static final int CLIENTS_MAX = 10_000;
-  private static final int NETWORK_BYTES = 8;
 
   private final SequencedMap<String, Window> windows = new LinkedHashMap<>();
 
@@ -47,9 +45,7 @@ final class LoginThrottle {
 
   static String counted(String address) {
     try {
-      return InetAddress.ofLiteral(address) instanceof Inet6Address six
-          ? HexFormat.of().formatHex(six.getAddress(), 0, NETWORK_BYTES)
-          : address;
+      return ClientNetwork.of(InetAddress.ofLiteral(address));
     } catch (IllegalArgumentException e) {
       return address;
     }
