@@ -46,8 +46,14 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
   /** The rest of a container is for mapped files, socket buffers and probes. */
   private static final double ALONE_SHARE = 0.8;
 
+  /**
+   * BoringSSL's memory at the proxy's limit of connections, as a share of its heap: 44 KiB for each
+   * connection, of which {@code ProxyHeapPlan} allows one per 48 KiB of heap.
+   */
+  private static final double NATIVE_TLS_SHARE = 44 / 48.0;
+
   /** A service that has the host, a container, to itself. */
-  static JvmPlan alone(String name, Budget.Host host) {
+  static JvmPlan alone(String name, Budget.Host host, boolean hasNativeTls) {
     if (!List.of("broker", "proxy", "state").contains(name)) {
       throw new IllegalArgumentException(
           "no JVM '%s'; it takes one of broker, proxy, state".formatted(name));
@@ -61,7 +67,8 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
     long direct = budget.share(0.06, 32 * MIB, 256 * MIB);
     long code = budget.share(0.06, 40 * MIB, 128 * MIB);
     double rest = (double) budget.share(ALONE_SHARE, 0, 16 * Budget.GIB);
-    long heap = (long) ((rest - direct - code - UNBOUNDED_BYTES) / (1 + COLLECTOR_SHARE));
+    double perHeapByte = 1 + COLLECTOR_SHARE + (hasNativeTls ? NATIVE_TLS_SHARE : 0);
+    long heap = (long) ((rest - direct - code - UNBOUNDED_BYTES) / perHeapByte);
     return new JvmPlan(name, heap / MIB * MIB, direct, code, host.cpus());
   }
 
@@ -95,6 +102,11 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
         + codeCacheBytes
         + UNBOUNDED_BYTES
         + (long) (heapBytes * COLLECTOR_SHARE);
+  }
+
+  /** What a proxy with TLS may hold beyond {@link #ceilingBytes}. */
+  long nativeTlsBytes() {
+    return (long) (heapBytes * NATIVE_TLS_SHARE);
   }
 
   boolean isSerial() {

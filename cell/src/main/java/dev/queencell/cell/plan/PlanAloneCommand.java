@@ -15,6 +15,11 @@ public final class PlanAloneCommand extends Subcommand implements Runnable {
 
   @Override
   public void run() {
-    print(PlanPrinter.jvm(JvmPlan.alone(name, Budget.Host.here())));
+    var settings = System.getenv();
+    boolean hasNativeTls =
+        name.equals("proxy")
+            && !settings.getOrDefault("QUEEN_PROXY_TLS_CERT", "").isEmpty()
+            && !settings.getOrDefault("QUEENCELL_NATIVE_TLS", "").matches("(?i)false|0|no|off");
+    print(PlanPrinter.jvm(JvmPlan.alone(name, Budget.Host.here(), hasNativeTls)));
   }
 }

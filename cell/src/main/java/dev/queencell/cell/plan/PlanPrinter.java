@@ -43,7 +43,10 @@ record PlanPrinter(CellPlan plan) {
     row(table, "statepg", plan.tenantState().ceilingBytes());
     row(table, "page cache", plan.pageCacheBytes());
     row(table, "together", plan.budget().memoryBytes());
-    return headline() + table.render();
+    return headline()
+        + table.render()
+        + "with TLS, the proxy's connections take up to %d MiB of the page cache%n"
+            .formatted(plan.jvm("proxy").nativeTlsBytes() / MIB);
   }
 
   /** Every number with its reason. */
@@ -67,6 +70,7 @@ record PlanPrinter(CellPlan plan) {
     root.put("cpuCapped", budget.cpuCapped());
     root.put("memoryCapped", budget.memoryCapped());
     root.put("pageCacheBytes", plan.pageCacheBytes());
+    root.put("nativeTlsBytes", plan.jvm("proxy").nativeTlsBytes());
     putServer(root.putObject("postgres"), plan.messages());
     putServer(root.putObject("statepg"), plan.tenantState());
     var jvms = root.putObject("jvms");

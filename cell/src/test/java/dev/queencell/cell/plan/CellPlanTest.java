@@ -45,6 +45,14 @@ class CellPlanTest {
   }
 
   @Property
+  void aProxyFullOfTlsConnectionsStillFitsUnderTheCap(@ForAll("budgets") Budget budget) {
+    var plan = CellPlan.of(budget);
+    assertTrue(
+        plan.pageCacheBytes() - plan.jvm("proxy").nativeTlsBytes() >= 0.04 * budget.memoryBytes(),
+        () -> new PlanPrinter(plan).summary());
+  }
+
+  @Property
   void sharedBuffersAreAQuarterOfTheCellWhateverTheHostHas(@ForAll("budgets") Budget budget) {
     var value = setting(CellPlan.of(budget).messages().settings(), "shared_buffers");
     long quarterMib = budget.memoryBytes() / 4 / (1L << 20);
