@@ -20,5 +20,11 @@
       <groupId>io.javalin</groupId>
       <artifactId>javalin</artifactId>
     </dependency>
+    <!-- Only the proxy serves TLS. -->
+    <dependency>
+      <groupId>org.conscrypt</groupId>
+      <artifactId>conscrypt-openjdk-uber</artifactId>
+      <optional>true</optional>
+    </dependency>
   </dependencies>
 </project>

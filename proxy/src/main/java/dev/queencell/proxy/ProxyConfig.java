@@ -3,6 +3,7 @@ package dev.queencell.proxy;
 import dev.queencell.api.warmup.WarmUp;
 import dev.queencell.http.server.Listener;
 import dev.queencell.http.server.TrustedProxies;
+import dev.queencell.http.tls.Tls;
 import dev.queencell.platform.Settings;
 import dev.queencell.platform.process.ServerHeapPlan;
 import dev.queencell.proxy.directory.Directory;
@@ -21,6 +22,7 @@ import java.util.stream.Collectors;
  * Everything that can be set, checked before the first socket opens.
  *
  * @param tlsCert file of the certificate chain; null, as {@code tlsKey}, for plain HTTP
+ * @param nativeTls whether BoringSSL is preferred to the JDK's TLS
  * @param adminHost address of the metrics, which name tenants and ask for no key
  * @param state address of the tenant-state service
  * @param edgeToken opens it; has no default
@@ -39,6 +41,7 @@ record ProxyConfig(
     int port,
     Path tlsCert,
     Path tlsKey,
+    boolean nativeTls,
     String adminHost,
     int adminPort,
     URI state,
@@ -90,6 +93,7 @@ record ProxyConfig(
             port,
             tlsCert,
             tlsKey,
+            settings.flag("QUEENCELL_NATIVE_TLS", true),
             settings.text("QUEENCELL_PROXY_ADMIN_BIND_ADDR", "127.0.0.1"),
             adminPort,
             state,
@@ -211,5 +215,10 @@ record ProxyConfig(
       settings.problem(
           "QUEEN_PROXY_DEV_INSECURE is on, but this proxy always requires authentication");
     }
+  }
+
+  /** Reads the certificate; null for plain HTTP. */
+  Tls openTls() {
+    return tlsCert == null ? null : new Tls(tlsCert, tlsKey, nativeTls);
   }
 }

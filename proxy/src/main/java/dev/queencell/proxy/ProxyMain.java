@@ -162,7 +162,7 @@ public final class ProxyMain implements AutoCloseable {
         "quota_used_ratio",
         "The used share of a cluster's quota",
         (series, all) -> addQuotas(series, all ? reconciler.allQuotas() : reconciler.quotas()));
-    var tls = config.tlsCert() == null ? null : opened(new Tls(config.tlsCert(), config.tlsKey()));
+    var tls = config.tlsCert() == null ? null : opened(config.openTls());
     addAlertGauges(metrics, tls, directory, follower);
     BooleanSupplier knowsTenants = () -> follower.wasConnectedWithin(config.known().graceMs());
     var accepted = early.finish();
@@ -213,6 +213,10 @@ public final class ProxyMain implements AutoCloseable {
           "tls_certificate_expiry_timestamp_seconds",
           "When the certificate in use expires",
           () -> tls.notAfter().getEpochSecond());
+      metrics.gauge(
+          "tls_handshakes_waiting",
+          "Connections whose TLS handshake is queued",
+          tls::handshakesWaiting);
     }
     metrics.gauge(
         "state_failing",

@@ -39,8 +39,10 @@ record ProxyWarmUp(ProxyConfig config) implements WarmUp.Workload {
   @Override
   public int run(BooleanSupplier goesOn) throws Exception {
     var sample = new SampleCell();
-    var client = new AsyncClient(false);
-    try (var cell =
+    var tls = config.openTls();
+    var client = new AsyncClient(tls);
+    try (tls;
+        var cell =
             HttpServer.start(
                 Listener.on(SampleTraffic.HOST, 0),
                 0,
@@ -79,7 +81,7 @@ record ProxyWarmUp(ProxyConfig config) implements WarmUp.Workload {
             new EdgeApi(
                 Listener.bind(SampleTraffic.HOST, 0),
                 new ArrayDeque<>(),
-                null,
+                tls,
                 edge,
                 new SqsFront(edge),
                 () -> true)) {

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.testsupport.Await;
 import java.io.IOException;
+import java.lang.management.BufferPoolMXBean;
+import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
@@ -17,11 +19,17 @@ import java.security.GeneralSecurityException;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocket;
 import org.apache.hc.core5.ssl.SSLContexts;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The proxy with certificates that {@code openssl} makes. */
 class TlsIT extends EdgeFixture {
@@ -43,20 +51,39 @@ class TlsIT extends EdgeFixture {
   }
 
   private void start() {
+    start(true);
+  }
+
+  private void start(boolean isNative) {
     tenant = state.tenant("bench");
     restart(
         Map.of(
             "QUEEN_PROXY_TLS_CERT",
             folder + "/cert.pem",
             "QUEEN_PROXY_TLS_KEY",
-            folder + "/key.pem"));
+            folder + "/key.pem",
+            "QUEENCELL_NATIVE_TLS",
+            Boolean.toString(isNative),
+            "QUEENCELL_PROXY_ADMIN_BIND_ADDR",
+            "127.0.0.2"));
   }
 
-  private Socket connect(Certificate trusted) throws IOException, GeneralSecurityException {
-    var context =
-        SSLContexts.custom().loadTrustMaterial((chain, kind) -> chain[0].equals(trusted)).build();
+  private static SSLContext trusting(Certificate trusted, String protocol)
+      throws GeneralSecurityException {
+    return SSLContexts.custom()
+        .setProtocol(protocol)
+        .loadTrustMaterial((chain, kind) -> chain[0].equals(trusted))
+        .build();
+  }
+
+  private SSLSocket connect(Certificate trusted) throws IOException, GeneralSecurityException {
+    return connect(trusting(trusted, "TLSv1.3"));
+  }
+
+  private SSLSocket connect(SSLContext context) throws IOException {
     var socket =
-        context.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), proxy.port());
+        (SSLSocket)
+            context.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), proxy.port());
     socket.setSoTimeout(60_000);
     return socket;
   }
@@ -87,9 +114,16 @@ class TlsIT extends EdgeFixture {
     start();
     try (var open = connect(first)) {
       assertEquals(200, status(open, "GET /live", ""));
-      for (var kind : List.of("genrsa -traditional", "genrsa", "genpkey -algorithm ed25519")) {
-        var renewed = issue(kind);
+      for (var kind :
+          List.of(
+              Map.entry("genpkey -algorithm ed25519", "JDK"),
+              Map.entry("genrsa -traditional", "BoringSSL"),
+              Map.entry("ecparam -genkey -name secp521r1", "JDK"),
+              Map.entry("genrsa", "BoringSSL"),
+              Map.entry("ecparam -genkey -name secp384r1", "BoringSSL"))) {
+        var renewed = issue(kind.getKey());
         Await.until("the key of " + kind + " is in use", () -> isServed(renewed));
+        assertLibrary(kind.getValue());
       }
       assertFalse(isServed(first));
       assertEquals(201, status(open, "POST /api/v1/push", ONE));
@@ -118,6 +152,11 @@ class TlsIT extends EdgeFixture {
     assertEquals(
         end.getEpochSecond(),
         (long) Double.parseDouble(series.getFirst().substring(name.length())));
+  }
+
+  private void assertLibrary(String library) throws IOException {
+    var health = admin("/healthz");
+    assertTrue(health.contains("\"tlsLibrary\":\"" + library), health);
   }
 
   private String admin(String path) throws IOException {
@@ -150,5 +189,61 @@ class TlsIT extends EdgeFixture {
       Await.until("the pop is parked", () -> bench.broker.parked() == 1);
     }
     Await.until("the broker notices", () -> bench.broker.left() == 1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void sessionsResumeAndAClientThatClosesItsSideStillGetsItsResponse(boolean isNative)
+      throws Exception {
+    var certificate = issue(EC);
+    start(isNative);
+    assertLibrary(isNative ? "BoringSSL" : "JDK");
+    for (var protocol : List.of("TLSv1.2", "TLSv1.3")) {
+      var fullHandshakes = new AtomicInteger();
+      var context =
+          SSLContexts.custom()
+              .setProtocol(protocol)
+              .loadTrustMaterial((chain, kind) -> fullHandshakes.incrementAndGet() > 0)
+              .build();
+      for (int i = 0; i < 3; i++) {
+        try (var socket = connect(context)) {
+          assertEquals(201, status(socket, "POST /api/v1/push", ONE));
+          assertEquals(protocol, socket.getSession().getProtocol());
+        }
+      }
+      assertEquals(1, fullHandshakes.get(), protocol);
+    }
+    for (int i = 0; i < 20; i++) {
+      try (var socket = connect(certificate)) {
+        send(socket, "POST /api/v1/push", ONE);
+        socket.shutdownOutput();
+        assertEquals(201, EdgeClient.read(socket.getInputStream(), "POST").status());
+        assertEquals(-1, socket.getInputStream().read());
+      }
+    }
+  }
+
+  @Test
+  void openConnectionsKeepNoDirectMemory() throws Exception {
+    var context = trusting(issue(EC), "TLSv1.3");
+    start();
+    var direct =
+        ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
+            .filter(pool -> pool.getName().equals("direct"))
+            .findFirst()
+            .orElseThrow();
+    long before = direct.getCount();
+    var sockets = new ArrayList<Socket>();
+    try {
+      for (int i = 0; i < 100; i++) {
+        sockets.add(connect(context));
+        assertEquals(200, status(sockets.getLast(), "GET /console/", ""));
+      }
+      assertTrue(direct.getCount() - before < 50, direct.getCount() - before + " new buffers");
+    } finally {
+      for (var socket : sockets) {
+        socket.close();
+      }
+    }
   }
 }

@@ -72,8 +72,10 @@ final class HttpHealth implements AutoCloseable {
         var disk = answer.has("disk") ? ", disk " + answer.get("disk").asString("") : "";
         return Health.well(answer.path("role").asString("") + disk + failingMail(answer));
       }
+      var library =
+          answer.has("tlsLibrary") ? ", TLS by " + answer.get("tlsLibrary").asString("") : "";
       return Instant.parse(end).isAfter(Instant.now())
-          ? Health.well("certificate valid until " + end)
+          ? Health.well("certificate valid until " + end + library)
           : Health.unwell("its certificate expired at " + end);
     } catch (JacksonException | DateTimeParseException e) {
       return Health.well("");

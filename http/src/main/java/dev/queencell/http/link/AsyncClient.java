@@ -2,6 +2,7 @@ package dev.queencell.http.link;
 
 import dev.queencell.http.selector.SelectorConnector;
 import dev.queencell.http.selector.SelectorThread;
+import dev.queencell.http.tls.Tls;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +46,7 @@ public final class AsyncClient {
   private final List<Call> waiting = new ArrayList<>();
 
   private final boolean links;
+  private final Tls tls;
   private volatile SelectorConnector server;
   private volatile Map<SelectorThread, SelectorClient> selectorClients = Map.of();
 
@@ -53,6 +55,13 @@ public final class AsyncClient {
    */
   public AsyncClient(boolean links) {
     this.links = links;
+    this.tls = null;
+  }
+
+  /** A client that calls a TLS listener of this process, for a warm-up; null for plain HTTP. */
+  public AsyncClient(Tls ofListener) {
+    this.links = false;
+    this.tls = ofListener;
   }
 
   /** Makes this client run on the selectors of a server. */
@@ -60,7 +69,8 @@ public final class AsyncClient {
     server = used;
     selectorClients =
         used.selectors().stream()
-            .collect(Collectors.toMap(one -> one, one -> new SelectorClient(used, one, links)));
+            .collect(
+                Collectors.toMap(one -> one, one -> new SelectorClient(used, one, links, tls)));
     used.getScheduler().schedule(this::sweep, SWEEP_INTERVAL_MS, TimeUnit.MILLISECONDS);
   }
 

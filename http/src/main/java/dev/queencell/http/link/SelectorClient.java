@@ -3,6 +3,7 @@ package dev.queencell.http.link;
 import dev.queencell.http.selector.OutboundConnection;
 import dev.queencell.http.selector.SelectorConnector;
 import dev.queencell.http.selector.SelectorThread;
+import dev.queencell.http.tls.Tls;
 import java.io.IOException;
 import java.nio.channels.SocketChannel;
 import java.util.concurrent.Executor;
@@ -27,7 +28,11 @@ final class SelectorClient {
   /** Null: every call goes over HTTP. */
   private final Links links;
 
-  SelectorClient(SelectorConnector server, SelectorThread selector, boolean links) {
+  /** Null for plain HTTP. */
+  private final Tls tls;
+
+  SelectorClient(SelectorConnector server, SelectorThread selector, boolean links, Tls tls) {
+    this.tls = tls;
     this.server = server;
     this.selector = selector;
     this.links = links ? new Links(this) : null;
@@ -106,8 +111,16 @@ final class SelectorClient {
 
     @Override
     public Connection connection(EndPoint endPoint, Executor executor) {
-      connection = new ClientConnection(endPoint, executor, SelectorClient.this, call.address);
-      return connection;
+      if (tls == null) {
+        connection = new ClientConnection(endPoint, executor, SelectorClient.this, call.address);
+        return connection;
+      }
+      var secured = tls.connect(server.getServer().getByteBufferPool(), selector::later, endPoint);
+      connection =
+          new ClientConnection(
+              secured.getSslEndPoint(), executor, SelectorClient.this, call.address);
+      secured.getSslEndPoint().setConnection(connection);
+      return secured;
     }
 
     @Override

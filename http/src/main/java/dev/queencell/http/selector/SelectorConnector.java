@@ -14,8 +14,6 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -82,11 +80,6 @@ public final class SelectorConnector extends ServerConnector {
   /** The selector that a connection is being registered with; Jetty has no parameter for it. */
   private static final ScopedValue<SelectorThread> WANTED = ScopedValue.newInstance();
 
-  /** Has at most one task for each connection; its thread starts with the first TLS handshake. */
-  private final ExecutorService handshakes =
-      Executors.newSingleThreadExecutor(
-          Thread.ofPlatform().daemon().name("tls-handshakes").factory());
-
   /** Outbound connections that a selector has yet to take. */
   private final Map<SelectableChannel, OutboundConnection> registering = new ConcurrentHashMap<>();
 
@@ -116,11 +109,6 @@ public final class SelectorConnector extends ServerConnector {
     // after the other has released it. From a pool, those bytes would begin another client's
     // request.
     super(server, null, null, ByteBufferPool.NON_POOLING, ACCEPTORS, selectors, factory);
-  }
-
-  /** Runs the arithmetic of TLS handshakes, apart from the selectors. */
-  public Executor handshakes() {
-    return handshakes;
   }
 
   /** Its selectors, once it has started. */
@@ -258,15 +246,6 @@ public final class SelectorConnector extends ServerConnector {
     super.doStart();
     onStart.accept(this);
     setAccepting(true);
-  }
-
-  @Override
-  protected void doStop() throws Exception {
-    try {
-      super.doStop();
-    } finally {
-      handshakes.shutdownNow();
-    }
   }
 
   /**

@@ -118,6 +118,10 @@ final class DirectExchange extends HttpExchange {
     }
   }
 
+  int bodyBytesLeft() {
+    return bodyBytesLeft;
+  }
+
   boolean awaitsBody() {
     return reader != null;
   }
@@ -127,7 +131,7 @@ final class DirectExchange extends HttpExchange {
     if (reader != null) {
       readAvailable();
     }
-    if (!isOver && connection.input.hasEnded()) {
+    if (!isOver && connection.hasClientEnded()) {
       disconnect.report();
     }
   }

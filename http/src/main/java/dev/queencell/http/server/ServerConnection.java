@@ -4,7 +4,7 @@ import dev.queencell.http.link.LinkServer;
 import dev.queencell.http.selector.ClientEndPoint;
 import dev.queencell.http.selector.SelectorConnector;
 import dev.queencell.http.selector.SelectorThread;
-import java.io.IOException;
+import dev.queencell.http.tls.TlsConnection;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.concurrent.TimeoutException;
@@ -13,9 +13,7 @@ import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.io.AbstractConnection;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
-import org.eclipse.jetty.io.ssl.SslConnection;
 import org.eclipse.jetty.server.HttpConfiguration;
-import org.eclipse.jetty.util.BufferUtil;
 import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.thread.Invocable.InvocationType;
 import org.slf4j.Logger;
@@ -105,7 +103,7 @@ final class ServerConnection extends AbstractConnection {
   }
 
   boolean isSecure() {
-    return socket.getConnection() instanceof SslConnection;
+    return socket.getConnection() instanceof TlsConnection;
   }
 
   @Override
@@ -121,24 +119,11 @@ final class ServerConnection extends AbstractConnection {
 
   @Override
   public void onFillable() {
-    if (socket.getConnection() instanceof SslConnection tls && tls.getBytesOut() == 0) {
-      connector.handshakes().execute(this::shakeHands);
+    if (socket.getConnection() instanceof TlsConnection tls && tls.needsKeyExchange()) {
+      tls.exchangeKeys(peer, this::awaitBytes);
     } else {
       selector.soonest(read);
     }
-  }
-
-  /** The first answer of TLS takes milliseconds of arithmetic, for which no request should wait. */
-  private void shakeHands() {
-    try {
-      if (getEndPoint().fill(BufferUtil.EMPTY_BUFFER) >= 0) {
-        awaitBytes();
-        return;
-      }
-    } catch (IOException e) {
-      LOG.debug("a TLS handshake failed: {}", e.toString());
-    }
-    close();
   }
 
   private void read() {
@@ -153,14 +138,14 @@ final class ServerConnection extends AbstractConnection {
   private void advance(boolean isReadable) {
     try {
       if (isReadable && wantsBytes() && !(state == State.DIRECT && exchange.awaitsBody())) {
-        input.fill();
+        fill();
       }
       switch (state) {
         case HEAD -> takeHead();
         case DIRECT -> exchange.onInput();
         case JETTY_READS -> {}
         case JETTY_ANSWERS -> {
-          if (input.hasEnded()) {
+          if (hasClientEnded()) {
             bridge.disconnect.report();
           }
         }
@@ -180,6 +165,24 @@ final class ServerConnection extends AbstractConnection {
       input.discard();
       close();
     }
+  }
+
+  private void fill() {
+    boolean hasWholeRequest =
+        state == State.DIRECT
+            ? exchange.bodyBytesLeft() == unreadBytes()
+            : state == State.JETTY_ANSWERS && input.isEmpty();
+    if (hasWholeRequest && socket.getConnection() instanceof TlsConnection tls) {
+      tls.readDeferringAlert(input::fill);
+    } else {
+      input.fill();
+    }
+  }
+
+  /** Whether the client has closed its side, of the socket or of TLS. */
+  boolean hasClientEnded() {
+    return input.hasEnded()
+        || (socket.getConnection() instanceof TlsConnection tls && tls.hasDeferredAlert());
   }
 
   /** Watches the client again, after a piece of its answer had to wait. */
@@ -315,9 +318,9 @@ final class ServerConnection extends AbstractConnection {
       getEndPoint().shutdownOutput();
     }
     state = closes || !socket.isOpen() ? State.CLOSING : State.HEAD;
-    if (!input.isEmpty() || input.hasEnded()) {
+    if (!input.isEmpty() || hasClientEnded()) {
       // In a later turn, so that pipelined requests neither nest nor hold up other connections.
-      selector.later(() -> advance(false));
+      selector.later(() -> advance(hasClientEnded()));
     } else {
       awaitBytes();
     }
@@ -326,7 +329,7 @@ final class ServerConnection extends AbstractConnection {
   /** Reads the socket once; true when the client has ended its side. */
   boolean probeClient() {
     advance(true);
-    return input.hasEnded();
+    return hasClientEnded();
   }
 
   /**

@@ -2,64 +2,56 @@ package dev.queencell.http.tls;
 
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
-import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.Signature;
-import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.List;
 import java.util.regex.Pattern;
 
 /**
  * Reads a certificate chain and its private key from PEM texts. The key may be in PKCS #8, or in
  * the older forms for RSA and EC that several ACME clients write.
  */
-final class PemIdentity {
+record PemIdentity(List<X509Certificate> chain, PrivateKey key) {
   private static final Pattern KEY =
       Pattern.compile("-----BEGIN (RSA |EC )?PRIVATE KEY-----([A-Za-z0-9+/=\\s]+)-----END");
   private static final Pattern CERTIFICATE =
       Pattern.compile("-----BEGIN CERTIFICATE-----([A-Za-z0-9+/=\\s]+)-----END");
+  private static final String MISMATCH = "the private key does not belong to the first certificate";
   private static final int SEQUENCE = 0x30;
   private static final int OCTET_STRING = 0x04;
   private static final byte[] VERSION_0 = {0x02, 0x01, 0x00};
 
-  private PemIdentity() {}
-
   /**
-   * A key store with the empty password.
+   * Parses the two files' texts. {@link #requirePair} checks that they belong together.
    *
    * @throws GeneralSecurityException saying which text is unusable
    */
-  static KeyStore read(String chainPem, String keyPem)
-      throws GeneralSecurityException, IOException {
-    var chain = new ArrayList<Certificate>();
+  static PemIdentity read(String chainPem, String keyPem) throws GeneralSecurityException {
+    var chain = new ArrayList<X509Certificate>();
     var factory = CertificateFactory.getInstance("X.509");
     for (var found = CERTIFICATE.matcher(chainPem); found.find(); ) {
       chain.add(
-          factory.generateCertificate(
-              new ByteArrayInputStream(Base64.getMimeDecoder().decode(found.group(1)))));
+          (X509Certificate)
+              factory.generateCertificate(
+                  new ByteArrayInputStream(Base64.getMimeDecoder().decode(found.group(1)))));
     }
     if (chain.isEmpty()) {
       throw new GeneralSecurityException("the certificate file has no certificate in PEM");
     }
-    var store = KeyStore.getInstance("PKCS12");
-    store.load(null, null);
-    store.setKeyEntry(
-        "server",
-        key(keyPem, chain.getFirst().getPublicKey()),
-        new char[0],
-        chain.toArray(Certificate[]::new));
-    return store;
+    return new PemIdentity(List.copyOf(chain), parseKey(keyPem, chain.getFirst().getPublicKey()));
   }
 
-  private static PrivateKey key(String pem, PublicKey certified) throws GeneralSecurityException {
+  private static PrivateKey parseKey(String pem, PublicKey certified)
+      throws GeneralSecurityException {
     var found = KEY.matcher(pem);
     if (!found.find()) {
       throw new GeneralSecurityException(
@@ -72,19 +64,24 @@ final class PemIdentity {
             ? bytes
             : der(SEQUENCE, VERSION_0, algorithm(certified), der(OCTET_STRING, bytes));
     try {
-      var key =
-          KeyFactory.getInstance(certified.getAlgorithm())
-              .generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
-      requirePair(key, certified);
-      return key;
+      return KeyFactory.getInstance(certified.getAlgorithm())
+          .generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
+
     } catch (GeneralSecurityException e) {
-      throw new GeneralSecurityException(
-          "the private key does not belong to the first certificate", e);
+      throw new GeneralSecurityException(MISMATCH, e);
     }
   }
 
-  private static void requirePair(PrivateKey key, PublicKey certified)
-      throws GeneralSecurityException {
+  /** Throws unless the private key is that of the first certificate. */
+  void requirePair() throws GeneralSecurityException {
+    try {
+      signAndVerify(chain.getFirst().getPublicKey());
+    } catch (GeneralSecurityException e) {
+      throw new GeneralSecurityException(MISMATCH, e);
+    }
+  }
+
+  private void signAndVerify(PublicKey certified) throws GeneralSecurityException {
     var signature =
         Signature.getInstance(
             switch (key.getAlgorithm()) {

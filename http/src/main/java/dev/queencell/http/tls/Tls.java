@@ -5,23 +5,21 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import javax.net.ssl.SSLEngine;
+import org.eclipse.jetty.io.ByteBufferPool;
+import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
-import org.eclipse.jetty.io.ssl.SslConnection;
+import org.eclipse.jetty.server.AbstractConnectionFactory;
 import org.eclipse.jetty.server.Connector;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.SecureRequestCustomizer;
 import org.eclipse.jetty.server.ServerConnector;
-import org.eclipse.jetty.server.SslConnectionFactory;
-import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,30 +38,31 @@ public final class Tls implements AutoCloseable {
 
   private final Path certificate;
   private final Path key;
-  private final SslContextFactory.Server context = new SslContextFactory.Server();
+  private final boolean prefersNative;
+  private final Handshakes handshakes = new Handshakes();
   private final ScheduledExecutorService renewal =
       Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("tls-renewal").factory());
   private List<String> inUse;
+  private volatile Engines engines;
   private volatile Instant notAfter;
   private Instant nextWarning;
 
   /**
    * Reads the files.
    *
-   * @throws IllegalStateException when they are unusable
+   * @param prefersNative false for the JDK's TLS, even where BoringSSL could be used
+   * @throws IllegalStateException when the files are unusable
    */
-  public Tls(Path certificate, Path key) {
+  public Tls(Path certificate, Path key, boolean prefersNative) {
+    this.prefersNative = prefersNative;
     this.certificate = certificate;
     this.key = key;
     try {
-      inUse = List.of(text(certificate), text(key));
-      var store = PemIdentity.read(inUse.getFirst(), inUse.getLast());
-      context.setKeyStore(store);
-      context.setKeyStorePassword("");
-      noteEnd(store);
+      use(List.of(text(certificate), text(key)));
     } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
       throw new IllegalStateException(problem(e), e);
     }
+    handshakes.start();
     var _ = renewal.scheduleWithFixedDelay(this::renew, 1, 1, TimeUnit.SECONDS);
   }
 
@@ -72,9 +71,21 @@ public final class Tls implements AutoCloseable {
     return notAfter;
   }
 
-  private void noteEnd(KeyStore store) throws GeneralSecurityException {
-    var own = (X509Certificate) store.getCertificate(store.aliases().nextElement());
-    notAfter = own.getNotAfter().toInstant();
+  /** The library that serves new connections: BoringSSL or JDK. */
+  public String library() {
+    return engines.library();
+  }
+
+  /** The connections whose handshake waits for its turn. */
+  public int handshakesWaiting() {
+    return handshakes.waiting();
+  }
+
+  private void use(List<String> texts) throws GeneralSecurityException {
+    var identity = PemIdentity.read(texts.getFirst(), texts.getLast());
+    engines = Engines.of(identity, prefersNative);
+    inUse = texts;
+    notAfter = identity.chain().getFirst().getNotAfter().toInstant();
     nextWarning = notAfter.minus(WARNING_AHEAD);
     LOG.info("the TLS certificate in {} is valid until {}", certificate, notAfter);
     warnOfEnd();
@@ -98,16 +109,23 @@ public final class Tls implements AutoCloseable {
   public void secure(ServerConnector connector, HttpConfiguration http) {
     // The Host header names a cluster, and need not be a name of the certificate.
     http.addCustomizer(new SecureRequestCustomizer(false));
+    var next = connector.getDefaultConnectionFactory();
     connector.addFirstConnectionFactory(
-        new SslConnectionFactory(context, connector.getDefaultProtocol()) {
-          // TLS takes two buffers for each read, so it uses the server's pool.
+        new AbstractConnectionFactory("SSL") {
           @Override
-          protected SslConnection newSslConnection(
-              Connector of, EndPoint socket, SSLEngine engine) {
+          public Connection newConnection(Connector of, EndPoint socket) {
+            // TLS takes two buffers for each read, so it uses the server's pool.
             var pool = of.getServer().getByteBufferPool();
-            return new SslConnection(pool, of.getExecutor(), context, socket, engine, false, false);
+            var tls = new TlsConnection(pool, of.getExecutor(), socket, engines, handshakes);
+            tls.getSslEndPoint().setConnection(next.newConnection(of, tls.getSslEndPoint()));
+            return configure(tls, of, socket);
           }
         });
+  }
+
+  /** The client's side of a connection to a listener with this certificate, for a warm-up. */
+  public TlsConnection connect(ByteBufferPool pool, Executor executor, EndPoint socket) {
+    return new TlsConnection(pool, executor, socket, engines, null);
   }
 
   private void renew() {
@@ -115,11 +133,8 @@ public final class Tls implements AutoCloseable {
     try {
       var texts = List.of(text(certificate), text(key));
       if (!texts.equals(inUse)) {
-        var store = PemIdentity.read(texts.getFirst(), texts.getLast());
-        context.reload(renewed -> renewed.setKeyStore(store));
-        inUse = texts;
+        use(texts);
         LOG.info("TLS uses the renewed certificate in {}", certificate);
-        noteEnd(store);
       }
     } catch (Exception e) {
       LOG.warn("{}; the previous certificate stays in use", problem(e));
@@ -144,5 +159,6 @@ public final class Tls implements AutoCloseable {
   @Override
   public void close() {
     renewal.shutdown();
+    handshakes.close();
   }
 }

@@ -45,7 +45,7 @@ public record AdminApi(EdgeMetrics metrics, Tls tls, BuildIdentity identity, War
     var health = warmUp.addTo(Json.object()).put("status", "ok");
     health.put("version", identity.version()).put("commit", identity.commit());
     if (tls != null) {
-      health.put("certificateNotAfter", tls.notAfter().toString());
+      health.put("certificateNotAfter", tls.notAfter().toString()).put("tlsLibrary", tls.library());
     }
     HttpServer.json(ctx, 200, Json.bytes(health));
   }
