@@ -1,0 +1,3 @@
+module queencell/handshakes
+
+go 1.22
