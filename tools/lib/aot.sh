@@ -23,7 +23,10 @@ aot_inputs() {
 }
 
 has_aot_cache() { [[ -s $(aot_cache "$1") && -f $(aot_cache "$1").for && $(<"$(aot_cache "$1").for") == "$(aot_inputs "$1")" ]]; }
-aot_wanted() { [[ ${QUEENCELL_AOT:-1} != 0 ]] && ! all has_aot_cache "${AOT_UNITS[@]}"; }
+aot_wanted() { [[ ${QUEENCELL_AOT:-1} != 0 ]] && { ! all has_aot_cache "${AOT_UNITS[@]}" || aot_lacks_tls; }; }
+
+# aot_lacks_tls: whether the cell has TLS, and the proxy's cache was trained without. That cache serves until the next training.
+aot_lacks_tls() { [[ -n ${QUEENCELL_TLS_CERT:-} && ! -s $(aot_cache proxy).tls ]]; }
 
 # train_aot: makes all caches. A service that can't be trained goes without: the cell's own start
 # will tell what is wrong with it.
@@ -41,6 +44,7 @@ train_aot() {
   for unit in "${AOT_UNITS[@]}"; do
     if keep_cache "$unit"; then made=$((made + 1)); fi
   done
+  printf '%s' "${QUEENCELL_TLS_CERT:+trained with TLS}" | write_file "$(aot_cache proxy).tls" 0644
   STEP_NOTE="$made of ${#AOT_UNITS[@]} caches"
 }
 

@@ -4,8 +4,10 @@ import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.api.route.NamedPaths;
 import dev.queencell.api.warmup.SampleTraffic;
 import dev.queencell.api.warmup.WarmUp;
+import dev.queencell.broker.auth.AccessControl;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.PaceConfig;
+import dev.queencell.broker.entries.EntryStore;
 import dev.queencell.broker.host.Host;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.BodyBudget;
@@ -23,16 +25,22 @@ import dev.queencell.broker.queues.ConfigureRoute;
 import dev.queencell.broker.queues.QueueRoutes;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.spool.Pushes;
+import dev.queencell.broker.sqs.Actions;
+import dev.queencell.broker.sqs.SqsFront;
+import dev.queencell.broker.timers.Schedules;
 import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.QueueCalls;
 import dev.queencell.broker.writer.RetentionConfig;
+import dev.queencell.broker.writer.SqsCalls;
 import dev.queencell.broker.writer.TermRunner;
 import dev.queencell.broker.writer.Terms;
 import dev.queencell.http.link.AsyncClient;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
+import dev.queencell.platform.Settings;
 import io.javalin.config.RoutesConfig;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.function.BooleanSupplier;
@@ -42,7 +50,11 @@ import java.util.function.Consumer;
  * The broker's warm-up: a second listener on loopback, with its own engine, counters and temporary
  * tables. The real code runs from the socket to PostgreSQL, and leaves no row and no count.
  */
-record BrokerWarmUp(BrokerConfig config, Gates gates) implements WarmUp.Workload {
+record BrokerWarmUp(BrokerConfig config, Gates gates)
+    implements WarmUp.Workload, SampleTraffic.Credentials {
+  /** Random, so that no stored tenant has the id of a sample tenant. */
+  private static final long TENANT_PREFIX = UUID.randomUUID().getMostSignificantBits();
+
   private static final int MEMORY_BYTES = 8 * 1024 * 1024;
 
   /** The first compiler takes a method after some hundred calls. */
@@ -50,7 +62,7 @@ record BrokerWarmUp(BrokerConfig config, Gates gates) implements WarmUp.Workload
 
   @Override
   public int run(BooleanSupplier goesOn) throws Exception {
-    if (gates.maintenance().popPaused()) {
+    if (gates.maintenance().popPaused() || gates.maintenance().pushPaused()) {
       return 0;
     }
     var scratch =
@@ -84,16 +96,30 @@ record BrokerWarmUp(BrokerConfig config, Gates gates) implements WarmUp.Workload
     var pushRoute = new PushRoute(engine, new Pushes(engine, null, () -> false, gates.owner(), 0));
     var pops = new Pops(engine, gates.maintenance(), counters);
     var popRoute = new PopRoute(pops, PayloadCipher.NONE, config.api(), counters);
-    var async = new MessageRoutes(engine, pushRoute, popRoute, tenancy, bodies, refusals);
+    var messages = new MessageRoutes(engine, pushRoute, popRoute, tenancy, bodies, refusals);
+    var store = new EntryStore(engine.calls(), PayloadCipher.NONE);
+    var actions =
+        new Actions(
+            engine,
+            new SqsCalls(engine.calls()),
+            pops,
+            new Schedules(store),
+            gates.maintenance(),
+            PayloadCipher.NONE);
+    var noTokens = new AccessControl(AuthSettings.read(new Settings(Map.of())));
+    var sqs = new SqsFront(engine, actions, noTokens, tenancy, bodies, refusals);
+    var async = sqs.beside(messages);
     var client = new AsyncClient(true);
     Consumer<RoutesConfig> management =
         routes -> {
+          sqs.register(routes);
           var api = new ApiRoutes(routes, engine, tenancy, bodies);
           new ConfigureRoute(engine).register(api);
           new QueueRoutes(engine, new QueueCalls(engine.calls()), _ -> 0, engine.calls()::sumsOf)
               .register(api);
         };
     try (pops;
+        actions;
         var server =
             HttpServer.start(
                 Listener.on(SampleTraffic.HOST, 0),
@@ -101,12 +127,18 @@ record BrokerWarmUp(BrokerConfig config, Gates gates) implements WarmUp.Workload
                 management,
                 new HttpServer.Async(async, async, client),
                 NamedPaths::whole)) {
-      return new SampleTraffic(client, server.port(), headersOfProxy()).run(ROUNDS_MAX, goesOn);
+      return new SampleTraffic(client, server.port(), this).run(ROUNDS_MAX, goesOn);
     }
   }
 
-  private static String headersOfProxy() {
-    var lines = new StringBuilder("x-queen-tenant: " + UUID.randomUUID() + "\r\n");
+  @Override
+  public String ofSqsCall(String host, String target, String body) {
+    return ofTenant(0);
+  }
+
+  @Override
+  public String ofTenant(int tenant) {
+    var lines = new StringBuilder("x-queen-tenant: " + new UUID(TENANT_PREFIX, tenant) + "\r\n");
     lines.append(PlanHeaders.CODE).append(": sample\r\n");
     // The writer stores a default retention other than 0, which its read-only session refuses.
     lines.append(PlanHeaders.DEFAULT_RETENTION_SECONDS).append(": 0\r\n");

@@ -85,8 +85,8 @@ record ProxyWarmUp(ProxyConfig config) implements WarmUp.Workload {
                 edge,
                 new SqsFront(edge),
                 () -> true)) {
-          var key = "Authorization: Bearer qk_sample\r\n";
-          return new SampleTraffic(client, api.port(), key).run(ROUNDS_MAX, goesOn);
+
+          return new SampleTraffic(client, api.port(), sample).run(ROUNDS_MAX, goesOn);
         }
       }
     }

@@ -1,24 +1,37 @@
 package dev.queencell.proxy;
 
+import dev.queencell.api.sqs.AccessKeyId;
+import dev.queencell.api.sqs.SqsHeaders;
 import dev.queencell.api.warmup.SampleTraffic;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.AsyncRoutes;
 import dev.queencell.http.selector.MessageCount;
+import dev.queencell.platform.token.Sha256;
 import io.javalin.config.RoutesConfig;
+import io.javalin.http.Context;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.Collections;
+import java.util.HexFormat;
 import java.util.UUID;
 
 /**
  * The other side of a {@link ProxyWarmUp}: fixed answers in the shapes of a broker and of the
  * tenant state.
  */
-final class SampleCell implements AsyncRoutes<AsyncExchange> {
-  private static final String ID = new UUID(1, 1).toString();
+final class SampleCell implements AsyncRoutes<AsyncExchange>, SampleTraffic.Credentials {
+  private static final String KEY_PREFIX = "qk_sample";
+  private static final String FIRST_HASH = sha256(KEY_PREFIX + 0);
+  private static final String ID = idOf(FIRST_HASH);
+  private static final DateTimeFormatter SIGNING_TIME =
+      DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'").withZone(ZoneOffset.UTC);
 
   private static final String CLUSTER =
       """
-      {"id":"ID","slug":"sample","broker_tenant_uuid":"ID","status":"active",
+      {"id":"ID","slug":"SLUG","broker_tenant_uuid":"ID","status":"active",
+       "features":{"kv":true,"sqs":true},
        "limits":{"max_req_per_sec":100000,"req_burst":100000,"max_msgs_per_sec":1000000,
         "msgs_burst":1000000,"max_queues":100,"max_partitions_per_queue":100,"max_parked_pops":100,
         "max_payload_bytes":65536,"max_batch_items":1000,"max_retained_bytes":1000000000,
@@ -27,7 +40,8 @@ final class SampleCell implements AsyncRoutes<AsyncExchange> {
       """;
   private static final String KEY =
       """
-      {"id":"ID","cluster_id":"ID","scopes":["produce","consume","read","admin"]}\
+      {"id":"ID","cluster_id":"ID","scopes":["produce","consume","read","admin"],
+       "sqs_secret":"sample","hash":"HASH"}\
       """;
   private static final String QUEUED =
       """
@@ -41,16 +55,82 @@ final class SampleCell implements AsyncRoutes<AsyncExchange> {
 
   private final byte[] queued = json("[" + QUEUED + "]");
   private final byte[] acknowledged = json("[{\"index\":0,\"success\":true}]");
+  private final byte[] received =
+      json("{\"Messages\":[{\"ReceiptHandle\":\"ID\",\"Body\":\"sample\"}]}");
   private final byte[] single = delivery(1);
   private final byte[] batch = delivery(SampleTraffic.BATCH);
 
   void register(RoutesConfig routes) {
-    routes.get(
-        "/api/edge/clusters/*", ctx -> ctx.result(json(CLUSTER.replace("HOST", ctx.host()))));
-    routes.get("/api/edge/keys/*", ctx -> ctx.result(json(KEY)));
+    routes.get("/api/edge/clusters/*", ctx -> ctx.result(cluster(lastSegment(ctx), ctx.host())));
+    routes.get("/api/edge/keys/by-id/*", ctx -> ctx.result(key(FIRST_HASH)));
+    routes.get("/api/edge/keys/*", ctx -> ctx.result(key(lastSegment(ctx))));
+    // The proxy then looks up one name at a time.
+    routes.post("/api/edge/directory", ctx -> ctx.status(404).result("{}"));
 
     routes.get("/api/v1/resources/*", ctx -> ctx.result("{}"));
     routes.post("/*", ctx -> ctx.result("{}"));
+  }
+
+  private static String lastSegment(Context ctx) {
+    return ctx.path().substring(ctx.path().lastIndexOf('/') + 1);
+  }
+
+  /** A tenant's key and cluster have the same id, which is also the slug of all but the first. */
+  private static String idOf(String keyHash) {
+    return new UUID(1, HexFormat.fromHexDigitsToLong(keyHash, 0, 16)).toString();
+  }
+
+  private static String key(String hash) {
+    return KEY.replace("ID", idOf(hash)).replace("HASH", hash);
+  }
+
+  private static String cluster(String slugOrId, String host) {
+    var id = slugOrId.equals("sample") ? ID : slugOrId;
+    return CLUSTER
+        .replace("ID", id)
+        .replace("SLUG", id.equals(ID) ? "sample" : id)
+        .replace("HOST", host);
+  }
+
+  @Override
+  public String ofTenant(int tenant) {
+    return "Authorization: Bearer " + KEY_PREFIX + tenant + "\r\n";
+  }
+
+  /** Signs with AWS Signature Version 4. */
+  @Override
+  public String ofSqsCall(String host, String target, String body) {
+    var time = SIGNING_TIME.format(Instant.now());
+    var scope = time.substring(0, time.indexOf('T')) + "/sample/sqs/aws4_request";
+    var signed = "host;x-amz-target";
+    var request =
+        String.join(
+            "\n",
+            "POST",
+            "/",
+            "",
+            "host:" + host,
+            "x-amz-target:" + target,
+            "",
+            signed,
+            sha256(body));
+    var key = "AWS4sample".getBytes(StandardCharsets.UTF_8);
+    for (var part : scope.split("/", -1)) {
+      key = Sha256.hmac(key, part);
+    }
+    var signature =
+        Sha256.hmac(key, String.join("\n", "AWS4-HMAC-SHA256", time, scope, sha256(request)));
+    return "X-Amz-Date: %s\r\nAuthorization: AWS4-HMAC-SHA256 Credential=%s/%s, SignedHeaders=%s, Signature=%s\r\n"
+        .formatted(
+            time,
+            AccessKeyId.of(UUID.fromString(ID)),
+            scope,
+            signed,
+            HexFormat.of().formatHex(signature));
+  }
+
+  private static String sha256(String text) {
+    return HexFormat.of().formatHex(Sha256.of(text.getBytes(StandardCharsets.UTF_8)));
   }
 
   @Override
@@ -60,6 +140,9 @@ final class SampleCell implements AsyncRoutes<AsyncExchange> {
       send(exchange, 201, queued);
     } else if (exchange.path().equals("/api/v1/ack/batch")) {
       send(exchange, 200, acknowledged);
+    } else if (exchange.header(SqsHeaders.ACTION) != null) {
+      exchange.answerHeader(SqsHeaders.MESSAGES, "1");
+      send(exchange, 200, received);
     } else if (!exchange.path().startsWith("/api/v1/pop/") || exchange.query() == null) {
       return false;
     } else if (exchange.query().contains("wait=false")) {

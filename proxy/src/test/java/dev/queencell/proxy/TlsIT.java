@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.platform.Settings;
 import dev.queencell.testsupport.Await;
 import java.io.IOException;
 import java.lang.management.BufferPoolMXBean;
@@ -56,16 +57,19 @@ class TlsIT extends EdgeFixture {
 
   private void start(boolean isNative) {
     tenant = state.tenant("bench");
-    restart(
-        Map.of(
-            "QUEEN_PROXY_TLS_CERT",
-            folder + "/cert.pem",
-            "QUEEN_PROXY_TLS_KEY",
-            folder + "/key.pem",
-            "QUEENCELL_NATIVE_TLS",
-            Boolean.toString(isNative),
-            "QUEENCELL_PROXY_ADMIN_BIND_ADDR",
-            "127.0.0.2"));
+    restart(settings(isNative));
+  }
+
+  private Map<String, String> settings(boolean isNative) {
+    return Map.of(
+        "QUEEN_PROXY_TLS_CERT",
+        folder + "/cert.pem",
+        "QUEEN_PROXY_TLS_KEY",
+        folder + "/key.pem",
+        "QUEENCELL_NATIVE_TLS",
+        Boolean.toString(isNative),
+        "QUEENCELL_PROXY_ADMIN_BIND_ADDR",
+        "127.0.0.2");
   }
 
   private static SSLContext trusting(Certificate trusted, String protocol)
@@ -245,5 +249,14 @@ class TlsIT extends EdgeFixture {
         socket.close();
       }
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void theWarmUpRunsOverTls(boolean isNative) throws Exception {
+    issue(EC);
+    var config = ProxyConfig.read(new Settings(bench.environment(settings(isNative))));
+    var asked = new AtomicInteger();
+    assertEquals(200, new ProxyWarmUp(config).run(() -> asked.incrementAndGet() <= 200));
   }
 }

@@ -1,5 +1,6 @@
 package dev.queencell.api.warmup;
 
+import dev.queencell.api.sqs.SqsHeaders;
 import dev.queencell.http.Headers;
 import dev.queencell.http.Status;
 import dev.queencell.http.link.AnswerReceiver;
@@ -20,9 +21,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 
 /**
- * Producers and consumers for a {@link WarmUp}. Each round pushes, pops and acknowledges. The
- * rounds vary as clients do, because the JVM throws compiled code away when a branch is first
- * taken.
+ * Producers and consumers for a {@link WarmUp}. Each round pushes, pops and acknowledges. Most
+ * clients stay with one tenant; some use SQS, and some keep arriving as new tenants. The rounds
+ * vary as clients do, because the JVM throws compiled code away when a branch is first taken.
  */
 public final class SampleTraffic {
   public static final String HOST = "127.0.0.1";
@@ -39,20 +40,33 @@ public final class SampleTraffic {
   /** Many clients share commits and wake-ups, which makes a round cheap. */
   private static final int CLIENTS = 20;
 
+  private static final int SQS_CLIENTS = 2;
+  private static final int ARRIVING_CLIENTS = 4;
+
+  /** The rounds after which an arriving client becomes another tenant. */
+  private static final int ROUNDS_PER_ARRIVAL = 4;
+
+  /** The header lines, each with its end, by which a service knows the tenant of a request. */
+  public interface Credentials {
+    /** Tenant 0 is also the cluster of the host name {@code sample}. */
+    String ofTenant(int tenant);
+
+    /** For a call of SQS by tenant 0. */
+    String ofSqsCall(String host, String target, String body);
+  }
+
   private static final long TIMEOUT_MS = 10_000;
 
   private final AsyncClient client;
   private final int port;
-  private final String headers;
+  private final Credentials credentials;
+  private final AtomicInteger tenants = new AtomicInteger();
   private final AtomicInteger rounds = new AtomicInteger();
 
-  /**
-   * @param headers lines for every request, each with its end
-   */
-  public SampleTraffic(AsyncClient client, int port, String headers) {
+  public SampleTraffic(AsyncClient client, int port, Credentials credentials) {
     this.client = client;
     this.port = port;
-    this.headers = headers;
+    this.credentials = credentials;
   }
 
   /** Makes up to so many rounds and returns their number; throws when a request is refused. */
@@ -60,15 +74,8 @@ public final class SampleTraffic {
       throws InterruptedException, ExecutionException {
     var clients = new ArrayList<Callable<Object>>();
     for (int i = 0; i < CLIENTS; i++) {
-      var queue = "sample" + i;
-      clients.add(
-          Executors.callable(
-              () -> {
-                for (int round = 0; round < roundsMax / CLIENTS && goesOn.getAsBoolean(); round++) {
-                  round(queue, round);
-                  rounds.incrementAndGet();
-                }
-              }));
+      int number = i;
+      clients.add(Executors.callable(() -> runClient(number, roundsMax / CLIENTS, goesOn)));
     }
     try (var threads = Executors.newFixedThreadPool(CLIENTS)) {
       for (var done : threads.invokeAll(clients)) {
@@ -78,39 +85,73 @@ public final class SampleTraffic {
     return rounds.get();
   }
 
-  private void round(String queue, int round) {
+  private void runClient(int number, int roundsMax, BooleanSupplier goesOn) {
+    var queue = "sample" + number;
+    int tenant = 0;
+    for (int round = 0; round < roundsMax && goesOn.getAsBoolean(); round++) {
+      if (number < SQS_CLIENTS) {
+        sqsRound(queue, round);
+      } else {
+        if (number < SQS_CLIENTS + ARRIVING_CLIENTS && round % ROUNDS_PER_ARRIVAL == 0) {
+          tenant = tenants.incrementAndGet();
+        }
+        round(tenant, queue, round);
+      }
+      rounds.incrementAndGet();
+    }
+  }
+
+  private void round(int tenant, String queue, int round) {
     int messages = round % 41 == 3 ? BATCH : 1;
     var pop =
         "GET /api/v1/pop/queue/"
             + queue
             + "?consumerGroup=sample&subscriptionMode=all&partitions=1&batch="
             + messages;
-    if (round == 0) {
-      ask(
-              "POST /api/v1/configure",
-              "{\"queue\":\"" + queue + "\",\"options\":{\"leaseTime\":60}}",
-              round)
-          .join();
-      ask("GET /api/v1/resources/queues/" + queue, "", round).join();
-      ask("GET /api/v1/resources/queues", "", round).join();
+    if (round == 0 && tenant == 0) {
+      var options = "{\"queue\":\"" + queue + "\",\"options\":{\"leaseTime\":60}}";
+      ask(tenant, "POST /api/v1/configure", options, round).join();
+      ask(tenant, "GET /api/v1/resources/queues/" + queue, "", round).join();
+      ask(tenant, "GET /api/v1/resources/queues", "", round).join();
     }
     if (round % 7 == 0) {
-      ask(pop + "&wait=false", "", round).join();
+      ask(tenant, pop + "&wait=false", "", round).join();
     }
     boolean autoAck = round % 13 == 5;
-    var popped = ask(pop + "&wait=true&timeout=" + TIMEOUT_MS + "&autoAck=" + autoAck, "", round);
-    ask("POST /api/v1/push", push(queue, round, messages), round).join();
+    var popped =
+        ask(tenant, pop + "&wait=true&timeout=" + TIMEOUT_MS + "&autoAck=" + autoAck, "", round);
+    ask(
+            tenant,
+            "POST /api/v1/push",
+            push(queue, tenant == 0 ? round % 8 : 0, round, messages),
+            round)
+        .join();
     var delivery = popped.join();
     if (!autoAck) {
-      ask("POST /api/v1/ack/batch", acknowledgements(delivery), round).join();
+      ask(tenant, "POST /api/v1/ack/batch", acknowledgements(delivery), round).join();
     }
   }
 
-  private static String push(String queue, int round, int messages) {
+  private void sqsRound(String queue, int round) {
+    if (round == 0) {
+      askSqs("CreateQueue", "{\"QueueName\":\"" + queue + "\"}", round);
+    }
+    var url = "\"QueueUrl\":\"http://sample/000000000000/" + queue + "\"}";
+    askSqs("SendMessage", "{\"MessageBody\":\"sample text\"," + url, round);
+    var received =
+        askSqs("ReceiveMessage", "{\"MaxNumberOfMessages\":10,\"WaitTimeSeconds\":5," + url, round);
+    askSqs(
+        "DeleteMessage",
+        "{" + member(received, received.indexOf("\"ReceiptHandle\"")) + url,
+        round);
+  }
+
+  private static String push(String queue, int partition, int round, int messages) {
     var items = new StringJoiner(",", "{\"items\":[", "]}");
-    var place = "{\"queue\":\"" + queue + "\",\"partition\":\"p" + round % 8;
+    var place = "{\"queue\":\"" + queue + "\",\"partition\":\"p" + partition;
     for (int i = 0; i < messages; i++) {
-      var id = round % 3 == 0 ? "\",\"transactionId\":\"" + new UUID(round + 1, i) : "";
+      var name = round % 3 == 0 ? new UUID(round + 1, i).toString() : round + "-" + i;
+      var id = round % 3 == 1 ? "" : "\",\"transactionId\":\"" + name;
       items.add(place + id + "\",\"payload\":" + PAYLOAD + "}");
     }
     return items.toString();
@@ -133,12 +174,30 @@ public final class SampleTraffic {
     return json.substring(at, json.indexOf(',', at) + 1);
   }
 
-  private CompletableFuture<String> ask(String line, String body, int round) {
+  private String askSqs(String action, String body, int round) {
+    var host = HOST + ":" + port;
+    var target = "AmazonSQS." + action;
+    var headers =
+        credentials.ofSqsCall(host, target, body)
+            + SqsHeaders.TARGET
+            + ": "
+            + target
+            + "\r\nContent-Type: application/x-amz-json-1.0\r\n";
+    return send("POST /", host, headers, body, round).join();
+  }
+
+  private CompletableFuture<String> ask(int tenant, String line, String body, int round) {
     // A proxy finds the cluster by the host's name, or at an address by the key.
-    var host = round % 3 == 0 ? "sample" : HOST;
-    var request = new StringBuilder(line).append(" HTTP/1.1\r\nHost: " + host + ":" + port);
+    var host = tenant == 0 && round % 3 == 0 ? "sample" : HOST;
+    var type = body.isEmpty() ? "" : "Content-Type: application/json\r\n";
+    return send(line, host + ":" + port, credentials.ofTenant(tenant) + type, body, round);
+  }
+
+  private CompletableFuture<String> send(
+      String line, String host, String headers, String body, int round) {
+    var request = new StringBuilder(line).append(" HTTP/1.1\r\nHost: " + host);
     request.append("\r\nUser-Agent: warm-up\r\nAccept: */*\r\n").append(headers);
-    request.append(round % 40 == 0 ? "Connection: close\r\n" : "");
+    request.append(round % 20 == 0 ? "Connection: close\r\n" : "");
     boolean overHttp = round % 4 == 0;
     if (!overHttp) {
       // A broker gets a name for each pop and push from its proxy; the first 48 bits are the time.
@@ -146,7 +205,7 @@ public final class SampleTraffic {
       request.append("x-queen-lease: ").append(name).append("\r\n");
     }
     if (!body.isEmpty()) {
-      request.append("Content-Type: application/json\r\nContent-Length: " + body.length() + "\r\n");
+      request.append("Content-Length: " + body.length() + "\r\n");
     }
     var bytes = request.append("\r\n").append(body).toString().getBytes(StandardCharsets.UTF_8);
     var answer = new Answer();

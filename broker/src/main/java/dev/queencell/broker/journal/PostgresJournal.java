@@ -36,7 +36,7 @@ final class PostgresJournal implements Journal {
    * key does; one generic plan serves any number of rows. A row's newest version comes first in a
    * backward scan of its index, while a sort would read all versions.
    */
-  private static final String SESSION_SETTINGS =
+  static final String SESSION_SETTINGS =
       "SET enable_hashjoin = off; SET enable_mergejoin = off; SET enable_seqscan = off;"
           + " SET plan_cache_mode = force_generic_plan; SET jit = off; SET enable_sort = off;"
           + " SET statement_timeout = '30s'";
@@ -53,8 +53,7 @@ final class PostgresJournal implements Journal {
   private long commits;
   private volatile long commitUnderWay;
 
-  private PostgresJournal(
-      Connection connection, Statements statements, CommitWatch watch, Disk disk) {
+  PostgresJournal(Connection connection, Statements statements, CommitWatch watch, Disk disk) {
     this.disk = disk;
     this.connection = connection;
     this.statements = statements;
@@ -66,14 +65,6 @@ final class PostgresJournal implements Journal {
     var session = FencedSession.enter(database, "journal", epoch);
     return new PostgresJournal(
         Database.withSettings(session, SESSION_SETTINGS), SQL, watch, database.disk());
-  }
-
-  /** Opens a session that can write only temporary copies of the tables, which end with it. */
-  static Journal openScratch(Database database) throws SQLException {
-    var setUp = SQL.named("scratch_tables") + ";" + SESSION_SETTINGS;
-    var session = Database.withSettings(database.open("warm-up"), setUp);
-    return new PostgresJournal(
-        session, SQL.moved("queen", "pg_temp"), CommitWatch.NONE, database.disk());
   }
 
   @Override

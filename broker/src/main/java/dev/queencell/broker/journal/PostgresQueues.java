@@ -10,7 +10,6 @@ import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.store.Rows.RetryRow;
 import dev.queencell.broker.store.SegmentReader;
-import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -26,14 +25,15 @@ import java.util.stream.Stream;
 
 /** Reads tenants' rows in one transaction, so that the driver fetches them in pieces. */
 final class PostgresQueues implements StoredQueues {
-  private static final Statements SQL = Statements.beside(PostgresQueues.class);
 
   private final Connection session;
   private final Tx tx;
+  private final SegmentReader segments;
 
-  PostgresQueues(Connection session) throws SQLException {
+  PostgresQueues(Connection session, Tx tx, SegmentReader segments) throws SQLException {
     this.session = session;
-    this.tx = new Tx(session, SQL);
+    this.tx = tx;
+    this.segments = segments;
     session.setAutoCommit(false);
   }
 
@@ -210,9 +210,8 @@ final class PostgresQueues implements StoredQueues {
   public Map<Long, Long> messageTimes(Map<Long, Long> offsets) throws SQLException {
     var places = new ArrayList<SegmentReader.Place>();
     offsets.forEach((partition, offset) -> places.add(new SegmentReader.Place(partition, offset)));
-    return new SegmentReader(session)
-        .times(places).entrySet().stream()
-            .collect(Collectors.toMap(time -> time.getKey().partitionId(), Map.Entry::getValue));
+    return segments.times(places).entrySet().stream()
+        .collect(Collectors.toMap(time -> time.getKey().partitionId(), Map.Entry::getValue));
   }
 
   @Override

@@ -27,7 +27,8 @@ import java.util.UUID;
  * @param watch sees every commit
  */
 public record PostgresStorage(Database database, CommitWatch watch) implements Storage {
-  private static final Statements SQL = Statements.beside(PostgresStorage.class);
+  static final Statements SQL = Statements.beside(PostgresStorage.class);
+  static final Statements STORE_SQL = Statements.beside(SegmentReader.class);
 
   /** A read walks the primary key and stops, however few rows the planner expects of a backlog. */
   private static final String READER_SETTINGS =
@@ -38,15 +39,14 @@ public record PostgresStorage(Database database, CommitWatch watch) implements S
     return PostgresJournal.open(database, epoch, watch);
   }
 
-  /** Opens a journal that can write only temporary copies of the tables, which end with it. */
-  public Journal scratchJournal() throws SQLException {
-    return PostgresJournal.openScratch(database);
-  }
-
   @Override
   public Reader reader(long epoch) throws SQLException {
     var session = FencedSession.enter(database, "reader", epoch);
-    return new SessionReader(Database.withSettings(session, READER_SETTINGS), database.disk());
+    return new SessionReader(
+        Database.withSettings(session, READER_SETTINGS),
+        new Tx(session, SQL),
+        new Tx(session, STORE_SQL),
+        database.disk());
   }
 
   @Override
@@ -54,36 +54,39 @@ public record PostgresStorage(Database database, CommitWatch watch) implements S
     return PostgresSnapshot.open(database);
   }
 
-  private record SessionReader(Connection session, Disk disk) implements Reader {
+  /**
+   * Runs the statements of this package through {@code tx}, and those of the store through {@code
+   * storeTx}.
+   */
+  record SessionReader(Connection session, Tx tx, Tx storeTx, Disk disk) implements Reader {
     @Override
     public StoredSegments segments() {
-      return new SegmentReader(session);
+      return new SegmentReader(storeTx);
     }
 
     @Override
     public StoredQueues queues() throws SQLException {
-      return new PostgresQueues(session);
+      return new PostgresQueues(session, tx, new SegmentReader(storeTx));
     }
 
     @Override
     public PagedRows paged() {
-      return new PostgresPagedRows(new Tx(session, SQL));
+      return new PostgresPagedRows(tx);
     }
 
     @Override
     public StoredKeys keys(SegmentReader.Source partition) {
-      return new KeyReader(session, partition, disk);
+      return new KeyReader(storeTx, partition, disk);
     }
 
     @Override
     public DeferredRows deferred(long partitionId, long groupId) {
-      return new CursorRows(new Tx(session, SQL), partitionId, groupId);
+      return new CursorRows(tx, partitionId, groupId);
     }
 
     @Override
     public List<TimerName> timerNames(UUID tenant, String queue, String afterKey, int rowsMax)
         throws SQLException {
-      var tx = new Tx(session, SQL);
       Tx.Row<TimerName> partition =
           row ->
               new TimerName(
@@ -95,15 +98,14 @@ public record PostgresStorage(Database database, CommitWatch watch) implements S
 
     @Override
     public List<Entry> entries(List<EntryKey> keys, long bytesMax) throws SQLException {
-      return new Tx(session, SQL)
-          .list(
-              "entries/read",
-              Entry::of,
-              bytesMax,
-              keys.stream().map(EntryKey::tenant).toList(),
-              keys.stream().map(key -> key.kind().word()).toList(),
-              keys.stream().map(EntryKey::space).toList(),
-              keys.stream().map(EntryKey::key).toList());
+      return tx.list(
+          "entries/read",
+          Entry::of,
+          bytesMax,
+          keys.stream().map(EntryKey::tenant).toList(),
+          keys.stream().map(key -> key.kind().word()).toList(),
+          keys.stream().map(EntryKey::space).toList(),
+          keys.stream().map(EntryKey::key).toList());
     }
 
     @Override

@@ -1,10 +1,8 @@
 package dev.queencell.broker.store;
 
 import dev.queencell.broker.store.SegmentReader.Source;
-import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
 import java.nio.ByteBuffer;
-import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
@@ -16,7 +14,6 @@ import java.util.List;
  * session.
  */
 public final class KeyReader implements StoredKeys {
-  private static final Statements SQL = Statements.beside(KeyReader.class);
 
   /** One step of indexing reads at most so many rows, and stops after so many bytes. */
   private static final int INDEX_ROWS_MAX = 5_000;
@@ -28,11 +25,12 @@ public final class KeyReader implements StoredKeys {
   private final long id;
   private final short slotMax;
 
-  public KeyReader(Connection connection, Source source, Disk disk) {
+  /** Reads through {@code tx}, which has the statements of this package. */
+  public KeyReader(Tx tx, Source source, Disk disk) {
     this.disk = disk;
     this.id = source.partitionId();
     this.slotMax = source.slotMax();
-    this.tx = new Tx(connection, SQL);
+    this.tx = tx;
   }
 
   @Override

@@ -21,7 +21,12 @@ public final class SegmentReader implements StoredSegments {
   private final Tx tx;
 
   public SegmentReader(Connection connection) {
-    this.tx = new Tx(connection, SQL);
+    this(new Tx(connection, SQL));
+  }
+
+  /** Reads through {@code tx}, which has the statements of this package. */
+  public SegmentReader(Tx tx) {
+    this.tx = tx;
   }
 
   /**

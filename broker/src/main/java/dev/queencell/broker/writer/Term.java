@@ -5,9 +5,8 @@ import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.TenantTotals;
 import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.host.Host;
-import dev.queencell.broker.journal.CommitWatch;
 import dev.queencell.broker.journal.Journal;
-import dev.queencell.broker.journal.PostgresStorage;
+import dev.queencell.broker.journal.ScratchStorage;
 import dev.queencell.broker.journal.Snapshot.StoredTime;
 import dev.queencell.broker.journal.Storage;
 import dev.queencell.broker.share.Permits;
@@ -64,15 +63,12 @@ public final class Term {
   private final Host host;
   private final CountDownLatch ended = new CountDownLatch(1);
 
-  /**
-   * An empty term on temporary tables. No owner has its epoch, so the fence keeps its reads out.
-   */
+  /** An empty term on temporary tables. No owner has its epoch. */
   static Term scratch(EngineCounters counters, EngineConfig config) throws SQLException {
-    var storage = new PostgresStorage(config.database(), CommitWatch.NONE);
-    var journal = storage.scratchJournal();
+    var storage = new ScratchStorage(config.database());
 
     var term =
-        new Term(-1, counters, new HighestIds(0, 0, 0), StoredTime.NONE, config, storage, journal);
+        new Term(-1, counters, new HighestIds(0, 0, 0), StoredTime.NONE, config, storage, storage);
     for (var ring : Ring.values()) {
       term.parts.slots.moveOn(ring, Ring.KEPT);
     }
@@ -101,7 +97,10 @@ public final class Term {
     this.queues = parts.queues;
   }
 
-  /** Whether this is the term of a warm-up, which can load nothing. */
+  /**
+   * Whether this is the term of a warm-up, which unloads idle tenants at once so that loading is
+   * warmed up too.
+   */
   boolean isScratch() {
     return epoch < 0;
   }

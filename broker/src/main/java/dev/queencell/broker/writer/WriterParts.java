@@ -3,6 +3,7 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.host.Host;
 import dev.queencell.broker.journal.Journal;
+import dev.queencell.broker.journal.ScratchStorage;
 import dev.queencell.broker.journal.Snapshot;
 import dev.queencell.broker.journal.Snapshot.StoredTime;
 import dev.queencell.broker.journal.Storage;
@@ -212,7 +213,7 @@ final class WriterParts {
     pager = newPager();
     unloader = newUnloader();
     residency = newResidency(() -> newReader(term, storage, config, new EngineCounters()));
-    boolean atOnce = host.unloadsAtOnce() && !term.isScratch();
+    boolean atOnce = host.unloadsAtOnce() || term.isScratch();
     eviction = new Eviction(clock, commit, tenants, accounting, unloader, residency, atOnce);
   }
 
@@ -232,7 +233,10 @@ final class WriterParts {
   private ColdReader newReader(
       Term term, Storage storage, EngineConfig config, EngineCounters counted) {
     Callable<Storage.Reader> opener = () -> storage.reader(term.epoch);
-    var executor = config.host().newReadExecutor();
+    var executor =
+        storage instanceof ScratchStorage scratch
+            ? scratch.newReadExecutor()
+            : config.host().newReadExecutor();
     return new ColdReader(opener, executor, term::readFailed, term::later, cache, counted, shares);
   }
 
