@@ -12,14 +12,17 @@ import dev.queencell.broker.host.Host;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.BodyBudget;
 import dev.queencell.broker.http.HttpCounters;
+import dev.queencell.broker.http.Meters;
 import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.journal.CommitWatch;
+import dev.queencell.broker.kv.KvRoutes;
 import dev.queencell.broker.message.MessageRoutes;
 import dev.queencell.broker.message.PopRoute;
 import dev.queencell.broker.message.Pops;
 import dev.queencell.broker.message.PushRoute;
+import dev.queencell.broker.message.TransactionRoutes;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.queues.ConfigureRoute;
 import dev.queencell.broker.queues.QueueRoutes;
@@ -34,11 +37,13 @@ import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.broker.writer.SqsCalls;
 import dev.queencell.broker.writer.TermRunner;
 import dev.queencell.broker.writer.Terms;
+import dev.queencell.broker.writer.TransactionCalls;
 import dev.queencell.http.link.AsyncClient;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
 import dev.queencell.platform.Settings;
 import io.javalin.config.RoutesConfig;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -108,12 +113,30 @@ record BrokerWarmUp(BrokerConfig config, Gates gates)
             PayloadCipher.NONE);
     var noTokens = new AccessControl(AuthSettings.read(new Settings(Map.of())));
     var sqs = new SqsFront(engine, actions, noTokens, tenancy, bodies, refusals);
-    var async = sqs.beside(messages);
+    var transactions =
+        new TransactionRoutes(
+            new TransactionCalls(engine.calls()),
+            store,
+            tenancy,
+            bodies,
+            refusals,
+            gates.maintenance());
+    var keyValues =
+        new KvRoutes(
+            store,
+            tenancy,
+            bodies,
+            refusals,
+            gates.maintenance(),
+            new Meters(new SimpleMeterRegistry()));
+    var async = sqs.beside(messages.with(transactions, keyValues));
     var client = new AsyncClient(true);
     Consumer<RoutesConfig> management =
         routes -> {
           sqs.register(routes);
           var api = new ApiRoutes(routes, engine, tenancy, bodies);
+          transactions.register(routes);
+          keyValues.register(api);
           new ConfigureRoute(engine).register(api);
           new QueueRoutes(engine, new QueueCalls(engine.calls()), _ -> 0, engine.calls()::sumsOf)
               .register(api);

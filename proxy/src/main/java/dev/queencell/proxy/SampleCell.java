@@ -57,6 +57,7 @@ final class SampleCell implements AsyncRoutes<AsyncExchange>, SampleTraffic.Cred
   private final byte[] acknowledged = json("[{\"index\":0,\"success\":true}]");
   private final byte[] received =
       json("{\"Messages\":[{\"ReceiptHandle\":\"ID\",\"Body\":\"sample\"}]}");
+  private final byte[] committed = json("{\"success\":true,\"results\":[]}");
   private final byte[] single = delivery(1);
   private final byte[] batch = delivery(SampleTraffic.BATCH);
 
@@ -140,6 +141,9 @@ final class SampleCell implements AsyncRoutes<AsyncExchange>, SampleTraffic.Cred
       send(exchange, 201, queued);
     } else if (exchange.path().equals("/api/v1/ack/batch")) {
       send(exchange, 200, acknowledged);
+    } else if (exchange.path().equals("/api/v1/transaction")
+        || exchange.path().startsWith("/api/v1/kv/")) {
+      send(exchange, 200, committed);
     } else if (exchange.header(SqsHeaders.ACTION) != null) {
       exchange.answerHeader(SqsHeaders.MESSAGES, "1");
       send(exchange, 200, received);

@@ -127,9 +127,30 @@ public final class SampleTraffic {
             round)
         .join();
     var delivery = popped.join();
-    if (!autoAck) {
+    if (autoAck) {
+      return;
+    }
+    if (messages == 1 && tenant == 0 && round % 5 == 1) {
+      handleOnce(queue, delivery, round);
+    } else {
       ask(tenant, "POST /api/v1/ack/batch", acknowledgements(delivery), round).join();
     }
+  }
+
+  /** Acknowledges in a transaction with a result and a marker, and updates a key-value pair. */
+  private void handleOnce(String queue, String delivery, int round) {
+    var transaction =
+        "{\"operations\":[{"
+            + member(delivery, delivery.indexOf("\"transactionId\""))
+            + lease(delivery)
+            + "\"type\":\"ack\",\"consumerGroup\":\"sample\"},{\"type\":\"push\",\"queue\":\"results\","
+            + "\"payload\":1}],\"kv\":[{\"op\":\"putIfAbsent\",\"ns\":\"sample\",\"value\":true,"
+            + "\"ttlSeconds\":600,\"required\":true,\"key\":\""
+            + (queue + "-" + round)
+            + "\"}]}";
+    ask(0, "POST /api/v1/transaction", transaction, round).join();
+    ask(0, "PUT /api/v1/kv/sample/" + queue, "{\"value\":1,\"ttlSeconds\":600}", round).join();
+    ask(0, "GET /api/v1/kv/sample/" + queue, "", round).join();
   }
 
   private void sqsRound(String queue, int round) {
@@ -157,10 +178,13 @@ public final class SampleTraffic {
     return items.toString();
   }
 
+  private static String lease(String delivery) {
+    return member(delivery, delivery.indexOf("\"partitionId\""))
+        + member(delivery, delivery.indexOf("\"leaseId\""));
+  }
+
   private static String acknowledgements(String delivery) {
-    var lease =
-        member(delivery, delivery.indexOf("\"partitionId\""))
-            + member(delivery, delivery.indexOf("\"leaseId\""));
+    var lease = lease(delivery);
     var items = new StringJoiner(",", "{\"consumerGroup\":\"sample\",\"acknowledgments\":[", "]}");
     var id = "\"transactionId\"";
     for (int at = delivery.indexOf(id); at >= 0; at = delivery.indexOf(id, at + 1)) {
