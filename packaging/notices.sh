@@ -3,12 +3,13 @@
 # Sourced by build.sh.
 
 # native_parts: NAME|VERSION|LICENCE|SOURCE|DEBIAN-PACKAGE, whose copyright file has the licence's text. The
-# libraries come inside PostgreSQL's archive, which does not state their versions.
+# libraries come inside PostgreSQL's archive (BoringSSL inside Conscrypt's), which does not state their versions.
 native_parts() {
   cat <<END
 OpenJDK|$(sed -n 's/^JAVA_VERSION="\(.*\)"/\1/p' "$TREE/runtime/release")|GPL-2.0-only WITH Classpath-exception-2.0|https://openjdk.org|
 PostgreSQL|$(sed -n 's:.*<embedded-postgres-binaries.version>\(.*\)\.[0-9]*<.*:\1:p' "$QUEENCELL_ROOT/pom.xml")|PostgreSQL|https://www.postgresql.org|libpq5
 OpenSSL||OpenSSL|https://www.openssl.org|libssl1.1
+BoringSSL||Apache-2.0|https://boringssl.googlesource.com/boringssl|
 ICU||ICU|https://icu.unicode.org|libicu
 libxml2||MIT|https://gitlab.gnome.org/GNOME/libxml2|libxml2
 libxslt||MIT|https://gitlab.gnome.org/GNOME/libxslt|libxslt

@@ -115,6 +115,7 @@ is_restored() {
 @test "status and the proxy's log tell the end of the certificate" {
   run kit status
   has 'certificate valid until 2'
+  has 'TLS by BoringSSL'
   grep -q 'is valid until 2' "$CELL_HOME/log/proxy.log"
 }
 
