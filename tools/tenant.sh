@@ -49,7 +49,8 @@ Usage: tools/tenant.sh [--home DIR] COMMAND … [--json]
                                     printed if the cell can't send mail, or with --copy
   sign-up [off|code|open] [--plan CODE] [--per-day N] [--contact TEXT] [--terms-file FILE]
           [--service-name TEXT] [--new-code]
-                                    show or change self-service sign-up; a code is shown only once
+                                    show or change self-service sign-up; a code is shown only once.
+                                    The terms of service can have up to 30,000 characters
   sign-up-link REQUEST-ID           print a pending sign-up's link, if the cell can't send mail
   mail                              sent and failed mails, and the last error
   incidents CLUSTER [--mail on|off] stalled groups, new dead letters and skipping schedules

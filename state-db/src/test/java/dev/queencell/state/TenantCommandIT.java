@@ -259,6 +259,22 @@ class TenantCommandIT {
   }
 
   @Test
+  void longTermsOfServiceAreOfferedWholeAndLongerOnesAreRejectedWithTheLimit() throws Exception {
+    state.restartWith("QUEEN_PROXY_JWT_SECRET", FrontFixture.SECRET);
+    var terms = "§".repeat(30_000);
+    var file = Files.writeString(folder.resolve("terms.txt"), terms);
+    var accepted = run("sign-up", "open", "--terms-file", file.toString());
+    assertEquals(0, accepted.code(), accepted.err());
+
+    Files.writeString(file, terms + ".");
+    var rejected = run("sign-up", "--terms-file", file.toString());
+    assertEquals(1, rejected.code());
+    assertTrue(rejected.err().contains("30000 characters"), rejected.err());
+    var offer = state.client().edge("/api/edge/front/auth/sign-up");
+    assertEquals(terms, offer.body().get("terms").asString());
+  }
+
+  @Test
   void theSignUpIsSetAndAccountsAreListedAndDeleted() throws Exception {
     state.restartWith("QUEEN_PROXY_JWT_SECRET", FrontFixture.SECRET);
     assertTrue(run("sign-up").out().startsWith("mode     off\n"));

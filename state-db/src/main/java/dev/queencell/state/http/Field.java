@@ -178,8 +178,12 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
 
   /** Any text, such as a password, whose rule lives elsewhere. */
   String anyText() {
-    var complaint = "is longer than %d characters".formatted(SECRET_CHARS_MAX);
-    return checked(text("a text"), text -> text.length() <= SECRET_CHARS_MAX, complaint);
+    return anyText(SECRET_CHARS_MAX);
+  }
+
+  String anyText(int charsMax) {
+    var complaint = "is longer than %d characters".formatted(charsMax);
+    return checked(text("a text"), text -> text.length() <= charsMax, complaint);
   }
 
   /** A required text as it is, at most so many characters. */

@@ -24,6 +24,9 @@ record SignUpRoutes(
     TransactionRunner transactions, Sessions sessions, Links links, LinkRoutes linkRoutes) {
   private static final int PER_DAY_MAX = 10_000;
 
+  /** At two bytes per character, the terms of service still fit a console request of 64 KiB. */
+  private static final int TERMS_CHARS_MAX = 30_000;
+
   void addTo(RoutesConfig routes) {
     routes.get(Caller.FRONT + "/auth/sign-up", json(_ -> offer()));
     routes.post(Caller.FRONT + "/auth/sign-up", json(this::request));
@@ -67,7 +70,7 @@ record SignUpRoutes(
             body.optional("plan").label(),
             body.optional("per_day").number(1, PER_DAY_MAX),
             labelOrEmpty(body.optional("contact")),
-            body.optional("terms").anyText(),
+            body.optional("terms").anyText(TERMS_CHARS_MAX),
             labelOrEmpty(body.optional("service_name")));
     boolean newCode = body.optional("new_code").or(false).flag();
     var code = transactions.write(tx -> SignUp.set(tx, wanted, newCode));

@@ -98,7 +98,7 @@ const show = ([
       </div>
       <${Field} label="Name of the service" name="service_name" maxlength="200" value=${service_name} hint="Shown at sign-up, and below every mail." />
       <${Field} label="Contact" name="contact" maxlength="200" value=${contact} hint="Shown wherever a tenant is told to ask the operator. A mail address is also notified of closed tenants." />
-      <${Field} label="Terms" name="terms" rows="5" maxlength="4096" value=${terms} hint="Plain text, which a stranger must accept." />
+      <${Field} label="Terms" name="terms" rows="5" value=${terms} hint="Plain text, up to 30,000 characters. New users must accept it to sign up." />
     <//>
   </div>`;
 
