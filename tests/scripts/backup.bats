@@ -27,7 +27,7 @@ teardown_file() {
   kit down --purge >/dev/null 2>&1 || true
 }
 
-setup() { OWN_HOME=$FOLDER/new-$BATS_TEST_NUMBER BACKUP=$FOLDER/backup-$BATS_TEST_NUMBER; }
+setup() { OWN_HOME=$FOLDER/new-$BATS_TEST_NUMBER BACKUP=$FOLDER/backups-$BATS_TEST_NUMBER/today; }
 teardown() { own down --purge >/dev/null 2>&1 || true; }
 
 at_proxy() { curl -sS --noproxy '*' --cacert "$FOLDER/cert.pem" "$(setting QUEENCELL_PROXY_URL)$1" "${@:2}"; }
