@@ -14,8 +14,6 @@ import java.nio.channels.SocketChannel;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import org.apache.hc.client5.http.ConnectTimeoutException;
-import org.apache.hc.client5.http.protocol.HttpClientContext;
-import org.apache.hc.client5.http.ssl.TlsSocketStrategy;
 import org.apache.hc.core5.http.ContentLengthStrategy;
 import org.apache.hc.core5.http.Header;
 import org.apache.hc.core5.http.HttpException;
@@ -101,7 +99,10 @@ final class Connection {
 
   /** Connects, with TLS to the named host unless {@code tls} is null. */
   void open(
-      InetSocketAddress address, String host, TlsSocketStrategy tls, QueenTransport.Options options)
+      InetSocketAddress address,
+      String host,
+      QueenTransport.Tls tls,
+      QueenTransport.Options options)
       throws IOException {
     socket = tcp;
     try {
@@ -110,7 +111,7 @@ final class Connection {
       tcp.connect(address, Math.clamp(options.connectTimeoutMs(), 1, Integer.MAX_VALUE));
       if (tls != null) {
         allowSilence(TimeUnit.MILLISECONDS.toNanos(options.responseTimeoutMs()));
-        socket = tls.upgrade(tcp, host, address.getPort(), null, HttpClientContext.create());
+        socket = tls.handshake(tcp, host, address.getPort());
       }
     } catch (IOException e) {
       throw expired || e instanceof SocketTimeoutException
@@ -290,6 +291,15 @@ final class Connection {
   void expire() {
     expired = true;
     close();
+  }
+
+  /**
+   * Closes the connection and frees its TLS state, which may be native memory. Not during a
+   * request.
+   */
+  void dispose() {
+    close();
+    Closer.closeQuietly(socket);
   }
 
   /** Callable from any thread. */

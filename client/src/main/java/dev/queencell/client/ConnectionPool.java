@@ -16,7 +16,6 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
-import org.apache.hc.client5.http.ssl.TlsSocketStrategy;
 import org.apache.hc.core5.http.ConnectionRequestTimeoutException;
 
 /**
@@ -39,8 +38,12 @@ final class ConnectionPool {
 
   private final String host;
   private final int port;
-  private final TlsSocketStrategy tls;
+  private final QueenTransport.Tls tls;
   private final QueenTransport.Options options;
+
+  /** The pool that watches and closes this pool's connections: this pool itself, or its parent. */
+  private final ConnectionPool owner;
+
   private final Semaphore places;
   private final LongAdder waits = new LongAdder();
   private final Set<Connection> open = new HashSet<>();
@@ -58,12 +61,25 @@ final class ConnectionPool {
   }
 
   /** Opens nothing yet; {@code tls} is null for plain HTTP. */
-  ConnectionPool(String host, int port, TlsSocketStrategy tls, QueenTransport.Options options) {
+  ConnectionPool(String host, int port, QueenTransport.Tls tls, QueenTransport.Options options) {
     this.host = host;
     this.port = port;
     this.tls = tls;
     this.options = options;
     places = new Semaphore(options.connectionsMax(), true);
+    owner = this;
+  }
+
+  /**
+   * A pool with its own connections and limits. It shares the watchdog, which is a platform thread.
+   */
+  ConnectionPool(ConnectionPool parent, QueenTransport.Options options) {
+    host = parent.host;
+    port = parent.port;
+    tls = parent.tls;
+    this.options = options;
+    places = new Semaphore(options.connectionsMax(), true);
+    owner = parent;
   }
 
   /** Requests so far that waited, whether they got a connection or not. */
@@ -98,8 +114,8 @@ final class ConnectionPool {
   /** Half-closes a connection, and wakes the watchdog for its shorter deadline. */
   void halfClose(Connection connection) {
     connection.halfClose();
-    synchronized (this) {
-      LockSupport.unpark(watchdog);
+    synchronized (owner) {
+      LockSupport.unpark(owner.watchdog);
     }
   }
 
@@ -126,9 +142,9 @@ final class ConnectionPool {
   private Connection connect() throws IOException {
     var addresses = InetAddress.getAllByName(host);
     for (int i = 0; ; i++) {
-      var connection = watched(new Connection(hasSocksProxy()));
+      var connection = owner.watched(new Connection(hasSocksProxy()));
       try {
-        if (isCrowded()) {
+        if (owner.isCrowded()) {
           connection.bind();
         }
         connection.open(new InetSocketAddress(addresses[i], port), host, tls, options);
@@ -175,9 +191,9 @@ final class ConnectionPool {
   }
 
   private void discard(Connection connection) {
-    connection.close();
-    synchronized (this) {
-      open.remove(connection);
+    connection.dispose();
+    synchronized (owner) {
+      owner.open.remove(connection);
     }
   }
 

@@ -17,6 +17,7 @@ import java.util.Locale;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.apache.hc.client5.http.ConnectTimeoutException;
+import org.apache.hc.client5.http.protocol.HttpClientContext;
 import org.apache.hc.client5.http.ssl.DefaultClientTlsStrategy;
 import org.apache.hc.client5.http.ssl.DefaultHostnameVerifier;
 import org.apache.hc.client5.http.ssl.HostnameVerificationPolicy;
@@ -78,11 +79,31 @@ final class HttpExchange implements AutoCloseable {
   }
 
   HttpExchange(URI baseUrl, QueenTransport.Options options, List<Certificate> trusted) {
+    this(baseUrl, options, isHttps(baseUrl) ? tlsOf(trusting(trusted)) : null);
+  }
+
+  HttpExchange(URI baseUrl, QueenTransport.Options options, QueenTransport.Tls tls) {
     var host = baseUrl.getHost();
     ownHost = new Headers().with("Host", host + ":" + portOf(baseUrl));
     prefix = baseUrl.getRawPath().replaceFirst("/+$", "");
-    var tls = "https".equals(baseUrl.getScheme()) ? trusting(trusted) : null;
-    pool = new ConnectionPool(host, portOf(baseUrl), tls, options);
+    pool = new ConnectionPool(host, portOf(baseUrl), isHttps(baseUrl) ? tls : null, options);
+  }
+
+  /**
+   * Connects to the server of {@code parent} with a pool of its own, which closes with the parent.
+   */
+  HttpExchange(HttpExchange parent, QueenTransport.Options options) {
+    ownHost = parent.ownHost;
+    prefix = parent.prefix;
+    pool = new ConnectionPool(parent.pool, options);
+  }
+
+  private static boolean isHttps(URI url) {
+    return "https".equals(url.getScheme());
+  }
+
+  private static QueenTransport.Tls tlsOf(DefaultClientTlsStrategy strategy) {
+    return (tcp, host, port) -> strategy.upgrade(tcp, host, port, null, HttpClientContext.create());
   }
 
   private static DefaultClientTlsStrategy trusting(List<Certificate> trusted) {
@@ -117,7 +138,7 @@ final class HttpExchange implements AutoCloseable {
     if (url.getPort() >= 0) {
       return url.getPort();
     }
-    return "https".equals(url.getScheme()) ? 443 : 80;
+    return isHttps(url) ? 443 : 80;
   }
 
   /**

@@ -1,9 +1,12 @@
 package dev.queencell.client;
 
+import java.io.IOException;
+import java.net.Socket;
 import java.net.URI;
 import java.security.cert.Certificate;
 import java.util.List;
 import java.util.Objects;
+import javax.net.ssl.SSLSocket;
 
 /**
  * A pool of connections to one broker or proxy, shared by any number of tenants. Make one per
@@ -57,6 +60,15 @@ public final class QueenTransport implements AutoCloseable {
     }
   }
 
+  /** Sets up TLS on the connections of a transport. Called from many threads. */
+  @FunctionalInterface
+  public interface Tls {
+    /**
+     * Performs the handshake on a connected socket, and verifies the server's certificate and name.
+     */
+    SSLSocket handshake(Socket tcp, String host, int port) throws IOException;
+  }
+
   private final HttpExchange exchange;
   private final Options options;
 
@@ -77,16 +89,28 @@ public final class QueenTransport implements AutoCloseable {
    *     host name; empty for the JDK's authorities
    */
   public QueenTransport(URI baseUrl, Options options, List<Certificate> trusted) {
-    if (baseUrl.getHost() == null || !isHttp(baseUrl.getScheme())) {
-      throw new IllegalArgumentException(
-          "'%s' is not a base URL; it takes http://HOST:PORT".formatted(baseUrl));
-    }
     this.options = Objects.requireNonNull(options, "options");
-    exchange = new HttpExchange(baseUrl, options, List.copyOf(trusted));
+    exchange = new HttpExchange(checked(baseUrl), options, List.copyOf(trusted));
+  }
+
+  /**
+   * The same with the caller's own TLS, such as another provider. An {@code http} URL ignores it.
+   */
+  public QueenTransport(URI baseUrl, Options options, Tls tls) {
+    this.options = Objects.requireNonNull(options, "options");
+    exchange = new HttpExchange(checked(baseUrl), options, Objects.requireNonNull(tls, "tls"));
   }
 
   public QueenTransport(URI baseUrl) {
     this(baseUrl, Options.DEFAULTS);
+  }
+
+  private static URI checked(URI baseUrl) {
+    if (baseUrl.getHost() == null || !isHttp(baseUrl.getScheme())) {
+      throw new IllegalArgumentException(
+          "'%s' is not a base URL; it takes http://HOST:PORT".formatted(baseUrl));
+    }
+    return baseUrl;
   }
 
   private static boolean isHttp(String scheme) {
@@ -96,6 +120,19 @@ public final class QueenTransport implements AutoCloseable {
   /** A view that speaks for one caller and never retries. */
   public QueenClient client(Caller caller) {
     return new QueenClient(exchange, options.responseTimeoutMs(), caller, RetryOn429.NEVER);
+  }
+
+  /**
+   * A client whose connections no other client uses. They are closed with the transport, and count
+   * neither against its limits nor in {@link #connectionWaits}.
+   *
+   * @param idleConnectionsMax 0 opens a new connection for each request
+   */
+  public QueenClient isolatedClient(Caller caller, int connectionsMax, int idleConnectionsMax) {
+    var limits =
+        options.withConnectionsMax(connectionsMax).withIdleConnectionsMax(idleConnectionsMax);
+    return new QueenClient(
+        new HttpExchange(exchange, limits), options.responseTimeoutMs(), caller, RetryOn429.NEVER);
   }
 
   /** The tenant-state service's admin API at this address. */
