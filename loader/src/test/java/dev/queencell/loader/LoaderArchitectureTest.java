@@ -73,6 +73,9 @@ class LoaderArchitectureTest {
     noClasses()
         .that()
         .resideOutsideOfPackage("..neighbours..")
+        // It uses the HTTP library only to verify host names.
+        .and()
+        .doNotHaveSimpleName("ClientTls")
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage("java.net.http..", "org.apache.hc..", "java.sql..")

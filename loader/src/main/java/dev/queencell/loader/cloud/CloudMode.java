@@ -5,8 +5,11 @@ import dev.queencell.client.QueenTransport;
 import dev.queencell.loader.account.DeliveryTracker;
 import dev.queencell.loader.fault.Fault;
 import dev.queencell.loader.options.BadOptionException;
+import dev.queencell.loader.options.Option;
 import dev.queencell.loader.options.OptionSet;
 import dev.queencell.loader.options.Options;
+import dev.queencell.loader.pace.Aim;
+import dev.queencell.loader.pace.Crowd;
 import dev.queencell.loader.pace.RoundOfProducers;
 import dev.queencell.loader.pace.TwoRates;
 import dev.queencell.loader.provision.BenchTenant;
@@ -22,6 +25,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 
@@ -34,14 +38,41 @@ public final class CloudMode {
   /** How many tenants of a staggered run configure their queues at once. */
   private static final int STAGGERED_SETUPS = 64;
 
+  /**
+   * A tenant of a crowd has a connection for so many pushes per second, and at least one per
+   * producer.
+   */
+  private static final double PUSHES_PER_SEC_PER_CONNECTION = 5;
+
+  /** Bounds the delivery tracker's memory in a run with new partitions, over all tenants. */
+  private static final long TRACKED_PARTITIONS_MAX = 5_000_000;
+
+  private static final List<Option<?>> QUEUE_OPTIONS =
+      List.of(
+          RunOptions.LEASE_TIME,
+          RunOptions.DEDUP_WINDOW,
+          RunOptions.COMPLETED_RETENTION,
+          RunOptions.PENDING_RETENTION,
+          CloudOptions.MIN_POP_WAIT);
+
   private final RunFrame frame;
   private final Options options;
   private final Target target;
+  private final boolean isCrowd;
+  private final Crowd crowd;
 
   private CloudMode(RunFrame frame) {
     this.frame = frame;
     options = frame.options;
     target = new Target(frame);
+    isCrowd = options.get(RunOptions.CROWD);
+    crowd =
+        new Crowd(
+            TimeUnit.SECONDS.toNanos(options.get(RunOptions.RAMP_SEC)),
+            options.get(CloudOptions.RECONNECT_FRACTION),
+            options.get(CloudOptions.PAUSE_FRACTION),
+            TimeUnit.SECONDS.toNanos(options.get(CloudOptions.PAUSE_SEC)),
+            options.get(CloudOptions.NEW_PARTITION_FRACTION));
   }
 
   /** Runs the mode; returns the exit code. */
@@ -52,56 +83,108 @@ public final class CloudMode {
   private int run() throws IOException, InterruptedException {
     var tenants = target.tenants();
     check(tenants.size());
+    checkCrowd();
+    int partitions = trackedPartitions(tenants.size());
     int consumersEach = options.get(CloudOptions.CONSUMERS);
     int connections = options.get(RunOptions.MAX_INFLIGHT) + tenants.size() * consumersEach;
     var transport = target.open(tenants, connections);
-    var all =
-        IntStream.range(0, tenants.size()).mapToObj(i -> member(i, tenants.get(i), transport));
-    int atOnce = options.get(CloudOptions.STAGGER) ? STAGGERED_SETUPS : tenants.size();
-    var members = all.gather(Gatherers.mapConcurrent(atOnce, this::configure)).toList();
+    var members =
+        IntStream.range(0, tenants.size())
+            .mapToObj(i -> member(i, tenants.get(i), transport))
+            .toList();
+    configureQueues(members);
+    if (isCrowd) {
+      members = members.stream().map(member -> isolated(member, tenants, transport)).toList();
+    }
     boolean verify = options.get(RunOptions.VERIFY);
-    var tracker = new DeliveryTracker(members.size(), options.get(CloudOptions.PARTITIONS), verify);
+    var tracker = new DeliveryTracker(members.size(), partitions, verify);
     var bench = new Bench(options, members, tracker);
     var consumers = new ArrayList<Consumer>();
     for (int i = 0; i < consumersEach; i++) {
       members.forEach(member -> consumers.add(new Consumer(bench, member, bench.pop(member))));
     }
-    if (options.get(CloudOptions.STAGGER)) {
-      stagger(consumers);
+    if (isStaggered()) {
+      stagger(consumers, members.size());
     }
-    frame.load(load(bench), consumers);
+    frame.load(load(bench, partitions), consumers);
     return frame.conclude(verify);
   }
 
-  private void stagger(List<Consumer> consumers) {
+  private boolean isStaggered() {
+    return options.get(CloudOptions.STAGGER) || isCrowd;
+  }
+
+  private void stagger(List<Consumer> consumers, int tenants) {
     long spanMs = options.get(RunOptions.RAMP_SEC) * 1000L / 2;
     int waitMs = options.get(RunOptions.POP_TIMEOUT);
     for (int i = 0; i < consumers.size(); i++) {
       int firstWaitMs = 1 + ThreadLocalRandom.current().nextInt(waitMs);
-      consumers.get(i).stagger(spanMs * i / consumers.size(), firstWaitMs);
+      long delayMs =
+          isCrowd
+              ? Math.max(1, crowd.arrivalOf(i % tenants) / 1_000_000)
+              : spanMs * i / consumers.size();
+      consumers.get(i).stagger(delayMs, firstWaitMs);
     }
   }
 
-  private PacedLoad load(Bench bench) {
+  private PacedLoad load(Bench bench, int trackedPartitions) {
+    int tenants = bench.members.size();
+    var usual =
+        aim(tenants, options.get(CloudOptions.PRODUCERS), options.get(CloudOptions.PARTITIONS));
+    var aim = isCrowd ? crowd.aim(usual, aim(tenants, 1, trackedPartitions)) : usual;
+    return PacedLoad.of(bench, busyRate() + othersRate(tenants), aim);
+  }
+
+  private Aim aim(int tenants, int producers, int partitions) {
     int busy = options.get(CloudOptions.BUSY_TENANTS);
-    int others = active(bench.members.size()) - busy;
+    if (busy == 0 || others(tenants) == 0) {
+      return new RoundOfProducers(active(tenants), producers, partitions);
+    }
+    return new TwoRates(
+        new RoundOfProducers(busy, producers, partitions),
+        new RoundOfProducers(others(tenants), producers, partitions),
+        busyRate() / (busyRate() + othersRate(tenants)));
+  }
+
+  /** Messages per second of all busy tenants together. */
+  private double busyRate() {
+    return options.get(CloudOptions.BUSY_RATE) * options.get(CloudOptions.BUSY_TENANTS);
+  }
+
+  /** Messages per second of all other tenants together. */
+  private double othersRate(int tenants) {
     double perTenant = options.get(CloudOptions.PER_TENANT_RATE);
     double total = options.get(CloudOptions.RATE);
-    double othersRate = perTenant > 0 ? perTenant * others : total;
-    double busyRate = options.get(CloudOptions.BUSY_RATE) * busy;
-    if (busy == 0) {
-      return PacedLoad.of(bench, othersRate, round(others));
-    }
-    if (others == 0) {
-      return PacedLoad.of(bench, busyRate, round(busy));
-    }
-    double rate = busyRate + othersRate;
-    return PacedLoad.of(bench, rate, new TwoRates(round(busy), round(others), busyRate / rate));
+    return perTenant > 0 || others(tenants) == 0 ? perTenant * others(tenants) : total;
   }
 
-  private RoundOfProducers round(int tenants) {
-    return new RoundOfProducers(
-        tenants, options.get(CloudOptions.PRODUCERS), options.get(CloudOptions.PARTITIONS));
+  /** How many tenants produce without being busy ones. */
+  private int others(int tenants) {
+    return active(tenants) - options.get(CloudOptions.BUSY_TENANTS);
+  }
+
+  private double pushesPerSec(int tenant, int tenants) {
+    double messages =
+        tenant < options.get(CloudOptions.BUSY_TENANTS)
+            ? options.get(CloudOptions.BUSY_RATE)
+            : othersRate(tenants) / Math.max(1, others(tenants));
+    return messages / options.get(RunOptions.PUSH_BATCH);
+  }
+
+  /** The most partitions that any tenant uses during the run. */
+  private int trackedPartitions(int tenants) {
+    int usual = options.get(CloudOptions.PARTITIONS);
+    if (crowd.newPartitionFraction() == 0) {
+      return usual;
+    }
+    double fastest = Math.max(pushesPerSec(0, tenants), pushesPerSec(tenants - 1, tenants));
+    double pushes = Math.ceil(fastest * RunOptions.seconds(options)) + 1;
+    if (pushes * tenants > TRACKED_PARTITIONS_MAX) {
+      throw new BadOptionException(
+          "-new-partition-fraction takes at most %d for tenants × pushes of the fastest tenant; lower -duration or the rate"
+              .formatted(TRACKED_PARTITIONS_MAX));
+    }
+    return Math.max(usual, (int) pushes);
   }
 
   /** How many of the tenants produce: their number, or else the fraction, rounded up. */
@@ -141,11 +224,73 @@ public final class CloudMode {
     }
   }
 
+  private void checkCrowd() {
+    for (var fraction :
+        List.of(
+            CloudOptions.RECONNECT_FRACTION,
+            CloudOptions.PAUSE_FRACTION,
+            CloudOptions.NEW_PARTITION_FRACTION)) {
+      if (options.get(fraction) > 0 && !isCrowd) {
+        throw new BadOptionException(fraction + " requires -crowd");
+      }
+    }
+    if (crowd.newPartitionFraction() > 0 && options.get(RunOptions.SEND)) {
+      throw new BadOptionException("-new-partition-fraction can't be combined with -send");
+    }
+  }
+
   private Member member(int index, BenchTenant tenant, QueenTransport transport) {
     var suffix = options.get(CloudOptions.SHARED_QUEUE) ? "" : "-" + tenant.index();
     var queue = options.get(RunOptions.QUEUE) + suffix;
     var client = transport.client(target.caller(tenant));
     return new Member(index, tenant.tenant(), client, queue, options.get(RunOptions.GROUP));
+  }
+
+  /** The member as a program of its own, with separate connections for pushes and for consumers. */
+  private Member isolated(Member shared, List<BenchTenant> tenants, QueenTransport transport) {
+    int index = shared.index();
+    var caller = target.caller(tenants.get(index));
+    int forPops = Math.max(1, options.get(CloudOptions.CONSUMERS));
+    int byRate =
+        (int) Math.ceil(pushesPerSec(index, tenants.size()) / PUSHES_PER_SEC_PER_CONNECTION);
+    int forPushes = Math.max(options.get(CloudOptions.PRODUCERS), byRate);
+    // With the time in their names, the partitions are new also after an earlier run.
+    var prefix =
+        crowd.usesNewPartitions(index)
+            ? "p" + System.currentTimeMillis() + "-"
+            : shared.partitionPrefix();
+    return new Member(
+        index,
+        shared.name(),
+        transport.isolatedClient(caller, forPops, forPops),
+        shared.queue(),
+        shared.group(),
+        prefix,
+        transport.isolatedClient(caller, forPushes, crowd.reconnects(index) ? 0 : forPushes));
+  }
+
+  private void configureQueues(List<Member> members) {
+    int atOnce = isStaggered() ? STAGGERED_SETUPS : members.size();
+    var configured =
+        members.stream()
+            .filter(member -> !isCrowd || needsQueueBeforehand(member, members.size()))
+            .gather(Gatherers.mapConcurrent(atOnce, this::configure))
+            .toList();
+    if (configured.isEmpty()) {
+      // A wrong URL or certificate fails the set-up here, and the loader's TLS code gets loaded.
+      members.getFirst().client().queues();
+    }
+  }
+
+  /**
+   * A crowd creates its queues by its first pushes. That does not work for a tenant that never
+   * pushes, for queue options, or for the default tenant, whose queues need the loader's namespace.
+   */
+  private boolean needsQueueBeforehand(Member member, int tenants) {
+    return !options.get(CloudOptions.SKIP_CONFIGURE)
+        && (member.index() >= active(tenants)
+            || QUEUE_OPTIONS.stream().anyMatch(options::isGiven)
+            || !options.get(CloudOptions.BROKER_TENANT_HEADER));
   }
 
   /** Gives a tenant's queue the run's options, which also proves that the tenant is served. */

@@ -63,6 +63,32 @@ final class CloudOptions {
           "stagger",
           false,
           "tenants connect one after the other in the first half of the ramp, and their long polls end at different times");
+  static final Option<Double> RECONNECT_FRACTION =
+      Option.decimal(
+          "reconnect-fraction",
+          0,
+          0,
+          1,
+          "",
+          "share of a -crowd that opens a new connection for each push");
+  static final Option<Double> PAUSE_FRACTION =
+      Option.decimal(
+          "pause-fraction",
+          0,
+          0,
+          1,
+          "",
+          "share of a -crowd that alternately sends and pauses, for -pause-sec each");
+  static final Option<Integer> PAUSE_SEC =
+      Option.integer("pause-sec", 10, 1, RunOptions.DAY_SECONDS, "s", "length of a tenant's pause");
+  static final Option<Double> NEW_PARTITION_FRACTION =
+      Option.decimal(
+          "new-partition-fraction",
+          0,
+          0,
+          1,
+          "",
+          "share of a -crowd that sends each push to a new partition");
   static final Option<Integer> MIN_POP_WAIT =
       Option.integer("min-pop-wait", 0, 0, 60_000, "ms", "queue option");
   static final Option<Boolean> SKIP_CONFIGURE =
@@ -86,7 +112,8 @@ final class CloudOptions {
           .with(MIN_POP_WAIT, SKIP_CONFIGURE, RunOptions.VERIFY, RunOptions.FAIL_ON_VERIFY)
           .with(RunOptions.FAULT, RunOptions.FAULT_TENANT, RunOptions.OUT, RunOptions.RUN_ID)
           .with(RunOptions.NOTE, RunOptions.SEND, ACTIVE_TENANTS, BUSY_TENANTS, BUSY_RATE, STAGGER)
-          .with(RunOptions.ACK_AND_POP);
+          .with(RunOptions.ACK_AND_POP, RunOptions.CROWD, RECONNECT_FRACTION, PAUSE_FRACTION)
+          .with(PAUSE_SEC, NEW_PARTITION_FRACTION);
 
   private CloudOptions() {}
 }

@@ -1,20 +1,17 @@
 package dev.queencell.loader.cloud;
 
-import dev.queencell.cell.home.CertificateFile;
 import dev.queencell.client.Caller;
 import dev.queencell.client.QueenTransport;
 import dev.queencell.loader.options.Options;
 import dev.queencell.loader.provision.BenchTenant;
 import dev.queencell.loader.provision.TenantPlans;
 import dev.queencell.loader.provision.TenantsFile;
+import dev.queencell.loader.run.ClientTls;
 import dev.queencell.loader.run.RunFrame;
 import dev.queencell.loader.run.RunOptions;
 import dev.queencell.loader.run.SetupException;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.file.Path;
-import java.security.cert.Certificate;
-import java.security.cert.CertificateException;
 import java.util.List;
 
 /** Where a load of tenants goes, a proxy or a broker, and who its tenants are there. */
@@ -53,7 +50,7 @@ final class Target {
       throws IOException, InterruptedException {
     frame.recordPlans(TenantPlans.count(frame.home, tenants));
     var brokerUrl = toProxy ? frame.home.get("QUEENCELL_BROKER_URL", null) : url.toString();
-    return frame.open(url.toString(), brokerUrl, proxyUrl(), connections, trusted());
+    return frame.open(url.toString(), brokerUrl, proxyUrl(), connections, tls());
   }
 
   Caller caller(BenchTenant tenant) {
@@ -66,24 +63,12 @@ final class Target {
         : Caller.ANONYMOUS;
   }
 
-  private List<Certificate> trusted() throws IOException {
+  private ClientTls tls() throws IOException {
     var file = options.get(CloudOptions.TLS_CERT);
     if (file == null && toProxy && !options.isGiven(CloudOptions.URL)) {
       file = frame.home.get("QUEENCELL_TLS_CERT", null);
     }
-    if (file == null) {
-      return List.of();
-    }
-    try {
-      var certificates = CertificateFile.read(Path.of(file));
-      if (certificates.isEmpty()) {
-        throw new CertificateException("it is empty");
-      }
-      return List.copyOf(certificates);
-    } catch (CertificateException e) {
-      throw new SetupException(
-          "%s is no file of certificates in PEM: %s".formatted(file, e.getMessage()));
-    }
+    return new ClientTls(file, !options.get(RunOptions.CROWD, false));
   }
 
   /**

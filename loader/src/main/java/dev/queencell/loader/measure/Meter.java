@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAccumulator;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
@@ -23,8 +24,18 @@ public final class Meter {
   public final TenantLatencies steadyByTenant = new TenantLatencies();
   private final Map<String, LongAdder> errors = new ConcurrentHashMap<>();
 
+  private final LongAccumulator rampMaxNanos = new LongAccumulator(Math::max, -1);
+
+  /** Whether the run's latencies cover the ramp too. Its rates never do. */
+  public final boolean latencyIncludesRamp;
+
   public Meter(Window window) {
+    this(window, false);
+  }
+
+  public Meter(Window window, boolean latencyIncludesRamp) {
     this.window = window;
+    this.latencyIncludesRamp = latencyIncludesRamp;
   }
 
   public void count(Counter counter, long count, long atNanos) {
@@ -35,7 +46,21 @@ public final class Meter {
   }
 
   public void time(Series series, long nanos, long atNanos) {
-    latencies.record(series, nanos, window.contains(atNanos));
+    latencies.record(series, nanos, countsLatencyAt(atNanos));
+    if (window.isInRamp(atNanos) && (series == Series.END_TO_END || series == Series.PUSH)) {
+      rampMaxNanos.accumulate(nanos);
+    }
+  }
+
+  /** Whether an event that was due at this instant counts in the run's latencies. */
+  public boolean countsLatencyAt(long atNanos) {
+    return window.contains(atNanos) || (latencyIncludesRamp && window.isInRamp(atNanos));
+  }
+
+  /** The worst latency of a push or a delivery that was due during the ramp; null without any. */
+  public Double rampMaxLatencyMs() {
+    long nanos = rampMaxNanos.get();
+    return nanos < 0 ? null : Double.valueOf(Math.rint(nanos / 1e3) / 1e3);
   }
 
   /** Counts an error, as {@code push.429.rate_limited}. */

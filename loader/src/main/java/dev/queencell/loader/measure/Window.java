@@ -21,6 +21,10 @@ public final class Window {
     return nanoTime - startNanos >= 0 && nanoTime - endNanos < 0;
   }
 
+  boolean isInRamp(long nanoTime) {
+    return nanoTime - runStartNanos >= 0 && nanoTime - startNanos < 0;
+  }
+
   /** Ends the window now where it would end later. */
   public void cut(long nanoTime) {
     if (nanoTime - endNanos < 0) {

@@ -10,8 +10,9 @@ import tools.jackson.databind.JsonNode;
  * @param achievedShare the smaller of pushed and delivered messages, by the offered ones
  * @param shedShare the part of the offered messages that the loader gave up without sending
  * @param p99Ms from a message's scheduled instant to its delivery; NaN when nothing was delivered
+ * @param rampMaxMs the worst latency during the ramp; NaN without a ramp
  */
-public record HeldRate(double achievedShare, double shedShare, double p99Ms) {
+public record HeldRate(double achievedShare, double shedShare, double p99Ms, double rampMaxMs) {
   private static final double ACHIEVED_SHARE_MIN = 0.97;
 
   private static final double P99_MS_MAX = 1_000;
@@ -27,7 +28,8 @@ public record HeldRate(double achievedShare, double shedShare, double p99Ms) {
     return new HeldRate(
         achieved / offered,
         shed / (offered * number(record, "/steadySeconds")),
-        number(record, "/latencyMs/p99"));
+        number(record, "/latencyMs/p99"),
+        number(record, "/rampMaxLatencyMs"));
   }
 
   /** True when the figures show that the rate was not held; false also when they are unknown. */
@@ -40,12 +42,21 @@ public record HeldRate(double achievedShare, double shedShare, double p99Ms) {
     if (!Double.isFinite(achievedShare)) {
       return "rate unknown";
     }
-    return "%s (achieved %s%% of offered, shed %s%%, p99 %s ms)"
+    return "%s (achieved %s%% of offered, shed %s%%, p99 %s ms)%s"
         .formatted(
             isMissed() ? "RATE NOT HELD" : "rate held",
             rounded(100 * achievedShare),
             rounded(100 * shedShare),
-            rounded(p99Ms));
+            rounded(p99Ms),
+            rampText());
+  }
+
+  private String rampText() {
+    if (Double.isNaN(rampMaxMs)) {
+      return "";
+    }
+    return ", %s (worst latency %s ms)"
+        .formatted(rampMaxMs > P99_MS_MAX ? "SLOW RAMP" : "ramp ok", rounded(rampMaxMs));
   }
 
   private static double number(JsonNode record, String pointer) {

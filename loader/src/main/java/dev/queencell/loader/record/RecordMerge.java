@@ -95,7 +95,11 @@ public final class RecordMerge {
     SUMS.forEach(key -> sum(merged, key, record));
     join(merged, "steadyStartEpochMs", record, Math::max);
     join(merged, "steadyEndEpochMs", record, Math::min);
-    for (var key : List.of("loaderSaturated", "partial")) {
+    var rampMax = record.path("rampMaxLatencyMs");
+    if (rampMax.doubleValue(-1) > merged.path("rampMaxLatencyMs").doubleValue(-1)) {
+      merged.set("rampMaxLatencyMs", rampMax);
+    }
+    for (var key : List.of("loaderSaturated", "partial", "latencyIncludesRamp")) {
       merged.put(key, merged.path(key).asBoolean(false) || record.path(key).asBoolean(false));
     }
     for (var key : List.of("totals", "steadyTotals", "errors")) {

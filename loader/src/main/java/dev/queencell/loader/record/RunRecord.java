@@ -60,6 +60,8 @@ public record RunRecord(ObjectNode json) {
     json.set("steadyTotals", meter.steady.json());
     set("errors", meter.errors());
     Histograms.setPercentiles(json, meter.latencies::steady);
+    json.put("latencyIncludesRamp", meter.latencyIncludesRamp);
+    json.put("rampMaxLatencyMs", meter.rampMaxLatencyMs());
     json.set("tenantP99Ms", meter.steadyByTenant.p99OverTenants());
     var histograms = json.putObject("histograms");
     for (var series : Series.values()) {

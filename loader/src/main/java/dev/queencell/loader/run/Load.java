@@ -24,7 +24,7 @@ public abstract class Load {
     this.bench = bench;
     this.retries = retries;
     var retry = new RetryOn429(bench.options.get(RunOptions.RETRY429_ATTEMPTS, 1));
-    clients = bench.members.stream().map(member -> member.client().retrying(retry)).toList();
+    clients = bench.members.stream().map(member -> member.pushClient().retrying(retry)).toList();
   }
 
   /** Begins; returns at once. */

@@ -8,6 +8,7 @@ import dev.queencell.client.QueenClient;
  * @param index its number in the account and in every stamp
  * @param group that consumes its queue; empty for queue mode
  * @param partitionPrefix what the names of its queue's partitions begin with, before their number
+ * @param pushClient sends the pushes, and {@code client} all other requests
  */
 public record Member(
     int index,
@@ -15,7 +16,17 @@ public record Member(
     QueenClient client,
     String queue,
     String group,
-    String partitionPrefix) {
+    String partitionPrefix,
+    QueenClient pushClient) {
+  public Member(
+      int index,
+      String name,
+      QueenClient client,
+      String queue,
+      String group,
+      String partitionPrefix) {
+    this(index, name, client, queue, group, partitionPrefix, client);
+  }
 
   public Member(int index, String name, QueenClient client, String queue, String group) {
     this(index, name, client, queue, group, "p");

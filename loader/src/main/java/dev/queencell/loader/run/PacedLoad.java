@@ -29,7 +29,9 @@ public class PacedLoad extends Load {
     this.aim = aim;
     threads = new PushThreads(bench.batch);
     inFlightMax = inFlightMax(bench);
-    int ramp = bench.options.get(RunOptions.RAMP_SEC);
+    // A crowd ramps up by the arrival of its tenants.
+    int ramp =
+        bench.options.get(RunOptions.CROWD, false) ? 0 : bench.options.get(RunOptions.RAMP_SEC);
     schedule =
         new Schedule(messagesPerSecond / bench.batch, ramp, RunOptions.seconds(bench.options));
   }
@@ -49,6 +51,10 @@ public class PacedLoad extends Load {
   }
 
   final void offer(long event, long dueNanos) {
+    long sinceStartNanos = dueNanos - bench.meter.window.runStartNanos;
+    if (!aim.occurs(event, sinceStartNanos)) {
+      return;
+    }
     int tenant = aim.tenant(event);
     offered(tenant, dueNanos);
     if (inFlight.incrementAndGet() > inFlightMax) {
@@ -57,7 +63,7 @@ public class PacedLoad extends Load {
       bench.tracker.tenant(tenant).counts.add(Column.SHED, bench.batch);
       return;
     }
-    begin(tenant, aim.partition(event, dueNanos - bench.meter.window.runStartNanos), dueNanos);
+    begin(tenant, aim.partition(event, sinceStartNanos), dueNanos);
   }
 
   /** Hands a push to another thread, which takes it out of {@link #inFlight} afterwards. */

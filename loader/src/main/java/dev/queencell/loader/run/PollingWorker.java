@@ -77,7 +77,8 @@ public abstract class PollingWorker {
 
   /**
    * Delays the worker's start and shortens its first long poll, so that many workers neither
-   * connect nor time out together. Call it before {@link #start}.
+   * connect nor time out together. The delay counts from the start of the load. Call it before
+   * {@link #start}.
    */
   public final void stagger(long startDelayMs, int firstWaitMs) {
     this.startDelayMs = startDelayMs;
@@ -105,7 +106,9 @@ public abstract class PollingWorker {
   }
 
   private void run() {
-    pause(startDelayMs);
+    if (startDelayMs > 0) {
+      pause(startDelayMs + (bench.meter.window.runStartNanos - bench.now()) / 1_000_000);
+    }
     while (!stopped) {
       try {
         consume();
@@ -225,7 +228,7 @@ public abstract class PollingWorker {
     var meter = bench.meter;
     long due = meter.window.runStartNanos + stamp.scheduledMicros * 1000;
     meter.time(Series.END_TO_END, receivedNanos - due, due);
-    if (bench.members.size() > 1 && meter.window.contains(due)) {
+    if (bench.members.size() > 1 && meter.countsLatencyAt(due)) {
       meter.steadyByTenant.record(member.index(), receivedNanos - due);
     }
   }

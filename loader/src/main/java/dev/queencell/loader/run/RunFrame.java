@@ -28,7 +28,6 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.cert.Certificate;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
@@ -63,6 +62,7 @@ public final class RunFrame {
   QueenTransport transport;
   private QueenTransport consumersTransport;
   private final RunRecord record = new RunRecord(Json.object());
+  private ClientTls tls;
   private Bench bench;
   private Health health;
 
@@ -114,7 +114,7 @@ public final class RunFrame {
   /** Opens connections to the one broker of a mode without tenants; see {@link #open}. */
   public QueenClient openBroker(int connections) throws IOException, InterruptedException {
     var url = brokerUrl();
-    return open(url, url, null, connections, List.of()).client(Caller.ANONYMOUS);
+    return open(url, url, null, connections, new ClientTls(null, true)).client(Caller.ANONYMOUS);
   }
 
   /**
@@ -125,10 +125,9 @@ public final class RunFrame {
    * @param brokerUrl where the broker answers about itself; null when that isn't known
    * @param proxyUrl the same of the proxy; null when it isn't in the path
    * @param connections most that pushes, pops and acks use at once
-   * @param trusted certificates for TLS; empty for the JDK's authorities
    */
   public QueenTransport open(
-      String url, String brokerUrl, String proxyUrl, int connections, List<Certificate> trusted)
+      String url, String brokerUrl, String proxyUrl, int connections, ClientTls tls)
       throws IOException, InterruptedException {
     Files.createDirectories(out);
     var line =
@@ -144,7 +143,9 @@ public final class RunFrame {
     if (RunOptions.rehearsed(options)) {
       Rehearsal.run(options, Rehearsal.SECONDS_MAX);
     }
-    transport = newTransport(url, connections, trusted);
+    this.tls = tls;
+    record.json().put("tls", url.startsWith("https:") ? tls.provider().getName() : null);
+    transport = newTransport(url, connections);
     return transport;
   }
 
@@ -153,7 +154,7 @@ public final class RunFrame {
    * pushes would take the consumers' connections, as they can't from another program.
    */
   public QueenClient openBrokerForConsumers(int connections) {
-    consumersTransport = newTransport(brokerUrl(), connections, List.of());
+    consumersTransport = newTransport(brokerUrl(), connections);
     return consumersTransport.client(Caller.ANONYMOUS);
   }
 
@@ -162,7 +163,7 @@ public final class RunFrame {
     return options.get(RunOptions.BROKER_URL, usual);
   }
 
-  private QueenTransport newTransport(String url, int connections, List<Certificate> trusted) {
+  private QueenTransport newTransport(String url, int connections) {
     int idle = options.get(RunOptions.IDLE_CONNS, 0);
     var pool =
         QueenTransport.Options.DEFAULTS
@@ -170,7 +171,7 @@ public final class RunFrame {
             .withIdleConnectionsMax(idle == 0 ? Integer.MAX_VALUE : idle)
             .withResponseTimeoutMs(options.get(RunOptions.TIMEOUT));
     try {
-      return new QueenTransport(URI.create(url), pool, trusted);
+      return new QueenTransport(URI.create(url), pool, tls);
     } catch (IllegalArgumentException e) {
       throw new SetupException(e.getMessage());
     }
@@ -229,7 +230,7 @@ public final class RunFrame {
             options.get(RunOptions.RAMP_SEC, 0),
             RunOptions.seconds(options));
     bench = load.bench;
-    bench.meter = new Meter(window);
+    bench.meter = new Meter(window, options.get(RunOptions.CROWD, false));
     try (var files = new IntervalFiles(out, runId, bench.meter);
         var host = HostSampler.start()) {
       health = new LoadRun(this, load, open, files).run(consumers, drained);

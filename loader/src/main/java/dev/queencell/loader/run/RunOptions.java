@@ -25,6 +25,12 @@ public final class RunOptions {
       Option.integer("partitions", 100, 1, 1_000_000, "", "partitions of the queue");
   public static final Option<Integer> RAMP_SEC =
       Option.integer("ramp-sec", 0, 0, DAY_SECONDS, "s", "linear ramp at the start of -duration");
+  public static final Option<Boolean> CROWD =
+      Option.flag(
+          "crowd",
+          false,
+          "tenants arrive during the ramp, each with its own connections and full TLS handshakes;"
+              + " latencies include the ramp");
   public static final Option<Integer> PUSH_BATCH =
       Option.integer(
           "push-batch", 1, 1, 10_000, "messages", "messages per push, all to one partition");

@@ -65,7 +65,7 @@ final class SendLoad extends PacedLoad {
 
     Source(Member member, ProducerOptions settings) {
       this.member = member;
-      producer = member.client().producer(settings);
+      producer = member.pushClient().producer(settings);
       writer = new PayloadWriter(bench.filler, bench.options.get(RunOptions.PAYLOAD));
     }
 

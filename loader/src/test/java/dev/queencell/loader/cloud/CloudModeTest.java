@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -126,6 +127,47 @@ class CloudModeTest {
     assertEquals(75, record.at("/tenants/0/delivered").asInt());
     assertEquals(25, record.at("/tenants/1/delivered").asInt());
     assertEquals(2, record.at("/tenantP99Ms/tenants").asInt());
+  }
+
+  @Test
+  void aCrowdHasAConnectionPerTenantAndItsLatenciesIncludeTheRamp() throws Exception {
+    var record = run("-crowd -per-tenant-rate 5 -ramp-sec 1 -duration 2");
+
+    assertEquals("PASS", record.path("verdict").asString(), this::report);
+    assertEquals(10, record.at("/steadyTotals/offered").asInt());
+    assertEquals(13, record.at("/latencyMs/count").asInt());
+    assertTrue(record.path("rampMaxLatencyMs").asDouble() > 0);
+    assertEquals(2, distinct(FixtureServer.Pushed::connection));
+    assertEquals(2, distinct(push -> List.of(push.tenant(), push.connection())));
+    assertTrue(server.lastOptions().isEmpty());
+  }
+
+  @Test
+  void aCrowdCanUseANewConnectionAndANewPartitionForEachPush() throws Exception {
+    var record =
+        run(
+            "-crowd -per-tenant-rate 5 -reconnect-fraction 1 -new-partition-fraction 1 -lease-time 77");
+
+    assertEquals("PASS", record.path("verdict").asString(), this::report);
+    assertEquals(10, distinct(FixtureServer.Pushed::connection));
+    assertEquals(10, distinct(push -> List.of(push.tenant(), push.partition())));
+    assertEquals(77, server.lastOptions().path("leaseTime").asInt());
+    assertTrue(record.path("rampMaxLatencyMs").isNull());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "-pause-fraction 0.1, requires -crowd",
+    "-crowd -new-partition-fraction 1 -send -dedup-window 9, combined with -send",
+    "-crowd -new-partition-fraction 1 -duration 99999, at most 5000000"
+  })
+  void aCrowdThatCanNotRunIsRefused(String line, String reason) {
+    var message = assertThrows(BadOptionException.class, () -> run(line)).getMessage();
+    assertTrue(message.contains(reason), message);
+  }
+
+  private long distinct(Function<FixtureServer.Pushed, Object> property) {
+    return server.pushes().stream().map(property).distinct().count();
   }
 
   @Test

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.HashSet;
+import java.util.stream.IntStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
@@ -51,6 +52,29 @@ class AimTest {
       all.addAll(now);
     }
     assertEquals(partitions, all.size());
+  }
+
+  @Test
+  void aCrowdArrivesEvenlyAndItsPausingTenantsSendHalfOfTheTime() {
+    var crowd = new Crowd(8 * SECOND, 0.1, 0.4, 5 * SECOND, 0.3);
+    var round = new RoundOfProducers(1000, 1, 1);
+    var aim = crowd.aim(round, round);
+    var perSecond = new int[20];
+    for (int event = 0; event < 20_000; event++) {
+      perSecond[event / 1000] += aim.occurs(event, event * SECOND / 1000) ? 1 : 0;
+    }
+    for (int second = 0; second < perSecond.length; second++) {
+      assertEquals(800 * Math.min(1, (second + 0.5) / 8), perSecond[second], 15);
+    }
+    assertEquals(100, (double) IntStream.range(0, 1000).filter(crowd::reconnects).count(), 3);
+    assertEquals(
+        30,
+        (double)
+            IntStream.range(0, 1000)
+                .filter(crowd::reconnects)
+                .filter(crowd::usesNewPartitions)
+                .count(),
+        5);
   }
 
   @Test

@@ -15,6 +15,14 @@ class HeldRateTest {
   }
 
   @Test
+  void aSlowRampIsStatedBesideAHeldRate() {
+    var held = "rate held (achieved 100.0% of offered, shed 0.0%, p99 627.0 ms), ";
+    assertEquals(
+        held + "SLOW RAMP (worst latency 4700.0 ms)", new HeldRate(1, 0, 627, 4700).text());
+    assertEquals(held + "ramp ok (worst latency 900.0 ms)", new HeldRate(1, 0, 627, 900).text());
+  }
+
+  @Test
   void aBacklogSheddingAndLatencyEachMissTheRate() {
     assertEquals(
         "rate held (achieved 99.0% of offered, shed 0.0%, p99 40.0 ms)", judged(99, 0, 40));

@@ -51,7 +51,12 @@ public record Findings(String outcome, String headline, List<Note> notes) {
     var doubts = Doubt.warning("; ", points);
     var unfailed = open.isEmpty() && doubts.isEmpty() ? "pass" : "open";
     var missed = points.stream().filter(point -> HeldRate.of(point).isMissed()).toList();
-    var headline = headline(points, failed, open) + names("; RATE NOT HELD: ", missed) + doubts;
+    var slowRamps = points.stream().filter(point -> HeldRate.of(point).hasSlowRamp()).toList();
+    var headline =
+        headline(points, failed, open)
+            + names("; RATE NOT HELD: ", missed)
+            + names("; SLOW RAMP: ", slowRamps)
+            + doubts;
     return new Findings(failed.isEmpty() ? unfailed : "fail", headline, notes);
   }
 
@@ -86,7 +91,7 @@ public record Findings(String outcome, String headline, List<Note> notes) {
       reasons.limit(REASONS_SHOWN).forEach(reason -> notes.add(reason.asString("")));
     }
     var rate = HeldRate.of(point);
-    if (rate.isMissed()) {
+    if (rate.isMissed() || rate.hasSlowRamp()) {
       notes.add(rate.text());
     }
     notes.addAll(point.problems());

@@ -26,6 +26,7 @@ final class Tables {
         .number("p50", Unit.MS, Metric.P50::of)
         .number("p99", Unit.MS, Metric.P99::of)
         .number("max", Unit.MS, point -> point.number("latencyMs.max"))
+        .number("ramp max", Unit.MS, point -> point.number("rampMaxLatencyMs"))
         .number("cell CPUs", Tables::ofCap)
         .number("CPU/msg", Unit.MICROS, Metric.CELL_CPU::of)
         .number("commits/msg", Unit.RATIO, Metric.COMMITS::of)

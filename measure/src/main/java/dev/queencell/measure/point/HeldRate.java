@@ -8,8 +8,9 @@ import dev.queencell.measure.file.Numbers;
  *
  * @param achievedShare the smaller of pushed and delivered messages, by the offered ones
  * @param shedShare the part of the offered messages that the loader gave up without sending
+ * @param rampMaxMs the worst latency during the ramp; NaN without a ramp
  */
-public record HeldRate(double achievedShare, double shedShare, double p99Ms) {
+public record HeldRate(double achievedShare, double shedShare, double p99Ms, double rampMaxMs) {
   public static final double ACHIEVED_SHARE_MIN = 0.97;
 
   private static final double P99_MS_MAX = 1_000;
@@ -25,7 +26,8 @@ public record HeldRate(double achievedShare, double shedShare, double p99Ms) {
     return new HeldRate(
         achieved / offered,
         shed / (offered * point.number("steadySeconds")),
-        point.number("latencyMs.p99"));
+        point.number("latencyMs.p99"),
+        point.number("rampMaxLatencyMs"));
   }
 
   /** True when the figures show that the rate was not held; false also when they are unknown. */
@@ -33,16 +35,30 @@ public record HeldRate(double achievedShare, double shedShare, double p99Ms) {
     return achievedShare < ACHIEVED_SHARE_MIN || shedShare > 0 || p99Ms > P99_MS_MAX;
   }
 
+  /** Whether a message of the ramp took longer than the steady window's p99 may. */
+  public boolean hasSlowRamp() {
+    return rampMaxMs > P99_MS_MAX;
+  }
+
   /** The judgement with its figures. */
   public String text() {
     if (!Double.isFinite(achievedShare)) {
       return "rate unknown";
     }
-    return "%s (achieved %s of offered, shed %s, p99 %s ms)"
+    return "%s (achieved %s of offered, shed %s, p99 %s ms)%s"
         .formatted(
             isMissed() ? "RATE NOT HELD" : "rate held",
             Numbers.percent(achievedShare),
             Numbers.percent(shedShare),
-            Numbers.rounded(p99Ms, 1));
+            Numbers.rounded(p99Ms, 1),
+            rampText());
+  }
+
+  private String rampText() {
+    if (Double.isNaN(rampMaxMs)) {
+      return "";
+    }
+    return ", %s (worst latency %s ms)"
+        .formatted(hasSlowRamp() ? "SLOW RAMP" : "ramp ok", Numbers.rounded(rampMaxMs, 1));
   }
 }

@@ -107,6 +107,7 @@ public final class PointTable {
   }
 
   private void notes() {
+    noteIf(point.flag("latencyIncludesRamp"), "the latencies include the ramp");
     noteIf(Doubt.OTHER_CAPS.appliesTo(point), Doubt.tuningText(point));
     noteIf(
         point.flag("loaderSaturated"),

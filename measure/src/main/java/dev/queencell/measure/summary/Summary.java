@@ -77,6 +77,7 @@ final class Summary {
     copy(point.record(), "offeredPerSec", "achievedPushPerSec", "deliveredPerSec");
     copy(point.record(), "missing", "duplicate", "crossTenant", "loaderSaturated", "latencyMs");
     copy(point.record(), "tenantP99Ms", "backlog", "steadyTotals");
+    copy(point.record(), "rampMaxLatencyMs", "latencyIncludesRamp", "tls");
     put("shed", point.number("totals.shed"));
     requestErrors();
     double steadySeconds = point.number("steadySeconds");

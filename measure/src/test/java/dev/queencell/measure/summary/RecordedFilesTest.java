@@ -3,11 +3,15 @@ package dev.queencell.measure.summary;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.measure.page.Page;
 import dev.queencell.measure.point.Point;
 import dev.queencell.measure.sample.SampleFile;
+import dev.queencell.measure.series.Measured;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,6 +34,7 @@ class RecordedFilesTest {
         ".json",
         """
         {"runId":"r","verdict":"PASS","offeredPerSec":100,"deliveredInSteady":600,
+         "achievedPushPerSec":100,"rampMaxLatencyMs":4700,
          "steadySeconds":6.0,"steadyStartEpochMs":%d,"loaderSaturated":false,"latencyMs":{}}
         """
             .formatted(EPOCH_MS + 2_000));
@@ -126,6 +131,16 @@ class RecordedFilesTest {
     assertEquals(500, summary.path("walFsyncMicrosMean").doubleValue());
     assertEquals(30, summary.path("memoryPeakBytes").path("slice").longValue());
     assertEquals(700, summary.path("databaseBytesMax").longValue());
+  }
+
+  @Test
+  void aSlowRampIsInTheTableAndInTheReportsHeadline() throws IOException {
+    var table = PointTable.render(Point.of("r", summary()));
+    assertTrue(table.contains("), SLOW RAMP (worst latency 4700.0 ms)"), table);
+    assertTrue(
+        new Page("t", Instant.EPOCH, Measured.read(List.of(folder)))
+            .html()
+            .contains("; SLOW RAMP: r"));
   }
 
   @Test

@@ -1,0 +1,137 @@
+package dev.queencell.loader.run;
+
+import dev.queencell.cell.home.CertificateFile;
+import dev.queencell.client.QueenTransport;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.Provider;
+import java.security.Security;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509TrustManager;
+import org.apache.hc.client5.http.ssl.DefaultHostnameVerifier;
+import org.conscrypt.Conscrypt;
+
+/**
+ * The loader's TLS: Conscrypt where its native library loads, else the JDK's, whose handshakes cost
+ * so much that the loader would saturate before the cell. Nothing is loaded before the first use,
+ * so a run over plain HTTP pays nothing. Thread-safe.
+ */
+public final class ClientTls implements QueenTransport.Tls {
+  private final List<X509Certificate> trusted;
+  private final boolean resumesSessions;
+  private Provider provider;
+  private TrustManager trustManager;
+  private SSLContext context;
+
+  /**
+   * Reads the certificates to trust.
+   *
+   * @param file certificates of authorities, or the server's own, which is then accepted under any
+   *     host name; null for the JDK's authorities
+   * @param resumesSessions false gives every connection a full handshake
+   */
+  public ClientTls(String file, boolean resumesSessions) throws IOException {
+    trusted = file == null ? List.of() : read(file);
+    this.resumesSessions = resumesSessions;
+  }
+
+  private static List<X509Certificate> read(String file) throws IOException {
+    try {
+      var certificates = CertificateFile.read(Path.of(file));
+      if (certificates.isEmpty()) {
+        throw new CertificateException("it is empty");
+      }
+      return certificates;
+    } catch (CertificateException e) {
+      throw new SetupException(
+          "%s is not a PEM file of certificates: %s".formatted(file, e.getMessage()));
+    }
+  }
+
+  /** The implementation of TLS in use. */
+  public synchronized Provider provider() {
+    if (provider == null) {
+      provider =
+          Conscrypt.isAvailable() ? Conscrypt.newProvider() : Security.getProvider("SunJSSE");
+    }
+    return provider;
+  }
+
+  @Override
+  public SSLSocket handshake(Socket tcp, String host, int port) throws IOException {
+    var socket = (SSLSocket) context().getSocketFactory().createSocket(tcp, host, port, true);
+    // The providers' defaults differ, and the key exchange decides what a handshake costs the
+    // server.
+    var parameters = socket.getSSLParameters();
+    parameters.setNamedGroups(new String[] {"x25519", "secp256r1", "secp384r1"});
+    socket.setSSLParameters(parameters);
+    if (Conscrypt.isConscrypt(socket)) {
+      Conscrypt.setUseSessionTickets(socket, true);
+    }
+    socket.startHandshake();
+    var certificate = (X509Certificate) socket.getSession().getPeerCertificates()[0];
+    if (!trusted.contains(certificate)) {
+      new DefaultHostnameVerifier().verify(host, certificate);
+    }
+    return socket;
+  }
+
+  /** A context owns the session cache, so a new context has no session to resume. */
+  private synchronized SSLContext context() throws IOException {
+    try {
+      if (trustManager == null) {
+        trustManager = new JdkTrust(jdkTrustManager());
+      }
+      if (context == null || !resumesSessions) {
+        context = SSLContext.getInstance("TLS", provider());
+        context.init(new KeyManager[0], new TrustManager[] {trustManager}, null);
+      }
+      return context;
+    } catch (GeneralSecurityException e) {
+      throw new SSLException("TLS can't be set up: " + e.getMessage(), e);
+    }
+  }
+
+  private X509TrustManager jdkTrustManager() throws GeneralSecurityException, IOException {
+    var store = KeyStore.getInstance("PKCS12");
+    store.load(null, null);
+    for (var certificate : trusted) {
+      store.setCertificateEntry("trusted-" + store.size(), certificate);
+    }
+    var factory = TrustManagerFactory.getInstance("PKIX");
+    factory.init(trusted.isEmpty() ? null : store);
+    return (X509TrustManager) factory.getTrustManagers()[0];
+  }
+
+  /** The JDK's validation of certificate chains, for either provider. */
+  private record JdkTrust(X509TrustManager jdk) implements X509TrustManager {
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String authType)
+        throws CertificateException {
+      // The JDK rejects Conscrypt's name for the authentication type of TLS 1.3.
+      jdk.checkServerTrusted(chain, authType.equals("GENERIC") ? "UNKNOWN" : authType);
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String authType)
+        throws CertificateException {
+      jdk.checkClientTrusted(chain, authType);
+    }
+
+    @Override
+    public X509Certificate[] getAcceptedIssuers() {
+      return jdk.getAcceptedIssuers();
+    }
+  }
+}
