@@ -23,6 +23,10 @@ final class BadClients {
               "free: 5 pushes of 1 MiB a second stop halfway",
               BadClients::stalledUploads),
           new Kind("connections", "free: leaks 4,000 connections", BadClients::connections),
+          new Kind(
+              "reconnects",
+              "pro: 200 workers open a new connection for each push, from another IP address",
+              BadClients::reconnects),
           new Kind("parked", "pro: 1,000 long polls", BadClients::parked),
           new Kind(
               "parked-acks",
@@ -116,6 +120,13 @@ final class BadClients {
   private static Runnable connections(Trial trial) {
     var api = trial.tenant("free").api;
     return trial.paced(4000, 4000, 1, _ -> trial.leaveOpen(api, "GET", POP, 0, _ -> {}));
+  }
+
+  private static Runnable reconnects(Trial trial) {
+    var api = trial.tenant("pro").api;
+    var push = Bodies.push("jobs", "1", 1, 1).getBytes(UTF_8);
+    return trial.paced(
+        FLOOD_PER_SECOND, Integer.MAX_VALUE, 200, _ -> api.postFromOtherAddress(PUSH, push));
   }
 
   private static Runnable parkedWithAcks(Trial trial) {

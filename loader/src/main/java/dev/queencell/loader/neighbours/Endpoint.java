@@ -2,9 +2,12 @@ package dev.queencell.loader.neighbours;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.queencell.loader.run.ClientTls;
 import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.net.Inet4Address;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URI;
@@ -21,7 +24,9 @@ import org.apache.hc.core5.util.Timeout;
 import tools.jackson.databind.JsonNode;
 
 /** A server of the cell, and the headers of one caller. Repeats no request. Thread-safe. */
-record Endpoint(CloseableHttpClient http, URI url, Map<String, String> headers) {
+record Endpoint(CloseableHttpClient http, ClientTls tls, URI url, Map<String, String> headers) {
+  private static final String OTHER_LOOPBACK = "127.0.0.2";
+  private static final String NO_RESPONSE = "no answer";
   private static final int CONNECTIONS_MAX = 1000;
   private static final int TIMEOUT_MS = 40_000;
   private static final int RECEIVE_BUFFER_BYTES = 64 * 1024;
@@ -46,15 +51,16 @@ record Endpoint(CloseableHttpClient http, URI url, Map<String, String> headers) 
 
     /** The status as it is counted. */
     String outcome() {
-      return status == 0 ? "no answer" : Integer.toString(status);
+      return status == 0 ? NO_RESPONSE : Integer.toString(status);
     }
   }
 
   /** Connections for endpoints; the caller closes them. */
-  static CloseableHttpClient newPool() {
+  static CloseableHttpClient newPool(ClientTls tls) {
     var timeout = Timeout.ofMilliseconds(TIMEOUT_MS);
     var connections =
         PoolingHttpClientConnectionManagerBuilder.create()
+            .setTlsSocketStrategy((tcp, host, port, _, _) -> tls.handshake(tcp, host, port))
             .setMaxConnTotal(CONNECTIONS_MAX)
             .setMaxConnPerRoute(CONNECTIONS_MAX)
             .setDefaultConnectionConfig(
@@ -66,6 +72,11 @@ record Endpoint(CloseableHttpClient http, URI url, Map<String, String> headers) 
     return HttpClients.createMinimal(connections);
   }
 
+  /** An endpoint with a new pool of connections, which the caller closes. */
+  Endpoint withNewPool(URI server, Map<String, String> callerHeaders) {
+    return new Endpoint(newPool(tls), tls, server, callerHeaders);
+  }
+
   Endpoint with(String header, String value) {
     return with(Map.of(header, value));
   }
@@ -73,7 +84,7 @@ record Endpoint(CloseableHttpClient http, URI url, Map<String, String> headers) 
   Endpoint with(Map<String, String> further) {
     var all = new HashMap<>(headers);
     all.putAll(further);
-    return new Endpoint(http, url, all);
+    return new Endpoint(http, tls, url, all);
   }
 
   Answer get(String path) {
@@ -113,19 +124,47 @@ record Endpoint(CloseableHttpClient http, URI url, Map<String, String> headers) 
     return answer;
   }
 
-  /** Connects and sends only a request's head. The caller sends the body, reads, and closes. */
-  Socket begin(String method, String path, int bodyBytes) throws IOException {
+  /**
+   * Sends a request on a connection of its own; returns the status as it is counted. To a server on
+   * loopback the connection comes from another IP address than all others, as another machine's
+   * would.
+   */
+  String postFromOtherAddress(String path, byte[] body) {
+    try (var tcp = new Socket()) {
+      if (InetAddress.getByName(url.getHost()) instanceof Inet4Address server
+          && server.isLoopbackAddress()) {
+        tcp.bind(new InetSocketAddress(OTHER_LOOPBACK, 0));
+      }
+      try (var socket = with("Connection", "close").begin(tcp, "POST", path, body.length)) {
+        socket.getOutputStream().write(body);
+        var response = new String(socket.getInputStream().readNBytes(KEPT_BYTES_MAX), UTF_8);
+        var words = response.split(" ", 3);
+        return words.length == 3 ? words[1] : NO_RESPONSE;
+      }
+    } catch (IOException e) {
+      return NO_RESPONSE;
+    }
+  }
+
+  /**
+   * Connects {@code tcp} and sends only a request's head. The caller sends the body on the returned
+   * socket, which has TLS if the server has, and closes {@code tcp}.
+   */
+  Socket begin(Socket tcp, String method, String path, int bodyBytes) throws IOException {
     var head = new StringBuilder(method + " " + path + " HTTP/1.1\r\n");
     headers.forEach((name, value) -> head.append(name).append(": ").append(value).append("\r\n"));
     head.append("Content-Length: ").append(bodyBytes).append("\r\n\r\n");
-    var socket = new Socket();
     try {
-      socket.setReceiveBufferSize(RECEIVE_BUFFER_BYTES);
-      socket.connect(new InetSocketAddress(url.getHost(), url.getPort()), TIMEOUT_MS);
+      tcp.setReceiveBufferSize(RECEIVE_BUFFER_BYTES);
+      tcp.setTcpNoDelay(true);
+      tcp.setSoTimeout(TIMEOUT_MS);
+      tcp.connect(new InetSocketAddress(url.getHost(), url.getPort()), TIMEOUT_MS);
+      var socket =
+          url.getScheme().equals("https") ? tls.handshake(tcp, url.getHost(), url.getPort()) : tcp;
       socket.getOutputStream().write(head.toString().getBytes(UTF_8));
       return socket;
     } catch (IOException e) {
-      socket.close();
+      tcp.close();
       throw e;
     }
   }

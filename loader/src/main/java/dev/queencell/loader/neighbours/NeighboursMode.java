@@ -9,8 +9,10 @@ import dev.queencell.loader.options.Option;
 import dev.queencell.loader.options.OptionSet;
 import dev.queencell.loader.options.Options;
 import dev.queencell.loader.provision.ProvisionMode;
+import dev.queencell.loader.run.ClientTls;
 import dev.queencell.loader.run.Invocation;
 import dev.queencell.loader.run.RunOptions;
+import dev.queencell.loader.run.SetupException;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.Json;
 import java.io.IOException;
@@ -87,11 +89,14 @@ public final class NeighboursMode {
     var home = Home.find(call.options(), call.environment());
     var state = URI.create(home.get("QUEENCELL_STATE_URL", "http://127.0.0.1:6720"));
     var token = Map.of("x-queen-cp-token", ProvisionMode.adminToken(home, call.environment()));
-    try (var pool = Endpoint.newPool()) {
-      return new NeighboursMode(call, home, new Endpoint(pool, state, token)).run(kinds);
+    try {
+      var tls = new ClientTls(home.get("QUEENCELL_TLS_CERT", null), false);
+      try (var pool = Endpoint.newPool(tls)) {
+        return new NeighboursMode(call, home, new Endpoint(pool, tls, state, token)).run(kinds);
+      }
     } catch (IOException e) {
       call.out().println("set-up failed: " + Reason.of(e));
-    } catch (SetupFailedException e) {
+    } catch (SetupFailedException | SetupException e) {
       call.out().println("set-up failed: " + e.getMessage());
     }
     return Exit.SETUP_FAILED;
@@ -148,10 +153,10 @@ public final class NeighboursMode {
   }
 
   private void checkProxy() {
-    if (!proxy.getScheme().equals("http")) {
-      throw new SetupFailedException("this mode needs a proxy without TLS; take a cell of its own");
-    }
-    var health = new Endpoint(controlPlane.http(), proxy, Map.of()).must("GET", "/healthz", null);
+
+    var health =
+        new Endpoint(controlPlane.http(), controlPlane.tls(), proxy, Map.of())
+            .must("GET", "/healthz", null);
     if (!health.json().path("enforce").asBoolean(false)) {
       throw new SetupFailedException(
           "the proxy enforces no limits; `tools/tenant.sh enforce on` makes it");
@@ -199,6 +204,8 @@ public final class NeighboursMode {
     record.put("verdict", Outcome.verdict(outcomes, options.get(P99_MS)));
     record.put("p99LimitMs", options.get(P99_MS)).put("seconds", options.get(SECONDS));
     record.put("quietTenants", options.get(QUIET_TENANTS));
+    record.put(
+        "tls", proxy.getScheme().equals("https") ? controlPlane.tls().provider().getName() : null);
     record.put("cellCpus", home.get("QUEENCELL_CELL_CPUS", null));
     record.put("cellMemGib", home.get("QUEENCELL_CELL_MEM", null));
     WholeFile.write(file, record.putPOJO("kinds", outcomes));

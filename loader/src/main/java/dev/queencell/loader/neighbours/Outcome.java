@@ -12,6 +12,8 @@ import org.HdrHistogram.Histogram;
  *
  * @param p50Ms over the messages of all quiet tenants; null when none was delivered
  * @param worstP99Ms the highest p99 that a single quiet tenant had
+ * @param worstNewConnectionMs the slowest push of a quiet tenant on a new connection; null without
+ *     any
  * @param errors of the quiet tenants, by call and status, and what the kind's own check found
  * @param neighbourAnswers how often the heavy tenant got each status
  * @param problem why the kind could not be tried; null when it was
@@ -22,20 +24,29 @@ record Outcome(
     boolean passes,
     Double p50Ms,
     Double worstP99Ms,
+    Double worstNewConnectionMs,
     Map<String, Integer> errors,
     Map<String, Integer> neighbourAnswers,
     String problem) {
-  private static final String ROW = "%-16s %8s %13s  %-7s %s";
+  private static final String ROW = "%-16s %8s %13s  %-7s %17s  %s";
   static final String HEADING =
-      ROW.formatted("neighbour", "p50 ms", "worst p99 ms", "result", "answers that it got");
+      ROW.formatted(
+          "neighbour",
+          "p50 ms",
+          "worst p99 ms",
+          "result",
+          "new connection ms",
+          "responses to the neighbour");
 
   static Outcome of(Kind kind, List<QuietRun.Result> quiet, Trial trial, double p99LimitMs) {
     var all = new Histogram(3);
+    var newConnections = new Histogram(3);
     var errors = new TreeMap<String, Integer>();
     trial.failures().forEach(harm -> errors.merge(harm, 1, Integer::sum));
     double worstMs = 0;
     for (var tenant : quiet) {
       all.add(tenant.latencies());
+      newConnections.add(tenant.newConnections());
       tenant.errors().forEach((error, count) -> errors.merge(error, count, Integer::sum));
       worstMs = Math.max(worstMs, tenant.latencies().getValueAtPercentile(99) / 1000.0);
     }
@@ -46,13 +57,17 @@ record Outcome(
         delivered && errors.isEmpty() && worstMs <= p99LimitMs,
         delivered ? Double.valueOf(all.getValueAtPercentile(50) / 1000.0) : null,
         delivered ? Double.valueOf(worstMs) : null,
+        newConnections.getTotalCount() > 0
+            ? Double.valueOf(newConnections.getMaxValue() / 1000.0)
+            : null,
         errors,
         new TreeMap<>(trial.answers()),
         null);
   }
 
   static Outcome notTried(Kind kind, String problem) {
-    return new Outcome(kind.name(), kind.does(), false, null, null, Map.of(), Map.of(), problem);
+    return new Outcome(
+        kind.name(), kind.does(), false, null, null, null, Map.of(), Map.of(), problem);
   }
 
   String row() {
@@ -61,7 +76,12 @@ record Outcome(
     }
     var row =
         ROW.formatted(
-            name, ms(p50Ms), ms(worstP99Ms), passes ? "ok" : "HURT", listed(neighbourAnswers));
+            name,
+            ms(p50Ms),
+            ms(worstP99Ms),
+            passes ? "ok" : "HURT",
+            ms(worstNewConnectionMs),
+            listed(neighbourAnswers));
     return errors.isEmpty() ? row.strip() : row + "; errors: " + listed(errors);
   }
 

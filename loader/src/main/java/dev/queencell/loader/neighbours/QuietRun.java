@@ -29,13 +29,18 @@ final class QuietRun implements Callable<QuietRun.Result> {
   private static final String SMALL = Bodies.random(100);
   private static final String LARGE = Bodies.random(200 * Bodies.KIB);
 
-  /** Latencies in µs, and how often each error occurred. */
-  record Result(Histogram latencies, Map<String, Integer> errors) {}
+  /**
+   * Latencies in µs, and how often each error occurred.
+   *
+   * @param newConnections from connecting to the response, of the pushes on a new connection
+   */
+  record Result(Histogram latencies, Histogram newConnections, Map<String, Integer> errors) {}
 
   private final Endpoint api;
   private final int messages;
   private final String queue = "quiet-" + UUID.randomUUID();
-  private final Result result = new Result(new ConcurrentHistogram(3), new ConcurrentHashMap<>());
+  private final Result result =
+      new Result(new ConcurrentHistogram(3), new ConcurrentHistogram(3), new ConcurrentHashMap<>());
 
   /** The numbers of the messages that were delivered or refused. */
   private final Set<Integer> settled = ConcurrentHashMap.newKeySet();
@@ -66,7 +71,8 @@ final class QuietRun implements Callable<QuietRun.Result> {
     }
     ended = true;
     threads.shutdown();
-    return new Result(result.latencies().copy(), Map.copyOf(result.errors()));
+    return new Result(
+        result.latencies().copy(), result.newConnections().copy(), Map.copyOf(result.errors()));
   }
 
   private long dueNanos(int number) {
@@ -88,8 +94,12 @@ final class QuietRun implements Callable<QuietRun.Result> {
   }
 
   private Endpoint.Answer pushOnNewConnection(String push) {
-    try (var pool = Endpoint.newPool()) {
-      return new Endpoint(pool, api.url(), api.headers()).post("/api/v1/push", push);
+    try (var pool = Endpoint.newPool(api.tls())) {
+      long began = System.nanoTime();
+      var response =
+          new Endpoint(pool, api.tls(), api.url(), api.headers()).post("/api/v1/push", push);
+      result.newConnections().recordValue((System.nanoTime() - began) / 1000);
+      return response;
     } catch (IOException e) {
       return new Endpoint.Answer(0, e.toString().getBytes(UTF_8), "");
     }

@@ -123,8 +123,10 @@ final class Trial implements AutoCloseable {
   /** Begins a request on a new connection, which stays open and unread until the trial closes. */
   String leaveOpen(Endpoint api, String method, String path, int bodyBytes, Upload upload) {
     try {
-      var socket = api.begin(method, path, bodyBytes);
-      sockets.add(socket);
+      // Closing a TLS socket would wait for a blocked upload, so the trial closes the TCP socket.
+      var tcp = new Socket();
+      var socket = api.begin(tcp, method, path, bodyBytes);
+      sockets.add(tcp);
       upload.send(socket);
       return "left open";
     } catch (IOException e) {

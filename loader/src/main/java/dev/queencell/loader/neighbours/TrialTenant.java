@@ -34,7 +34,7 @@ final class TrialTenant implements AutoCloseable {
     var request = Json.object().put("tenant_slug", slug).put("plan", plan).put("cell", cell);
     var made = controlPlane.must("POST", "/api/cp/bootstrap", request.toString()).json();
     clusterPath = "/api/cp/clusters/" + made.path("cluster_id").asString();
-    anonymous = new Endpoint(Endpoint.newPool(), proxy, Map.of("Host", slug + ".localhost"));
+    anonymous = controlPlane.withNewPool(proxy, Map.of("Host", slug + ".localhost"));
     api = anonymous.with("Authorization", "Bearer " + made.path("api_key").asString());
     List.of(granted).forEach(feature -> features.put(feature, true));
     if (granted.length > 0) {

@@ -34,6 +34,10 @@ record TenantAnswers(
             .text("what it does", kind -> kind.path("does").asString(""))
             .number("p50", Unit.MS, kind -> kind.path("p50Ms").doubleValue(Double.NaN))
             .number("worst p99", Unit.MS, kind -> kind.path("worstP99Ms").doubleValue(Double.NaN))
+            .number(
+                "slowest new connection",
+                Unit.MS,
+                kind -> kind.path("worstNewConnectionMs").doubleValue(Double.NaN))
             .text("result", TenantAnswers::result);
     var verdict = document.path("verdict").asString("");
     var cutShort = document.path("partial").asBoolean(false) ? " (cut short)" : "";
