@@ -6,8 +6,8 @@
 source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh"
 
 SECONDS_DEFAULT=30 DRAIN_DEFAULT=15 WARMUP_DEFAULT=16
-# One message a request, and a consumer that waits as long as the published clients do.
-TENANT_LOAD=(-mode cloud -shared-queue -partitions 2 -push-batch 1 -consumers-per-tenant 1 -pop-batch 10 -pop-wait -pop-timeout 30000 -stagger)
+# One message a request, and a consumer that waits as long as the published clients do. -stagger applies with -crowd=false.
+TENANT_LOAD=(-mode cloud -shared-queue -partitions 2 -push-batch 1 -consumers-per-tenant 1 -pop-batch 10 -pop-wait -pop-timeout 30000 -stagger -crowd)
 
 usage() {
   cat <<END

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# tools/soak.sh, tools/capacity.sh and tools/neighbours.sh on one cell. The limits of latency are wide: what a
+# tools/soak.sh, tools/capacity.sh and tools/neighbours.sh on one cell with TLS. The limits of latency are wide: what a
 # shared machine does to a short point is no matter here.
 
 load kit
@@ -11,7 +11,9 @@ setup_file() {
   need_jars_built
   export FOLDER OWN_HOME=$FOLDER/cell
   copy_home "$OWN_HOME"
-  own up --cap none --cell-cpus 1 --cell-mem 2 --enforce 1 --port-base "$(free_port_base)"
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=cell.example -keyout "$FOLDER/key.pem" -out "$FOLDER/cert.pem"
+  chmod a+r "$FOLDER"/{key,cert}.pem
+  own up --tls-cert "$FOLDER/cert.pem" --tls-key "$FOLDER/key.pem" --cap none --cell-cpus 1 --cell-mem 2 --enforce 1 --port-base "$(free_port_base)"
 }
 
 teardown_file() { own down --purge >/dev/null 2>&1 || true; }
@@ -29,20 +31,21 @@ teardown_file() { own down --purge >/dev/null 2>&1 || true; }
 
 @test "a ladder of one step ends in a sentence, a table of costs and a report" {
   run "$ROOT/tools/capacity.sh" --home "$OWN_HOME" --no-build --out "$FOLDER/capacity" --force --tenants 12 \
-    --mix silent=25,idle=25,active=50 --seconds 2 --warmup 0 --drain 60 --p99-ms 60000 --price 6 --disk 500 3>&-
+    --mix silent=25,idle=25,active=50 --seconds 2 --warmup 1 --drain 60 --p99-ms 60000 --price 6 --disk 500 3>&-
   exits 0
   has '12 tenants of the plan free fit for a year through the proxy, 6 of them sending'
   jq -e '.connectionsMax > 100 and .retentionSeconds == 86400 and .freeDiskBytes > 5e11' "$FOLDER/capacity/capacity-setting.json"
   has 'An average tenant costs 0.5 a month.'
   [[ $(jq '.tenants | length' "$FOLDER/capacity/proxy-12.json") == 9 ]]
+  jq -e '.tls == "Conscrypt" and .latencyIncludesRamp and .rampMaxLatencyMs > 0' "$FOLDER/capacity/proxy-12.summary.json"
   grep -q 'data-figure="capacity-1"' "$FOLDER/capacity/report.html"
 }
 
-@test "a neighbour that is refused leaves the quiet tenants without an error" {
-  run "$ROOT/tools/neighbours.sh" --home "$OWN_HOME" --no-build --out "$FOLDER/neighbours" --seconds 2 --p99-ms 60000 ignores-429 3>&-
+@test "a neighbour that is refused or reconnects leaves the quiet tenants without an error" {
+  run "$ROOT/tools/neighbours.sh" --home "$OWN_HOME" --no-build --out "$FOLDER/neighbours" --seconds 2 --p99-ms 60000 ignores-429 reconnects 3>&-
   exits 0
   has 'VERDICT: PASS'
-  jq -e '.kinds[0].worstP99Ms > 0' "$FOLDER/neighbours/neighbours.json"
+  jq -e '.kinds[0].worstP99Ms > 0 and .kinds[1].worstNewConnectionMs > 0 and .kinds[1].neighbourAnswers["201"] > 0' "$FOLDER/neighbours/neighbours.json"
   grep -q 'data-figure="neighbours-1"' "$FOLDER/neighbours/report.html"
 }
 
@@ -53,4 +56,12 @@ teardown_file() { own down --purge >/dev/null 2>&1 || true; }
   run "$ROOT/tools/neighbours.sh" --home "$OWN_HOME" --no-build --out "$FOLDER/unknown" noisy 3>&-
   exits 2
   has "'noisy'"
+}
+
+@test "the scratch cell of a live cell gets that cell's certificate" {
+  "$ROOT/tools/tenant.sh" --home "$OWN_HOME" create acme
+  run kit_shell "series_options ladder '' --no-build --cell-mem 1 --home '$OWN_HOME' --out '$FOLDER/scratch'
+    begin_points ladder; echo \"\${UP_OPTIONS[*]}\"" 3>&-
+  exits 0
+  has "--tls-cert $FOLDER/cert.pem --tls-key $FOLDER/key.pem"
 }

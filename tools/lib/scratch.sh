@@ -1,5 +1,5 @@
 # A scratch cell is measured in place of a live one. It lies inside of the live cell's home, and so on the same disk, and
-# has that cell's caps, --enforce and plans. The owner's settings are not copied: they name the live cell's spool, WAL
+# has that cell's caps, --enforce, TLS and plans. The owner's settings are not copied: they name the live cell's spool, WAL
 # archive and mail server.
 
 SCRATCH_HOME='' LIVE_HOME=''
@@ -18,6 +18,7 @@ spare_live_cell() {
   if [[ -z $base || $base == "$QUEENCELL_PORT_BASE" ]]; then base=$(free_ports_from $((${QUEENCELL_PORT_BASE:-$QUEENCELL_PORT_STATE} + ${#PORT_NAMES[@]}))); fi
   UP_OPTIONS=(--cell-cpus "$OPT_CELL_CPUS" --cell-mem "$OPT_CELL_MEM" --cap "${OPT_CAP:-$QUEENCELL_CAP_WANTED}" --port-base "$base"
     --enforce "$QUEENCELL_ENFORCE" --pg "${QUEENCELL_PG:-$QUEENCELL_PG_MODE}" --state-pg embedded)
+  if [[ -n ${QUEENCELL_TLS_CERT:-} ]]; then UP_OPTIONS+=(--tls-cert "$QUEENCELL_TLS_CERT" --tls-key "$QUEENCELL_TLS_KEY"); fi
   SCRATCH_HOME=$(mktemp -d -p "$QUEENCELL_HOME" scratch-XXXX)
   LIVE_HOME=$QUEENCELL_HOME QUEENCELL_HOME=$SCRATCH_HOME
   say "$why, and stays as it is"
