@@ -18,29 +18,28 @@ usage() {
   cat <<'END'
 Usage: runpt.sh [--home DIR] [--force] OUTDIR RUN-ID -- LOADER-OPTIONS…
 
-Runs `loader.sh LOADER-OPTIONS…` against the cell in --home (default $QUEENCELL_HOME, else .cell
-here) and records once a second what the cell uses. Leaves in OUTDIR:
+Measures one point: runs `loader.sh LOADER-OPTIONS…` against the cell in --home (default
+$QUEENCELL_HOME, else .cell here) and samples the cell's resource usage once per second. Writes to OUTDIR:
 
-  RUN-ID.summary.json   the point in one document, over the steady window
+  RUN-ID.summary.json   the results, over the steady window (without ramp and drain)
   RUN-ID.json …         the loader's own record (see loader.sh -help)
   RUN-ID.stdout         what the loader printed
   RUN-ID.shape.txt      caps in force, processes, settings, load average before and after
   RUN-ID.cpu.csv        CPU, throttling, memory, pressure and IO of every process and the slice
   RUN-ID.threads.csv    CPU of the services' threads, and of the backend that writes the commits
-  RUN-ID.pg.csv         PostgreSQL's counters; .waits.csv: what its backends waited for
+  RUN-ID.pg.csv         PostgreSQL's counters; .waits.csv: its backends' wait events
   RUN-ID.metrics.csv    the broker's and the proxy's own metrics
   RUN-ID.statements.csv what each statement cost (a cell brought up with PGSS=1)
 
 The console shows the points of an OUTDIR in the home's points/, such as .cell/points/first.
 
-It looks for two seconds first whether others use the machine, and refuses when they use more than a
-tenth of its CPUs, or while another point runs on it, also of another cell. --force (or
-QUEENCELL_FORCE_POINT=1) measures all the same, and the record says so.
+The script refuses to start if other programs use more than 10% of the machine's CPUs during a check
+of two seconds, or while a point runs on any cell of the machine. --force (or QUEENCELL_FORCE_POINT=1)
+measures anyway, and notes that in the record.
 
-Exits with the loader's status: 0 passed, 3 the verdict is FAIL, 130 interrupted; 2 for a wrong
-command line and 1 when there is no cell to measure or the machine is not quiet. A point that never
-began (the loader refused its options or ended before the load) leaves no files, so that its RUN-ID
-can be taken again.
+Exit codes: 0 passed, 1 no cell or a busy machine, 2 wrong command line, 3 the verdict is FAIL,
+130 interrupted. If the loader rejects its options or exits before the load, no files remain and the
+RUN-ID can be reused.
 
 Example: runpt.sh out s1-2000 -- -mode cloud -tenants 4 -partitions 8 -rate 2000 -duration 45
 END
@@ -74,15 +73,15 @@ check_quiet() {
     0) ;;
     3)
       if [[ -z $OPT_FORCE ]]; then
-        die "${said##*$'\n'}; wait for it, or measure all the same with --force, which the record will say" "$(quoted top -c)"
+        die "${said##*$'\n'}; wait for it, or measure anyway with --force, which is noted in the record" "$(quoted top -c)"
       fi
-      note "measuring all the same: ${said##*$'\n'}"
+      note "measuring anyway: ${said##*$'\n'}"
       ;;
-    *) note "can't tell whether others use the machine, the run goes on: ${said##*$'\n'}" ;;
+    *) note "can't check whether the machine is busy; the run continues: ${said##*$'\n'}" ;;
   esac
 }
 
-# start_sampler: a sampler that does not come up is noted; the run goes on without it.
+# start_sampler: a sampler that does not come up is noted; the run continues without it.
 start_sampler() {
   local log=$OUT/$RUN_ID.sampler.log
   # Not through measure_jar: the process to be signalled is the sampler itself.
@@ -90,7 +89,7 @@ start_sampler() {
     --loader-pid-file "$WORK/loader.pid" --ready-file "$WORK/ready" --neighbours-file "$WORK/neighbours.json" </dev/null >"$log" 2>&1 &
   SAMPLER=$!
   if ! wait_until "$SAMPLER_READY_MS" sampler_settled || [[ ! -e $WORK/ready ]]; then
-    note "sampling did not begin, the run goes on without it: $(tail -n 1 -- "$log")"
+    note "sampling did not begin; the run continues without it: $(tail -n 1 -- "$log")"
   fi
 }
 
@@ -104,7 +103,7 @@ stop_sampler() {
   else
     send_signal TERM "$SAMPLER"
     if ! wait_until "$SAMPLER_STOP_MS" sampler_ended; then
-      note "the sampler does not end; it is killed"
+      note "the sampler did not stop in time; killing it"
       send_signal KILL "$SAMPLER"
     fi
   fi

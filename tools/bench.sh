@@ -11,30 +11,30 @@ usage() {
   cat <<END
 Usage: tools/bench.sh [OPTIONS]
 
-Measures the standard shapes, each at a rate, in turn and over several rounds, and prints a table:
+Measures the standard loads (shapes), each at a given rate, over several rounds, and prints a table:
 messages/s, CPU per message of every process and of the loader, commits and WAL per message,
 latencies, memory, allocation, and the broker's slowest serial stage with an estimate of the ceiling
-that follows from it. Leaves the points, bench.json and bench.csv.
+that this stage implies. Writes the points, bench.json and bench.csv.
 
-  s1  4 tenants × 8 partitions through the proxy, one message a push, explicit acknowledgement
-  s2  the same straight at the broker
+  s1  4 tenants × 8 partitions through the proxy, one message per push, explicit acknowledgement
+  s2  the same, directly at the broker
   s3  batches of 100 over 100 partitions at the broker, leased, acknowledged asynchronously
-  s4  the same, acknowledged by the pop
-  s5  the pipeline cm over 1,000 properties (the rate is of events); 12,000 connections
-  s6  a million partitions, made during the run
-  s7  no load: 10,000 parked consumers
-  s8  the pipeline of s5 with gathered pushes, and pops over many partitions
+  s4  the same, with auto-ack
+  s5  the pipeline cm over 1,000 properties (the rate counts events); 12,000 connections
+  s6  a million partitions, created during the run
+  s7  no load: 10,000 consumers in a long poll
+  s8  the pipeline of s5 with batched pushes, and pops over many partitions
 
-  --cases A:R,B:R     shape and messages/s of each column; s7 goes without a rate
+  --cases A:R,B:R     shape and messages/s of each column; s7 takes no rate
                       (default $CASES_DEFAULT)
   --rounds N          how often each is measured                        (default $ROUNDS_DEFAULT)
-  --resume            go on with the bench in --out
+  --resume            continue the interrupted run in --out, keeping its finished points
 
 $(point_usage)
   Without --cell-cpus and --cell-mem: 1 CPU and 4 GiB.
 
-Ends with 0, 3 when a shape has no point whose verdict is PASS, 130 when interrupted, 2 for a wrong
-command line, 1 for the rest.
+Exit codes: 0 done, 1 error, 2 wrong command line, 3 a shape has no point with the verdict PASS,
+130 interrupted.
 
 Example: tools/bench.sh --seconds 20 --rounds 1 --cases s1:1000,s3:20000
 END

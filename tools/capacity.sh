@@ -13,32 +13,33 @@ usage() {
   cat <<END
 Usage: tools/capacity.sh [OPTIONS] [-- LOADER-OPTIONS…]
 
-Measures more and more tenants of one plan, with limits enforced, until a step fails; then tries
-numbers between. A step passes when every message is delivered, no request is shed, refused or fails,
-and p99 holds for all messages and for the worst tenants. Ends with one sentence on how many fit for
-a year, by CPU, memory and disk, with a table of what a tenant costs, and with report.html. The
-tenants that it makes stay in the cell.
+Finds how many tenants of one plan fit into the cell. Raises the number of tenants, with limits
+enforced, until a step fails; then tries numbers in between. Tenants arrive during the ramp, each with
+its own connections, and latency counts from the first second. A step passes when every message is
+delivered, no request is shed, refused or fails, and p99 is within the limit for all messages and for
+99% of the tenants. Prints how many tenants fit for a year, by CPU, memory and disk, and the cost per
+tenant, and writes report.html. The tenants that the script creates stay in the cell.
 
-  --plan CODE         the tenants' plan, which gives their loads        (default free)
-  --p99-ms MS         how late messages may be at p99                   (default 250)
-  --price AMOUNT      what the cell costs a month
+  --plan CODE         the tenants' plan, which sets their rates         (default free)
+  --p99-ms MS         the limit for the p99 latency                     (default 250)
+  --price AMOUNT      the cell's monthly price
   --disk GIB          the disk to plan for     (default: what is free for the cell's own PostgreSQL)
   --target WHAT       proxy, broker or both                             (default proxy)
   --mix SHARES        percentages of the tenants            (default idle=90,active=9,limit=1)
                       silent: no connection; idle: a consumer waits; active: sends at 60% of
-                      what the plan carries; limit: sends all that the plan carries
-  --tenant-rate N     messages/s of an active tenant instead
-  --tenants A,B,C     the tenants of each step, instead of
+                      the plan's rate limit; limit: sends at the rate limit
+  --tenant-rate N     messages/s of an active tenant, instead of those 60%
+  --tenants A,B,C     the number of tenants in each step; replaces the next four options
   --from A --to B     the first and the last step                       (default 1000, 16000)
-  --factor F          each step by that much above the one before       (default 2)
-  --step N            each step N above the one before
-  --refine N          steps tried between the last that passed and the next (default 2)
-  --resume            go on with the ladder in --out: points that are there are kept
+  --factor F          multiply the tenants by F for each step           (default 2)
+  --step N            add N tenants for each step
+  --refine N          extra steps between the last pass and the failure (default 2)
+  --resume            continue the interrupted run in --out, keeping its finished points
 
 $(point_usage)
 
-Ends with 0 when a step passed and the ladder is finished, 3 when no step passed, 130 when
-interrupted (the finished points and the table stay), 2 for a wrong command line, 1 for the rest.
+Exit codes: 0 finished and at least one step passed, 1 error, 2 wrong command line, 3 no step passed,
+130 interrupted (finished points and the table are kept).
 
 Example: tools/capacity.sh --cell-cpus 1 --cell-mem 4 --plan free --p99-ms 250 --price 6
 END
@@ -63,7 +64,7 @@ read_setting() {
 # measure_next TENANTS LOADER-OPTION… RUN-ID
 measure_next() {
   if (($1 > PROVISIONED)); then
-    step "make $1 tenants" provision "$1" -plan "$OPT_PLAN" -prefix "cap-$OPT_PLAN-" -file "$POINT_HOME/$TENANTS_FILE"
+    step "create $1 tenants" provision "$1" -plan "$OPT_PLAN" -prefix "cap-$OPT_PLAN-" -file "$POINT_HOME/$TENANTS_FILE"
     PROVISIONED=$1
     stop_if_interrupted
   fi
@@ -82,7 +83,7 @@ esac
 if [[ -n $OPT_DISK ]]; then check_decimal --disk "$OPT_DISK"; fi
 if [[ -n $OPT_REFINE ]]; then check_whole --refine "$OPT_REFINE" 0 10; fi
 if [[ -n $OPT_TENANTS ]]; then
-  if [[ -n $OPT_FROM$OPT_TO$OPT_FACTOR$OPT_STEP ]]; then wrong_use '--tenants goes without --from, --to, --step and --factor'; fi
+  if [[ -n $OPT_FROM$OPT_TO$OPT_FACTOR$OPT_STEP ]]; then wrong_use '--tenants can't be combined with --from, --to, --step or --factor'; fi
   check_list "$OPT_TENANTS" check_decimal --tenants
 fi
 PLAN_OPTIONS=()

@@ -9,26 +9,26 @@ usage() {
   cat <<END
 Usage: tools/ceiling.sh [OPTIONS] [-- LOADER-OPTIONS…]
 
-For each rate: empties the broker's schema, warms up, measures one point (runpt.sh). Stops at the
-first rate of which less than 97% was pushed and delivered or whose verdict is no PASS, or when p99
-is over its limit at two rates in a row; then tries rates between. The ceiling is the highest rate
-that passed. Leaves the points, ladder.json and ladder.csv, and prints a table and a chart.
+Finds the ceiling: the highest rate that the cell sustains. For each rate of a rising series (a ladder),
+empties the broker, warms up and measures one point (runpt.sh). Stops when less than 97% of the messages
+were pushed and delivered, when the verdict is not PASS, or when p99 exceeds its limit twice in a row;
+then tries rates in between. Prints a table and a chart, and writes the points, ladder.json and ladder.csv.
 
   --target WHAT       proxy (shape s1) or broker (shape s2)             (default proxy)
-  --shape NAME        s1 to s5, the standard shapes; none = only what comes after --
-                      LOADER-OPTIONS come after the shape's and win
-  --rates A,B,C       messages/s of each step, instead of
+  --shape NAME        s1 to s5, a standard load (see tools/bench.sh -h); none = only LOADER-OPTIONS
+                      LOADER-OPTIONS override the shape's options
+  --rates A,B,C       messages/s of each step; replaces the next four options
   --from A --to B     the first and the last rate                       (default 500, 16000)
-  --factor F          each rate by that much above the one before       (default 1.4142)
-  --step N            each rate N above the one before
-  --p99-limit-ms MS   how late messages may be at p99                   (default 1000)
-  --refine N          rates tried between the last that passed and the next (default 2)
-  --resume            go on with the ladder in --out: points that are there are kept
+  --factor F          multiply the rate by F for each step              (default 1.4142)
+  --step N            add N to the rate for each step
+  --p99-limit-ms MS   the limit for the p99 latency                     (default 1000)
+  --refine N          extra steps between the last pass and the failure (default 2)
+  --resume            continue the interrupted run in --out, keeping its finished points
 
 $(point_usage)
 
-Ends with 0 when a rate passed and the ladder is finished, 3 when no rate passed, 130 when
-interrupted (the finished points and the table stay), 2 for a wrong command line, 1 for the rest.
+Exit codes: 0 finished and at least one step passed, 1 error, 2 wrong command line, 3 no step passed,
+130 interrupted (finished points and the table are kept).
 
 Example: tools/ceiling.sh --cell-cpus 1 --cell-mem 4 --target broker
 END

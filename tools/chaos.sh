@@ -18,39 +18,39 @@ usage() {
   cat <<'MESSAGE'
 Usage: tools/chaos.sh [--home DIR] [--out DIR] [OPTIONS]
 
-Loads a cell and accounts for every message while faults happen to it: kill -9 and pauses of every
-process, crashes of PostgreSQL, a slow, dead or cut way between broker and PostgreSQL, a full disk, a
-forgotten transaction. After each it waits until the cell is well and delivers again, and says how long
-that took. The end is the verdicts: of the loader, of consumers that don't retry, and of a queue that
-nobody read.
+Loads a cell, injects faults and verifies every message. The faults are kill -9 and pauses of every
+process, crashes of PostgreSQL, a slow, stalled or reset connection between broker and PostgreSQL, a full
+disk, and a transaction left open. After each fault the script waits until the cell is healthy and delivers
+again, and prints the recovery time. Finally it prints verdicts for the loader, for consumers that don't
+retry, and for a queue that is read only at the end.
 
   --cell-cpus N, --cell-mem G, --cap HOW, --port-base N
                    bring up a cell for this run, as vm-cell.sh up does, and remove it afterwards; without
                    any of these the running cell of --home is used as it is
-  --destroy-data   also use a running cell with tenants that no measurement made, which is refused otherwise
+  --destroy-data   use the running cell even if it has real tenants, which is refused by default
   --standby HOW    sync or async: bring up a cell on a primary and such a standby; the faults are then
                    failovers, unless --faults names others
-  --home DIR       the cell's home   (default $QUEENCELL_HOME, else .cell; for an own cell a temporary one)
+  --home DIR       the cell's home   (default $QUEENCELL_HOME, else .cell; temporary for a new cell)
   --out DIR        where records go  (default chaos-UNIXTIME here)
   --modes LIST     loads that run side by side: cloud (through the proxy), order, app (straight to the
                    broker)                                                     (default cloud,order)
-  --rate N         messages/s of each paced load                                        (default 50)
-  --faults LIST    only these; --list names all
-  --minutes N      faults at random for so long, instead of each once in a fixed order
-  --seed N         of the random schedule                            (default: drawn, and printed)
+  --rate N         messages/s of cloud and app                                          (default 50)
+  --faults LIST    inject only these faults; --list names all
+  --minutes N      inject random faults for N minutes, instead of each once in a fixed order
+  --seed N         seed of the random faults                        (default: random, and printed)
   --slot S         seconds of load per fault of the fixed order                         (default 30)
   --hold S         how long a pause, cut, stall, delay or full disk lasts                (default 5)
   --long S         the same for long-*, forgotten-transaction and freeze-primary; twice
                    for standby-away                                                     (default 70)
-  --recovery S     longest wait until the cell is well again                           (default 120)
-  --no-build       as of vm-cell.sh up
+  --recovery S     maximum wait until the cell is healthy                              (default 120)
+  --no-build       as for vm-cell.sh up
   --list           names the faults
   -h, --help       this text
 
-Leaves in --out what runpt.sh leaves for the run chaos, and events.csv and events.json.
-Exit codes: 0 nothing lost and the cell well after every fault; 1 set-up failed, a fault from which the
-cell did not recover, or one of the fixed order for which no time was left; 2 bad options; 3 a verdict is
-FAIL; 130 interrupted.
+Writes to --out the files of a point named chaos (see runpt.sh -h), events.csv and events.json.
+Exit codes: 0 no message lost and the cell recovered from every fault; 1 set-up failed, the cell did not
+recover, or the time ran out before a fault of the fixed order; 2 bad options; 3 a verdict is FAIL;
+130 interrupted.
 
 Example: tools/chaos.sh --cell-cpus 1 --cell-mem 4
 MESSAGE
@@ -73,11 +73,11 @@ parse_options() {
     if [[ -n ${!one} ]]; then check_whole "--$name" "${!one}" 1 99999; fi
   done
   if [[ -n $OPT_SEED ]]; then check_whole --seed "$OPT_SEED" 0 99999; fi
-  if [[ -n $OPT_SEED && -z $OPT_MINUTES ]]; then wrong_use "--seed goes with --minutes; the fixed order has nothing random"; fi
+  if [[ -n $OPT_SEED && -z $OPT_MINUTES ]]; then wrong_use "--seed requires --minutes; the fixed order has nothing random"; fi
   if [[ -n $OPT_PORT_BASE && ! $OPT_PORT_BASE =~ ^[1-9][0-9]{3,4}$ ]]; then wrong_use "--port-base is '$OPT_PORT_BASE'; it takes a port"; fi
   IFS=, read -r -a modes <<<"$OPT_MODES"
   for one in "${modes[@]}"; do
-    case $one in cloud | order | app) ;; *) wrong_use "--modes has '$one'; it takes cloud, order and app, by commas" ;; esac
+    case $one in cloud | order | app) ;; *) wrong_use "--modes has '$one'; it takes cloud, order and app, separated by commas" ;; esac
   done
   case $OPT_STANDBY in
     '') WANTED=("${FAULTS[@]}") ;;
@@ -86,13 +86,13 @@ parse_options() {
   esac
   if [[ -n $OPT_FAULTS ]]; then IFS=, read -r -a WANTED <<<"$OPT_FAULTS"; fi
   for one in "${WANTED[@]}"; do
-    if [[ " ${FAULTS[*]} " != *" $one "* ]]; then wrong_use "--faults has '$one'; it takes ${FAULTS[*]}, by commas"; fi
+    if [[ " ${FAULTS[*]} " != *" $one "* ]]; then wrong_use "--faults has '$one'; it takes ${FAULTS[*]}, separated by commas"; fi
   done
 }
 
 prepare_out() {
   make_out "${OPT_OUT:-chaos-$EPOCHSECONDS}"
-  if compgen -G "$OUT/${RUN_ID}[.-]*" >/dev/null || [[ -e $OUT/events.csv ]]; then wrong_use "there is a record of '$RUN_ID' in $OUT already; take another --out"; fi
+  if compgen -G "$OUT/${RUN_ID}[.-]*" >/dev/null || [[ -e $OUT/events.csv ]]; then wrong_use "there is a record of '$RUN_ID' in $OUT already; use another --out"; fi
   # A set-up that fails leaves a record without events.
   printf 'epochMs,fault,event,ms,note\n' >"$OUT/events.csv"
   printf '[]\n' >"$OUT/events.json"
@@ -107,7 +107,7 @@ bring_up_own_cell() {
     home=$MADE_HOME/cell
   fi
   resolve_home "$home"
-  if [[ -e $QUEENCELL_HOME/cell.env ]]; then die "there is a cell in $QUEENCELL_HOME already; take another --home, or leave out what --cell-cpus, --cell-mem, --cap and --port-base say to load it as it is"; fi
+  if [[ -e $QUEENCELL_HOME/cell.env ]]; then die "there is a cell in $QUEENCELL_HOME already; use another --home, or omit --cell-cpus, --cell-mem, --cap and --port-base to test that cell"; fi
   if ! is_unused "$QUEENCELL_HOME" || [[ -e $QUEENCELL_HOME.img ]]; then die "$QUEENCELL_HOME or $QUEENCELL_HOME.img is there already; a cell for this run takes a new --home"; fi
   if [[ -z $OPT_PORT_BASE ]]; then find_port_base; elif [[ -z $OPT_STANDBY ]]; then check_ports_before_build; fi
   mkdir -p -- "$QUEENCELL_HOME"
@@ -270,7 +270,7 @@ if [[ -z $OWN_CELL ]]; then
   find_jdk
   why=$(QUEENCELL_PG='' why_live "$QUEENCELL_HOME")
   if [[ -n $why ]]; then
-    die "$why; --destroy-data injects the faults all the same" "$(quoted "$0" --cell-cpus "$QUEENCELL_CELL_CPUS" --cell-mem "$QUEENCELL_CELL_MEM") uses a scratch cell"
+    die "$why; --destroy-data injects the faults anyway" "$(quoted "$0" --cell-cpus "$QUEENCELL_CELL_CPUS" --cell-mem "$QUEENCELL_CELL_MEM") uses a scratch cell"
   fi
 fi
 prepare_out

@@ -1,34 +1,13 @@
 #!/usr/bin/env bash
 # Measures the same points on two sides in turn (A B A B), so that what drifts hits both, and says
-# what differs: by default what the proxy costs. The arithmetic is `measure.jar compare`'s.
-# shellcheck source=/dev/null # checked on its own
-source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh"
-
-RATES_DEFAULT=500,1000
-ROUNDS_DEFAULT=3
-
-usage() {
-  cat <<END
-Usage: tools/compare.sh [OPTIONS] [-- LOADER-OPTIONS…]
-
-Measures every rate through the proxy (A, shape s1) and straight at the broker (B, shape s2), in
-turn and over several rounds. Prints per rate the median and the spread of both sides and of their
-differences, and what the proxy costs: CPU per request (by its own count) and latency. Leaves the
-points, compare.json and compare.csv. LOADER-OPTIONS are added to both sides and win.
-
-  --rates A,B,C       messages/s                                        (default $RATES_DEFAULT)
-  --rounds N          how often each point is measured                  (default $ROUNDS_DEFAULT)
-  --resume            go on with the comparison in --out
-
-Two other things:
-  --a 'OPTIONS' --b 'OPTIONS'  what differs: options of the loader, added to shape s1; they win
-  --a-name, --b-name           what the sides are called                (default a and b)
-  --b-home DIR                 B is another cell, one that is up, for example of other jars
+# each side's loader options, which override those of shape s1
+  --a-name, --b-name           the names of the sides                   (default a and b)
+  --b-home DIR                 measure B on another running cell, for example another build
 
 $(point_usage)
 
-Ends with 0, 3 when no round counts because a verdict is no PASS or a quota refused requests, 130
-when interrupted (what is finished stays), 2 for a wrong command line, 1 for the rest.
+Exit codes: 0 done, 1 error, 2 wrong command line, 3 no valid round (a verdict is not PASS, or a quota
+refused requests), 130 interrupted (finished points are kept).
 
 Example: tools/compare.sh --cell-cpus 1 --cell-mem 4 --rates 500,2000 --rounds 5
 END

@@ -9,26 +9,26 @@ usage() {
   cat <<'END'
 Usage: tools/neighbours.sh [OPTIONS] [KIND…]
 
-For each kind of heavy neighbour, or the named ones: makes a tenant on a stock plan, lets it load the
-cell, and meanwhile measures three quiet tenants. Prints a line for each kind and a verdict, and leaves
-neighbours.json and report.html. It deletes its tenants again, and touches no others. All kinds take
-about a quarter of an hour.
+For each kind of heavy neighbour, or the named ones: creates a tenant on a stock plan, lets it load the
+cell, and meanwhile measures three quiet tenants. Prints a line per kind and a verdict, and writes
+neighbours.json and report.html. The script deletes its own tenants afterwards, and touches no others.
+All kinds together take about 15 minutes.
 
   --list              only print the kinds
   --seconds N         length of each kind's load                        (default 10)
   --p99-ms MS         the highest p99 that a quiet tenant may have      (default 250)
-  --second-cell SLUG  a registered cell, for the kinds that move        (default: they are left out)
-  --out DIR           where the files go                    (default: a new folder in out/)
+  --second-cell SLUG  a registered cell, for move-in and move-out       (default: both are skipped)
+  --out DIR           output directory                      (default: a new folder in out/)
 
-The cell, as for vm-cell.sh; one that is up with these caps and --enforce 1 is used as it is. Otherwise
-it is brought up, and afterwards taken down or given its former options again:
+Cell options, as for vm-cell.sh. A running cell with these caps and --enforce 1 is used as it is, with TLS
+if it has TLS. Otherwise the script starts the cell, and afterwards stops it or restores its former options:
   --cell-cpus N --cell-mem G --cap HOW --pg WHERE --home DIR --port-base N --build|--no-build
-  --keep-up           leave the cell as it was measured
-  --destroy-data      also use a cell with tenants that no measurement made; without this option
-                      such a cell stays as it is, and a scratch cell of its shape is measured
+  --keep-up           leave the cell running as it was measured
+  --destroy-data      use the cell even if it has real tenants; by default such a cell is left alone,
+                      and a temporary cell with the same caps, TLS and plans is measured
 
-Ends with 0 when no quiet tenant had an error or a p99 above the limit, 3 when one had, 130 when
-interrupted, 2 for a wrong command line, 1 for the rest.
+Exit codes: 0 passed, 1 error, 2 wrong command line, 3 a quiet tenant had an error or a p99 above the
+limit, 130 interrupted.
 
 Example: tools/neighbours.sh --cell-cpus 1 --cell-mem 2
 END

@@ -7,9 +7,9 @@ usage() {
   cat <<'END'
 Usage: tools/report.sh [--out FILE.html] [--title TEXT] [--markdown] [--png] DIR…
 
-Reads every measured point in the folders (what runpt.sh, tools/ceiling.sh and tools/compare.sh leave
-there) and writes one HTML page that needs nothing from elsewhere. Points at several rates are drawn
-as a ladder; points at one rate through the proxy and at the broker are compared by rounds.
+Reads every measured point in the folders (the output of runpt.sh, tools/ceiling.sh and the like) and
+writes one self-contained HTML page. Points at several rates are plotted against the rate; points at one
+rate through the proxy and at the broker are compared round by round.
 
   --out FILE.html  default: report.html in the first DIR
   --title TEXT     default: the folders' names

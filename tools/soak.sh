@@ -18,23 +18,23 @@ usage() {
   cat <<'END'
 Usage: tools/soak.sh [OPTIONS] OUTDIR RUN-ID -- LOADER-OPTIONS…
 
-Runs `runpt.sh OUTDIR RUN-ID -- LOADER-OPTIONS` and looks at the run every few minutes: throughput and
+Runs `runpt.sh OUTDIR RUN-ID -- LOADER-OPTIONS` and checks the run every few minutes: throughput and
 latency, the size of the broker's database and its dead rows, restarts and resident memory of each
-process. Prints a row for each check and leaves, beside what runpt.sh leaves:
+process. Prints a row for each check and writes, in addition to the files of runpt.sh:
 
   RUN-ID.soak.csv       a row for each check
-  RUN-ID.soak.json      what was found, the first and the last check
+  RUN-ID.soak.json      the trends found, the first and the last check
 
-  --every SECONDS       between two checks, 5 to 86400 (default 300)
-  --warm-up CHECKS      so many of the first ones are not judged, 0 to 10000 (default 6)
-  --force               although others use the machine (see runpt.sh -h)
+  --every SECONDS       interval of the checks, 5 to 86400 (default 300)
+  --warm-up CHECKS      number of initial checks to ignore, 0 to 10000 (default 6)
+  --force               measure even on a busy machine (see runpt.sh -h)
   --home DIR            the cell's home (default $QUEENCELL_HOME, else .cell beside the scripts)
 
-A trend ends the run: something that grew (throughput: fell) from third to third of the time after the
-warm-up, by more than chance and by an amount that matters; or a process that is restarted again and
-again. Exits with the loader's status (0 passed, 3 the verdict is FAIL, 130 interrupted), 4 when a trend
-ended the run, 2 for a wrong command line and 1 when there is no cell or the machine
-is not quiet.
+A trend stops the run: a value that rose (throughput: fell) in each third of the time after the warm-up,
+significantly and by more than a threshold, or a process that restarts repeatedly.
+
+Exit codes: 0 passed, 1 no cell or a busy machine, 2 wrong command line, 3 the verdict is FAIL, 4 a trend
+stopped the run, 130 interrupted.
 
 Example: tools/soak.sh out night -- -mode cloud -partitions 8 -rate 500 -duration 28800 -report 60
 END
@@ -53,7 +53,7 @@ check() {
   measure_jar soak --out "$OUT" --run-id "$RUN_ID" --status "$WORK/status.json" \
     --every "$EVERY_S" --warm-up "$WARM_UP_CHECKS" "$@" || status=$?
   if ((status == EXIT_TREND)); then return 1; fi
-  if ((status != 0)); then note 'this check failed; the run goes on'; fi
+  if ((status != 0)); then note 'this check failed; the run continues'; fi
 }
 
 # wait_for_end SECONDS: whether the run ended within this time.
@@ -85,13 +85,13 @@ watch_run() {
   while is_alive "$POINT" && ! load_began; do sleep 0.2; done
   while ! wait_for_end "$EVERY_S"; do
     if ! check; then
-      note 'something grows for good; the run is ended'
+      note 'a sustained trend was found; stopping the run'
       TREND=true
       send_signal TERM "$POINT"
       break
     fi
   done
-  wait_for_end "$END_S" || note 'the run does not end'
+  wait_for_end "$END_S" || note 'the run did not stop in time'
   STATUS=0
   wait "$POINT" || STATUS=$?
   POINT=''

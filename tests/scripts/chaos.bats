@@ -33,7 +33,7 @@ wrong() {
   wrong --standby two
   has 'it takes sync or async'
   wrong --seed 7
-  has '--seed goes with --minutes'
+  has '--seed requires --minutes'
   for option in --rate --minutes --slot --hold --long --recovery; do
     wrong "$option" 0
     has "$option is '0'; it takes a whole number from 1 to 99999"
@@ -76,7 +76,7 @@ wrong() {
   has 'VERDICT: PASS'
   has 'consumer-proxy verdict      PASS'
   has 'answered, 0 missing, 0 double'
-  has '3 of 4 kinds of fault were brought on; not possible here: switchover'
+  has '3 of 4 kinds of fault were injected; not possible here: switchover'
   has 'not recovered from: none; left out: none; verdict status 0'
   [[ $(grep -c ',began,' "$out/events.csv") == 3 ]]
   grep -q '"fault":"cut","event":"well","ms":[0-9]' "$out/events.json"

@@ -20,7 +20,7 @@ teardown() { own down --purge >/dev/null 2>&1 || true; }
     --p99-limit-ms 60000 --refine 0 3>&-
   echo "$output"
   [[ $status == 0 || $status == 3 ]]
-  has 'make the tenants that are missing'
+  has 'create the tenants that are missing'
   # A stall at the edge of the first step's window ends the climb there.
   if ((status == 0)); then grep -q '^40,rate-40,' "$FOLDER/out/ladder.csv"; else has 'of offered'; fi
   grep -q '"verdict" : "PASS"' "$FOLDER/out/rate-20.summary.json"

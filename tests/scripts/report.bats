@@ -41,7 +41,7 @@ take() { cp -- "$POINTS/$1"[.-]* "$BATS_TEST_TMPDIR/my points/"; }
   [[ ! -e "my points/report.html" ]]
   run report none
   exits 1
-  has 'none is no folder'
+  has 'none is not a directory'
 }
 
 @test "two runs become one page, and text for a pull request" {
@@ -69,7 +69,7 @@ take() { cp -- "$POINTS/$1"[.-]* "$BATS_TEST_TMPDIR/my points/"; }
   printf '{' >"my points/ladder.json"
   run report "my points"
   exits 0
-  grep -q 'ladder.json is no JSON' "my points/report.html"
+  grep -q 'ladder.json is not valid JSON' "my points/report.html"
 }
 
 @test "half a run is reported as far as it goes" {

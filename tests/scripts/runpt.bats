@@ -274,13 +274,13 @@ start_point() {
   QUEENCELL_FORCE_POINT=0 runpt --force "$RECORD" p1 -- -mode max
   kill -KILL "${hogs[@]}"
   exits 0
-  has 'measuring all the same: '
+  has 'measuring anyway: '
   [[ $(summary) == *'"quiet":false,"forced":true'* ]]
   grep -q '^neighbours before: .*the machine is not quiet enough' "$RECORD/p1.shape.txt"
   status=$refusal_status output=$refusal
   exits 1
   has 'the machine is not quiet enough to measure: others use '
-  has 'or measure all the same with --force'
+  has 'or measure anyway with --force'
   has "nothing of 'p1' is left"
 }
 

@@ -44,7 +44,7 @@ END
   script reset-cell-db.sh <<<''
   script loader.sh <<<'echo "tenants.json: 4 created, 0 given a new key, 0 kept"'
   script runpt.sh <<'END'
-if [[ -e $HERE/noisy ]]; then rm -- "$HERE/noisy"; echo 'others use 0.7 CPUs; wait for it, or measure all the same with --force'; exit 1; fi
+if [[ -e $HERE/noisy ]]; then rm -- "$HERE/noisy"; echo 'others use 0.7 CPUs; wait for it, or measure anyway with --force'; exit 1; fi
 if [[ -e $HERE/refusing ]]; then echo 'no such option'; exit 2; fi
 out=$3 id=$4 rate=0 target=proxy
 args=("$@")
@@ -169,10 +169,10 @@ points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
 @test "what only the plan can tell is refused before a cell is touched" {
   tool ceiling --from 10 --to 5
   exits 2
-  has '--from 10 --to 5 is no range'
+  has '--from 10 --to 5 is not a valid range'
   tool ceiling --rates 5 --step 2
   exits 2
-  has '--rates goes without --from'
+  has "--rates can't be combined with --from"
   tool ceiling --step 2 --factor 3
   exits 2
   has 'it takes --step or --factor, not both'

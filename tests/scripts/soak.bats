@@ -160,7 +160,7 @@ END
   soak --every=5 "$RECORD" s1 -- -mode max
   exits 4
   has 'trend: broker was restarted before 2 of'
-  has 'something grows for good; the run is ended'
+  has 'a sustained trend was found; stopping the run'
   has 'VERDICT: PASS'
   [[ $(document) == *'"series":"brokerRestarts"'* ]]
   [[ $(<"$RECORD/s1.json") == *'"partial":true'* ]]

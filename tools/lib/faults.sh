@@ -68,7 +68,7 @@ relay() {
   # shellcheck disable=SC2153 # chaos.sh sets it
   printf '%s\n' "$1" >&"$RELAY_IN" || die 'the relay between broker and PostgreSQL is gone'
   IFS= read -r -t "$FAULT_RELAY_ANSWER_S" -u "$RELAY_OUT" answer || true
-  if [[ $answer != "ok $1" ]]; then die "the relay did not obey '$1': ${answer:-no answer}"; fi
+  if [[ $answer != "ok $1" ]]; then die "the relay rejected '$1': ${answer:-no response}"; fi
 }
 
 # hold_relay LINE NOTE
@@ -95,7 +95,7 @@ fault_begin() {
         FAULT_NOTE='it does not run'
       elif [[ $1 == pause-* ]]; then
         signal_tree STOP "$pid"
-        FAULT_HELD=$pid FAULT_NOTE="process $pid and its children stand still"
+        FAULT_HELD=$pid FAULT_NOTE="process $pid and its children are stopped (SIGSTOP)"
       else
         FAULT_PID=$pid FAULT_NOTE="kill -9 of process $pid" signal=KILL
         if [[ $1 == stop-pg ]]; then FAULT_NOTE="immediate stop of process $pid" signal=QUIT; fi

@@ -80,7 +80,7 @@ pair_follow() {
   as_account touch -- "$PAIR/$PAIR_STANDBY/standby.signal"
   pair_start "$PAIR_STANDBY"
   wait_until $((PAIR_DEADLINE_S * 1000)) grep -q 'started streaming WAL' "$PAIR/$PAIR_STANDBY.log" ||
-    die "the standby does not follow: $(tail -n 3 -- "$PAIR/$PAIR_STANDBY.log")"
+    die "the standby is not replicating: $(tail -n 3 -- "$PAIR/$PAIR_STANDBY.log")"
 }
 
 # pair_new_standby: the kit has no pg_basebackup. The files of a frozen server are as good as after a crash.

@@ -17,19 +17,19 @@ NEEDS_ENFORCING='' WRITES_REPORT=''
 
 point_usage() {
   cat <<END
-The cell, as for vm-cell.sh; one that is up with these caps is measured as it is. Otherwise it is
-brought up, and afterwards taken down or given its former caps again:
+Cell options, as for vm-cell.sh. A running cell with these caps is measured as it is, with TLS if it has
+TLS. Otherwise the script starts the cell, and afterwards stops it or restores its former caps:
   --cell-cpus N --cell-mem G --cap HOW --pg WHERE --home DIR --port-base N --build|--no-build
-  --keep-up           leave the cell as it was measured
-  --destroy-data      also use a cell with tenants that no measurement made; without this option
-                      such a cell stays as it is, and a scratch cell of its shape is measured
+  --keep-up           leave the cell running as it was measured
+  --destroy-data      use the cell even if it has real tenants; by default such a cell is left alone,
+                      and a temporary cell with the same caps, TLS and plans is measured
 
-Every point starts with an EMPTY broker: all messages that it had are gone.
-  --seconds N         length of a point's load                          (default $SECONDS_DEFAULT)
-  --drain N           longest wait for what is left afterwards, seconds (default $DRAIN_DEFAULT)
-  --warmup N          seconds of a ramp before it, which don't count    (default $WARMUP_DEFAULT)
-  --force             measure on a machine that others use, too; the records say so
-  --out DIR           where the points and tables go        (default: a new folder in out/)
+Every point (one measured run) starts with an EMPTY broker: all its messages are deleted.
+  --seconds N         length of a point's load, after the ramp          (default $SECONDS_DEFAULT)
+  --drain N           seconds to wait for outstanding deliveries        (default $DRAIN_DEFAULT)
+  --warmup N          seconds of the ramp, in which the load rises      (default $WARMUP_DEFAULT)
+  --force             measure even on a busy machine; the records note it
+  --out DIR           output directory                      (default: a new folder in out/)
 END
 }
 
@@ -148,7 +148,7 @@ measure_point() {
   reply measured
   if ! next_request; then
     stop_if_interrupted
-    die "the point $1 is no step of the series" "$(quoted less "$POINT_LOG")"
+    die "the point $1 is not a step of the series" "$(quoted less "$POINT_LOG")"
   fi
   STEP_NOTE=$REQUEST
 }
@@ -229,7 +229,7 @@ put_back_cell() {
     say "bringing it up again with $FORMER_CPUS CPUs and $FORMER_MEM GiB"
     child "$QUEENCELL_ROOT/vm-cell.sh" up --no-build --home "$QUEENCELL_HOME" --cell-cpus "$FORMER_CPUS" --cell-mem "$FORMER_MEM" ${NEEDS_ENFORCING:+--enforce "$FORMER_ENFORCE"}
   fi
-  if ((STATUS != 0)); then note "the cell could not be put back as it was; see $POINT_LOG"; fi
+  if ((STATUS != 0)); then note "the cell could not be restored to its former state; see $POINT_LOG"; fi
 }
 
 # last_option NAME DEFAULT LOADER-OPTION…: what the loader's option NAME is set to; the last one counts.
@@ -255,7 +255,7 @@ tenants_wanted() {
 
 # provision_tenants COUNT [NAME]: a step where any are needed; NAME tells whose they are.
 provision_tenants() {
-  if (($1 > 0)); then step "make the tenants ${2:+of $2 }that are missing" provision "$1"; fi
+  if (($1 > 0)); then step "create the tenants ${2:+of $2 }that are missing" provision "$1"; fi
 }
 
 # provision COUNT [LOADER-OPTION…]

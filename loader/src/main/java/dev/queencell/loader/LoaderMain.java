@@ -105,7 +105,7 @@ public record LoaderMain(
         modes.get(DEFAULT_MODE).options().parse(args);
         out.println("usage: loader -mode MODE [options]; -mode MODE -h prints a mode's options");
         out.println("modes: " + String.join(", ", modes.keySet()) + "; default " + DEFAULT_MODE);
-        out.println("       loader merge A.json B.json …; merge -h explains it");
+        out.println("       loader merge A.json B.json …; merge -h prints its options");
         return 0;
       }
       var mode = modes.get(name == null ? DEFAULT_MODE : name);

@@ -80,7 +80,7 @@ class LoaderMainTest {
     assertEquals("", said(out));
     assertEquals(
         4,
-        said(err).lines().filter(line -> line.contains("'-moon' is no option")).count(),
+        said(err).lines().filter(line -> line.contains("'-moon' is not an option")).count(),
         said(err));
   }
 
@@ -89,7 +89,7 @@ class LoaderMainTest {
     var file = folder.resolve("tenants.json");
     Files.writeString(file, "\uFEFF[\r\n  {\"index\": 0},\r\n]\r\n");
     assertEquals(1, run("-mode", "cloud", "-tenants-file", file.toString()));
-    assertTrue(said(out).contains(file + " is no tenants file: line 3, column"), said(out));
+    assertTrue(said(out).contains(file + " is not a tenants file: line 3, column"), said(out));
   }
 
   /** Every name in a help's first column, with two dashes. */

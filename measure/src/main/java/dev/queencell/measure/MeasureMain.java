@@ -20,7 +20,7 @@ import picocli.CommandLine.Command;
 /** Entry point of {@code measure.jar}. */
 @Command(
     name = "measure.jar",
-    description = "Samples a cell, sums up what was measured, and compares it.",
+    description = "Samples a cell, and summarises and compares measurements.",
     mixinStandardHelpOptions = true)
 public final class MeasureMain extends Program {
   private static final List<Class<?>> SUBCOMMANDS =

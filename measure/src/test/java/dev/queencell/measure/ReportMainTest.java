@@ -93,7 +93,7 @@ class ReportMainTest {
     assertEquals(0, run(folder.toString()), err::toString);
     var html = Files.readString(folder.resolve("report.html"));
     assertTrue(html.contains("No verdict: 0 of 1 points passed; without a verdict: half"));
-    assertTrue(html.contains("half.summary.json is no JSON"));
+    assertTrue(html.contains("half.summary.json is not valid JSON"));
     assertFalse(html.contains("– median"), "what is not known has no words beside it");
     assertTrue(html.contains("no half.pg.csv"));
     assertTrue(html.contains("data-figure=\"p1-cpu\""), "what there is, is drawn");
@@ -122,7 +122,7 @@ class ReportMainTest {
     var html = reportOf("br-2000");
     assertTrue(html.contains("<h2>px and br at 2,500/s</h2>"));
     assertTrue(html.contains("The proxy costs "));
-    assertTrue(html.contains("a verdict of theirs is no PASS: 1."));
+    assertTrue(html.contains("a verdict is not PASS: 1."));
     assertTrue(html.contains("<th class=\"number\" scope=\"col\">px − br</th>"));
     assertTrue(html.contains("data-figure=\"compare-1\""));
   }
@@ -132,8 +132,8 @@ class ReportMainTest {
     Files.writeString(folder.resolve("ladder.json"), "{\"kind\": \"lad");
     Files.writeString(folder.resolve("compare.json"), "{\"kind\": \"ladder\"}");
     var html = reportOf("br-2000");
-    assertTrue(html.contains("ladder.json is no JSON"));
-    assertTrue(html.contains("compare.json is no comparison"));
+    assertTrue(html.contains("ladder.json is not valid JSON"));
+    assertTrue(html.contains("compare.json is not a comparison"));
     assertTrue(html.contains("PASS"));
   }
 
@@ -143,7 +143,7 @@ class ReportMainTest {
         Recorded.folder().resolve("br-2000.summary.json"), folder.resolve("old.summary.json"));
     assertEquals(0, run(folder.toString()), err::toString);
     var html = Files.readString(folder.resolve("report.html"));
-    assertTrue(html.contains("only its summary is here"));
+    assertTrue(html.contains("only its summary was found"));
     assertFalse(html.contains("there is no old"));
   }
 
@@ -212,7 +212,7 @@ class ReportMainTest {
     assertEquals(1, run(folder.toString()));
     assertTrue(err.toString().contains("no measured point in " + folder));
     assertEquals(1, run(folder.resolve("none").toString()));
-    assertTrue(err.toString().contains("none is no folder"));
+    assertTrue(err.toString().contains("none is not a directory"));
   }
 
   @Test

@@ -19,7 +19,7 @@ public final class Leases {
   /** A broken promise, under its name in a run's record. */
   public enum Breach {
     HELD_TWICE("held by two workers at once"),
-    ACK_FORGOTTEN("delivered after an answered acknowledgement"),
+    ACK_FORGOTTEN("delivered after a confirmed acknowledgement"),
     OVER_CONCURRENCY("leased beyond their partition's concurrency"),
     OVER_RATE("delivered beyond their partition's rate");
 

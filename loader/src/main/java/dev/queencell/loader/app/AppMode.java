@@ -89,7 +89,7 @@ public final class AppMode {
           "tenant %d is group %s of %s".formatted(member.index(), member.group(), member.queue()));
     }
     console.line(
-        "dead letters %d, of which %d would have been done the next time: the broker's counter is the partition's"
+        "dead letters %d, of which %d would have succeeded on the next attempt: the broker counts failures per partition"
             .formatted(failures.deadLetters(), failures.deadBeforeTheirTime()));
   }
 }

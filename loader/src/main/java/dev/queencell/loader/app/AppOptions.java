@@ -11,14 +11,20 @@ final class AppOptions {
       Option.name(
           "queue",
           "app-orders",
-          "queue of the orders; invoices go to the same name and '-invoices'");
+          "queue of the orders; the invoices' queue has the suffix '-invoices'");
   static final Option<Double> RATE =
       Option.decimal("rate", 200, 0.001, 1e7, "messages/s", "orders offered");
   static final Option<Double> SKEW =
       Option.decimal(
-          "skew", 2, 1, 20, "", "how uneven the partitions are: 1 = even, 3 = a tenth takes half");
+          "skew",
+          2,
+          1,
+          20,
+          "",
+          "skew of the partitions: 1 = none, 3 = a tenth of them get half of the orders");
   static final Option<Integer> AUDITS =
-      Option.integer("audits", 2, 0, 50, "groups", "further groups that get every order");
+      Option.integer(
+          "audits", 2, 0, 50, "groups", "additional consumer groups that read every order");
   static final Option<Integer> CONSUMERS =
       Option.integer("consumers", 4, 1, 10_000, "", "consumers of each group");
   static final Option<Double> FAIL_SHARE =
@@ -28,7 +34,7 @@ final class AppOptions {
           0,
           1,
           "",
-          "share of the orders that shipping fails once and then does");
+          "share of the orders that shipping fails once and then completes");
   static final Option<Double> POISON_SHARE =
       Option.decimal(
           "poison-share", 0.002, 0, 1, "", "share of the orders that shipping fails every time");
@@ -45,9 +51,9 @@ final class AppOptions {
   static final OptionSet SET =
       OptionSet.ofMode(
               "app",
-              "An application's shape: billing turns orders into invoices, shipping fails some of"
-                  + " them and some for good, audits read all of them, and every group's account is"
-                  + " kept.")
+              "Simulates an application: billing turns orders into invoices, shipping fails"
+                  + " some orders once and some always, and audits read all orders. Verifies every"
+                  + " group's deliveries.")
           .with(Home.HOME, RunOptions.BROKER_URL, QUEUE, RunOptions.PARTITIONS.withDefault(50))
           .with(RATE, SKEW, AUDITS, CONSUMERS, FAIL_SHARE, POISON_SHARE, RETRY_LIMIT, TRANSACTIONS)
           .with(RunOptions.RAMP_SEC, RunOptions.MAX_INFLIGHT, RunOptions.PACERS)

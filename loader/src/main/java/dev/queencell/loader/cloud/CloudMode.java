@@ -206,7 +206,7 @@ public final class CloudMode {
               .formatted(tenants));
     }
     if (options.get(RunOptions.FAULT).count(Fault.CROSS) > 0 && tenants < 2) {
-      throw new BadOptionException("-fault takes cross with at least two tenants only");
+      throw new BadOptionException("-fault cross requires at least two tenants");
     }
     int victim = options.get(RunOptions.FAULT_TENANT);
     if (victim >= tenants) {

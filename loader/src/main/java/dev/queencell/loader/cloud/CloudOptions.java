@@ -13,31 +13,36 @@ final class CloudOptions {
           null,
           "https?://.+",
           "http://HOST:PORT or https://HOST:PORT",
-          "its address (the home's, else http://127.0.0.1:6711 for proxy, :6632 for broker)");
+          "the target's URL (default: from cell.env, else http://127.0.0.1:6711 for proxy,"
+              + " :6632 for broker)");
   static final Option<String> TLS_CERT =
       Option.any(
           "tls-cert",
           "a PEM file",
-          "the proxy's certificate or its authority's (the home's, else the JDK's authorities)");
+          "the proxy's certificate or its CA's (default: from cell.env, else the JDK's"
+              + " trust store)");
   static final Option<String> TENANTS_FILE =
       Option.any(
           "tenants-file",
           "a file",
-          "tenants made by -mode provision (tenants.json in the home, else here)");
+          "the file that -mode provision wrote (default: tenants.json in the cell's home,"
+              + " else in the working directory)");
   static final Option<Integer> TENANTS =
       Option.integer("tenants", 0, 0, 100_000, "", "how many of the file's tenants; 0 = all");
   static final Option<Boolean> BROKER_TENANT_HEADER =
       Option.flag("broker-tenant-header", true, "send x-queen-tenant when the target is a broker");
   static final Option<Boolean> SHARED_QUEUE =
       Option.flag(
-          "shared-queue", true, "all tenants use the same queue name; else each adds its number");
+          "shared-queue",
+          true,
+          "all tenants use the same queue name; if false, each appends its number");
   static final Option<Integer> PARTITIONS =
       Option.integer("partitions", 1, 1, 1_000_000, "", "partitions per tenant");
   static final Option<Double> RATE =
-      Option.decimal("rate", 100, 0.001, 1e7, "messages/s", "offered over all tenants together");
+      Option.decimal("rate", 100, 0.001, 1e7, "messages/s", "total rate of all tenants");
   static final Option<Double> PER_TENANT_RATE =
       Option.decimal(
-          "per-tenant-rate", 0, 0, 1e7, "messages/s", "offered per active tenant; 0 = use -rate");
+          "per-tenant-rate", 0, 0, 1e7, "messages/s", "rate per active tenant; 0 = use -rate");
   static final Option<Integer> PRODUCERS =
       Option.integer(
           "producers-per-tenant", 1, 1, 10_000, "", "producers that share a tenant's partitions");
@@ -57,7 +62,7 @@ final class CloudOptions {
           "",
           "how many of the producing tenants send at -busy-rate");
   static final Option<Double> BUSY_RATE =
-      Option.decimal("busy-rate", 10, 0.001, 1e7, "messages/s", "offered per busy tenant");
+      Option.decimal("busy-rate", 10, 0.001, 1e7, "messages/s", "rate per busy tenant");
   static final Option<Boolean> STAGGER =
       Option.flag(
           "stagger",
@@ -90,7 +95,13 @@ final class CloudOptions {
           "",
           "share of a -crowd that sends each push to a new partition");
   static final Option<Integer> MIN_POP_WAIT =
-      Option.integer("min-pop-wait", 0, 0, 60_000, "ms", "queue option");
+      Option.integer(
+          "min-pop-wait",
+          0,
+          0,
+          60_000,
+          "ms",
+          "the queue's minimum wait for a pop to fill its batch");
   static final Option<Boolean> SKIP_CONFIGURE =
       Option.flag("skip-configure", false, "leave the queues' options as they are");
 

@@ -39,7 +39,7 @@ final class Target {
     int wanted = options.get(CloudOptions.TENANTS);
     if (held.isEmpty() || held.size() < wanted) {
       throw new SetupException(
-          "%s holds %d tenants; -mode provision -tenants %d makes them"
+          "%s holds %d tenants; -mode provision -tenants %d creates them"
               .formatted(file, held.size(), Math.max(1, wanted)));
     }
     return wanted == 0 ? held : held.subList(0, wanted);

@@ -78,7 +78,7 @@ public final class WorkMode {
     int rate = options.get(WorkOptions.PARTITION_RATE);
     if (delivery == DeliveryMode.SPAN && (concurrency > 0 || rate > 0)) {
       throw new BadOptionException(
-          "-partition-concurrency and -partition-rate take a -delivery of shared or ordered");
+          "-partition-concurrency and -partition-rate require -delivery shared or ordered");
     }
     if (options.get(WorkOptions.STUCK) >= options.get(WorkOptions.WORKERS)) {
       throw new BadOptionException("-stuck takes less than -workers: a stuck job keeps its worker");

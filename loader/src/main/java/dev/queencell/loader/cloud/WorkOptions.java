@@ -8,24 +8,44 @@ import dev.queencell.loader.run.RunOptions;
 /** The options of {@code -mode work}. */
 final class WorkOptions {
   static final Option<String> QUEUE =
-      Option.name("queue", "jobs", "the queue's name, before a dash and the -delivery");
+      Option.name("queue", "jobs", "prefix of the queue's name, which ends in the -delivery mode");
   static final Option<String> DELIVERY =
-      Option.choice("delivery", "queue option", "shared", "ordered", "span");
+      Option.choice("delivery", "the queue's delivery mode", "shared", "ordered", "span");
   static final Option<Integer> WORKERS =
-      Option.integer("workers", 20, 1, 100_000, "", "workers of each tenant; each takes one job");
+      Option.integer(
+          "workers", 20, 1, 100_000, "", "workers per tenant; each takes one job at a time");
   static final Option<Integer> JOB_MS =
-      Option.integer("job-ms", 50, 0, 3_600_000, "ms", "how long a worker waits for each job");
+      Option.integer("job-ms", 50, 0, 3_600_000, "ms", "simulated processing time per job");
   static final Option<Double> FAIL_SHARE =
-      Option.decimal("fail-share", 0, 0, 1, "", "share of the jobs that fail at their first try");
+      Option.decimal(
+          "fail-share", 0, 0, 1, "", "share of the jobs that fail on their first attempt");
   static final Option<Integer> STUCK =
       Option.integer(
-          "stuck", 0, 0, 100_000, "jobs", "of each tenant, held and renewed until the load ends");
+          "stuck",
+          0,
+          0,
+          100_000,
+          "jobs",
+          "stuck jobs per tenant, whose leases are renewed until the load ends");
   static final Option<Integer> CONCURRENCY =
-      Option.integer("partition-concurrency", 0, 0, 120_000, "jobs", "queue option; 0 = no limit");
+      Option.integer(
+          "partition-concurrency",
+          0,
+          0,
+          120_000,
+          "jobs",
+          "maximum leased jobs per partition; 0 = no limit");
   static final Option<Integer> PARTITION_RATE =
-      Option.integer("partition-rate", 0, 0, 1_000_000, "jobs/s", "queue option; 0 = no limit");
+      Option.integer(
+          "partition-rate", 0, 0, 1_000_000, "jobs/s", "rate limit per partition; 0 = no limit");
   static final Option<Integer> RETRY_DELAY =
-      Option.integer("retry-delay", 100, 0, 3_600_000, "ms", "queue option");
+      Option.integer(
+          "retry-delay",
+          100,
+          0,
+          3_600_000,
+          "ms",
+          "the queue's delay before a failed job is retried");
 
   static final OptionSet SET =
       OptionSet.ofMode(

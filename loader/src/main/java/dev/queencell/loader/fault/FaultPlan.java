@@ -22,7 +22,7 @@ public record FaultPlan(Map<Fault, Integer> counts) {
           Arrays.stream(Fault.values()).filter(f -> part.startsWith(f.word() + "=")).findAny();
       int count = Integer.parseInt(part.substring(part.indexOf('=') + 1));
       if (fault.isEmpty() || count < 0 || count > COUNT_MAX) {
-        throw new IllegalArgumentException("no fault with its count: " + part);
+        throw new IllegalArgumentException("expected FAULT=COUNT: " + part);
       }
       counts.put(fault.get(), count);
     }

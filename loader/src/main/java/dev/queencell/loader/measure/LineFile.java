@@ -73,7 +73,7 @@ public final class LineFile implements AutoCloseable {
         }
       }
     } catch (MalformedInputException e) {
-      throw new IOException(file + " is no text", e);
+      throw new IOException(file + " is not a text file", e);
     }
   }
 }

@@ -16,11 +16,11 @@ public final class Reason {
     return switch (failure) {
       case NoSuchFileException e -> "no such file or directory: " + e.getFile();
       case AccessDeniedException e -> "permission denied: " + e.getFile();
-      case FileAlreadyExistsException e -> "there is a file already: " + e.getFile();
+      case FileAlreadyExistsException e -> "the file already exists: " + e.getFile();
       case NotDirectoryException e -> "no directory: " + e.getFile();
       case FileSystemException e ->
           (e.getReason() == null ? "" : e.getReason() + ": ") + e.getFile();
-      default -> failure.getMessage() == null ? "input or output failed" : failure.getMessage();
+      default -> failure.getMessage() == null ? "I/O error" : failure.getMessage();
     };
   }
 }

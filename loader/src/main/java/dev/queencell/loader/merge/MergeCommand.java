@@ -30,8 +30,8 @@ public final class MergeCommand {
   public static final OptionSet OPTIONS =
       new OptionSet(
           "loader merge",
-          "Joins the records of loaders that ran side by side: a line for each run, one for all,"
-              + " and a merged record.",
+          "Merges the records of loaders that ran concurrently. Prints a line per run and a"
+              + " total, and writes the merged record.",
           "RECORD.json",
           List.of(OUT));
 
@@ -46,7 +46,7 @@ public final class MergeCommand {
     }
     var files = options.words().stream().map(Path::of).toList();
     if (files.isEmpty()) {
-      throw new BadOptionException("merge takes the records to join; -h explains it");
+      throw new BadOptionException("merge takes the record files to merge; see -h");
     }
     var target = Path.of(options.get(OUT));
     try {
@@ -76,8 +76,8 @@ public final class MergeCommand {
     if (together < ENOUGH_OVERLAP * longest) {
       out.printf(
           Locale.ROOT,
-          "their steady windows have %.1f s of %.1f s in common: the summed rates never ran"
-              + " together all that time%n",
+          "their steady windows have %.1f s of %.1f s in common: the summed rates hold only"
+              + " for that overlap%n",
           together,
           longest);
     }

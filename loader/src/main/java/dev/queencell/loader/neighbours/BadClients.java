@@ -34,19 +34,22 @@ final class BadClients {
               BadClients::parkedWithAcks),
           new Kind(
               "missing-names",
-              "free: has popped 1,000 names that don't exist, and pops 5 more a second",
+              "free: has popped 1,000 queues that don't exist, and pops 5 more per second",
               BadClients::missingNames),
           new Kind(
               "ignores-429",
-              "free: 8 workers push, whatever the answer",
+              "free: 8 workers push without backoff after a 429",
               BadClients::ignoresRefusals),
-          new Kind("wrong-key", "8 workers repeat one wrong key", t -> wrongKeys(t, _ -> "same")),
+          new Kind(
+              "wrong-key", "8 workers repeat one invalid API key", t -> wrongKeys(t, _ -> "same")),
           new Kind(
               "wrong-keys",
-              "8 workers try a new wrong key each time",
+              "8 workers try a new invalid API key each time",
               t -> wrongKeys(t, Integer::toString)),
           new Kind(
-              "console", "free: 8 workers of a session ask for the usage", BadClients::console),
+              "console",
+              "free: 8 workers request the usage with a console session",
+              BadClients::console),
           // Last, since it uses up the sign-ins of the loader's address for a minute.
           new Kind("sign-ins", "a script signs in 20 times a second", BadClients::signIns));
 

@@ -11,7 +11,7 @@ final class FullPlans {
   static final Kind KIND =
       new Kind(
           "full-plans",
-          "free: 200 tenants with 160 partitions and 500 groups each pop in turn",
+          "free: 200 tenants with 160 partitions and 500 groups each pop, round robin",
           FullPlans::of);
 
   private static final int TENANTS = 200;

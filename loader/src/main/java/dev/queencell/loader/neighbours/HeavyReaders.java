@@ -27,10 +27,10 @@ final class HeavyReaders {
               "free: acknowledges unknown messages of a backlog of 64 MiB",
               HeavyReaders::lateAcks),
           new Kind(
-              "groups", "free: tries to make 3,000 groups, and lists them", HeavyReaders::groups),
+              "groups", "free: tries to create 3,000 groups, and lists them", HeavyReaders::groups),
           new Kind(
               "slow-readers",
-              "free: pops 32 MiB twice a second and reads no answer",
+              "free: pops 32 MiB twice a second and never reads the response",
               HeavyReaders::slowReaders));
 
   private static final String POP = "/api/v1/pop/queue/backlog";

@@ -18,10 +18,11 @@ final class HeavyWriters {
               "pro: 800 pushes of 16 KiB in each transaction",
               HeavyWriters::transactions),
           new Kind("timers", "free: 50,000 timers fall due together", HeavyWriters::timers),
-          new Kind("keys", "free: 1,280 short-lived keys a second", HeavyWriters::keys),
+          new Kind(
+              "keys", "free: 1,280 short-lived key-value pairs per second", HeavyWriters::keys),
           new Kind(
               "large-values",
-              "free: each call names 16 MiB of values that are not in memory",
+              "free: each call touches 16 MiB of values that are not in memory",
               HeavyWriters::largeValues),
           new Kind(
               "ephemeral",

@@ -10,10 +10,12 @@ final class Leavers {
       List.of(
           new Kind(
               "give-up",
-              "free: 12 groups give up 120 messages of 250 KiB each in one batch",
+              "free: 12 groups dead-letter 120 messages of 250 KiB each in one batch",
               Leavers::giveUp),
           new Kind(
-              "left-jobs", "free: 30 tenants take 2,000 jobs each and leave", Leavers::leftJobs));
+              "left-jobs",
+              "free: 30 tenants take 2,000 jobs each and never acknowledge them",
+              Leavers::leftJobs));
 
   private static final int GROUPS = 12;
   private static final int PARTITIONS = 120;

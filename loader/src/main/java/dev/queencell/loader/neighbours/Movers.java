@@ -8,9 +8,14 @@ import java.util.Set;
 final class Movers {
   static final List<Kind> KINDS =
       List.of(
-          new Kind("move-in", "pro: moves here with 128 MiB; needs a second cell", Movers::moveIn),
           new Kind(
-              "move-out", "pro: moves away with 128 MiB; needs a second cell", Movers::moveOut));
+              "move-in",
+              "pro: moves into this cell with 128 MiB; needs a second cell",
+              Movers::moveIn),
+          new Kind(
+              "move-out",
+              "pro: moves out of this cell with 128 MiB; needs a second cell",
+              Movers::moveOut));
 
   private static final int STORED_MIB = 128;
   private static final long POLL_MS = 250;

@@ -34,15 +34,15 @@ public final class NeighboursMode {
           "kinds",
           null,
           "[a-z0-9-]+(,[a-z0-9-]+)*",
-          "names, by commas",
-          "the kinds of neighbour to try (all)");
+          "names, separated by commas",
+          "the kinds of neighbour to run (default: all)");
   private static final Option<String> SECOND_CELL =
       Option.text(
           "second-cell",
           null,
           "[a-z0-9-]+",
           "slug",
-          "a registered cell, for the kinds that move (none: they are left out)");
+          "a registered cell, for move-in and move-out, which are skipped without one");
   private static final Option<Boolean> LIST = Option.flag("list", false, "only print the kinds");
   private static final Option<Integer> SECONDS =
       Option.integer("seconds", 10, 1, 60, "s", "length of the load of each kind");
@@ -56,7 +56,8 @@ public final class NeighboursMode {
   public static final OptionSet OPTIONS =
       OptionSet.ofMode(
               "neighbours",
-              "Runs quiet tenants beside one heavy tenant at a time, and tells whether they notice.")
+              "Runs quiet tenants beside one heavy tenant at a time, and reports their errors"
+                  + " and latency.")
           .with(
               Home.HOME, KINDS, SECOND_CELL, LIST, SECONDS, QUIET_TENANTS, P99_MS, RunOptions.OUT);
 
@@ -111,7 +112,7 @@ public final class NeighboursMode {
   private static List<Kind> withoutMovers(List<Kind> kinds, boolean named) {
     var others = kinds.stream().filter(kind -> !Movers.KINDS.contains(kind)).toList();
     if (named && others.size() < kinds.size()) {
-      throw new BadOptionException("a kind that moves needs -second-cell");
+      throw new BadOptionException("move-in and move-out require -second-cell");
     }
     return others;
   }
@@ -123,7 +124,7 @@ public final class NeighboursMode {
         .orElseThrow(
             () ->
                 new BadOptionException(
-                    "-kinds has '%s'; -list prints the names that it takes".formatted(name)));
+                    "-kinds has '%s'; -list prints the valid names".formatted(name)));
   }
 
   private int run(List<Kind> kinds) throws IOException, InterruptedException {
@@ -159,7 +160,7 @@ public final class NeighboursMode {
             .must("GET", "/healthz", null);
     if (!health.json().path("enforce").asBoolean(false)) {
       throw new SetupFailedException(
-          "the proxy enforces no limits; `tools/tenant.sh enforce on` makes it");
+          "the proxy does not enforce limits; run `tools/tenant.sh enforce on`");
     }
   }
 

@@ -18,18 +18,19 @@ final class SqsUsers {
               "free: lists 500 consumer groups on 2,000 FIFO groups",
               SqsUsers::fifoGroups),
           new Kind(
-              "delays", "free: receives from a queue with 900 lengths of delay", SqsUsers::delays),
+              "delays", "free: receives from a queue with 900 different delays", SqsUsers::delays),
           new Kind(
               "dlq-chain",
-              "pro: at its limit of message groups, fails messages down 4 dead-letter queues",
+              "pro: at its limit of message groups, fails messages through a chain of 4"
+                  + " dead-letter queues",
               SqsUsers::deadLetterChain),
           new Kind(
               "move-tasks",
-              "free: over its storage quota, moves 10 MiB to and fro",
+              "free: over its storage quota, moves 10 MiB back and forth between queues",
               SqsUsers::moveTasks),
           new Kind(
               "unread-receives",
-              "pro: repeats a receive of 10 MiB 20 times a second and reads no answer",
+              "pro: repeats a receive of 10 MiB 20 times a second and never reads the response",
               SqsUsers::unreadReceives));
 
   private static final String FIFO = "orders.fifo";

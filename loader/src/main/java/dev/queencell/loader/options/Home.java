@@ -16,7 +16,8 @@ public record Home(Path directory, Map<String, String> settings) {
       Option.any(
           "home",
           "a directory",
-          "home of the cell that gives defaults (QUEENCELL_HOME, then ./.cell)");
+          "the cell's home, whose cell.env supplies defaults (default: QUEENCELL_HOME, else"
+              + " ./.cell)");
 
   /**
    * Reads the home that the options or the environment name.

@@ -100,7 +100,7 @@ public record OptionSet(String command, String summary, String words, List<Optio
 
   private BadOptionException unknown(String argument) {
     return new BadOptionException(
-        "'%s' is no option of %s; -h lists those it has".formatted(argument, command));
+        "'%s' is not an option of %s; -h lists the options".formatted(argument, command));
   }
 
   /** The parser names the option in the middle of its own words. */

@@ -53,7 +53,8 @@ public final class CmMode {
     var options = invocation.options();
     if (options.get(CmOptions.VERIFY_ONLY)) {
       if (options.get(CmOptions.LOGDIR) == null) {
-        throw new BadOptionException("-logdir has no value; -verify-only takes a run's logs there");
+        throw new BadOptionException(
+            "-logdir has no value; -verify-only reads a run's logs from that directory");
       }
       return verify(Path.of(options.get(CmOptions.LOGDIR)), invocation.out());
     }

@@ -10,14 +10,14 @@ final class CmOptions {
   static final Option<Integer> PROPERTIES =
       Option.integer("properties", 1000, 1, 1_000_000, "", "partitions of every queue");
   static final Option<Double> RATE_EVENTS =
-      Option.decimal("rate-events", 100, 0.001, 1e7, "events/s", "offered over both flows");
+      Option.decimal("rate-events", 100, 0.001, 1e7, "events/s", "total rate of both flows");
   static final Option<String> LOGDIR =
       Option.any(
           "logdir",
           "a directory",
           "where produced.meta and the stage logs are (RUN-ID-logs in -out)");
   static final Option<Boolean> VERIFY_ONLY =
-      Option.flag("verify-only", false, "run nothing: check the logs in -logdir once more");
+      Option.flag("verify-only", false, "send no load, only verify the logs in -logdir");
   static final Option<Boolean> WARMUP =
       Option.flag(
           "warmup",
@@ -30,7 +30,10 @@ final class CmOptions {
           "final stages have a consumer per property that pops its partition by name; else -workers pop"
               + " any partitions");
   static final Option<Boolean> INTERMEDIATE_TARGETED =
-      Option.flag("intermediate-targeted", true, "the same of the stages that push on");
+      Option.flag(
+          "intermediate-targeted",
+          true,
+          "like -final-targeted, for the stages that push to the next queue");
   static final Option<Integer> WORKERS =
       Option.integer(
           "workers", 64, 1, 100_000, "", "consumers of a stage that pops any partitions");
@@ -40,18 +43,20 @@ final class CmOptions {
           false,
           "-workers work on all properties of a pop at once, then push once and ack once");
   static final Option<Integer> WORK_MIN_MS =
-      Option.integer("work-min-ms", 10, 0, 600_000, "ms", "shortest work on a property's batch");
+      Option.integer(
+          "work-min-ms", 10, 0, 600_000, "ms", "minimum processing time of a property's batch");
   static final Option<Integer> WORK_MAX_MS =
-      Option.integer("work-max-ms", 30, 0, 600_000, "ms", "longest work on a property's batch");
+      Option.integer(
+          "work-max-ms", 30, 0, 600_000, "ms", "maximum processing time of a property's batch");
   static final Option<Integer> OTA_GROUPS =
       Option.integer("ota-groups", 5, 1, 100, "", "groups on each flow's last queue");
 
   static final OptionSet SET =
       OptionSet.ofMode(
               "cm",
-              "A channel manager's pipeline: events of many properties enter two queues, are worked"
-                  + " on, pushed on to two more and read there by several groups; the order of every"
-                  + " property is checked at every stage.")
+              "Simulates a hotel channel manager: events of many properties enter two queues,"
+                  + " are processed and pushed to two more, and are read there by several groups."
+                  + " Verifies the order of each property's events at every stage.")
           .with(Home.HOME, RunOptions.BROKER_URL, PROPERTIES, RATE_EVENTS)
           .with(RunOptions.RAMP_SEC.withDefault(15), RunOptions.DURATION.withDefault(600))
           .with(RunOptions.MAX_INFLIGHT.withDefault(20_000), RunOptions.PACERS)

@@ -21,43 +21,52 @@ import java.util.function.BooleanSupplier;
 public final class ProvisionMode {
   private static final String SLUG = "[a-z0-9][a-z0-9-]{0,61}";
   private static final Option<Integer> TENANTS =
-      Option.integer("tenants", 1, 1, 100_000, "", "how many tenants there shall be");
+      Option.integer(
+          "tenants", 1, 1, 100_000, "", "total number of tenants, including existing ones");
   private static final Option<String> PREFIX =
       Option.text(
           "prefix",
           "t",
           "[a-z][a-z0-9-]{0,40}",
-          "a slug's beginning",
-          "slugs are this and a number");
+          "the start of a slug",
+          "prefix of the tenants' slugs, followed by a number");
   private static final Option<String> PLAN =
       Option.text(
           "plan",
           "bench",
           SLUG,
           "a plan's slug",
-          "plan of new tenants; when given, of the others too");
+          "plan of new tenants; if given, existing tenants move to it too");
   private static final Option<String> CELL =
       Option.text(
-          "cell", null, SLUG, "a cell's slug", "cell of new tenants (the home's, else bench)");
+          "cell",
+          null,
+          SLUG,
+          "a cell's slug",
+          "cell of new tenants (default: from cell.env, else bench)");
   private static final Option<String> FILE =
       Option.any(
           "file",
           "a file",
-          "where the tenants' keys are kept (tenants.json in the home, else here)");
+          "stores the tenants' API keys (default: tenants.json in the cell's home, else in"
+              + " the working directory)");
   private static final Option<String> STATE_URL =
-      Option.url("state-url", "the tenant-state service (the home's, else http://127.0.0.1:6720)");
+      Option.url(
+          "state-url",
+          "the tenant-state service (default: from cell.env, else http://127.0.0.1:6720)");
   private static final Option<String> TOKEN =
       Option.any(
           "token",
           "a token",
-          "its admin token (QUEENCELL_ADMIN_TOKEN, else the file that the home names)");
+          "the tenant-state service's admin token (default: QUEENCELL_ADMIN_TOKEN, else the"
+              + " file named in cell.env)");
 
   /** The mode's options. */
   public static final OptionSet OPTIONS =
       OptionSet.ofMode(
               "provision",
-              "Creates tenants through the tenant-state service and keeps their API keys in a file."
-                  + " Run again, it creates only what is missing.")
+              "Creates tenants through the tenant-state service and keeps their API keys in a"
+                  + " file. A repeated run creates only missing tenants.")
           .with(Home.HOME, TENANTS, PREFIX, PLAN, CELL, FILE, STATE_URL, TOKEN);
 
   private ProvisionMode() {}

@@ -151,7 +151,8 @@ public record Provisioner(
             ? control.issueKey(made.clusterId(), KEY_NAME + "-" + System.currentTimeMillis())
             : made.apiKey();
     if (apiKey.isEmpty()) {
-      throw new IllegalStateException("the state service gave no key for tenant " + slug);
+      throw new IllegalStateException(
+          "the tenant-state service returned no API key for tenant " + slug);
     }
     return new BenchTenant(index, slug, slug, made.clusterId(), made.brokerTenantUuid(), apiKey);
   }

@@ -35,7 +35,7 @@ public final class TenantsFile {
       return List.of();
     } catch (JacksonException | NullPointerException e) {
       throw new IOException(
-          "%s is no tenants file%s; it takes what -mode provision writes"
+          "%s is not a tenants file%s; it takes what -mode provision writes"
               .formatted(file, whereAndWhy(e)),
           e);
     }

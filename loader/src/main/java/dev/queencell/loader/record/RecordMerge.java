@@ -53,9 +53,9 @@ public final class RecordMerge {
     } catch (JacksonException e) {
       int line = e.getLocation() == null ? 1 : e.getLocation().getLineNr();
       var why = e.getOriginalMessage().lines().findFirst().orElse("");
-      throw new IOException("%s is no JSON: line %d: %s".formatted(file, line, why), e);
+      throw new IOException("%s is not valid JSON: line %d: %s".formatted(file, line, why), e);
     }
-    throw new IOException(file + " is no run record with histograms");
+    throw new IOException(file + " is not a run record with histograms");
   }
 
   /**

@@ -27,8 +27,8 @@ record FinalLines(Console console, ObjectNode record) {
       "loader {cores:.2f} of {availableCores} cores, late p99 {lateMs:.2f} ms,"
           + " gc {gcMs} ms in {gcCount} pauses";
   private static final String UNMADE =
-      "FAULTS ARE MISSING: {injected} of {asked} {fault} were injected;"
-          + " the run had no more messages for them";
+      "FAULTS ARE MISSING: {injected} of {asked} {fault} were injected; the run had too"
+          + " few messages";
 
   /** Says all lines; the remark follows the verdict. */
   void say(Verdict verdict, Health health, String remark) {

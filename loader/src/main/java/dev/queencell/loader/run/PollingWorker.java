@@ -114,7 +114,7 @@ public abstract class PollingWorker {
         consume();
       } catch (RuntimeException | OutOfMemoryError e) {
         // Anything but a failed request is a fault of the loader; the run goes on and says so.
-        LOG.error("a consumer of {} starts again", member.name(), e);
+        LOG.error("a consumer of {} restarts", member.name(), e);
         bench.meter.error("consumer", "restart");
         account.caused(Cause.CONSUMER_RESTARTS, popBatch);
       }
@@ -185,7 +185,7 @@ public abstract class PollingWorker {
   private synchronized void unpark() {
     parked = false;
     if (Thread.interrupted()) {
-      LOG.debug("a parked poll was cut");
+      LOG.debug("a long poll was interrupted");
     }
   }
 

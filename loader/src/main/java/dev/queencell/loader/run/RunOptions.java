@@ -18,13 +18,19 @@ public final class RunOptions {
   public static final Option<String> TARGET =
       Option.choice("target", "where the load goes", "proxy", "broker");
   public static final Option<String> BROKER_URL =
-      Option.url("url", "the broker's address (the home's, else http://127.0.0.1:6632)");
+      Option.url("url", "the broker's URL (default: from cell.env, else http://127.0.0.1:6632)");
   public static final Option<String> QUEUE = Option.name("queue", "orders", "queue name");
   public static final Option<String> GROUP = Option.name("group", "workers", "consumer group");
   public static final Option<Integer> PARTITIONS =
       Option.integer("partitions", 100, 1, 1_000_000, "", "partitions of the queue");
   public static final Option<Integer> RAMP_SEC =
-      Option.integer("ramp-sec", 0, 0, DAY_SECONDS, "s", "linear ramp at the start of -duration");
+      Option.integer(
+          "ramp-sec",
+          0,
+          0,
+          DAY_SECONDS,
+          "s",
+          "the rate rises linearly for this long at the start of -duration");
   public static final Option<Boolean> CROWD =
       Option.flag(
           "crowd",
@@ -38,59 +44,98 @@ public final class RunOptions {
       Option.flag(
           "send",
           false,
-          "messages go one by one through the client's producer, which gathers and retries");
+          "messages go one by one through the client's producer, which batches and retries");
   public static final Option<Integer> MAX_INFLIGHT =
       Option.integer(
-          "max-inflight", 4096, 1, 1_000_000, "requests", "pushes at once; one due above is shed");
+          "max-inflight",
+          4096,
+          1,
+          1_000_000,
+          "requests",
+          "maximum pushes in flight; further pushes are shed (counted, not sent)");
   public static final Option<Integer> PACERS =
       Option.integer(
-          "pacers", 0, 0, 64, "threads", "threads that serve the schedule; 0 = by the rate");
+          "pacers",
+          0,
+          0,
+          64,
+          "threads",
+          "threads that schedule the pushes; 0 = chosen from the rate");
   public static final Option<Integer> POP_BATCH =
-      Option.integer("pop-batch", 100, 1, 100_000, "messages", "most messages per pop");
-  public static final Option<Boolean> POP_WAIT = Option.flag("pop-wait", true, "long polls");
+      Option.integer("pop-batch", 100, 1, 100_000, "messages", "maximum messages per pop");
+  public static final Option<Boolean> POP_WAIT = Option.flag("pop-wait", true, "use long polls");
   public static final Option<Integer> POP_TIMEOUT =
-      Option.integer("pop-timeout", 5000, 1, 600_000, "ms", "longest long poll");
+      Option.integer("pop-timeout", 5000, 1, 600_000, "ms", "timeout of a long poll");
   public static final Option<Integer> POP_PARTITIONS =
-      Option.integer("pop-partitions", 1, 0, 100_000, "", "most partitions per pop; 0 = no cap");
+      Option.integer(
+          "pop-partitions", 1, 0, 100_000, "", "maximum partitions per pop; 0 = no limit");
   public static final Option<Boolean> AUTO_ACK =
       Option.flag(
           "auto-ack",
           false,
-          "the broker acks inside the pop: at most once, so a lost answer is a loss");
+          "the broker acks inside the pop: at most once, so a lost response loses its messages");
   public static final Option<Boolean> MANUAL_ACK =
       Option.flag(
-          "manual-ack", false, "pops lease and every message is acked; else the pop acks itself");
+          "manual-ack",
+          false,
+          "lease messages and ack them explicitly; if false, pops use auto-ack");
   public static final Option<Boolean> ACK_ASYNC =
-      Option.flag("ack-async", false, "consumers go on popping while their acks are underway");
+      Option.flag("ack-async", false, "consumers keep popping while their acks are in flight");
   public static final Option<Boolean> ACK_AND_POP =
-      Option.flag("ack-and-pop", false, "acks travel in the request of the next pop");
+      Option.flag("ack-and-pop", false, "send acks in the request of the next pop");
   public static final Option<Integer> ACK_INFLIGHT =
       Option.integer(
-          "ack-inflight", 256, 1, 100_000, "requests", "most acks underway per consumer, if async");
+          "ack-inflight",
+          256,
+          1,
+          100_000,
+          "requests",
+          "maximum acks in flight per consumer, with -ack-async");
   public static final Option<Integer> EMPTY_SLEEP =
-      Option.integer("empty-sleep", 5, 0, 60_000, "ms", "pause after an empty pop without wait");
+      Option.integer(
+          "empty-sleep", 5, 0, 60_000, "ms", "delay after an empty pop, with -pop-wait=false");
   public static final Option<Integer> PAYLOAD =
       Option.integer(
-          "payload", 256, 1, PAYLOAD_MAX_BYTES, "bytes", "payload size; its stamp takes about 110");
+          "payload",
+          256,
+          1,
+          PAYLOAD_MAX_BYTES,
+          "bytes",
+          "payload size; the loader's tracking fields take about 110 bytes");
   public static final Option<String> PAYLOAD_FILL =
       Option.choice("payload-fill", "what payloads are filled with", "text", "constant");
   public static final Option<Integer> DURATION =
       Option.integer("duration", 60, 1, YEAR_SECONDS, "s", "length of the load, the ramp included");
   public static final Option<Integer> DRAIN =
       Option.integer(
-          "drain", 15, 0, DAY_SECONDS, "s", "longest wait for what was accepted to be delivered");
+          "drain",
+          15,
+          0,
+          DAY_SECONDS,
+          "s",
+          "maximum wait after the load for accepted messages to be delivered");
   public static final Option<Integer> REPORT =
       Option.integer("report", 5, 1, 3600, "s", "time between report lines");
   public static final Option<Integer> TIMEOUT =
-      Option.integer("timeout", 30_000, 1, 600_000, "ms", "longest wait for an answer");
+      Option.integer("timeout", 30_000, 1, 600_000, "ms", "response timeout");
   public static final Option<Integer> COMPLETED_RETENTION =
       Option.integer(
-          "completed-retention", 300, 0, YEAR_SECONDS, "s", "queue option; 0 keeps for ever");
+          "completed-retention",
+          300,
+          0,
+          YEAR_SECONDS,
+          "s",
+          "the queue's retention of completed messages; 0 = for ever");
   public static final Option<Integer> PENDING_RETENTION =
       Option.integer(
-          "pending-retention", 3600, 0, YEAR_SECONDS, "s", "queue option; 0 keeps for ever");
+          "pending-retention",
+          3600,
+          0,
+          YEAR_SECONDS,
+          "s",
+          "the queue's retention of pending messages; 0 = for ever");
   public static final Option<Integer> LEASE_TIME =
-      Option.integer("lease-time", 30, 1, DAY_SECONDS, "s", "queue option");
+      Option.integer("lease-time", 30, 1, DAY_SECONDS, "s", "the queue's lease time");
   public static final Option<Integer> DEDUP_WINDOW =
       Option.integer(
           "dedup-window",
@@ -98,17 +143,17 @@ public final class RunOptions {
           0,
           YEAR_SECONDS,
           "s",
-          "queue option; above 0 messages carry transaction ids");
+          "the queue's deduplication window; above 0, messages carry transaction ids");
   public static final Option<Integer> IDLE_CONNS =
-      Option.integer(
-          "idle-conns", 0, 0, 1_000_000, "", "connections to keep while none uses them; 0 = all");
+      Option.integer("idle-conns", 0, 0, 1_000_000, "", "maximum idle connections; 0 = no limit");
   public static final Option<Integer> RETRY429_ATTEMPTS =
       Option.integer(
           "retry429-attempts", 1, 1, 100, "", "attempts of a push that is refused with 429");
   public static final Option<Integer> RETRIES =
-      Option.integer("retries", 0, 0, 100, "", "further attempts of an ack that failed");
+      Option.integer("retries", 0, 0, 100, "", "retries of a failed ack");
   public static final Option<Boolean> VERIFY =
-      Option.flag("verify", true, "account for every message; else count only");
+      Option.flag(
+          "verify", true, "verify the delivery of every message; if false, only count messages");
   public static final Option<Boolean> FAIL_ON_VERIFY =
       Option.flag("fail-on-verify", true, "exit with 3 when the verdict is FAIL");
   public static final Option<FaultPlan> FAULT =
@@ -116,7 +161,7 @@ public final class RunOptions {
           "fault",
           FaultPlan.NONE,
           "none, or a list such as dup-push=N,lose-msg=N,drop-ack=N,swap=N,cross=N",
-          "deliberate discrepancies, each to be found by the checker",
+          "injects delivery errors, to test that verification detects them",
           FaultPlan::parse,
           _ -> true);
   public static final Option<Integer> FAULT_TENANT =
@@ -128,11 +173,12 @@ public final class RunOptions {
           "",
           "number of the tenant whose messages -fault hits; -1 = any");
   public static final Option<String> OUT =
-      Option.text("out", ".", ".+", "a directory", "where the record goes");
+      Option.text("out", ".", ".+", "a directory", "output directory");
   public static final Option<String> RUN_ID =
-      Option.name("run-id", null, "names the record (MODE-UNIXTIME)");
+      Option.name("run-id", null, "base name of the output files (default: MODE-UNIXTIME)");
   public static final Option<String> NOTE =
-      Option.text("note", "", "(?s).{0,1000}", "up to 1000 characters", "kept in the record");
+      Option.text(
+          "note", "", "(?s).{0,1000}", "up to 1000 characters", "a comment to store in the record");
 
   private RunOptions() {}
 
@@ -154,11 +200,11 @@ public final class RunOptions {
    */
   static void check(Options options) {
     if (options.get(SEND, false) && options.get(FAULT).count(Fault.DUP_PUSH) > 0) {
-      throw new BadOptionException("-fault takes dup-push without -send only");
+      throw new BadOptionException("-fault dup-push can't be combined with -send");
     }
     if (options.get(SEND, false) && options.get(VERIFY) && options.get(DEDUP_WINDOW) == 0) {
       throw new BadOptionException(
-          "-send with -verify takes a -dedup-window above 0: a retry could store a copy");
+          "-send with -verify requires a -dedup-window above 0: a retry could store a duplicate");
     }
     int ramp = options.get(RAMP_SEC, 0);
     if (ramp >= seconds(options)) {

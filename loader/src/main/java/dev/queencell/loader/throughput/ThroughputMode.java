@@ -76,7 +76,7 @@ public final class ThroughputMode {
 
   private void check() {
     if (options.get(RunOptions.ACK_ASYNC, false) && !options.get(RunOptions.MANUAL_ACK)) {
-      throw new BadOptionException("-ack-async is 'true'; it takes true with -manual-ack only");
+      throw new BadOptionException("-ack-async requires -manual-ack");
     }
     int active = options.get(ThroughputOptions.ACTIVE_PARTITIONS, 0);
     if (active > partitions) {
@@ -86,18 +86,17 @@ public final class ThroughputMode {
     }
     var faults = options.get(RunOptions.FAULT, FaultPlan.NONE);
     if (faults.count(Fault.CROSS) > 0) {
-      throw new BadOptionException(
-          "-fault takes cross with at least two tenants only: -mode cloud");
+      throw new BadOptionException("-fault cross requires at least two tenants; use -mode cloud");
     }
     if (faults.count(Fault.DROP_ACK) > 0 && !options.get(RunOptions.MANUAL_ACK, true)) {
-      throw new BadOptionException("-fault takes drop-ack with -manual-ack only");
+      throw new BadOptionException("-fault drop-ack requires -manual-ack");
     }
     if (faults.count(Fault.SWAP) > 0 && !hasOrder()) {
       throw new BadOptionException(
-          "-fault takes swap only where order is judged: with -manual-ack, or -pop-wildcard=false");
+          "-fault swap requires a run that verifies order: -manual-ack or -pop-wildcard=false");
     }
     if (!faults.isEmpty() && !verified()) {
-      throw new BadOptionException("-fault takes faults with -verify only");
+      throw new BadOptionException("-fault requires -verify");
     }
   }
 

@@ -15,7 +15,8 @@ final class ThroughputOptions {
       Option.flag(
           "pop-wildcard",
           true,
-          "pops take any partitions; else each consumer asks its share of the partitions by name");
+          "pop from any partition; if false, each consumer pops its share of the partitions"
+              + " by name");
   static final Option<Double> RATE =
       Option.decimal("rate", 1000, 0.001, 1e8, "messages/s", "offered");
   static final Option<Integer> ACTIVE_PARTITIONS =
@@ -25,8 +26,7 @@ final class ThroughputOptions {
           0,
           1_000_000,
           "",
-          "partitions that take pushes in any one second, a window that moves on by as many each second;"
-              + " 0 = all");
+          "partitions that receive pushes in one second; each second uses the next ones; 0 = all");
   static final Option<Integer> MESSAGES =
       Option.integer(
           "messages",
@@ -34,7 +34,7 @@ final class ThroughputOptions {
           0,
           Integer.MAX_VALUE,
           "messages",
-          "ends the load, rounded up to whole pushes; 0 = -duration ends it");
+          "stop after this many messages, rounded up to whole pushes; 0 = stop after -duration");
 
   private static final Option<Integer> ENDLESS_DURATION =
       Option.integer(
@@ -45,15 +45,15 @@ final class ThroughputOptions {
           "s",
           "length of the load, the ramp included; 0 = until interrupted");
   private static final Option<Integer> RETRIES_OF_ALL =
-      Option.integer("retries", 2, 0, 100, "", "further attempts of a push or ack that failed");
+      Option.integer("retries", 2, 0, 100, "", "retries of a failed push or ack");
   private static final Option<Integer> RACING_CONSUMERS =
       Option.integer("consumers", 4, 1, 10_000, "", "consumers that race for the partitions");
 
   static final OptionSet MAX =
       ofBoth(
               "max",
-              "Pushes as fast as the producers are answered and pops as fast as the consumers are:"
-                  + " pure in-and-out on one queue, counted and not verified.")
+              "Pushes to one queue and pops from it as fast as the broker responds (closed"
+                  + " loop). Counts messages without verifying them.")
           .with(PRODUCERS, RETRIES_OF_ALL);
 
   static final OptionSet OPENLOOP =
@@ -68,8 +68,8 @@ final class ThroughputOptions {
   static final OptionSet ORDER =
       OptionSet.ofMode(
               "order",
-              "One producer pushes message after message, many consumers pop and ack them: order,"
-                  + " loss, duplication and batching together.")
+              "One producer pushes sequentially while many consumers pop and ack. Checks order,"
+                  + " loss, duplicates and batching.")
           .with(Home.HOME, RunOptions.BROKER_URL, RunOptions.QUEUE.withDefault("orderq"))
           .with(RunOptions.GROUP.withDefault("order"), RunOptions.PARTITIONS.withDefault(10))
           .with(MESSAGES, RunOptions.DURATION.withDefault(600), RunOptions.PUSH_BATCH)

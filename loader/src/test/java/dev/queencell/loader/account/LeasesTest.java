@@ -46,7 +46,7 @@ class LeasesTest {
     take(0, 0, 202);
     assertEquals(List.of(), leases.charges());
     take(0, 203, 204);
-    assertEquals(List.of("1 delivered after an answered acknowledgement"), leases.charges());
+    assertEquals(List.of("1 delivered after a confirmed acknowledgement"), leases.charges());
   }
 
   @Test

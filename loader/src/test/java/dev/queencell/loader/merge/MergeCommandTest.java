@@ -84,7 +84,7 @@ class MergeCommandTest {
         1e-6);
     assertEquals("PASS", m.path("verdict").asString());
     assertEquals(List.of(), ModeRun.schemaProblems(directory.resolve("m.json")));
-    assertTrue(said.toString(StandardCharsets.UTF_8).contains("never ran together"));
+    assertTrue(said.toString(StandardCharsets.UTF_8).contains("hold only for that overlap"));
   }
 
   @Test
@@ -106,7 +106,7 @@ class MergeCommandTest {
     var text = said.toString(StandardCharsets.UTF_8);
     assertTrue(text.contains("run a is given twice"), text);
     assertTrue(text.contains("no such file or directory: "), text);
-    assertTrue(text.contains("x.json is no JSON"), text);
+    assertTrue(text.contains("x.json is not valid JSON"), text);
     assertThrows(BadOptionException.class, this::merge);
     assertThrows(BadOptionException.class, () -> merge("-fast", a));
   }

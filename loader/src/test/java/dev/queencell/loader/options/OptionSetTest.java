@@ -68,7 +68,7 @@ class OptionSetTest {
     assertEquals("-target is 'moon'; it takes one of proxy, broker", refusal("-target=moon"));
     assertEquals("-pop-wait is 'maybe'; it takes true or false", refusal("-pop-wait=maybe"));
     assertEquals(
-        "'-speed' is no option of loader -mode test; -h lists those it has", refusal("-speed"));
+        "'-speed' is not an option of loader -mode test; -h lists the options", refusal("-speed"));
   }
 
   @Test
@@ -89,7 +89,7 @@ class OptionSetTest {
     assertEquals(List.of("a", "b"), options.words());
     assertEquals(3, options.get(RATE));
     assertTrue(command.help().contains("FILE"), command.help());
-    assertEquals("'a' is no option of loader -mode test; -h lists those it has", refusal("a"));
+    assertEquals("'a' is not an option of loader -mode test; -h lists the options", refusal("a"));
   }
 
   @Test

@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
  * options and answers this command's requests ({@link ScriptStage}). The last request is {@code
  * exit STATUS} or {@code die REASON}.
  */
-@Command(name = "chaos", description = "Conducts a run with faults for tools/chaos.sh.")
+@Command(name = "chaos", description = "Controls the fault injection for tools/chaos.sh.")
 public final class ChaosCommand extends Subcommand implements Callable<Integer> {
   private static final int DRAWN_SEED_BOUND = 32_768;
 
@@ -40,7 +40,9 @@ public final class ChaosCommand extends Subcommand implements Callable<Integer> 
   @Option(names = "--rate", required = true)
   private int ratePerSec;
 
-  @Option(names = "--minutes", description = "Of faults at random; without it each comes once.")
+  @Option(
+      names = "--minutes",
+      description = "Minutes of random faults; by default each fault is injected once.")
   private int minutes;
 
   @Option(names = "--seed")
@@ -58,7 +60,7 @@ public final class ChaosCommand extends Subcommand implements Callable<Integer> 
   @Option(names = "--recovery", required = true)
   private int recoveryS;
 
-  @Option(names = "--patience", defaultValue = "1", description = "The factor of deadlines.")
+  @Option(names = "--patience", defaultValue = "1", description = "Multiplies all timeouts.")
   private int patience;
 
   @Override

@@ -79,7 +79,7 @@ final class ChaosRun {
       }
     }
     if (possible.isEmpty()) {
-      throw new Abort("none of these faults can be brought on here", "");
+      throw new Abort("none of these faults can be injected here", "");
     }
   }
 
@@ -160,7 +160,7 @@ final class ChaosRun {
       return;
     }
     long wellMs = since(endedEpochMs);
-    events.add(fault, "well", wellMs, "all processes are well " + later(wellMs));
+    events.add(fault, "well", wellMs, "all processes are healthy " + later(wellMs));
     if (awaitDelivery(fault, secondsBefore, endedEpochMs) && loadsRun()) {
       long deliveringMs = since(endedEpochMs);
       events.add(fault, "delivering", deliveringMs, "messages come through " + later(deliveringMs));
@@ -198,7 +198,7 @@ final class ChaosRun {
       events.add("end", "not-well", unwell());
     }
     stage.say(
-        "%d of %d kinds of fault were brought on; not possible here: %s"
+        "%d of %d kinds of fault were injected; not possible here: %s"
             .formatted(possible.size() - leftOut.size(), plan.faults().size(), names(skipped)));
     stage.say(
         "not recovered from: %s; left out: %s; verdict status %d"
@@ -248,8 +248,8 @@ final class ChaosRun {
 
   private String unwell() throws InterruptedException {
     var units = stage.unwellUnits();
-    return "not well within %d s: %s"
-        .formatted(plan.recoveryS(), units.isEmpty() ? "well again just after" : names(units));
+    return "not healthy within %d s: %s"
+        .formatted(plan.recoveryS(), units.isEmpty() ? "healthy again just after" : names(units));
   }
 
   /** Whether the condition came to hold in time. */

@@ -61,7 +61,7 @@ final class ScriptStage implements Stage, AutoCloseable {
     tell(request);
     var reply = replies.readLine();
     if (reply == null) {
-      throw new IOException("the script did not answer '" + request + "'");
+      throw new IOException("the script did not respond to '" + request + "'");
     }
     return reply;
   }

@@ -15,7 +15,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "witness",
     description = {
-      "Runs the witnesses until a process ends, and prints their verdicts; exits 3 if one fails.",
+      "Runs the verifying clients until a process ends, and prints their verdicts;"
+          + " exits 3 if one fails.",
       "The cell needs the tenants of the loader."
     })
 public final class WitnessCommand extends Subcommand implements Callable<Integer> {
@@ -24,7 +25,7 @@ public final class WitnessCommand extends Subcommand implements Callable<Integer
   @Option(names = "--home", required = true, description = "The cell's home.")
   private Path home;
 
-  @Option(names = "--out", required = true, description = "Folder of the witnesses' files.")
+  @Option(names = "--out", required = true, description = "Folder of the clients' files.")
   private Path out;
 
   @Option(names = "--until-pid", required = true, description = "The process of the load.")

@@ -74,7 +74,8 @@ final class Witnesses implements AutoCloseable {
       var answer = consumer.api.send("POST", API + "configure", settings.toString());
       if (answer.status() != 200) {
         throw new IOException(
-            "the %s makes no queue: %d %s".formatted(way.getKey(), answer.status(), answer.body()));
+            "the %s did not create the queue: %d %s"
+                .formatted(way.getKey(), answer.status(), answer.body()));
       }
       Files.writeString(consumer.file, "");
       consumer.running = threads.submit(consumer::consume);
@@ -167,11 +168,11 @@ final class Witnesses implements AutoCloseable {
     Verdict judge(String name, Duration deadline) throws InterruptedException {
       moved.drainPermits();
       if (refusal.isEmpty() && !moved.tryAcquire(deadline.toMillis(), TimeUnit.MILLISECONDS)) {
-        return new Verdict(name, false, "it gets no message any more");
+        return new Verdict(name, false, "it no longer receives messages");
       }
       return refusal.isEmpty()
-          ? new Verdict(name, true, "it went on by itself")
-          : new Verdict(name, false, "it ended at " + refusal);
+          ? new Verdict(name, true, "it kept consuming")
+          : new Verdict(name, false, "it stopped at " + refusal);
     }
   }
 

@@ -38,7 +38,7 @@ public final class ComparisonFigure {
       pane.limit("median", comparison.difference(measure.metric()).median());
       panes.add(pane);
     }
-    var title = "%s less %s, by round".formatted(comparison.nameA(), comparison.nameB());
+    var title = "%s minus %s, by round".formatted(comparison.nameA(), comparison.nameB());
     var subject = "%,.0f messages/s".formatted(comparison.ratePerSec());
     return Figure.of("compare-" + number, title, subject, Figure.Axis.ROUND, panes);
   }

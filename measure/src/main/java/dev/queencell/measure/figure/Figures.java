@@ -27,7 +27,7 @@ public final class Figures {
         new Group(
             "ladder",
             "By rate",
-            "Where delivered leaves the dashed line of what was offered, the cell falls behind.",
+            "Where the delivered rate drops below the offered rate (dashed), the cell falls behind.",
             List.of(LadderFigure.of(climbs))));
     groups.add(
         new Group(
@@ -35,14 +35,14 @@ public final class Figures {
             comparisons.stream().allMatch(Comparison::isOfProxy)
                 ? "What the proxy costs"
                 : "Differences",
-            "A bar for each round of two points, one after the other; the dashed line is their"
-                + " median. Differences that change their sign from round to round are noise.",
+            "Each bar is the difference between the two points of a round; the dashed line is"
+                + " their median. Differences that change their sign from round to round are noise.",
             rounds));
     groups.add(
         new Group(
             "percentiles",
             "Latency by percentile",
-            "Over the steady window. Each step to the right takes nine tenths of what was left.",
+            "Over the steady window. The percentile axis is logarithmic: 90, 99, 99.9.",
             List.of(Percentiles.of(points))));
     groups.addAll(overTime(points));
     return groups.stream().filter(group -> !group.figures().isEmpty()).toList();
@@ -64,7 +64,7 @@ public final class Figures {
             new Group(
                 "capacity",
                 "By tenants",
-                "The line without marks is the p99 of the worst hundredth of the tenants.",
+                "The line without marks is the p99 that all but the worst 1% of the tenants stay within.",
                 capacities),
             new Group(
                 "neighbours",
@@ -91,7 +91,7 @@ public final class Figures {
         new Group(
             "lag",
             "Lag",
-            "A line that keeps rising is a cell that does not follow.",
+            "A line that keeps rising means that the cell can't keep up.",
             each.stream().map(TimeFigures::lag).toList()),
         new Group(
             "latency",
@@ -101,7 +101,8 @@ public final class Figures {
         new Group(
             "cpu",
             "CPU",
-            "Stacked by process against the cap. Below: of the cap's periods, the part that hit it.",
+            "Stacked by process against the cap. Below: the share of CPU quota periods that"
+                + " were throttled.",
             each.stream().map(TimeFigures::cpu).toList()),
         new Group(
             "commits",
@@ -111,17 +112,17 @@ public final class Figures {
         new Group(
             "wal",
             "Write-ahead log",
-            "What a commit waits for is the sync of the log.",
+            "A commit waits for the fsync of the write-ahead log.",
             each.stream().map(TimeFigures::log).toList()),
         new Group(
             "waits",
             "Wait events",
-            "Backends that were seen at work, by what they waited for; CPU/running is nothing.",
+            "Active PostgreSQL backends by wait event; CPU/running means no wait.",
             each.stream().map(TimeFigures::waits).toList()),
         new Group(
             "memory",
             "Memory",
-            "Stacked by process, with the page cache that the cap is charged for.",
+            "Stacked by process, including the page cache that counts against the cap.",
             each.stream().map(TimeFigures::memory).toList()));
   }
 }

@@ -57,8 +57,8 @@ final class TimeFigures {
     }
     var lag = new Pane("accepted, not delivered", Unit.COUNT, 2);
     lag.add(LINE, "waiting", "delivered", waiting);
-    var open = new Pane("pushes without an answer", Unit.COUNT, 1);
-    open.add(LINE, "pushes under way", "pushed", intervals(one -> one.value("inFlight")));
+    var open = new Pane("pushes without a response", Unit.COUNT, 1);
+    open.add(LINE, "pushes in flight", "pushed", intervals(one -> one.value("inFlight")));
     return figure("lag", "Lag", lag, open);
   }
 

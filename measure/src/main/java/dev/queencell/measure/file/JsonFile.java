@@ -27,7 +27,7 @@ public final class JsonFile {
       }
       throw new IOException(file + " holds no JSON object");
     } catch (JacksonException e) {
-      throw new IOException("%s is no JSON: %s".formatted(file, e.getOriginalMessage()), e);
+      throw new IOException("%s is not valid JSON: %s".formatted(file, e.getOriginalMessage()), e);
     }
   }
 

@@ -124,10 +124,10 @@ record BudgetTables(Cap cap, List<Point> points) {
             "shared_buffers",
             Unit.BYTES,
             most("memoryPeakBytes.pg")),
-        new Bound("blocks found in shared buffers, least", "", Unit.SHARE, hits),
+        new Bound("lowest hit ratio of shared buffers", "", Unit.SHARE, hits),
         new Bound("broker’s sessions", "max_connections", Unit.COUNT, sessions),
         new Bound("server processes", "", Unit.COUNT, processes),
-        new Bound("log written in the run", "max_wal_size", Unit.BYTES, log),
+        new Bound("WAL written in the run", "max_wal_size", Unit.BYTES, log),
         new Bound(
             "checkpoints in the steady window",
             "checkpoint_timeout",

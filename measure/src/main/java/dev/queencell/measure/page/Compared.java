@@ -32,11 +32,11 @@ record Compared(Comparison sides) {
     }
     var p99 = sides.difference(Metric.P99);
     if (p99.min() < 0 && p99.max() > 0) {
-      text.add("The rounds don’t agree on which side is later at p99.");
+      text.add("The rounds don’t agree on which side has the higher p99.");
     }
     if (sides.unverified() > 0) {
       text.add(
-          "Rounds that don’t count, since a verdict of theirs is no PASS: %d."
+          "Rounds that don’t count, since a verdict is not PASS: %d."
               .formatted(sides.unverified()));
     }
     if (sides.overQuota() > 0) {

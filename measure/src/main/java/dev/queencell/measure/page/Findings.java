@@ -31,7 +31,7 @@ public record Findings(String outcome, String headline, List<Note> notes) {
     var open = points.stream().filter(point -> point.verdict() == LoaderVerdict.NONE).toList();
     var notes = new ArrayList<Note>();
     for (var problem : measured.problems()) {
-      notes.add(new Note(SERIES, problem + "; what it would tell is told by the points"));
+      notes.add(new Note(SERIES, problem + "; the report uses the points' own files instead"));
     }
     for (var point : points) {
       var texts = of(point);
@@ -101,7 +101,7 @@ public record Findings(String outcome, String headline, List<Note> notes) {
     if (point.flag("loaderSaturated")) {
       var why = point.record().path("loader").path("saturation").asString("");
       notes.add(
-          "the loader was saturated, its latencies are its own"
+          "the loader was saturated, so the latencies include its own delay"
               + (why.isEmpty() ? "" : ": " + why));
     }
     double throttled = point.number("throttledShare");
@@ -109,7 +109,7 @@ public record Findings(String outcome, String headline, List<Note> notes) {
       notes.add("throttled in %s of the cap’s periods".formatted(Unit.SHARE.text(throttled)));
     }
     if (point.summary().path("capped").isBoolean() && !point.flag("capped")) {
-      notes.add("no cap was in force: compare it with nothing that had one");
+      notes.add("no cap was in force: not comparable with capped points");
     }
     addDoubts(point, notes);
     addOddities(point, notes);
@@ -139,7 +139,7 @@ public record Findings(String outcome, String headline, List<Note> notes) {
     var restarts = new StringJoiner(", ");
     point.restarts().forEach((unit, times) -> restarts.add(Unit.COUNT.text(times) + " × " + unit));
     if (restarts.length() > 0) {
-      notes.add("started again during the run: " + restarts);
+      notes.add("restarted during the run: " + restarts);
     }
     double coverage = point.number("sampleCoverage");
     if (coverage < 1) {

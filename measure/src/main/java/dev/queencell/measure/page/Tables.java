@@ -77,7 +77,7 @@ final class Tables {
     return Table.of(waits)
         .text("point", Wait::point)
         .text(
-            "waited for, in the steady window",
+            "wait event, in the steady window",
             one -> one.event.path("event").asString(Unit.UNKNOWN))
         .number("backends seen", Unit.COUNT, one -> one.event.path("backends").asDouble(Double.NaN))
         .number("share", Unit.SHARE, one -> one.event.path("share").asDouble(Double.NaN));

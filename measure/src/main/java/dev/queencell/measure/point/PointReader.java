@@ -34,7 +34,7 @@ public final class PointReader {
   /** Files whose absence is no news. */
   private static final Set<String> OPTIONAL = Set.of(".waits.csv", ".metrics.csv");
 
-  private static final String UNKNOWN = "; what it would tell is unknown";
+  private static final String UNKNOWN = "; the report lacks this data";
 
   private final Path folder;
   private final String runId;
@@ -108,7 +108,7 @@ public final class PointReader {
     var shape = attempt(".shape.txt", Json.object(), PointReader::shape);
     var metrics = attempt(".metrics.csv", Map.<String, Double>of(), PointReader::largest);
     if (missing.size() == EXPECTED - 1 && !summary.isEmpty()) {
-      problems.add("only its summary is here: nothing of it is drawn over time");
+      problems.add("only its summary was found, so it has no time series");
     } else if (!missing.isEmpty()) {
       problems.add("there is no %s%s".formatted(String.join(", no ", missing), UNKNOWN));
     }
@@ -190,7 +190,8 @@ public final class PointReader {
       return reading.read(file);
     } catch (JacksonException e) {
       problems.add(
-          "%s is no JSON: %s%s".formatted(file.getFileName(), e.getOriginalMessage(), UNKNOWN));
+          "%s is not valid JSON: %s%s"
+              .formatted(file.getFileName(), e.getOriginalMessage(), UNKNOWN));
     } catch (IOException | DataFormatException | RuntimeException e) {
       // The libraries that decode histograms and numbers throw what they like at broken input.
       problems.add("%s can't be read: %s%s".formatted(file.getFileName(), e.getMessage(), UNKNOWN));

@@ -19,7 +19,8 @@ import picocli.CommandLine.ParameterException;
  */
 @Command(
     name = "relay",
-    description = "Carries TCP connections, and delays, stalls or cuts them as its input says.")
+    description =
+        "Relays TCP connections, and delays, stalls or resets them on commands from stdin.")
 public final class RelayCommand extends Subcommand implements Callable<Integer> {
   private static final Pattern TARGET = Pattern.compile("([^:]+):([0-9]{1,5})");
   private static final Pattern LINE = Pattern.compile("pass|stall|cut|delay ([0-9]{1,6})");

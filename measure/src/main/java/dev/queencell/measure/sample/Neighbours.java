@@ -136,7 +136,7 @@ record Neighbours(
   }
 
   private String names() {
-    var names = new StringJoiner(", ").setEmptyValue("no process that can be seen from here");
+    var names = new StringJoiner(", ").setEmptyValue("no visible process");
     busiest.forEach(one -> names.add("%s %d: %.2f".formatted(one.name(), one.pid(), one.cpus())));
     return names.toString();
   }

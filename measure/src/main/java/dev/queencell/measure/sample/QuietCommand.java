@@ -14,20 +14,20 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "quiet",
-    description = "Tells whether the machine is quiet enough to measure a point; exits 3 if not.")
+    description = "Checks whether the machine is quiet enough to measure a point; exits 3 if not.")
 public final class QuietCommand extends Subcommand implements Callable<Integer> {
   private static final int NOT_QUIET = 3;
 
   @Option(names = "--home", required = true, description = "The cell's home.")
   private Path home;
 
-  @Option(names = "--point-pid", required = true, description = "The process that asks.")
+  @Option(names = "--point-pid", required = true, description = "The caller's process id.")
   private long pointPid;
 
-  @Option(names = "--report", required = true, description = "File for what was seen.")
+  @Option(names = "--report", required = true, description = "File for the findings.")
   private Path report;
 
-  @Option(names = "--forced", description = "The point is measured whatever is seen.")
+  @Option(names = "--forced", description = "The point is measured even on a busy machine.")
   private boolean forced;
 
   @Option(names = "--look-ms", defaultValue = "2000", description = "Default: 2000 ms.")

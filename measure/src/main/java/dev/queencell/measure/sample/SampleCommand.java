@@ -34,7 +34,7 @@ public final class SampleCommand extends Subcommand implements Callable<Integer>
   @Option(
       names = "--ready-file",
       required = true,
-      description = "File that is made when sampling has begun.")
+      description = "File that is created when sampling has begun.")
   private Path readyFile;
 
   @Option(

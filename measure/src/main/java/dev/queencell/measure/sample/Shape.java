@@ -78,7 +78,7 @@ final class Shape {
   private void postgres(Postgres postgres) {
     title("PostgreSQL");
     if (postgres == null) {
-      line("version", "unknown: it did not answer");
+      line("version", "unknown: it did not respond");
       return;
     }
     try {

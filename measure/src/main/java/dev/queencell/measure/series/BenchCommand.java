@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "bench",
-    description = "Plans points of several shapes, says which comes next, and makes their table.")
+    description = "Plans points of several shapes, chooses the next one, and prints their table.")
 public final class BenchCommand extends SeriesCommand<BenchCommand.Plan> {
 
   public BenchCommand() {

@@ -32,7 +32,7 @@ import picocli.CommandLine.Parameters;
  * for {@link TenantCosts} come first, while the services' heaps are still small, and then a {@link
  * TenantLadder} for each target.
  */
-@Command(name = "capacity", description = "Plans a ladder over tenants, and says how many fit.")
+@Command(name = "capacity", description = "Plans a ladder over tenants, and reports how many fit.")
 public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
   private static final String SETTING_FILE = "capacity-setting.json";
   private static final String ALONE = "cost-alone";
@@ -204,7 +204,7 @@ public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
     add(out, runId);
   }
 
-  @Command(name = "add", description = "Takes a point in and prints how it went.")
+  @Command(name = "add", description = "Adds a measured point and prints its result.")
   void add(
       @Option(names = "--out", required = true) Path out,
       @Option(names = "--run-id", required = true) String runId)
@@ -212,7 +212,7 @@ public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
     var plan = folder(out).plan(CapacityPlan.class);
     var point =
         Point.whole(out, runId)
-            .orElseThrow(() -> new IOException(runId + " left no whole summary"));
+            .orElseThrow(() -> new IOException(runId + " left no complete summary"));
     write(folder(out), plan);
     print(CapacityText.line(TenantLadder.Step.of(0, point, plan)) + "\n");
   }

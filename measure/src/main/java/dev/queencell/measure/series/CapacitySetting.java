@@ -54,7 +54,7 @@ record CapacitySetting(
                 / TOKENS_PER_MESSAGE);
     if (Double.isInfinite(carried) && plan.tenantRate() == null) {
       throw new IllegalArgumentException(
-          "the plan %s limits no rate; give --tenant-rate".formatted(plan.tenantPlan()));
+          "the plan %s has no rate limit; give --tenant-rate".formatted(plan.tenantPlan()));
     }
     double active =
         plan.tenantRate() == null

@@ -113,10 +113,10 @@ final class CapacityText {
         .ifPresent(
             bound ->
                 lines.add(
-                    "With more CPU, the next bound would be %s, at about %,d tenants."
+                    "With more CPU, the next limit would be %s, at about %,d tenants."
                         .formatted(bound.name(), bound.tenants())));
     lines.add(
-        "Give the cell a fifth less than fits: tools/tenant.sh cell NAME URL --capacity %d"
+        "Register the cell with 20%% headroom: tools/tenant.sh cell NAME URL --capacity %d"
             .formatted(capacity(costs)));
     return lines;
   }

@@ -50,7 +50,7 @@ public record Climb(
   private static Climb judged(String folder, JsonNode document) {
     var plan = document.path("plan");
     var rungs = document.path("rungs").valueStream().map(Rung::of).sorted(Rung.BY_RATE).toList();
-    var ceiling = document.path("ceiling").path("text").asString("no word of a ceiling");
+    var ceiling = document.path("ceiling").path("text").asString("no ceiling recorded");
     double p99LimitMs = plan.path("p99LimitMs").asDouble(Double.NaN);
     return new Climb(folder, plan.path("target").asString(""), ceiling, p99LimitMs, rungs);
   }

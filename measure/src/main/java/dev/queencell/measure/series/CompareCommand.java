@@ -13,7 +13,7 @@ import picocli.CommandLine.Option;
 /** {@code measure.jar compare}: what {@code tools/compare.sh} asks between its points. */
 @Command(
     name = "compare",
-    description = "Plans a comparison of two sides, says which point comes next, and the result.")
+    description = "Plans a comparison of two sides, chooses the next point, and prints the result.")
 public final class CompareCommand extends SeriesCommand<CompareCommand.Plan> {
   static final List<Metric> METRICS =
       List.of(

@@ -23,14 +23,13 @@ final class CompareText {
         text.append(table(one));
       }
       if (one.unverified() > 0) {
-        text.append(
-            "%d rounds don't count: a verdict of theirs is no PASS%n".formatted(one.unverified()));
+        text.append("%d rounds don't count: a verdict is not PASS%n".formatted(one.unverified()));
       }
       if (one.overQuota() > 0) {
         text.append(
-            ("%d rounds don't count: a quota refused requests at the proxy, and the broker knows no"
-                    + " quota. `loader.sh -mode provision -plan bench` with -tenants lifts the"
-                    + " tenants' quotas%n")
+            ("%d rounds don't count: a quota refused requests at the proxy, and direct"
+                    + " requests to the broker have no quota. `loader.sh -mode provision -plan bench`"
+                    + " with -tenants lifts the tenants' quotas%n")
                 .formatted(one.overQuota()));
       }
       text.append('\n');

@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
  */
 @Command(
     name = "ladder",
-    description = "Plans a ladder of rates, says which step comes next, and finds the ceiling.")
+    description = "Plans a ladder of rates, chooses the next step, and finds the ceiling.")
 public final class LadderCommand extends SeriesCommand<LadderPlan> {
   private static final double FROM_DEFAULT = 500;
   private static final double TO_DEFAULT = 16_000;
@@ -90,7 +90,7 @@ public final class LadderCommand extends SeriesCommand<LadderPlan> {
     if (rates != null) {
       if (from != null || to != null || step != null || factor != null) {
         throw new IllegalArgumentException(
-            "--rates goes without --from, --to, --step and --factor");
+            "--rates can't be combined with --from, --to, --step or --factor");
       }
       return Rates.listed(rates);
     }
@@ -114,7 +114,7 @@ public final class LadderCommand extends SeriesCommand<LadderPlan> {
     add(out, Double.parseDouble(planned.what()));
   }
 
-  @Command(name = "add", description = "Takes the point of a rate in and prints how it went.")
+  @Command(name = "add", description = "Adds the measured point of a rate and prints its result.")
   void add(
       @Option(names = "--out", required = true) Path out,
       @Option(names = "--rate", required = true) double rate)
@@ -124,7 +124,8 @@ public final class LadderCommand extends SeriesCommand<LadderPlan> {
     save(folder, ladder);
     var rung = ladder.rung(rate);
     if (rung.isEmpty()) {
-      throw new IOException("the point at %s/s left no whole summary".formatted(Rates.plain(rate)));
+      throw new IOException(
+          "the point at %s/s left no complete summary".formatted(Rates.plain(rate)));
     }
     print("%s%n".formatted(LadderText.line(rung.get())));
   }

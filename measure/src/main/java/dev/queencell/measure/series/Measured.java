@@ -58,13 +58,13 @@ public record Measured(
     for (var folder :
         folders.stream().map(Path::toAbsolutePath).map(Path::normalize).distinct().toList()) {
       if (!Files.isDirectory(folder)) {
-        throw new IOException(folder + " is no folder");
+        throw new IOException(folder + " is not a directory");
       }
       var inside = PointReader.runs(folder);
       addDocument(folder, SeriesFolder.Kind.NEIGHBOURS, neighbours, problems);
       if (inside.isEmpty() && !neighbours.containsKey(folder.toString())) {
         throw new IOException(
-            "no measured point in %s; `runpt.sh %s RUN-ID -- …` makes one"
+            "no measured point in %s; `runpt.sh %s RUN-ID -- …` measures one"
                 .formatted(folder, folder));
       }
       inside.forEach(runId -> runs.add(folder.resolve(runId)));
@@ -91,12 +91,12 @@ public record Measured(
       if (document.path("kind").asString("").equals(kind.word())) {
         found.put(folder.toString(), document);
       } else {
-        problems.add("%s is no %s".formatted(kind.json(), kind.word()));
+        problems.add("%s is not a %s".formatted(kind.json(), kind.word()));
       }
     } catch (NoSuchFileException e) {
       // No script measured such a series here.
     } catch (JacksonException e) {
-      problems.add("%s is no JSON: %s".formatted(kind.json(), e.getOriginalMessage()));
+      problems.add("%s is not valid JSON: %s".formatted(kind.json(), e.getOriginalMessage()));
     } catch (IOException e) {
       problems.add("%s can't be read: %s".formatted(kind.json(), e.getMessage()));
     }

@@ -65,7 +65,7 @@ final class Rates {
   private static void check(double from, double to) {
     if (!(from > 0 && to >= from && to <= RATE_MAX)) {
       throw new IllegalArgumentException(
-          "--from %s --to %s is no range; rates are above 0, up to 10000000, in ascending order"
+          "--from %s --to %s is not a valid range; rates are above 0, up to 10000000, in ascending order"
               .formatted(plain(from), plain(to)));
     }
   }

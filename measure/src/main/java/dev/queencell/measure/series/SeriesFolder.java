@@ -91,7 +91,7 @@ record SeriesFolder(Path path, Kind kind) {
     }
     var document = JsonFile.read(path.resolve(kind.json()));
     if (!document.path("kind").asString("").equals(kind.word())) {
-      throw new IOException("%s is no %s".formatted(path.resolve(kind.json()), kind.word()));
+      throw new IOException("%s is not a %s".formatted(path.resolve(kind.json()), kind.word()));
     }
     return document;
   }
@@ -114,7 +114,7 @@ record SeriesFolder(Path path, Kind kind) {
     }
     if (!resume) {
       throw new IllegalArgumentException(
-          "there is a %s in %s already; take another folder or --resume it"
+          "there is a %s in %s already; use another folder or --resume it"
               .formatted(kind.word(), path));
     }
     var before = document().path("plan");

@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "soak",
-    description = "Looks once at a long run and says whether something grows for good (exit 4).")
+    description = "Checks a soak test once, and exits with 4 on a sustained trend.")
 public final class SoakCommand extends Subcommand implements Callable<Integer> {
   static final int EXIT_TREND = 4;
   private static final double MIB = 1024.0 * 1024;
@@ -46,7 +46,7 @@ public final class SoakCommand extends Subcommand implements Callable<Integer> {
   @Option(
       names = "--warm-up",
       required = true,
-      description = "How many of the first checks count for nothing.")
+      description = "How many of the first checks are ignored.")
   private int warmUp;
 
   @Option(

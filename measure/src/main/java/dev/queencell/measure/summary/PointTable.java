@@ -112,17 +112,17 @@ public final class PointTable {
     noteIf(
         point.flag("loaderSaturated"),
         point.text("limitedBy").equals(Limit.CPU_CAP.word())
-            ? "the cell could not follow at its cap; the loader was late as well"
+            ? "the cell could not keep up at its cap; the loader was late as well"
             : "the loader was saturated: this point measures the loader");
     boolean steady = point.text("window").equals("steady");
     noteIf(!steady, "no steady window on record: the numbers span the whole run");
     noteIf(point.flag("partial"), "the run was cut short");
     var restarts = new StringJoiner("  ");
     point.restarts().forEach((unit, times) -> restarts.add(unit + " " + times));
-    noteIf(restarts.length() > 0, "started again during the run: " + restarts);
+    noteIf(restarts.length() > 0, "restarted during the run: " + restarts);
     var neighbours = point.summary().path("neighbours");
     boolean quiet = neighbours.path("quiet").asBoolean(true);
-    noteIf(!quiet, "measured all the same: " + neighbours.path("text").asString(""));
+    noteIf(!quiet, "measured with --force: " + neighbours.path("text").asString(""));
     noteIf(point.flag("samplerDied"), "the sampler died during the run");
     noteIf(
         !point.summary().path("sampleGaps").isEmpty() || point.number("sampleCoverage") < 1,
@@ -156,7 +156,7 @@ public final class PointTable {
     }
     long seen = events.valueStream().mapToLong(one -> one.path("backends").asLong()).sum();
     return events.isEmpty()
-        ? "no backend was seen working"
+        ? "no active backend was sampled"
         : "%s  (seen %d)".formatted(shown, seen);
   }
 

@@ -138,10 +138,10 @@ class ChaosRunTest {
     assertEquals(0, run(FAULTS, 0, 0));
     assertSaid("switchover skipped there is no standby");
     assertSaid("2 faults in 82 s: kill-broker long-cut");
-    assertSaid("kill-broker well all processes are well 2.0 s later");
+    assertSaid("kill-broker well all processes are healthy 2.0 s later");
     assertSaid("kill-broker delivering messages come through 5.0 s later");
     assertSaid("long-cut ended held for 7 s");
-    assertSaid("2 of 3 kinds of fault were brought on; not possible here: switchover");
+    assertSaid("2 of 3 kinds of fault were injected; not possible here: switchover");
     assertSaid("not recovered from: none; left out: none; verdict status 0");
     var csv = Files.readAllLines(out.resolve("events.csv"));
     assertEquals("1000,kill-broker,began,,\"so it \"\"began\"\"\"", csv.get(2));
@@ -153,7 +153,7 @@ class ChaosRunTest {
   void aCellThatStaysUnwellEndsTheRunWithOne() throws Exception {
     cell.wellAfterMs = Long.MAX_VALUE;
     assertEquals(1, run(List.of("kill-broker"), 0, 0));
-    assertSaid("kill-broker not-well not well within 20 s: broker");
+    assertSaid("kill-broker not-well not healthy within 20 s: broker");
     assertSaid("not recovered from: kill-broker end; left out: none; verdict status 0");
   }
 

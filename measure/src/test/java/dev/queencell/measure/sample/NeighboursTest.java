@@ -81,8 +81,8 @@ class NeighboursTest {
     machine.machine(1_020, 40, 50_340);
     var seen = between(before, look(2));
     assertEquals(
-        "the machine is not quiet enough to measure: others use 0.30 of its 2 CPUs, over 0.20"
-            + " (no process that can be seen from here)",
+        "the machine is not quiet enough to measure: others use 0.30 of its 2 CPUs, over"
+            + " 0.20 (no visible process)",
         seen.text());
   }
 

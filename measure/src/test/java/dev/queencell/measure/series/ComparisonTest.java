@@ -51,7 +51,7 @@ class ComparisonTest {
     assertEquals(List.of(), comparison.rounds());
     var text = CompareText.render(2, List.of(comparison));
     assertTrue(text.contains("2 rounds don't count: a quota refused"), text);
-    assertTrue(!text.contains("the proxy at") && !text.contains("no PASS"), text);
+    assertTrue(!text.contains("the proxy at") && !text.contains("not PASS"), text);
     var twoPlans = List.of(new Comparison.Round(limited, refused));
     assertEquals(twoPlans, Comparison.of(500, "a", "b", twoPlans).rounds());
   }

@@ -104,7 +104,7 @@ class LadderCommandTest {
   void aStepWithoutASummaryIsNoStep() {
     begin("--rates=500");
     assertEquals("", run("add", "--rate=500"));
-    assertTrue(err.toString().contains("left no whole summary"), err::toString);
+    assertTrue(err.toString().contains("left no complete summary"), err::toString);
   }
 
   @Test

@@ -38,8 +38,8 @@ class RatesTest {
 
   @Test
   void whatIsNoLadderIsRefusedInWords() {
-    refused("--from 10 --to 5 is no range", () -> Rates.byFactor(10, 5, 2));
-    refused("--from 0 --to 5 is no range", () -> Rates.byStep(0, 5, 1));
+    refused("--from 10 --to 5 is not a valid range", () -> Rates.byFactor(10, 5, 2));
+    refused("--from 0 --to 5 is not a valid range", () -> Rates.byStep(0, 5, 1));
     refused("--factor is 1.0", () -> Rates.byFactor(1, 5, 1));
     refused("--step is 0.0", () -> Rates.byStep(1, 5, 0));
     refused("more than 100 rates", () -> Rates.byStep(1, 1000, 1));

@@ -255,7 +255,7 @@ class SummaryTest {
     assertEquals(1, summary.path("restarts").path("broker").longValue());
     assertTrue(summary.path("restarts").path("pg").isNull(), "nobody looked at it");
     var table = PointTable.render(Point.of("r1", summary));
-    assertTrue(table.contains("note        started again during the run: broker 1"), table);
+    assertTrue(table.contains("note        restarted during the run: broker 1"), table);
   }
 
   @Test
@@ -340,7 +340,7 @@ class SummaryTest {
     var summary = Summary.of(point, new ServiceCounters(), List.of());
     assertEquals("others use 0.75", summary.path("neighbours").path("text").asString());
     var table = PointTable.render(Point.of("r1", summary));
-    assertTrue(table.contains("note        measured all the same: others use 0.75"), table);
+    assertTrue(table.contains("note        measured with --force: others use 0.75"), table);
   }
 
   @Test
