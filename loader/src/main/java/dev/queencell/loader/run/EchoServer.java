@@ -18,9 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The other end of a rehearsal, on a loopback port: answers each pop with the messages of one push,
+ * The other end of a warm-up, on a loopback port: answers each pop with the messages of one push,
  * and every push and ack with a success. A real HTTP server takes longer to start than the whole
- * rehearsal.
+ * warm-up.
  */
 final class EchoServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(EchoServer.class);
@@ -47,7 +47,7 @@ final class EchoServer implements AutoCloseable {
       Thread.startVirtualThread(this::serveNext);
       serve(socket);
     } catch (IOException | InterruptedException | NumberFormatException e) {
-      LOG.debug("a connection of the rehearsal ended", e);
+      LOG.debug("a connection of the warm-up ended", e);
     }
   }
 
@@ -84,7 +84,7 @@ final class EchoServer implements AutoCloseable {
   /** A row for each item of a push or a batch of acks. */
   private String rows(String body) {
     if (body.startsWith("{\"items\"") && !pushes.offer(body)) {
-      LOG.debug("the rehearsal's consumer is behind, and misses a push");
+      LOG.debug("the warm-up's consumer is behind, and misses a push");
     }
     var rows = new StringJoiner(",", "[", "]");
     for (int at = 0; at >= 0; at = body.indexOf("},{", at + 1)) {

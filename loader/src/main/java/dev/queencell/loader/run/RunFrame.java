@@ -48,7 +48,7 @@ public final class RunFrame {
   private static final long HEAD_START_MS = 100;
 
   /** The same with time to open the run's files and samplers on a slow machine. */
-  private static final long REHEARSED_HEAD_START_MS = 500;
+  private static final long WARMED_UP_HEAD_START_MS = 500;
 
   /** Tells the measuring tools that a reset may delete the queue (stored-tenants.sql). */
   private static final String NAMESPACE = "queencell-loader";
@@ -140,8 +140,8 @@ public final class RunFrame {
     record.set("host", HostShape.read(out));
     record.set("cell", cell());
     record.set("builds", Builds.read(brokerUrl, proxyUrl));
-    if (RunOptions.rehearsed(options)) {
-      Rehearsal.run(options, Rehearsal.SECONDS_MAX);
+    if (RunOptions.warmsUp(options)) {
+      WarmUp.run(options, WarmUp.SECONDS_MAX);
     }
     this.tls = tls;
     record.json().put("tls", url.startsWith("https:") ? tls.provider().getName() : null);
@@ -222,7 +222,7 @@ public final class RunFrame {
       LongSupplier open,
       BooleanSupplier drained)
       throws IOException, InterruptedException {
-    long headStartMs = RunOptions.rehearsed(options) ? REHEARSED_HEAD_START_MS : HEAD_START_MS;
+    long headStartMs = RunOptions.warmsUp(options) ? WARMED_UP_HEAD_START_MS : HEAD_START_MS;
     var window =
         new Window(
             System.nanoTime() + headStartMs * 1_000_000,

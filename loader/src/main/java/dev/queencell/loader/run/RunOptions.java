@@ -13,7 +13,7 @@ public final class RunOptions {
   public static final int YEAR_SECONDS = 365 * DAY_SECONDS;
 
   private static final int PAYLOAD_MAX_BYTES = 1 << 20;
-  private static final int REHEARSED_SECONDS_MIN = 5;
+  private static final int WARMED_UP_SECONDS_MIN = 5;
 
   public static final Option<String> TARGET =
       Option.choice("target", "where the load goes", "proxy", "broker");
@@ -188,9 +188,9 @@ public final class RunOptions {
     return seconds == 0 ? YEAR_SECONDS : seconds;
   }
 
-  /** Whether the run is a paced one that is long enough to be worth a rehearsal. */
-  static boolean rehearsed(Options options) {
-    return options.declares(PACERS) && seconds(options) >= REHEARSED_SECONDS_MIN;
+  /** Whether the run is a paced one that is long enough to be worth a warm-up. */
+  static boolean warmsUp(Options options) {
+    return options.declares(PACERS) && seconds(options) >= WARMED_UP_SECONDS_MIN;
   }
 
   /**

@@ -9,11 +9,11 @@ import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class RehearsalTest {
+class WarmUpTest {
   @ParameterizedTest
   @ValueSource(strings = {"-send=false", "-send=true"})
-  void theClientUnderstandsEveryAnswerOfTheRehearsal(String option) throws Exception {
-    var counters = Rehearsal.run(CloudMode.OPTIONS.parse(option), 30);
+  void theClientUnderstandsEveryAnswerOfTheWarmUp(String option) throws Exception {
+    var counters = WarmUp.run(CloudMode.OPTIONS.parse(option), 30);
     assertEquals(Map.of(), counters.errors());
     assertTrue(counters.total.get(Counter.ACCEPTED) > 0);
     assertEquals(counters.total.get(Counter.DELIVERED), counters.total.get(Counter.ACKED));

@@ -17,7 +17,7 @@ import java.util.List;
  * A short load against an {@link EchoServer} before a run, so that the JVM has loaded and compiled
  * the loader's code when the first push is due. The server under test sees nothing of it.
  */
-final class Rehearsal {
+final class WarmUp {
   /** The JVM compiles a method after some 250 calls. */
   private static final int PUSHES = 600;
 
@@ -28,9 +28,9 @@ final class Rehearsal {
   static final int SECONDS_MAX = 3;
   private static final long LOOK_EVERY_MS = 10;
 
-  private Rehearsal() {}
+  private WarmUp() {}
 
-  /** Pushes, pops and acks in the way that the options say; returns the rehearsal's counts. */
+  /** Pushes, pops and acks in the way that the options say; returns the warm-up's counts. */
   static Meter run(Options real, int secondsMax) throws IOException, InterruptedException {
     var options =
         real.with(RunOptions.PUSH_BATCH, BATCH)
@@ -41,7 +41,7 @@ final class Rehearsal {
             .with(RunOptions.RAMP_SEC, 0);
     try (var server = new EchoServer();
         var transport = new QueenTransport(server.url())) {
-      var member = new Member(0, "rehearsal", transport.client(Caller.ANONYMOUS), "q", "g");
+      var member = new Member(0, "warm-up", transport.client(Caller.ANONYMOUS), "q", "g");
       var bench = new Bench(options, List.of(member), new DeliveryTracker(1, 1, true));
       var consumer = new Consumer(bench, member, bench.pop(member));
       var load = PacedLoad.of(bench, PUSHES_PER_SECOND * BATCH, new MovingWindow(1, 1));
