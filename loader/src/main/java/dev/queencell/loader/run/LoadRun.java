@@ -101,6 +101,10 @@ final class LoadRun {
     long timeoutNanos = frame.options.get(RunOptions.TIMEOUT) * 1_000_000L;
     // A producer begins attempts for one timeout, and its last attempt may take another.
     long mostNanos = load instanceof SendLoad ? 2 * timeoutNanos + LAST_PUSHES_NANOS : timeoutNanos;
+    if (frame.options.get(RunOptions.CROWD, false)) {
+      // A push may first wait for its tenant's connection, and then for a handshake.
+      mostNanos += 2 * timeoutNanos + LAST_PUSHES_NANOS;
+    }
     steer("drain", start + mostNanos, () -> load.inFlight.get() == 0);
     while (load.inFlight.get() > 0 && System.nanoTime() - start < LAST_PUSHES_NANOS) {
       TimeUnit.NANOSECONDS.sleep(LOOK_EVERY_NANOS);
