@@ -81,6 +81,9 @@ public final class Database implements AutoCloseable {
     config.setMaximumPoolSize(POOL_SIZE_MAX);
     config.setMinimumIdle(POOL_IDLE_MIN);
     config.setConnectionTimeout(CONNECT_TIMEOUT_MS);
+    // The pool's first login is retried like the migration's; by default one timeout ends the
+    // start.
+    config.setInitializationFailTimeout((long) FIRST_LOGIN_RETRIES * CONNECT_TIMEOUT_MS);
     config.setAutoCommit(false);
     config.setValidationTimeout(VALIDATION_TIMEOUT_MS);
     // The schema's triggers announce the changes of sessions without this mark on the change feed.
