@@ -58,7 +58,7 @@ function Menu({ screens, current }) {
         <a href="/docs" target="_blank">API reference</a>
       </nav>
       <footer>
-        <span>${session.email ?? "At the broker"}</span>
+        <span>${session.email ?? "Direct broker access"}</span>
         <${Badge}>${session.operator ? "operator" : (session.role ?? "no role")}<//>
         ${session.email && html`<${Opens} class="link" dialog=${ChangePassword}>Change password<//>`}
         ${session.email && html`<${Opens} class="link" dialog=${Security}>Security<//>`}
@@ -75,7 +75,8 @@ function Menu({ screens, current }) {
 function Content({ path, query, features }) {
   const module = useLoad(() => import(`./screens/${path}.js`));
   const [fault] = useErrorBoundary(console.error);
-  if (fault) return html`<${Strip} tone="bad" title="This screen failed">${fault.message}<//>`;
+  if (fault)
+    return html`<${Strip} tone="bad" title="This page could not be displayed">${fault.message}<//>`;
   return html`<${Loaded} from=${module}>${(screen) => html`<${screen.default} query=${query} features=${features} />`}<//>`;
 }
 
@@ -95,8 +96,8 @@ function Frame({ path, query }) {
     scrollTo(0, 0);
   }, [path]);
   const missing = () => html`
-    <${Empty} title="There is no such screen for you">
-      The address is wrong, or your role or the plan of this cluster does not include the screen.
+    <${Empty} title="Page not found">
+      The URL is wrong, or this page is not available to your role or on this cluster's plan.
     <//>`;
   return html`
     <div class="frame">

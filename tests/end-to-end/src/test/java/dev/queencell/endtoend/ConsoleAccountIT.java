@@ -31,14 +31,14 @@ class ConsoleAccountIT extends ConsoleFixture {
         () -> cluster.get("/api/console/overview").at("/usage/msgs").asInt() == 4);
 
     open(VIEWER, "usage");
-    assertThat(named(AriaRole.GROUP, "Messages a month")).containsText("4 of 5, near the limit");
+    assertThat(named(AriaRole.GROUP, "Messages per month")).containsText("4 of 5, near the limit");
     assertThat(named(AriaRole.GROUP, "Queues")).containsText("1 of 20");
     assertThat(row("Pushes").locator("[data-title=Messages]")).hasText("4");
-    sees("Messages a month: 4 of 5");
+    sees("Messages per month: 4 of 5");
     look("usage");
     var docs = page.context().waitForPage(() -> follow("API reference"));
     assertThat(docs.locator("#routes")).containsText("/api/v1/push");
-    for (var screen : List.of("Keys", "Members", "Cell", "Tenants", "Measured points")) {
+    for (var screen : List.of("API keys", "Members", "Cell", "Tenants", "Benchmark runs")) {
       assertThat(named(AriaRole.LINK, screen)).hasCount(0);
     }
     for (var call : Map.of("audit", "GET", "keys/" + id + "/rotate", "POST").entrySet()) {
@@ -110,30 +110,30 @@ class ConsoleAccountIT extends ConsoleFixture {
     assertTrue(standing.at("/standings/0/refusals").intValue() > 0, standing::toString);
     open(VIEWER, "usage");
     sees("refused in the last minute");
-    assertThat(named(AriaRole.GROUP, "Queues")).containsText("refuses requests");
+    assertThat(named(AriaRole.GROUP, "Queues")).containsText("refusing requests");
     look("refusals");
   }
 
   @Test
   void anAdminMakesRotatesAndRevokesAKey() {
     open(ADMIN, "keys");
-    press("New key");
+    press("New API key");
     field("Name").fill("<b>billing</b>");
     field("consume").uncheck();
-    confirm("Make key");
+    confirm("Create API key");
     look("key-shown");
     var first = takeKey();
     assertThat(row("<b>billing</b>")).containsText("produce, read");
 
     press("Rotate");
-    confirm("Rotate key");
+    confirm("Rotate API key");
     var second = takeKey();
-    assertThat(row("ends 2")).hasCount(1);
+    assertThat(row("expires 2")).hasCount(1);
     look("keys");
     assertEquals(List.of(true, true), List.of(isLive(first), isLive(second)));
 
-    pressIn("ends 2", "Revoke");
-    confirm("Revoke key");
+    pressIn("expires 2", "Revoke");
+    confirm("Revoke API key");
     assertEquals(List.of(false, true), List.of(isLive(first), isLive(second)));
     assertThat(named(AriaRole.LINK, "Tenants")).hasCount(0);
   }
@@ -151,7 +151,7 @@ class ConsoleAccountIT extends ConsoleFixture {
     pressIn(VIEWER, "Change role");
     field("Role").selectOption("producer");
     confirm("Save");
-    assertThat(row("looks and pushes")).containsText(VIEWER);
+    assertThat(row("can view and push")).containsText(VIEWER);
     assertThat(row("POST /api/v1/configure")).containsText(ADMIN);
     look("members");
 
@@ -182,9 +182,9 @@ class ConsoleAccountIT extends ConsoleFixture {
     expectRefusal(401);
     open(email, "usage");
     press("Change password");
-    field("Present password").fill(ConsoleCell.PASSWORD);
+    field("Current password").fill(ConsoleCell.PASSWORD);
     field("New password").fill("a second password");
-    field("New password again").fill("a second password");
+    field("Confirm new password").fill("a second password");
     look("password");
     confirm("Save password");
     Await.until("the former session is refused", () -> cell.send(former).statusCode() == 401);
@@ -197,13 +197,15 @@ class ConsoleAccountIT extends ConsoleFixture {
     open(OPERATOR, "tenants?tab=plans");
     press("New plan");
     field("Code").fill("sleepy");
-    field("Idle days until a warning").fill("30");
-    field("Days from warning to closing").fill("14");
-    field("New queues' retention of completed messages in seconds").fill("7200");
+    field("Idle days before an inactivity warning").fill("30");
+    field("Days from inactivity warning to closing").fill("14");
+    field("Default retention of completed messages, seconds").fill("7200");
     look("plan-dormancy");
     confirm("Create");
-    assertThat(row("Idle days until a warning").locator("[data-title=sleepy]")).hasText("30");
-    assertThat(row("Idle days until a warning").locator("[data-title=free]")).hasText("never");
+    assertThat(row("Idle days before an inactivity warning").locator("[data-title=sleepy]"))
+        .hasText("30");
+    assertThat(row("Idle days before an inactivity warning").locator("[data-title=free]"))
+        .hasText("never");
     assertThat(row("retention of completed").locator("[data-title=sleepy]")).hasText("2 h");
 
     var admin = "admin@idle.example";
@@ -235,7 +237,7 @@ class ConsoleAccountIT extends ConsoleFixture {
         () -> cell.control("GET", "/tenants/idle", Map.of()).hasNonNull("dormant"));
     open(OPERATOR, "tenants");
     sees("idle is dormant");
-    field("Idle for at least, days").fill("30");
+    field("Minimum idle days").fill("30");
     press("Search");
     assertThat(row("")).hasCount(1);
     assertThat(row("dormant")).containsText("none in 40 days");
@@ -246,7 +248,7 @@ class ConsoleAccountIT extends ConsoleFixture {
     assertThat(row(admin)).containsText("admin on idle");
     look("tenant-accounts");
     pressIn("gone@idle.example", "Delete account");
-    confirm("Delete for good");
+    confirm("Delete permanently");
     assertThat(row("gone@idle.example")).hasCount(0);
 
     // A look at the queues would end the warning.

@@ -47,13 +47,13 @@ class ConsoleDeadLettersIT extends ConsoleFixture {
     look("dead-letters");
     letters().first().click();
     look("dead-letter");
-    press("Replay this one");
-    field("To queue").fill("repairs");
+    press("Replay message");
+    field("Destination queue").fill("repairs");
     press("Replay");
     assertThat(letters()).hasCount(4);
     assertEquals(1, cluster.count("repairs", "pending"));
     letters().first().click();
-    press("Delete this one");
+    press("Delete message");
     press("Delete");
     assertThat(letters()).hasCount(3);
     press("Delete these");
@@ -67,7 +67,7 @@ class ConsoleDeadLettersIT extends ConsoleFixture {
     cluster.deadLetters("orders", 500, "out of stock");
     open(OPERATOR, "queue?queue=orders&tab=dead-letters");
     press("Replay 500");
-    field("Messages a second").fill("1");
+    field("Messages per second").fill("1");
     look("replay-dialog");
     press("Start the replay");
     assertThat(front()).containsText(Pattern.compile("Replaying: [1-9]"));
@@ -132,7 +132,7 @@ class ConsoleDeadLettersIT extends ConsoleFixture {
   private void replayWithInterruptions(Set<String> completed) {
     open(ADMIN, "dead-letters");
     press("Replay 10,000");
-    field("Messages a second").fill("500");
+    field("Messages per second").fill("500");
     press("Start the replay");
     sees("Replaying: ");
     closeBrowser();

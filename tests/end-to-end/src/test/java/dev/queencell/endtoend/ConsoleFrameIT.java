@@ -63,7 +63,7 @@ class ConsoleFrameIT extends ConsoleFixture {
                 "performance.getEntries().reduce((sum, each) => sum + (each.transferSize ?? 0), 0)");
     assertTrue(bytes > 10_000 && bytes < 300_000, "bytes: " + bytes);
     cluster.deadLetters("mails", 7, "no such mailbox");
-    assertThat(named(AriaRole.GROUP, "Dead letters")).containsText("7 kept");
+    assertThat(named(AriaRole.GROUP, "Dead letters")).containsText("7 stored");
     assertThat(named(AriaRole.LINK, "orders")).isFocused();
 
     expectRefusal(401);
@@ -87,7 +87,7 @@ class ConsoleFrameIT extends ConsoleFixture {
         () -> cluster.get("/api/console/overview").path("push_block").isString());
     page.reload();
     var banner = page.getByRole(AriaRole.ALERT);
-    assertThat(banner).containsText("What holds the space: completed messages");
+    assertThat(banner).containsText("Storage in use: completed messages");
     assertThat(banner).containsText("dead letters");
     assertThat(banner).containsText("The largest queues: mails");
   }
@@ -125,7 +125,7 @@ class ConsoleFrameIT extends ConsoleFixture {
       page.navigate(queues);
       field("Token").fill(token("write-only"));
       press("Sign in");
-      sees("no role that may read");
+      sees("no read permission");
       field("Token").fill(token("read-only"));
       press("Sign in");
       assertThat(row("direct")).isVisible();

@@ -97,7 +97,7 @@ class ConsoleMessagesIT extends ConsoleFixture {
     assertThat(row("open").locator("[data-title=Offset]")).hasText("1");
     assertThat(row("")).hasCount(1);
     row("open").getByRole(AriaRole.BUTTON).click();
-    follow("Open by itself");
+    follow("Open");
     page.reload();
     sees(id);
     look("message-address");

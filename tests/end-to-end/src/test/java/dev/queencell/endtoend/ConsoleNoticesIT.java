@@ -52,9 +52,9 @@ class ConsoleNoticesIT extends ConsoleFixture {
       hearOfTheDeadConsumer();
       closeAndReopen();
       assertEquals(List.of("second", "third"), json(POP + 10).findValuesAsString("data"));
-      sees("No open incident");
+      sees("No open incidents");
       press("Turn off");
-      sees("Mails are off");
+      sees("Email notifications are off");
       smtp.stop();
       seeMailFail();
       Await.value(
@@ -196,7 +196,7 @@ class ConsoleNoticesIT extends ConsoleFixture {
 
     open(ANN, "incidents");
     press("Reopen the tenant");
-    sees("Mails are on");
+    sees("Email notifications are on");
     assertTrue(ConsoleSelfServiceIT.mail(smtp, BOB, "shop will not be deleted").contains(ANN));
     Await.until("the key works again", () -> cell.send(withKey("metrics")).statusCode() == 200);
   }

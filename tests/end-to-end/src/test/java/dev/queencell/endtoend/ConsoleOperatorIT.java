@@ -37,10 +37,10 @@ class ConsoleOperatorIT extends ConsoleFixture {
     for (var picture : List.of("Messages", "Backlog", "Push latency", "Commit time")) {
       assertThat(named(AriaRole.GROUP, picture)).containsText("peak");
     }
-    assertThat(named(AriaRole.GROUP, "CPU")).containsText("– unknown without a control group");
+    assertThat(named(AriaRole.GROUP, "CPU")).containsText("– unknown without a cgroup");
     sees("0 messages waiting");
     sees("The newest sample is");
-    assertThat(row("broker").locator(".badge")).hasText("well");
+    assertThat(row("broker").locator(".badge")).hasText("healthy");
     look("cell");
   }
 
@@ -58,15 +58,15 @@ class ConsoleOperatorIT extends ConsoleFixture {
     field("Tenant, cluster or email").fill(cluster.slug());
     press("Search");
     assertThat(row("")).hasCount(1);
-    assertThat(row("1 group stuck").locator("[data-title='Dead letters']")).hasText("3");
+    assertThat(row("1 group stalled").locator("[data-title='Dead letters']")).hasText("3");
     var sorted =
         page.waitForResponse(
             "**/standings?*sort=backlog&order=desc*", () -> press("Sort by Backlog"));
     assertEquals(200, sorted.status());
 
     page.navigate(cell.processes.proxyUrl() + "/console");
-    assertThat(named(AriaRole.TABLE, "Tenants in trouble")).containsText("group stuck");
-    sees("processes are well");
+    assertThat(named(AriaRole.TABLE, "Tenants that need attention")).containsText("group stalled");
+    sees("processes are healthy");
     look("operations");
     field("Find a cluster").fill(cluster.slug());
     page.keyboard().press("Enter");
@@ -78,14 +78,14 @@ class ConsoleOperatorIT extends ConsoleFixture {
     open(OPERATOR, "cell");
     flip("pushes", "maintenance", "maintenanceMode");
     flip("pops", "maintenance/pop", "popMaintenanceMode");
-    flip("key-values", "kv-timers", "kvEnabled");
+    flip("key-value store", "kv-timers", "kvEnabled");
     flip("new timers", "kv-timers", "timersScheduleEnabled");
-    flip("firing of timers", "kv-timers", "timersFireEnabled");
+    flip("timer delivery", "kv-timers", "timersFireEnabled");
     flip("streams", "kv-timers", "streamsEnabled");
     flip("reads by offset", "fetch", "fetchEnabled");
     flip("ephemeral queues", "ephemeral", "ephemeralEnabled");
     follow("Tenants");
-    follow("Log of actions");
+    follow("Audit log");
     assertThat(row("POST /api/v1/system/maintenance/pop").first()).containsText(OPERATOR);
     look("audit");
 
@@ -129,7 +129,7 @@ class ConsoleOperatorIT extends ConsoleFixture {
     changeKeysAndMembers();
     follow("Invoice");
     sees("No usage in this month");
-    follow("Log");
+    follow("Audit log");
     assertThat(row("free → pro")).containsText(OPERATOR);
     assertThat(row("acme")).hasCount(0);
 
@@ -137,7 +137,7 @@ class ConsoleOperatorIT extends ConsoleFixture {
     field("Type globex to confirm").fill("globex");
     confirm("Purge all messages");
     press("Remove tenant");
-    confirm("Remove for good");
+    confirm("Remove permanently");
     sees("The tenant globex is deleted");
     assertFalse(read("/tenants").findValuesAsString("slug").contains("globex"));
   }
@@ -145,10 +145,10 @@ class ConsoleOperatorIT extends ConsoleFixture {
   private void changeTerms() {
     choose("Change plan", "Plan", "pro");
     pressIn("Stored data", "Override");
-    field("Stored data in bytes").fill("4096");
+    field("Stored data, bytes").fill("4096");
     confirm("Save");
-    pressIn("Waiting consumers", "Override");
-    field("Waiting consumers").fill("unlimited");
+    pressIn("Concurrent long polls", "Override");
+    field("Concurrent long polls").fill("unlimited");
     confirm("Save");
     pressIn("Traces", "Override");
     field("Traces").selectOption("off");
@@ -168,19 +168,19 @@ class ConsoleOperatorIT extends ConsoleFixture {
   }
 
   private void changeKeysAndMembers() {
-    follow("Keys");
+    follow("API keys");
     press("Rotate");
-    field("The old key ends").selectOption("0");
-    confirm("Rotate key");
+    field("The old API key expires").selectOption("0");
+    confirm("Rotate API key");
     sees("qk_");
     press("Close");
-    assertThat(row("ended")).hasCount(1);
+    assertThat(row("revoked")).hasCount(1);
     follow("Members");
     press("Add member");
     field("Email").fill("viewer@globex.example");
     field("Password").fill(ConsoleCell.PASSWORD);
     confirm("Save");
-    assertThat(row("viewer@globex.example")).containsText("looks at queues");
+    assertThat(row("viewer@globex.example")).containsText("can view queues");
   }
 
   @Test
@@ -197,7 +197,7 @@ class ConsoleOperatorIT extends ConsoleFixture {
 
     open(OPERATOR, "tenant?tenant=acme");
     pressIn(cluster.slug(), "Move");
-    confirm("Begin the move");
+    confirm("Start the move");
     assertThat(row(cluster.slug()).locator("[data-title=Cell]")).hasText("other");
     look("moved");
     assertEquals(1, cluster.count("orders", "total"));
@@ -214,22 +214,22 @@ class ConsoleOperatorIT extends ConsoleFixture {
     look("plan-new");
     confirm("Create");
     press("Edit tiny");
-    field("Requests a second").fill("30");
+    field("Requests per second").fill("30");
     confirm("Save");
-    assertThat(row("Carries single messages").locator("[data-title=tiny]")).hasText("10");
+    assertThat(row("Unbatched messages").locator("[data-title=tiny]")).hasText("10");
     assertThat(row("Queues").locator("[data-title=tiny]").first()).hasText("2");
     assertThat(row("Timers").locator("[data-title=tiny]")).hasText("on");
     look("plans");
-    choose("Change", "A call over a limit", "false");
+    choose("Change", "Requests over a limit", "false");
     sees("Limits are in shadow mode");
-    choose("Change", "A call over a limit", "null");
+    choose("Change", "Requests over a limit", "null");
     sees("Limits are enforced");
   }
 
   @Test
   void anOperatorComparesTwoPointsAndOpensTheirReport() {
     open(OPERATOR, "points");
-    sees("No measured points yet");
+    sees("No benchmark runs yet");
     var out = cell.folder.resolve("points/first try").toString();
     for (var rate : List.of("10", "20")) {
       var url = cell.processes.brokerUrl();
@@ -257,7 +257,7 @@ class ConsoleOperatorIT extends ConsoleFixture {
     press("Refresh");
     assertThat(row("rate-").first()).containsText("rate-20");
     field("rate-10").click();
-    sees("Tick a second point");
+    sees("Select a second run");
     field("rate-20").click();
     assertThat(row("Offered")).containsText("+100%");
     look("points");

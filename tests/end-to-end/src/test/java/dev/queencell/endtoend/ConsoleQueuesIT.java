@@ -19,11 +19,11 @@ class ConsoleQueuesIT extends ConsoleFixture {
     open(ADMIN, "queues");
     press("Create a queue");
     field("Name").fill("jobs");
-    field("Mode of delivery").selectOption("shared");
+    field("Delivery mode").selectOption("shared");
     press("Create");
-    assertThat(field("Gather a partition for, seconds")).isDisabled();
-    field("In flight in a partition, 0 for any").fill("2");
-    field("Rest before a retry, ms").fill("3600000");
+    assertThat(field("Batching window, seconds")).isDisabled();
+    field("Maximum in flight per partition").fill("2");
+    field("Retry delay, ms").fill("3600000");
     press("Save changes");
     sees("Saved partitionConcurrency, retryDelay");
     List.of(0, 1, 2, 3, 4, 5).forEach(job -> cluster.push("jobs", "acme", job));
@@ -33,20 +33,20 @@ class ConsoleQueuesIT extends ConsoleFixture {
 
     page.reload();
     sees("shared delivery");
-    sees("Fixed, because the queue has a group.");
+    sees("Can't be changed once the queue has a consumer group.");
     look("work-queue-settings");
-    follow("Now");
+    follow("Status");
     follow("Open group");
-    assertThat(named(AriaRole.GROUP, "In flight")).containsText("2 under lease");
+    assertThat(named(AriaRole.GROUP, "In flight")).containsText("2 leased to workers");
     assertThat(named(AriaRole.GROUP, "Waiting")).containsText("3 for a worker");
-    assertThat(named(AriaRole.GROUP, "Delayed")).containsText("1 until a retry");
+    assertThat(named(AriaRole.GROUP, "Delayed")).containsText("1 in backoff");
     look("work-queue-group");
-    pressIn("acme", "Send to the dead letters");
-    sees("Other leases stay.");
-    confirm("Send it");
-    assertThat(named(AriaRole.GROUP, "In flight")).containsText("1 under lease");
+    pressIn("acme", "Dead-letter message");
+    sees("Other leases are not affected.");
+    confirm("Dead-letter");
+    assertThat(named(AriaRole.GROUP, "In flight")).containsText("1 leased to workers");
     follow("acme");
-    assertThat(row("Under lease")).hasCount(1);
+    assertThat(row("In flight")).hasCount(1);
     assertThat(row("Dead letter")).hasCount(1);
     assertThat(row("Pending")).hasCount(4);
   }
@@ -70,18 +70,18 @@ class ConsoleQueuesIT extends ConsoleFixture {
 
     open(VIEWER, "");
     assertThat(named(AriaRole.GROUP, "Dead letters"))
-        .containsText(Pattern.compile("12 kept.*peak [1-9]"));
+        .containsText(Pattern.compile("12 stored.*peak [1-9]"));
     look("overview");
     follow("See why");
     assertThat(row("billing")).containsText("failed once. The next attempt is in");
     assertThat(row("billing")).containsText("card declined");
     assertThat(row("shipping"))
-        .containsText("The holder is " + ADMIN + " at 127.0.0.1 (Java-http-client");
+        .containsText("The lease holder is " + ADMIN + " at 127.0.0.1 (Java-http-client");
     assertThat(row("sender")).containsText("by " + ADMIN);
-    assertThat(button("Send to the dead letters")).hasCount(0);
+    assertThat(button("Dead-letter message")).hasCount(0);
     assertThat(row("shipping")).containsText("has not acknowledged");
-    assertThat(row("archive")).containsText("No consumer asks for messages");
-    assertThat(row("latecomer")).containsText("began at the end of the queue");
+    assertThat(row("archive")).containsText("No consumer is polling");
+    assertThat(row("latecomer")).containsText("started at the end of the queue");
     assertThat(row("mistyped")).containsText("No such queue");
     assertThat(row("notifier")).containsText("is delayed");
     assertThat(row("sender")).containsText("Pops are paused for this queue");
@@ -105,7 +105,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
     assertThat(page.locator("main button:not(.chart button)")).hasCount(0);
     look("queue");
     follow("7 days");
-    press("Enlarge Out a minute, 7 days");
+    press("Enlarge Messages out per minute, 7 days");
     assertThat(front().locator("figcaption")).containsText("failures");
     assertThat(front().locator(".series-1 .line")).hasCount(1);
     look("chart");
@@ -119,7 +119,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
     press("Create a queue");
     field("Name").fill(name);
     press("Create");
-    field("Retries").fill("7");
+    field("Retry limit").fill("7");
     field("Keep dead letters").selectOption("false");
     look("settings");
     var sent = page.waitForRequest("**/configure", () -> press("Save changes"));
@@ -145,7 +145,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
 
     row("asia").getByText("Purge").click();
     confirm("another", "Purge");
-    sees("to go on");
+    sees("to confirm");
     assertEquals(3, cluster.count(path, "total"));
     confirm(name, "Purge");
     sees("Purged 1 message.");
@@ -164,23 +164,23 @@ class ConsoleQueuesIT extends ConsoleFixture {
     open(OPERATOR, "queue?queue=orders&tab=groups");
     follow("billing");
     var backlog = named(AriaRole.GROUP, "Backlog").locator("b");
-    press("Move the group");
-    field("Move to").selectOption("start");
-    press("Move");
+    press("Reset offsets");
+    field("Reset to").selectOption("start");
+    press("Reset");
     assertThat(backlog).hasText("3");
     look("group");
-    row("asia").getByText("Move").click();
-    field("Move to").selectOption("end");
-    press("Move");
+    row("asia").getByText("Reset offset").click();
+    field("Reset to").selectOption("end");
+    press("Reset");
     assertThat(backlog).hasText("2");
-    press("Move the group");
+    press("Reset offsets");
     field("Time").fill("2000-01-01T00:00");
-    press("Move");
+    press("Reset");
     assertThat(backlog).hasText("3");
     press("Delete");
-    sees("loses its place");
+    sees("loses its offsets");
     press("Delete");
-    sees("No consumer has asked for messages");
+    sees("No consumer groups yet");
   }
 
   @Test
@@ -195,17 +195,17 @@ class ConsoleQueuesIT extends ConsoleFixture {
     follow("Show the message");
     assertThat(row("#").first()).containsText("poison");
 
-    follow("Groups");
-    press("Send to the dead letters");
+    follow("Consumer groups");
+    press("Dead-letter message");
     sees("\"poison\"");
     look("poison");
-    confirm("Send it");
+    confirm("Dead-letter");
     assertEquals("later", cluster.pop("orders", "billing").at("/0/data").stringValue());
     follow("billing");
     assertThat(row("eu")).containsText(ADMIN);
     look("held-group");
-    press("End this lease");
-    confirm("End the lease");
+    press("Release lease");
+    confirm("Release");
     assertEquals("later", cluster.pop("orders", "billing").at("/0/data").stringValue());
     follow("Members");
     assertThat(row("/partitions/eu/end-lease")).containsText(ADMIN);

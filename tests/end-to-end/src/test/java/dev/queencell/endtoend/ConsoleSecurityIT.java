@@ -70,10 +70,10 @@ class ConsoleSecurityIT extends ConsoleFixture {
   @Test
   void removingAnAdminNamesTheAccountsAndKeysThatTheAdminMayHave() {
     open(ADMIN, "keys");
-    press("New key");
+    press("New API key");
     field("Name").fill("laptop");
-    press("Make key");
-    sees("Copy the key now");
+    press("Create API key");
+    sees("Copy the API key now");
     press("Close");
     assertThat(row("laptop")).containsText("by " + ADMIN);
     look("keys-with-creator");

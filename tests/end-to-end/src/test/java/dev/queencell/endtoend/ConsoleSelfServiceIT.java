@@ -53,7 +53,7 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
       askToSignUp(null);
       sees("A link is on its way");
       look("sign-up-asked");
-      confirmAndPush(linkIn(mail(smtp, stranger, "Confirm your address")));
+      confirmAndPush(linkIn(mail(smtp, stranger, "Confirm your email address")));
 
       invite();
       sees("A link is on its way to " + colleague);
@@ -61,8 +61,8 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
       follow("Forgot your password?");
       field("Email").fill(colleague);
       look("forgot");
-      press("Mail a link");
-      sees("Check your mail");
+      press("Send reset link");
+      sees("Check your email");
       reset(linkIn(mail(smtp, colleague, "Reset your password")), former);
 
       nearTheQuota();
@@ -101,14 +101,14 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
 
     showMembersToTheStranger();
     pressIn(colleague, "Reset password");
-    confirm("Make link");
+    confirm("Create reset link");
     reset(shown("reset-shown"), former);
 
     nearTheQuota();
     press("Delete account");
     field("Your password").fill(SECOND_PASSWORD);
     look("leave");
-    press("Delete for good");
+    press("Delete permanently");
     sees("Your account is deleted");
     closeAndExport();
   }
@@ -129,7 +129,7 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
     field("Sign-up").selectOption(mode);
     field("Plan").selectOption("trial");
     field("Contact").fill("help@example.test");
-    field("Terms").fill("Be <b>kind</b>.\nNo warranty.");
+    field("Terms of service").fill("Be <b>kind</b>.\nNo warranty.");
     page.waitForResponse("**/api/cp/sign-up", () -> press("Save"));
   }
 
@@ -139,7 +139,7 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
     follow("Sign up");
     sees("Be <b>kind</b>.");
     sees("help@example.test");
-    field("I accept these terms").check();
+    field("I accept the terms of service").check();
     field("Email").fill(stranger);
     if (code != null) {
       field("Invitation code").fill(code);
@@ -152,7 +152,7 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
   private void confirmAndPush(String link) throws Exception {
     openBrowser();
     page.navigate(link);
-    field("Name of your team").fill(TEAM);
+    field("Team name").fill(TEAM);
     field("New password").fill(FIRST_PASSWORD);
     look("confirm");
     press("Join");
@@ -235,7 +235,7 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
         () -> cell.send(overview).body(),
         body -> body.contains("\"used\":4"));
     page.reload();
-    sees("Messages a month: 4 of 5");
+    sees("Messages per month: 4 of 5");
     look("quota");
   }
 
@@ -259,7 +259,7 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
         () -> cell.control("GET", "/tenants?search=" + slug, Map.of()).get("tenants").isEmpty());
 
     open(OPERATOR, "tenants");
-    press("Export month");
+    press("Export usage");
     look("export-month");
     var csv = Files.readString(page.waitForDownload(() -> confirm("Export")).path());
     assertTrue(csv.lines().anyMatch(line -> line.contains(slug) && line.contains(",trial,")), csv);

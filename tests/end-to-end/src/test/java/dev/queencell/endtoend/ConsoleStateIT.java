@@ -51,7 +51,7 @@ class ConsoleStateIT extends ConsoleFixture {
       cluster.post("/api/v1/kv", Map.of("operations", List.of(put)));
     }
     open(VIEWER, "key-values");
-    field("Key begins with").fill("cart/");
+    field("Key prefix").fill("cart/");
     press("Show");
     assertThat(row("never")).hasCount(2);
     look("key-values");
@@ -95,18 +95,18 @@ class ConsoleStateIT extends ConsoleFixture {
     open(ADMIN, "timers");
     press("New schedule");
     field("Queue").fill("reports");
-    field("Key").fill("leap day");
-    field("Expression").fill("0 0 30 2 *");
+    field("Timer key").fill("leap day");
+    field("Cron expression").fill("0 0 30 2 *");
     field("Time zone").fill("Europe/Berlin");
-    field("While the last run is not completed").selectOption("skip");
-    field("Jitter in seconds").fill("90");
+    field("If the previous run is unfinished").selectOption("skip");
+    field("Jitter, seconds").fill("90");
     field("Payload").fill("{\"say\": \"Grüße\"}");
     expectRefusal(400);
-    press("Set the schedule");
+    press("Save schedule");
     assertThat(front().locator("[role=alert]")).containsText("cron");
-    field("Expression").fill("0 12 29 2 *");
+    field("Cron expression").fill("0 12 29 2 *");
     look("new-schedule");
-    confirm("Set the schedule");
+    confirm("Save schedule");
     assertThat(row("leap day").locator("[data-title=Schedule]"))
         .hasText("0 12 29 2 * Europe/Berlin");
     assertThat(row("leap day").locator("[data-title=Runs], [data-title=Skipped]"))

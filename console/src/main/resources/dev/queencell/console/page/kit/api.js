@@ -40,8 +40,9 @@ export async function call(method, path, { query, body, exact, headers } = {}) {
     body: typeof body === "object" ? JSON.stringify(body) : body,
     signal: AbortSignal.timeout(TIMEOUT_MS),
   }).catch(() => {
-    const doubt = method === "GET" ? "" : " Look whether it was done before you try again.";
-    throw new Error(`The cell does not answer.${doubt}`);
+    const doubt =
+      method === "GET" ? "" : " The request may have succeeded: check before you retry.";
+    throw new Error(`The server is not responding.${doubt}`);
   });
   const text = await response.text();
   const isJson = text && response.headers.get("Content-Type")?.includes("json");
@@ -50,7 +51,10 @@ export async function call(method, path, { query, body, exact, headers } = {}) {
   if (response.status === 401 && path.startsWith("/api/") && began > renewedAt)
     dispatchEvent(new Event("signed-out"));
   const reason =
-    answer.detail ?? answer.error ?? answer.message ?? `The cell answers ${response.status}.`;
+    answer.detail ??
+    answer.error ??
+    answer.message ??
+    `The server responded with HTTP ${response.status}.`;
   throw Object.assign(new Error(reason), { status: response.status, code: answer.code });
 }
 

@@ -45,7 +45,7 @@ export function Chart(chart) {
     <path class=${run.length > 1 ? "line" : "line dot"} d="M${run.join("L")}h0.01" />`;
   const legend = (line, i) => html`
     <span class="series-${i}">${line.name} ${at != null && format(line.values[at])}</span>`;
-  const summary = peak == null ? "no values" : `peak ${format(peak)}`;
+  const summary = peak == null ? "no data" : `peak ${format(peak)}`;
   const ticks = large ? [1, 0.75, 0.5, 0.25, 0].map((share) => share * top) : [];
   const picture = html`
     <svg viewBox="0 0 100 100" preserveAspectRatio="none" role="img"

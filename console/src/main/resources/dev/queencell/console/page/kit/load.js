@@ -57,7 +57,7 @@ export const usePoll = (load, inputs) => useLoad(load, inputs, POLL_MS);
 /** Shows a load: its child is a function of the data. */
 export function Loaded({ from: { data, error }, children }) {
   const has = data !== undefined;
-  const title = has ? "What you see is out of date" : "This could not be loaded";
+  const title = has ? "Refresh failed: this data is out of date" : "Loading failed";
   return [
     error && html`<${Strip} tone="bad" title=${title}>${error.message}<//>`,
     has ? [children(data)] : !error && html`<p class="loading" aria-busy="true">Loading…</p>`,

@@ -72,7 +72,7 @@ export async function signIn({ email, password, code, cluster, token }) {
   if (!session.atBroker) return post("/auth/login", { email, password, code, cluster });
   identity.Authorization = `Bearer ${token.trim()}`;
   const { levels } = await get("/console/visitor");
-  if (!levels.includes("READ_ONLY")) throw new Error("This token has no role that may read.");
+  if (!levels.includes("READ_ONLY")) throw new Error("This token has no read permission.");
   sessionStorage.token = token.trim();
 }
 

@@ -19,9 +19,9 @@ import { showRemoval } from "./admin-removal.js";
 
 /** @param {{ email: string, tenant_slug: string }} account */
 const Delete = ({ email, tenant_slug }) => html`
-  <${Dialog} title="Delete the account ${email}" action="Delete for good" danger
+  <${Dialog} title="Delete the account ${email}" action="Delete permanently" danger
     onSubmit=${() => del("/api/cp/users", {}, { email, tenant_slug }).then((answer) => showRemoval(answer, email) || `The account ${email} is deleted.`)}>
-    <p>The person's roles in all tenants and sessions end. Keys that the person made keep working. There is no way back.</p>
+    <p>The user is signed out and loses access to all tenants. API keys that the user created keep working. This can't be undone.</p>
   <//>`;
 
 /** @type {{ title: string, kind?: string, cell: (row: Account) => unknown }[]} */
@@ -36,7 +36,7 @@ const COLUMNS = [
             .map(([cluster, role]) => `${role} on ${cluster}`)
             .join(", ") || "none",
   },
-  { title: "Address", cell: ({ verified_by }) => (verified_by ? "verified" : "unverified") },
+  { title: "Email status", cell: ({ verified_by }) => (verified_by ? "verified" : "unverified") },
   { title: "Second factor", cell: ({ second_factor }) => (second_factor ? "on" : "off") },
   {
     title: "Actions",
@@ -50,7 +50,7 @@ const COLUMNS = [
 /** @param {Account[]} users */
 const table = (users) => html`
   <${Table} label="Accounts" columns=${COLUMNS} rows=${users} id=${(/** @type {Account} */ row) => row.user_id}
-    empty=${html`<${Empty} title="No accounts">Invite a person under Members.<//>`} />`;
+    empty=${html`<${Empty} title="No accounts">Invite a user under Members.<//>`} />`;
 
 /** @param {{ cluster: { tenant_slug: string } }} tab */
 export function Accounts({ cluster: { tenant_slug } }) {

@@ -7,7 +7,7 @@ import { Dialog, Strip, Table, html, openDialog } from "../kit.js";
 const COLUMNS = [
   { title: "Name", cell: ({ name }) => html`<b>${name}</b>` },
   { title: "Scopes", cell: ({ scopes }) => scopes.join(", ") },
-  { title: "Made by", cell: ({ created_by }) => created_by },
+  { title: "Created by", cell: ({ created_by }) => created_by },
 ];
 
 /** @param {{ email: string, members: { email: string, link_seen_by: string[] }[] }} admin */
@@ -17,7 +17,7 @@ export function RemovalWarning({ email, members }) {
     affected.length > 0 &&
     html`
     <${Strip} tone="warn" title="${email} may know the passwords of other members">
-      If this person stops being an admin, these members are signed out, and need a reset link from another admin or the operator:${" "}
+      If this user stops being an admin, these members are signed out, and need a reset link from another admin or the operator:${" "}
       ${affected.map((member) => member.email).join(", ")}.
     <//>`
   );
@@ -32,7 +32,7 @@ export function showRemoval({ revoked_passwords = [], keys = [] }, email) {
   if (revoked_passwords.length + keys.length === 0) return false;
   const accounts = html`<${Strip} tone="warn" title="These members need a reset link">${revoked_passwords.join(", ")}<//>`;
   const liveKeys = html`
-    <p>The person may have copies of these API keys, which still work. Rotate or revoke them under Keys.</p>
+    <p>The user may have copies of these API keys, which still work. Rotate or revoke them under API keys.</p>
     <${Table} label="API keys" columns=${COLUMNS} rows=${keys} />`;
   openDialog(html`
     <${Dialog} title="${email} is no longer an admin">

@@ -3,23 +3,23 @@
 import { Loaded, Pager, Table, When, cut, get, html, useLoad } from "../kit.js";
 
 const ACTORS = {
-  api_key: "a key",
+  api_key: "an API key",
   control_plane: "admin token",
-  system: "the cell",
+  system: "system",
   user: "a deleted account",
 };
 const ACTIONS = {
-  api_key_issued: "key made",
-  member_granted: "role given",
+  api_key_issued: "API key created",
+  member_granted: "role granted",
   member_revoked: "member removed",
   session_ended: "signed out",
   tenant_bootstrapped: "tenant set up",
-  broker_called: "asked the broker",
+  broker_called: "broker request",
 };
 
 function action(row) {
   const name = row.action.replace(/^console_/, "");
-  return ACTIONS[name] ?? name.replace(/^api_/, "").replaceAll("_", " ");
+  return ACTIONS[name] ?? name.replace(/^api_/, "API ").replaceAll("_", " ");
 }
 
 function detail([name, value]) {
@@ -46,11 +46,11 @@ export function AuditLog({ path, filter, query, withTenant }) {
     {
       title: "Who",
       cell: (row) =>
-        row.actor_email ?? (row.actor_key ? `key ${row.actor_key}` : ACTORS[row.actor]),
+        row.actor_email ?? (row.actor_key ? `API key ${row.actor_key}` : ACTORS[row.actor]),
     },
     withTenant && { title: "Tenant", cell: (row) => row.tenant },
     { title: "Action", cell: action },
-    { title: "Subject", kind: "wide", cell: subject },
+    { title: "Target", kind: "wide", cell: subject },
   ];
   return html`
     <${Loaded} from=${load}>${({ operations, next_before }) => html`

@@ -5,7 +5,7 @@ import { Strip, dateTime, html, notify, post, refresh } from "../kit.js";
 
 /** @param {Closing} closing */
 export const closingText = ({ closed_at, closed_by, deletion_at }) =>
-  `Closed on ${dateTime(closed_at)} ${closed_by ? `by ${closed_by}` : "because it was not used"}. ` +
+  `Closed on ${dateTime(closed_at)} ${closed_by ? `by ${closed_by}` : "for inactivity"}. ` +
   `It will be deleted with all its data on ${dateTime(deletion_at)}.`;
 
 /** @param {string} path */

@@ -21,7 +21,7 @@ import { Contact } from "./service.js";
 const QUOTA_BLOCKS = {
   storage:
     "The cluster stores more than its plan allows. Purge a queue, shorten its retention, or ask the operator for a larger plan.",
-  monthly_quota: "This month's messages are used up. Ask the operator for a larger quota.",
+  monthly_quota: "The monthly message quota is used up. Ask the operator for a larger quota.",
 };
 
 /** @type {[Exclude<keyof Holdings, "queues">, string][]} */
@@ -29,7 +29,7 @@ const HOLDERS = [
   ["completed_bytes", "completed messages"],
   ["backlog_bytes", "backlog"],
   ["dead_letter_bytes", "dead letters"],
-  ["state_bytes", "state"],
+  ["state_bytes", "key-value and stream state"],
   ["timer_bytes", "timers"],
   ["trace_bytes", "traces"],
 ];
@@ -43,21 +43,21 @@ function WhatHolds({ of }) {
     ({ name, completed_bytes, backlog_bytes, dead_letter_bytes }, index) =>
       html`${index > 0 ? ", " : " The largest queues: "}<bdi>${name}</bdi> ${bytes(completed_bytes + backlog_bytes + dead_letter_bytes)}`,
   );
-  return html`<p>What holds the space: ${kinds.join(", ")}.${queues}</p>`;
+  return html`<p>Storage in use: ${kinds.join(", ")}.${queues}</p>`;
 }
 
 /** @param {Overview} overview */
 function blockOf({ push_block, status, status_reason }) {
   if (push_block) return QUOTA_BLOCKS[push_block];
   if (status !== "push_blocked") return null;
-  const why = status_reason ? `The reason: ${status_reason}` : "Ask the operator why.";
-  return `The operator has blocked them. Consumers still work. ${why}`;
+  const why = status_reason ? `Reason: ${status_reason}` : "Ask the operator why.";
+  return `The operator has blocked pushes. Consumers still work. ${why}`;
 }
 
 /** @param {string | null} removalAt */
 export const removalText = (removalAt) =>
   removalAt
-    ? `Without activity it is closed on ${dateTime(removalAt)}, and deleted seven days later.`
+    ? `Without activity, the tenant will be closed on ${dateTime(removalAt)}, and deleted seven days later.`
     : "";
 
 /** @param {{ of: Overview["dormant"] }} warning */
@@ -65,7 +65,7 @@ export const Dormant = ({ of }) =>
   of &&
   html`
     <${Strip} tone="warn" title="This tenant is dormant">
-      ${removalText(of.removal_at)} Any use of an API key counts as activity, and so does a look at its queues in the console.
+      ${removalText(of.removal_at)} Any use of an API key counts as activity, and so does viewing the tenant's queues in the console.
     <//>`;
 
 /** @param {{ message: string, ofCell: boolean }} refusal */
@@ -76,7 +76,7 @@ function Suspended({ message, ofCell }) {
   if (data?.closing && ofCell) return null;
   const strip = data?.closing
     ? html`<${Closed} of=${data.closing} reopenPath=${session.may("admin") ? "/api/console/reopen" : null} />`
-    : html`<${Strip} tone="bad" title="Every call is refused">${message.replace(/^the/, "The")}<//>`;
+    : html`<${Strip} tone="bad" title="All requests are refused">${message.replace(/^the/, "The")}<//>`;
   return html`${strip}<${Contact} />`;
 }
 
@@ -91,7 +91,7 @@ export function ClusterNotices({ from: { data = {}, error }, ofCell }) {
   );
   const held =
     data.push_block === "storage" && data.holdings && html`<${WhatHolds} of=${data.holdings} />`;
-  const usage = html`<a class="button" href=${link("usage")}>See the usage</a>`;
+  const usage = html`<a class="button" href=${link("usage")}>View usage</a>`;
   return html`
     <${Dormant} of=${data.dormant} />
     ${block && html`<${Strip} tone="bad" title="Pushes are blocked">${block}${held}<${Contact} /><//>`}

@@ -12,7 +12,7 @@ function standingOfQueue({ paused, messages }, [worst]) {
   if (worst && severity(worst.standing) > 1) return worst.standing;
   if (messages.deadLetter > 0) return { tone: "warn", word: "Dead letters" };
   if (worst) return worst.standing;
-  return messages.pending > 0 ? { tone: "warn", word: "Never read" } : { word: "Empty" };
+  return messages.pending > 0 ? { tone: "warn", word: "Never consumed" } : { word: "Empty" };
 }
 
 /** The messages that need a person: dead letters, and those behind a failing or long-held one. */
@@ -56,7 +56,7 @@ export function QueueField(field) {
 export const NoQueues = () => html`
   <${Empty} title="No queues yet"
     command=${curl("/api/v1/push", '{"items":[{"queue":"orders","payload":{"n":1}}]}')}>
-    The first push makes its queue:
+    The first push creates the queue:
   <//>`;
 
 /** The highest `partitionLimit` that the API takes. */

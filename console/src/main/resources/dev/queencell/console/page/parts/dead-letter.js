@@ -22,14 +22,14 @@ function Replay({ letter }) {
   async function replay(place) {
     const { result, queue } = await post(route`/api/v1/dlq/${letter.id}/replay`, place);
     if (result !== "moved")
-      throw new Error(`${queue} has this message already. The dead letter stays.`);
+      throw new Error(`${queue} already has this message. The dead letter was kept.`);
     return `Replayed to ${queue}.`;
   }
   return html`
     <${Dialog} title="Replay a dead letter" action="Replay" onSubmit=${replay}>
       <div class="fields">
-        <${QueueField} label="To queue" value=${letter.queue} required />
-        <${Field} label="To partition" name="partition" value=${letter.partition} required />
+        <${QueueField} label="Destination queue" value=${letter.queue} required />
+        <${Field} label="Destination partition" name="partition" value=${letter.partition} required />
       </div>
       <p>${AS_NEW}</p>
     <//>`;
@@ -58,7 +58,7 @@ export function DeadLetter({ letter }) {
   };
   return html`
     <${Dialog} title="Dead letter" drawer>
-      <${Strip} tone="bad" role=${null}><pre>${letter.errorMessage || "No error text"}</pre><//>
+      <${Strip} tone="bad" role=${null}><pre>${letter.errorMessage || "No error message"}</pre><//>
       <${Facts} of=${facts} />
       <${MessageHeaders} of=${letter.headers} />
       <${MessagePayload} queue=${letter.queue} value=${letter.data} />
@@ -66,8 +66,8 @@ export function DeadLetter({ letter }) {
         session.may("admin") &&
         html`
         <div class="actions">
-          <${Opens} class="primary" dialog=${Replay} of=${{ letter }}>Replay this one<//>
-          <${Opens} class="destroys" dialog=${Delete} of=${{ letter }}>Delete this one<//>
+          <${Opens} class="primary" dialog=${Replay} of=${{ letter }}>Replay message<//>
+          <${Opens} class="destroys" dialog=${Delete} of=${{ letter }}>Delete message<//>
         </div>`
       }
     <//>`;

@@ -3,9 +3,9 @@ import { Tile, count, html } from "../kit.js";
 
 /** The values of the option `delivery`, each with its text in a form. */
 export const DELIVERIES = [
-  ["span", "span: a stream in order"],
-  ["shared", "shared: jobs, any order"],
-  ["ordered", "ordered: jobs in order"],
+  ["span", "span: ordered stream"],
+  ["shared", "shared: unordered jobs"],
+  ["ordered", "ordered: FIFO jobs"],
 ];
 
 /**
@@ -25,6 +25,6 @@ export const keepsOrder = ({ delivery }) => delivery !== "shared";
  * @param {{ group: { totalLag: number, leasedMessages: number, waitingMessages: number } }} props
  */
 export const BacklogTiles = ({ group: { totalLag, leasedMessages, waitingMessages } }) => html`
-  <${Tile} label="In flight" value=${count(leasedMessages)} note="under lease" />
+  <${Tile} label="In flight" value=${count(leasedMessages)} note="leased to workers" />
   <${Tile} label="Waiting" value=${count(totalLag - leasedMessages - waitingMessages)} note="for a worker" />
-  <${Tile} label="Delayed" value=${count(waitingMessages)} note="until a retry or a due time" />`;
+  <${Tile} label="Delayed" value=${count(waitingMessages)} note="in backoff or scheduled" />`;

@@ -84,7 +84,7 @@ export function Export({ filter, n }) {
   return html`
     <${Dialog} title="Export ${some(n, "dead letter")}" action="Export" onSubmit=${run}>
       <${Field} label="Format" name="format" options=${CHOICES}
-        hint="A file holds up to ${count(LETTERS_MAX)} letters and 256 MiB." />
+        hint="A file holds up to ${count(LETTERS_MAX)} dead letters and 256 MiB." />
       ${read > 0 && html`<progress aria-label="Export" max=${n} value=${read} />`}
     <//>`;
 }

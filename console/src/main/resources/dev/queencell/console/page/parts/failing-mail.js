@@ -6,7 +6,7 @@ export function FailingMail() {
   const { data } = usePoll(() => get("/api/cp/mail"));
   if (!data?.consecutive_failures) return null;
   return html`
-    <${Strip} tone="bad" title="Mail is failing">
-      ${some(data.consecutive_failures, "failed attempt")} since the last sent mail. On ${dateTime(data.last_failed_at)}: ${data.last_error}
+    <${Strip} tone="bad" title="Email delivery is failing">
+      ${some(data.consecutive_failures, "failed attempt")} since the last email was sent. Last error, on ${dateTime(data.last_failed_at)}: ${data.last_error}
     <//>`;
 }

@@ -44,17 +44,17 @@ function SendToDeadLetters(place) {
     records?.[0] &&
     html`<div class="code">${preview(records[0].payload, isSqs(group.queueName))}</div>`;
   const leaseEffect = isWorkQueue(group)
-    ? "This message's lease ends, so its acknowledgement is refused. Other leases stay."
-    : "The partition's lease ends, so acknowledgements of work under way are refused.";
+    ? "This message's lease ends, so its acknowledgement is refused. Other leases are not affected."
+    : "The partition's lease ends, so acknowledgements of messages in flight are refused.";
   async function send() {
     await post(`${pathOf(place)}/dead-letter`, { offset });
-    return `Sent message #${offset} to the dead letters.`;
+    return `Dead-lettered message #${offset}.`;
   }
   return html`
-    <${Dialog} title="Send message #${offset} to the dead letters?" action="Send it" danger onSubmit=${send}>
+    <${Dialog} title="Dead-letter message #${offset}?" action="Dead-letter" danger onSubmit=${send}>
       <${Loaded} from=${message}>${show}<//>
       <p>
-        This group goes on with the next message of partition ${head.partition} of ${group.queueName}.
+        This consumer group continues with the next message of partition ${head.partition} of ${group.queueName}.
         Other groups are not affected. You can replay the dead letter later.
       </p>
       ${head.workerId && html`<p>${leaseEffect}</p>`}
@@ -66,14 +66,14 @@ function EndLease(place) {
   const { partition, workerId, holder } = place.head;
   async function end() {
     await post(`${pathOf(place)}/end-lease`, { leaseId: workerId });
-    return `Ended the lease on partition ${partition}.`;
+    return `Released the lease on partition ${partition}.`;
   }
   return html`
-    <${Dialog} title="End the lease on partition ${partition}?" action="End the lease" danger onSubmit=${end}>
-      ${holder && html`<p>The holder is ${callerText(holder)}.</p>`}
+    <${Dialog} title="Release the lease on partition ${partition}?" action="Release" danger onSubmit=${end}>
+      ${holder && html`<p>The lease holder is ${callerText(holder)}.</p>`}
       <p>
-        The next consumer gets the leased messages at once. If the holder still works on them, they
-        are handled twice, and its acknowledgement is refused.
+        The next consumer gets the leased messages at once. If the lease holder is still processing them, they
+        are processed twice, and its acknowledgement is refused.
         ${isWorkQueue(place.group) && "Other workers of the partition keep their leases."}
       </p>
     <//>`;
@@ -86,5 +86,5 @@ function EndLease(place) {
 export const Interventions = ({ group, head }) =>
   session.may("admin") &&
   html`
-    ${head.workerId && html`<${Opens} dialog=${EndLease} of=${{ group, head }}>End this lease<//>`}
-    <${Opens} class="destroys" dialog=${SendToDeadLetters} of=${{ group, head }}>Send to the dead letters<//>`;
+    ${head.workerId && html`<${Opens} dialog=${EndLease} of=${{ group, head }}>Release lease<//>`}
+    <${Opens} class="destroys" dialog=${SendToDeadLetters} of=${{ group, head }}>Dead-letter message<//>`;

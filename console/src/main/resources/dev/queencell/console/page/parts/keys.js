@@ -20,9 +20,9 @@ import {
 } from "../kit.js";
 
 const SCOPES = {
-  produce: "Push, and transactions.",
+  produce: "Push messages and run transactions.",
   consume: "Pop, acknowledge, and extend leases.",
-  read: "Lists, messages and statistics.",
+  read: "List queues, browse messages and read statistics.",
   admin: "Change and delete queues, groups and dead letters.",
 };
 const OVERLAPS = [
@@ -50,16 +50,16 @@ const keyOf = (answer) => answer.key ?? answer.api_key;
 /** `more` stands below the key. */
 export const showKey = (answer, cluster, scopes = Object.keys(SCOPES), more = null) =>
   openDialog(html`
-    <${Dialog} title="The new key of ${cluster}">
-      <${Strip} tone="warn" title="Copy the key now">It is shown this once. The cell keeps only its hash.<//>
+    <${Dialog} title="New API key for ${cluster}">
+      <${Strip} tone="warn" title="Copy the API key now">It is shown only once. The server stores only its hash.<//>
       <${Code} text=${keyOf(answer)} />
       ${more}
-      <p>A first call, with the key in <code>KEY</code>:</p>
+      <p>An example request, with the API key in <code>KEY</code>:</p>
       <${Code} text=${firstCall(cluster, scopes)} />
       ${
         answer.sqs &&
         html`
-          <p>The same key for programs that speak Amazon SQS:</p>
+          <p>The same API key as credentials for Amazon SQS clients:</p>
           <${Code} text=${firstSqsCall(answer.sqs)} />`
       }
     <//>`);
@@ -67,12 +67,12 @@ export const showKey = (answer, cluster, scopes = Object.keys(SCOPES), more = nu
 export function MakeKey({ calls }) {
   async function make({ name, ...ticked }) {
     const scopes = Object.keys(ticked);
-    if (scopes.length === 0) throw new Error("Tick at least one scope.");
+    if (scopes.length === 0) throw new Error("Select at least one scope.");
     showKey(await calls.make({ name, scopes }), calls.cluster, scopes);
   }
   return html`
-    <${Dialog} title="New key" action="Make key" onSubmit=${make}>
-      <${Field} label="Name" name="name" required maxlength="200" hint="The program that will use the key." />
+    <${Dialog} title="New API key" action="Create API key" onSubmit=${make}>
+      <${Field} label="Name" name="name" required maxlength="200" hint="For example, the application that will use it." />
       ${Object.entries(SCOPES).map(
         ([scope, hint]) => html`
         <${Field} type="checkbox" label=${scope} name=${scope} hint=${hint} value=${scope !== "admin"} />`,
@@ -83,25 +83,26 @@ export function MakeKey({ calls }) {
 function Rotate({ calls, row }) {
   async function rotate({ overlap }) {
     const answer = await calls.rotate(row.id, { overlap_seconds: Number(overlap) });
-    if (!keyOf(answer)) return "The key was rotated before. Rotate its successor for a new one.";
+    if (!keyOf(answer))
+      return "This API key was already rotated. To get a new one, rotate its replacement.";
     showKey(answer, calls.cluster, row.scopes);
   }
   return html`
-    <${Dialog} title="Rotate ${row.name}" action="Rotate key" onSubmit=${rotate}>
-      <p>A new key gets the same name and scopes. Both keys work until the old one ends.</p>
-      <${Field} label="The old key ends" name="overlap" options=${OVERLAPS} value="86400" />
+    <${Dialog} title="Rotate ${row.name}" action="Rotate API key" onSubmit=${rotate}>
+      <p>The new API key gets the same name and scopes. Both work until the old one expires.</p>
+      <${Field} label="The old API key expires" name="overlap" options=${OVERLAPS} value="86400" />
     <//>`;
 }
 
 const Revoke = ({ calls, row }) => html`
-  <${Dialog} title="Revoke ${row.name}" action="Revoke key" danger
-    onSubmit=${() => calls.revoke(row.id).then(() => `The key ${row.name} is revoked.`)}>
-    <p>Every program with this key is refused within two seconds. A revoked key stays revoked.</p>
+  <${Dialog} title="Revoke ${row.name}" action="Revoke API key" danger
+    onSubmit=${() => calls.revoke(row.id).then(() => `The API key ${row.name} is revoked.`)}>
+    <p>Within two seconds, all requests with this API key are refused. This can't be undone.</p>
   <//>`;
 
 function State({ row }) {
-  if (row.revoked_at) return html`<${Badge}>ended ${dateTime(row.revoked_at)}<//>`;
-  if (row.expires_at) return html`<${Badge} tone="warn">ends ${dateTime(row.expires_at)}<//>`;
+  if (row.revoked_at) return html`<${Badge}>revoked ${dateTime(row.revoked_at)}<//>`;
+  if (row.expires_at) return html`<${Badge} tone="warn">expires ${dateTime(row.expires_at)}<//>`;
   return html`<${Badge} tone="good">active<//>`;
 }
 
@@ -120,7 +121,7 @@ export function KeyList({ calls }) {
     },
     { title: "Scopes", by: (row) => row.scopes.join(), cell: (row) => row.scopes.join(", ") },
     {
-      title: "Made",
+      title: "Created",
       by: (row) => row.created_at,
       cell: (row) =>
         html`<${When} at=${row.created_at} />${row.created_by && html`<div><small class="quiet">by ${row.created_by}</small></div>`}`,
@@ -134,9 +135,9 @@ export function KeyList({ calls }) {
     { title: "Actions", kind: "buttons", cell: buttons },
   ];
   const liveFirst = (keys) => keys.toReversed().sort((a, b) => !b.revoked_at - !a.revoked_at);
-  const empty = html`<${Empty} title="No keys yet">A program needs a key to call the proxy. “New key” makes one.<//>`;
+  const empty = html`<${Empty} title="No API keys yet">Applications need an API key to send requests. Choose “New API key” to create one.<//>`;
   return html`
     <${Loaded} from=${load}>${({ keys }) => html`
-      <${Table} label="Keys" columns=${columns} rows=${liveFirst(keys)} empty=${empty} />`}
+      <${Table} label="API keys" columns=${columns} rows=${liveFirst(keys)} empty=${empty} />`}
     <//>`;
 }

@@ -15,8 +15,8 @@ export function CloseTenant() {
   const slug = data?.clusters.find((cluster) => cluster.slug === session.cluster)?.tenant;
   return html`
     <${Dialog} title="Close the tenant" action="Close tenant" danger onSubmit=${leave}>
-      <p>From now on all its requests are refused. Its admins and the operator are notified, and can reopen it for seven days.</p>
-      <p>After that, its clusters, queues, messages and API keys are deleted for good.</p>
+      <p>All requests of the tenant are refused from now on. Its admins and the operator are notified, and can reopen it for seven days.</p>
+      <p>After that, its clusters, queues, messages and API keys are deleted permanently.</p>
       <${Field} label="Type ${slug ?? "its slug"} to confirm" name="close_tenant" required pattern=${slug} />
       <${CurrentPassword} />
     <//>`;
@@ -25,13 +25,13 @@ export function CloseTenant() {
 const lastAdmin = () => html`
   <p class="quiet">Members whose invitation or reset link you were shown will need a new reset link.</p>
   <p class="quiet">
-    A cluster's last admin must first name another admin, or${" "}
+    A cluster's last admin must first appoint another admin, or${" "}
     <${Opens} class="link" dialog=${CloseTenant}>close the whole tenant<//>.
   </p>`;
 
 export const Leave = () => html`
-  <${Dialog} title="Delete your account" action="Delete for good" danger onSubmit=${leave}>
-    <p>The account ${session.email} and its roles in all tenants are deleted. Queues and keys stay. There is no way back.</p>
+  <${Dialog} title="Delete your account" action="Delete permanently" danger onSubmit=${leave}>
+    <p>The account ${session.email} and its roles in all tenants are deleted. Queues and API keys are kept. This can't be undone.</p>
     <${CurrentPassword} />
     ${session.role === "admin" && lastAdmin()}
   <//>`;

@@ -18,6 +18,6 @@ export function InstallLibraries() {
     <${Code} text=${commands("pip", files.python)} />
     <p>In TypeScript or JavaScript:</p>
     <${Code} text=${commands("npm", files.typescript)} />
-    <p>Both read your key from <code>QUEEN_KEY</code>, and <code>${location.origin}</code> from <code>QUEEN_URL</code>.</p>`;
+    <p>Both read your API key from <code>QUEEN_KEY</code>, and <code>${location.origin}</code> from <code>QUEEN_URL</code>.</p>`;
   return html`<${Loaded} from=${useLoad(() => get(`${FOLDER}/index.json`))}>${show}<//>`;
 }

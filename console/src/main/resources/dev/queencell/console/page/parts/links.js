@@ -17,7 +17,7 @@ import {
 
 /** @param {{ link: string }} issued */
 export const LinkToCopy = ({ link }) => html`
-  <${Strip} tone="warn" title="Copy the link now">It works once, for whoever has it. Give it to this person alone.<//>
+  <${Strip} tone="warn" title="Copy the link now">Anyone who has the link can use it, once. Share it only with this user.<//>
   <${Code} text=${new URL(link, location.origin).href} />`;
 
 /**
@@ -33,24 +33,24 @@ export function showLink({ link, mailed }, email) {
 
 /** @param {{ path: string, email: string }} properties */
 export const Reset = ({ path, email }) => html`
-  <${Dialog} title="Reset the password of ${email}" action="Make link"
+  <${Dialog} title="Reset the password of ${email}" action="Create reset link"
     onSubmit=${async () => showLink(await post(`${path}/reset`, { email }), email)}>
-    <p>The person chooses a new password at a link that works for a day. Until then the present password works.</p>
+    <p>The reset link is valid for 24 hours. The current password works until the user sets a new one.</p>
   <//>`;
 
 /** @param {{ path: string, email: string }} properties */
 const Withdraw = ({ path, email }) => html`
   <${Dialog} title="Withdraw the invitation" action="Withdraw invitation" danger
     onSubmit=${() => del(`${path}/invitations`, {}, { email })}>
-    <p>The link of ${email} stops working.</p>
+    <p>The invitation link for ${email} stops working.</p>
   <//>`;
 
 /** @type {Record<string, [tone: string, title: string, advice: string]>} */
 const MAIL_STATUSES = {
   sent: ["good", "sent", ""],
   retrying: ["warn", "not sent yet", "Sending failed, and is retried for a day."],
-  rejected: ["bad", "rejected", "The mail server rejected it. Check the address."],
-  dropped: ["bad", "not sent", "Sending failed for a day. Invite the person again."],
+  rejected: ["bad", "rejected", "The mail server rejected it. Check the email address."],
+  dropped: ["bad", "not sent", "Sending failed for a day. Invite the user again."],
 };
 
 /** @param {string | null} status */
@@ -68,7 +68,7 @@ export function Invitations({ path }) {
   const columns = [
     { title: "Email", cell: (row) => row.email },
     { title: "Invited as", cell: (row) => row.role },
-    { title: "Mail", cell: (row) => mailStatus(row.mail_status) },
+    { title: "Delivery", cell: (row) => mailStatus(row.mail_status) },
     {
       title: "Actions",
       kind: "buttons",

@@ -19,10 +19,10 @@ import { EmailField } from "./email-field.js";
 import { Invitations, Reset, showLink } from "./links.js";
 
 const ROLES = {
-  viewer: "looks at queues and messages",
-  producer: "looks and pushes",
-  consumer: "looks, pops and acknowledges",
-  admin: "does everything, also with keys and members",
+  viewer: "can view queues and messages",
+  producer: "can view and push",
+  consumer: "can view, pop and acknowledge",
+  admin: "full access, with API keys and members",
 };
 
 /** The page's rights are those of the role that it was opened with. */
@@ -41,7 +41,7 @@ export function Grant({ calls, row, members, children }) {
     return changed(
       email,
       answer,
-      `${email} is ${values.role} now.${answer.warning ? ` Warning: ${answer.warning}.` : ""}`,
+      `${email} now has the role ${values.role}.${answer.warning ? ` Warning: ${answer.warning}.` : ""}`,
     );
   }
   const roles = Object.entries(ROLES).map(([role, text]) => [role, `${role}: ${text}`]);
@@ -57,7 +57,7 @@ export function Grant({ calls, row, members, children }) {
 const Remove = ({ calls, row: { email }, members }) => html`
   <${Dialog} title="Remove ${email}" action="Remove member" danger
     onSubmit=${() => del(calls.path, {}, { email }).then((answer) => changed(email, answer, `${email} is removed.`))}>
-    <p>The person loses access to this cluster. Keys that the person made keep working, and are listed next.</p>
+    <p>The user loses access to this cluster. API keys that the user created keep working, and are listed next.</p>
     <${RemovalWarning} email=${email} members=${members} />
   <//>`;
 

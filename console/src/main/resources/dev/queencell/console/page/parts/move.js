@@ -27,11 +27,11 @@ export function Move({ cluster, cells }) {
   }
   const others = cells.map(({ slug }) => slug).filter((slug) => slug !== cluster.cell);
   return html`
-    <${Dialog} title="Move ${cluster.slug}" action="Begin the move" onSubmit=${begin}>
-      <p>The cluster's messages are copied first. Its requests then wait while the rest is copied.</p>
-      <${Field} label="To cell" name="cell" options=${others} />
-      <${Field} label="Seconds for the copy" name="seconds" type="number" min="1" value="300" required
-        hint="A move whose requests wait longer is undone." />
+    <${Dialog} title="Move ${cluster.slug}" action="Start the move" onSubmit=${begin}>
+      <p>The cluster's messages are copied first. Its requests are then paused while the remaining data is copied.</p>
+      <${Field} label="Destination cell" name="cell" options=${others} />
+      <${Field} label="Maximum pause, seconds" name="seconds" type="number" min="1" value="300" required
+        hint="The move is rolled back if requests are paused for longer." />
       <${Field} label="Drop the messages of ephemeral queues" name="drop" type="checkbox" />
     <//>`;
 }

@@ -28,10 +28,10 @@ const Terms = ({ plan }) => html`
   <div class="fields">
     ${Object.entries(LIMITS).map(
       ([name, [title, , unit]]) => html`
-      <${Field} label=${unit ? `${title} in ${unit}` : title} name=${name} value=${plan[name]}
-        type="number" min="0" max=${Number.MAX_SAFE_INTEGER} placeholder=${name.endsWith("_burst") ? "two seconds of the rate" : termText(name, null)} />`,
+      <${Field} label=${unit ? `${title}, ${unit}` : title} name=${name} value=${plan[name]}
+        type="number" min="0" max=${Number.MAX_SAFE_INTEGER} placeholder=${name.endsWith("_burst") ? "twice the rate limit" : termText(name, null)} />`,
     )}
-    <${Field} label="Class of its cells" name="cell_class" options=${["shared", "dedicated"]} value=${plan.cell_class} />
+    <${Field} label="Cell class" name="cell_class" options=${["shared", "dedicated"]} value=${plan.cell_class} />
   </div>
   <div class="fields">
     ${Object.entries(FEATURES).map(
@@ -44,7 +44,7 @@ const Terms = ({ plan }) => html`
 const DeletePlan = ({ code }) => html`
   <${Dialog} title="Delete the plan ${code}" action="Delete" danger
     onSubmit=${() => del(route`/api/cp/plans/${code}`).then(() => `Deleted the plan ${code}.`)}>
-    <p>Only a plan that no cluster and no sign-up uses can be deleted. Past invoices keep its code.</p>
+    <p>A plan can't be deleted while a cluster or the sign-up settings use it. Past invoices keep its code.</p>
   <//>`;
 
 /** @param {{ plan: Plan }} dialog */
@@ -56,7 +56,7 @@ export function ChangePlan({ plan }) {
   }
   return html`
     <${Dialog} title="Plan ${plan.code}" wide action="Save" onSubmit=${save}>
-      <p>A change applies to every cluster of this plan at once. Their overrides stay.</p>
+      <p>A change applies to every cluster of this plan at once. Their overrides are kept.</p>
       <p><${Opens} class="destroys" dialog=${DeletePlan} of=${{ code: plan.code }}>Delete the plan<//></p>
       <${Terms} plan=${plan} />
     <//>`;
@@ -70,20 +70,20 @@ export function NewPlan({ plans }) {
   async function create(values) {
     // The call would change a plan that has the code already.
     if (plans.some(({ code }) => code === values.code))
-      throw new Error(`The plan ${values.code} exists already.`);
+      throw new Error(`The plan ${values.code} already exists.`);
     await put(route`/api/cp/plans/${values.code}`, {
       like: model.code,
       ...changesOf(model, values),
     });
-    return `Made the plan ${values.code}.`;
+    return `Created the plan ${values.code}.`;
   }
   /** @param {Record<string, string>} values */
   const follow = (values) => setLike(values.like);
   return html`
     <${Dialog} title="New plan" wide action="Create" onSubmit=${create} onInput=${follow}>
       <div class="fields">
-        <${Field} label="Code" name="code" required maxlength="63" pattern="[a-z0-9]([a-z0-9\\-]*[a-z0-9])?" hint="Small letters, digits and dashes." />
-        <${Field} label="Start from" name="like" options=${plans.map(({ code }) => code)} value=${model.code} />
+        <${Field} label="Code" name="code" required maxlength="63" pattern="[a-z0-9]([a-z0-9\\-]*[a-z0-9])?" hint="Lowercase letters, digits and hyphens." />
+        <${Field} label="Copy limits from" name="like" options=${plans.map(({ code }) => code)} value=${model.code} />
       </div>
       <${Terms} key=${model.code} plan=${model} />
     <//>`;

@@ -4,38 +4,38 @@ import { Empty, Field, Filters, Table, bytes, count, duration, html, sum } from 
 
 /** Title, format, and the unit in which one types the limit. */
 export const LIMITS = {
-  monthly_msgs_quota: ["Messages a month", count],
+  monthly_msgs_quota: ["Messages per month", count],
   max_retained_bytes: ["Stored data", bytes, "bytes"],
   max_queues: ["Queues", count],
-  max_partitions_per_queue: ["Partitions with work in a queue", count],
-  max_req_per_sec: ["Requests a second", count],
-  max_msgs_per_sec: ["Messages a second", count],
-  req_burst: ["Requests in a burst", count],
-  msgs_burst: ["Messages in a burst", count],
-  max_parked_pops: ["Waiting consumers", count],
+  max_partitions_per_queue: ["Active partitions per queue", count],
+  max_req_per_sec: ["Requests per second", count],
+  max_msgs_per_sec: ["Messages per second", count],
+  req_burst: ["Request burst size", count],
+  msgs_burst: ["Message burst size", count],
+  max_parked_pops: ["Concurrent long polls", count],
   max_groups: ["Consumer groups", count],
-  max_message_groups: ["Groups of FIFO queues", count],
-  max_open_messages: ["Open messages", count],
+  max_message_groups: ["SQS FIFO message groups", count],
+  max_open_messages: ["In-flight or delayed work-queue messages", count],
   max_schedules: ["Schedules", count],
   max_connections: ["Connections", count],
-  max_bytes_per_sec: ["Data a second", bytes, "bytes"],
-  max_payload_bytes: ["Size of a payload", bytes, "bytes"],
-  max_batch_items: ["Messages in a push", count],
-  max_retention_seconds: ["Highest retention setting", duration, "seconds"],
-  default_retention_seconds: ["New queues' retention of completed messages", duration, "seconds"],
-  max_idle_days: ["Idle days until a warning", count],
-  max_dormant_days: ["Days from warning to closing", count],
+  max_bytes_per_sec: ["Data transfer per second", bytes, "bytes"],
+  max_payload_bytes: ["Payload size", bytes, "bytes"],
+  max_batch_items: ["Messages per push", count],
+  max_retention_seconds: ["Maximum retention period", duration, "seconds"],
+  default_retention_seconds: ["Default retention of completed messages", duration, "seconds"],
+  max_idle_days: ["Idle days before an inactivity warning", count],
+  max_dormant_days: ["Days from inactivity warning to closing", count],
 };
 
 /** The terms for which "unlimited" would not say what an empty value does. */
 const WITHOUT_VALUE = {
-  default_retention_seconds: "for ever",
+  default_retention_seconds: "forever",
   max_idle_days: "never",
   max_dormant_days: "never",
 };
 
 export const FEATURES = {
-  kv: "Key-values",
+  kv: "Key-value store",
   timers: "Timers",
   ephemeral: "Ephemeral queues",
   streams: "Streams",
@@ -63,7 +63,7 @@ const KINDS = {
   push: "Pushes",
   txn: "Transactions",
   delivery: "Deliveries",
-  configure: "Changes of queues",
+  configure: "Queue configuration",
   read: "Reads and acknowledgements",
 };
 const COUNTS = [
@@ -81,7 +81,7 @@ const countColumns = COUNTS.map(([name, title, format]) => ({
 /** The numbers of an invoice, by kind and by day. */
 export function MonthUsage({ usage: { classes, days } }) {
   if (classes.length === 0) {
-    return html`<${Empty} title="No usage in this month">Calls through the proxy appear here within half a minute.<//>`;
+    return html`<${Empty} title="No usage in this month">Requests appear here within 30 seconds.<//>`;
   }
   const total = Object.fromEntries(
     COUNTS.map(([name]) => [name, sum(classes, (row) => row[name])]),
@@ -89,7 +89,7 @@ export function MonthUsage({ usage: { classes, days } }) {
   const kind = ({ op_class }) => (op_class ? (KINDS[op_class] ?? op_class) : html`<b>Total</b>`);
   return html`
     <${Table} label="Usage by kind" rows=${[...classes, total]} id=${(row) => row.op_class}
-      columns=${[{ title: "Kind", kind: "wide", cell: kind }, ...countColumns]} />
+      columns=${[{ title: "Operation", kind: "wide", cell: kind }, ...countColumns]} />
     <details>
       <summary>By day</summary>
       <${Table} label="Usage by day" rows=${days} id=${(row) => row.day}

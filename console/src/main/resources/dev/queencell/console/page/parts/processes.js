@@ -27,14 +27,14 @@ export const isDiskLow = ({ disk_free_bytes: free, disk_bytes: all }) =>
 /** @param {Machine} machine */
 export const diskText = (machine) =>
   machine.disk_free_bytes == null
-    ? "Free disk is unknown"
-    : `${bytes(machine.disk_free_bytes)} of ${bytes(machine.disk_bytes)} of disk free${isDiskLow(machine) ? ": low" : ""}`;
+    ? "Free disk space is unknown"
+    : `${bytes(machine.disk_free_bytes)} of ${bytes(machine.disk_bytes)} disk space free${isDiskLow(machine) ? ": low" : ""}`;
 
 /** @param {Process} process */
 const health = ({ well, detail }) =>
   well == null
     ? null
-    : html`<${Badge} tone=${well ? "good" : "bad"}>${well ? "well" : "not well"}<//> <span class="quiet">${detail}</span>`;
+    : html`<${Badge} tone=${well ? "good" : "bad"}>${well ? "healthy" : "unhealthy"}<//> <span class="quiet">${detail}</span>`;
 
 /** @param {Process} process */
 const upSeconds = ({ started_at }) =>
@@ -45,11 +45,11 @@ const COLUMNS = [
   { title: "Process", by: (process) => process.name, cell: (process) => process.name },
   { title: "Health", kind: "wide", cell: health },
   numbers(
-    "Pid",
+    "PID",
     (process) => process.pid,
     (pid) => pid,
   ),
-  numbers("Up", upSeconds, duration),
+  numbers("Uptime", upSeconds, duration),
   numbers("Restarts", (process) => process.restarts),
   numbers("CPU", (process) => process.cpus, percent),
   numbers("Memory", (process) => process.memory_bytes, bytes),
@@ -61,5 +61,5 @@ export function ProcessTable(machine) {
   const id = (process) => process.name;
   return html`
     <${Table} label="Processes" dense columns=${COLUMNS} rows=${machine.processes} id=${id} />
-    <p class="quiet">${diskText(machine)}. This table is ${duration(Math.round(machine.age_ms / 1000))} old.</p>`;
+    <p class="quiet">${diskText(machine)}. Updated ${duration(Math.round(machine.age_ms / 1000))} ago.</p>`;
 }

@@ -11,7 +11,7 @@ export function Pause({ queue }) {
   return html`
     <${Dialog} title="Pause ${queue}" action="Pause" onSubmit=${pause}>
       <${Field} type="checkbox" name="pops" value=${true} label="Pause pops"
-        hint="Consumers get nothing, and the backlog grows. Nothing is lost." />
+        hint="Consumers receive no messages, and the backlog grows. Nothing is lost." />
       <${Field} type="checkbox" name="pushes" label="Pause pushes"
         hint="Pushes fail, and their messages are not stored." />
     <//>`;
@@ -19,13 +19,13 @@ export function Pause({ queue }) {
 
 export const Resume = ({ queue }) => html`
   <${Dialog} title="Resume ${queue}" action="Resume" onSubmit=${() => configure(queue, { paused: null })}>
-    <p>The paused calls work again at once.</p>
+    <p>Pushes and pops work again immediately.</p>
   <//>`;
 
 /** A dialog for what can't be undone: it asks for the queue's name. */
 export function Destroy({ queue, onSubmit, children, ...dialog }) {
   async function submit({ name }) {
-    if (name !== queue) throw new Error(`Type ${queue} to go on.`);
+    if (name !== queue) throw new Error(`Type ${queue} to confirm.`);
     return onSubmit();
   }
   return html`
@@ -43,7 +43,7 @@ export function Purge({ queue, partition }) {
   const place = partition ? `partition ${partition}` : queue;
   return html`
     <${Destroy} title="Purge ${place}" action="Purge" queue=${queue} onSubmit=${purge}>
-      Every message of ${place} is deleted, read or not. Settings, groups and dead letters stay.
+      Every message of ${place} is deleted, consumed or not. Settings, consumer groups and dead letters are kept.
     <//>`;
 }
 

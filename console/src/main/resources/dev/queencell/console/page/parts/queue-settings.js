@@ -25,45 +25,61 @@ const OFF = null;
 /** By heading: name, label, default, and the choices of a word. */
 const OPTIONS = {
   "Work queue": [
-    ["delivery", "Mode of delivery", "span", DELIVERIES],
-    ["partitionConcurrency", "In flight in a partition, 0 for any", 0],
-    ["partitionRate", "Rate of a partition, 0 for any", 0],
-    ["partitionRateSeconds", "Window of that rate, seconds", 1],
+    ["delivery", "Delivery mode", "span", DELIVERIES],
+    ["partitionConcurrency", "Maximum in flight per partition", 0],
+    ["partitionRate", "Rate limit per partition, messages", 0],
+    ["partitionRateSeconds", "Rate limit window, seconds", 1],
   ],
   Delivery: [
-    ["leaseTime", "Lease, seconds", 300],
-    ["delayedProcessing", "Delay, seconds", 0],
-    ["windowBuffer", "Gather a partition for, seconds", 0],
-    ["minPopWaitTime", "Wait for a full batch, ms", 0],
-    ["priority", "Priority among queues", 0],
-    ["leaseDurability", "Durability of leases", "strict", ["strict", "relaxed"]],
+    ["leaseTime", "Lease (visibility timeout), seconds", 300],
+    ["delayedProcessing", "Delivery delay, seconds", 0],
+    ["windowBuffer", "Batching window, seconds", 0],
+    ["minPopWaitTime", "Maximum wait for a full batch, ms", 0],
+    ["priority", "Priority in multi-queue pops", 0],
+    ["leaseDurability", "Lease durability", "strict", ["strict", "relaxed"]],
   ],
   Failures: [
-    ["retryLimit", "Retries", 3],
-    ["retryDelay", "Rest before a retry, ms", OFF],
-    ["retryDelayMax", "Double the rest up to, ms", 0],
-    ["retryLimitCounts", "What counts as a retry", "", [["", "not set"], "failures", "deliveries"]],
+    ["retryLimit", "Retry limit", 3],
+    ["retryDelay", "Retry delay, ms", OFF],
+    ["retryDelayMax", "Maximum retry delay, ms", 0],
+    [
+      "retryLimitCounts",
+      "Count towards the retry limit",
+      "",
+      [["", "not set"], "failures", "deliveries"],
+    ],
     ["deadLetterQueue", "Keep dead letters", true],
-    ["dlqAfterMaxRetries", "Dead letter after the last retry", true],
+    ["dlqAfterMaxRetries", "Dead-letter after the last retry", true],
   ],
   Retention: [
-    ["retentionEnabled", "Apply the two retention times", false],
-    ["retentionSeconds", "Retain any message, seconds", 0],
-    ["completedRetentionSeconds", "Retain completed ones, seconds", 0],
-    ["maxWaitTimeSeconds", "Evict after, seconds", 0],
-    ["ttl", "Skip when overdue by, seconds", OFF],
-    ["emptyPartitionSeconds", "Remove an empty partition after, seconds", 0],
+    ["retentionEnabled", "Enable retention", false],
+    ["retentionSeconds", "Retention period, seconds", 0],
+    ["completedRetentionSeconds", "Retention if completed, seconds", 0],
+    ["maxWaitTimeSeconds", "Maximum message age, seconds", 0],
+    ["ttl", "Time to live once due, seconds", OFF],
+    ["emptyPartitionSeconds", "Empty partition timeout, seconds", 0],
   ],
   Pushes: [
-    ["maxSize", "Largest backlog, 0 for any", 0],
-    ["backPressure", "Answer 429 when full", false],
-    ["dedupWindowSeconds", "Find duplicates within, seconds", 3600],
+    ["maxSize", "Maximum backlog, messages", 0],
+    ["backPressure", "Respond with 429 when full", false],
+    ["dedupWindowSeconds", "Deduplication window, seconds", 3600],
     ["encryptionEnabled", "Encrypt payloads", false],
-    ["namespace", "Namespace", ""],
-    ["task", "Task", ""],
+    ["namespace", "Namespace, for multi-queue pops", ""],
+    ["task", "Task, for multi-queue pops", ""],
   ],
 };
 
+const ZERO_MEANS = {
+  partitionConcurrency: "unlimited",
+  partitionRate: "unlimited",
+  retryDelayMax: "no exponential backoff",
+  retentionSeconds: "forever",
+  completedRetentionSeconds: "forever",
+  maxWaitTimeSeconds: "unlimited",
+  emptyPartitionSeconds: "the broker's default",
+  maxSize: "unlimited",
+  dedupWindowSeconds: "off",
+};
 const YES_NO = [
   ["true", "yes"],
   ["false", "no"],
@@ -78,16 +94,18 @@ const showDiscards = (saved, warning) =>
   openDialog(html`
     <${Dialog} title="Waiting messages will be discarded">
       <${Strip} tone="warn">${warning.replace(/^the/, "The")}.<//>
-      <p>${saved} To keep the messages that have not expired yet, restore the former values.</p>
+      <p>${saved} To keep the messages that have not expired yet, restore the previous values.</p>
     <//>`);
 const FOR_WORK_QUEUES = ["partitionConcurrency", "partitionRate", "partitionRateSeconds"];
 const FOR_SPAN = ["windowBuffer", "leaseDurability"];
 
 /** Why an option can't be changed in a queue of this mode; null when it can. */
 function obstacle(name, delivery, hasGroups) {
-  if (name === "delivery") return hasGroups ? "Fixed, because the queue has a group." : null;
-  if (isWorkQueue({ delivery })) return FOR_SPAN.includes(name) ? "Only in the mode span." : null;
-  return FOR_WORK_QUEUES.includes(name) ? "Only in the modes shared and ordered." : null;
+  if (name === "delivery")
+    return hasGroups ? "Can't be changed once the queue has a consumer group." : null;
+  if (isWorkQueue({ delivery }))
+    return FOR_SPAN.includes(name) ? "Only in delivery mode span." : null;
+  return FOR_WORK_QUEUES.includes(name) ? "Only in delivery modes shared and ordered." : null;
 }
 
 function Options({ name: queue, options, enforced, hasGroups }) {
@@ -117,7 +135,7 @@ function Options({ name: queue, options, enforced, hasGroups }) {
     (name === "delivery" || textOf(name, fallback) === String(fallback));
   const field = ([name, label, fallback, choices]) => html`
     <${Field} key=${name + textOf(name, fallback)} name=${name} label=${label}
-      value=${textOf(name, fallback)} hint=${obstacle(name, delivery, hasGroups) ?? `${name}, default ${BY_PLAN.includes(name) ? "by the plan" : inWords(fallback)}`}
+      value=${textOf(name, fallback)} hint=${obstacle(name, delivery, hasGroups) ?? `${name}, default ${BY_PLAN.includes(name) ? "set by the plan" : inWords(fallback)}${name in ZERO_MEANS ? `. 0 means ${ZERO_MEANS[name]}` : ""}`}
       options=${typeof fallback === "boolean" ? YES_NO : choices}
       type=${typeof (fallback ?? 0) === "number" ? "number" : null}
       disabled=${!session.may("admin") || isLocked(name, fallback)} />`;

@@ -45,7 +45,7 @@ export function QueueTable({ queues, empty }) {
     numbers("Out/min", rate("popMessages")),
     numbers("Backlog", (queue) => queue.messages.pending),
     numbers("Groups", (queue) => queue.groups.length),
-    numbers("Oldest unread", (queue) => oldestUnread(queue.groups), duration),
+    numbers("Backlog age", (queue) => oldestUnread(queue.groups), duration),
     { ...numbers("Dead letters", (queue) => queue.messages.deadLetter), cell: deadLetters },
     numbers("Stored", (queue) => queue.retainedBytes, bytes),
   ];

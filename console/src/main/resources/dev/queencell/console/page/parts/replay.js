@@ -30,10 +30,10 @@ const ENDED_SHOWN = 2;
 const ENDED_SHOWN_MS = 24 * 3_600_000;
 
 export const causeText = (signature) =>
-  signature == null ? "All causes" : signature || "No error text";
+  signature == null ? "All causes" : signature || "No error message";
 
 export const AS_NEW =
-  "A replayed message joins the end of its partition, and every group of the queue gets it.";
+  "A replayed message is appended to its partition, and every consumer group of the queue receives it.";
 
 /** `filter` is { queue, consumerGroup, signature }, and `n` letters match it. */
 export function ReplayAll({ filter, n }) {
@@ -50,13 +50,13 @@ export function ReplayAll({ filter, n }) {
     <${Dialog} title="Replay ${some(wanted, "dead letter")}" action="Start the replay" onSubmit=${start} onInput=${setValues}>
       <pre class="code">${causeText(filter.signature)}</pre>
       <div class="fields">
-        <${Field} label="Messages a second" name="perSecond" type="number" min="1" max="10000" required
+        <${Field} label="Messages per second" name="perSecond" type="number" min="1" max="10000" required
           value=${PER_SECOND} hint=${perSecond > 0 && `Takes about ${duration(Math.ceil(wanted / perSecond))}.`} />
-        <${Field} label="At most" name="limit" type="number" min="1" placeholder="All"
-          hint="Try a few, to see that they pass now." />
+        <${Field} label="Maximum messages" name="limit" type="number" min="1" placeholder="All"
+          hint="Replay a few first, to check that they now succeed." />
       </div>
-      <${QueueField} label="To queue" name="toQueue" placeholder=${filter.queue} hint=${AS_NEW} />
-      <p>The replay goes on when you close this page. Stopping it loses and doubles nothing.</p>
+      <${QueueField} label="Destination queue" name="toQueue" placeholder=${filter.queue} hint=${AS_NEW} />
+      <p>The replay continues if you close this page. Stopping it neither loses nor duplicates messages.</p>
     <//>`;
 }
 
@@ -73,10 +73,10 @@ function Job({ job }) {
   const notes = [
     causeText(job.signature),
     job.toQueue ? `from ${job.queue} to ${job.toQueue}` : `in ${job.queue}`,
-    job.skipped > 0 && `${count(job.skipped)} were gone meanwhile`,
+    job.skipped > 0 && `${count(job.skipped)} already replayed or deleted`,
     runs &&
       !job.waitsFor &&
-      `${count(job.perSecond)} a second, about ${duration(Math.ceil(job.remaining / job.perSecond))} left`,
+      `${count(job.perSecond)} per second, about ${duration(Math.ceil(job.remaining / job.perSecond))} left`,
     job.waitsFor && `waiting: ${job.waitsFor}`,
     job.error,
     !runs && relative(job.endedAt),

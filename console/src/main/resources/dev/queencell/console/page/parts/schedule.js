@@ -35,15 +35,15 @@ import { faultOf } from "./push.js";
 const TIMERS = "/api/v1/timers";
 
 /** @type {Record<string, string>} */
-const MISSED = { once: "Run once", skip: "Wait for the next run" };
+const MISSED = { once: "Catch up with one run", skip: "Wait for the next run" };
 
 /** @type {Record<string, string>} */
-const OVERLAP = { allow: "Run", skip: "Skip the run" };
+const OVERLAP = { allow: "Run anyway", skip: "Skip the run" };
 
 /** @type {Record<string, string>} */
-const SKIP_REASONS = {
-  missed: "in an outage",
-  overlap: "while the last run was not completed",
+export const SKIP_REASONS = {
+  missed: "during an outage",
+  overlap: "while the previous run was unfinished",
   queueFull: "while the queue was full",
   queuePaused: "while the queue was paused",
   blocked: "while pushes were blocked",
@@ -62,7 +62,7 @@ export function scheduleFacts(schedule) {
     .filter(([, runs]) => runs > 0)
     .map(([reason, runs]) => `${count(runs)} ${SKIP_REASONS[reason]}`);
   return {
-    Expression: html`<code>${schedule.cron}</code>`,
+    "Cron expression": html`<code>${schedule.cron}</code>`,
     "Time zone": schedule.timeZone,
     "Next runs": lines(schedule.nextRuns.map(timeText)),
     Jitter: schedule.jitterSeconds > 0 ? `up to ${count(schedule.jitterSeconds)} s` : "none",
@@ -116,7 +116,7 @@ async function setSchedule(values) {
   if (faultOf(values.payload)) throw new Error("The payload is not JSON. Nothing was sent.");
   const [{ status, deliverAt }] = (await post(TIMERS, bodyOf(values))).results;
   go(link("timers", { queue: values.queue }));
-  const did = status === "scheduled" ? "Set" : "Replaced";
+  const did = status === "scheduled" ? "Created" : "Replaced";
   return `${did} ${values.timerKey}. Its next run is at ${dateTime(deliverAt)}.`;
 }
 
@@ -131,17 +131,17 @@ function NewSchedule({ queue = "" }) {
   };
   const [values, setValues] = useState(first);
   return html`
-    <${Dialog} title="New schedule" action="Set the schedule" onSubmit=${setSchedule} onInput=${setValues}>
+    <${Dialog} title="New schedule" action="Save schedule" onSubmit=${setSchedule} onInput=${setValues}>
       <div class="fields">
         <${QueueField} value=${queue} required />
-        <${Field} label="Key" name="timerKey" required hint="Replaces the queue's timer or schedule of this key." />
-        <${Field} label="Expression" name="cron" value=${first.cron} required
+        <${Field} label="Timer key" name="timerKey" required hint="Replaces any timer or schedule with the same key in this queue." />
+        <${Field} label="Cron expression" name="cron" value=${first.cron} required
           hint="Minute, hour, day of the month, month, day of the week." />
         <${Field} label="Time zone" name="timeZone" value=${first.timeZone} required
           suggestions=${Intl.supportedValuesOf("timeZone")} />
         <${Field} label="After an outage" name="missed" options=${Object.entries(MISSED)} />
-        <${Field} label="While the last run is not completed" name="overlap" options=${Object.entries(OVERLAP)} />
-        <${Field} label="Jitter in seconds" name="jitter" type="number" min="0" max="86400" placeholder="0" />
+        <${Field} label="If the previous run is unfinished" name="overlap" options=${Object.entries(OVERLAP)} />
+        <${Field} label="Jitter, seconds" name="jitter" type="number" min="0" max="86400" placeholder="0" />
         <${Field} label="Partition" name="partition" placeholder="Default" />
       </div>
       <${Field} label="Payload" name="payload" rows="3" value=${first.payload}

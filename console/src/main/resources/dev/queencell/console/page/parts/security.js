@@ -48,7 +48,7 @@ async function confirmSetup(body) {
   openDialog(html`
     <${Dialog} title="Your second factor is on">
       <${Strip} tone="warn" title="Save these recovery codes now">
-        They are shown this once. If you lose your device, each code signs you in once.
+        They are shown only once. If you lose your device, each code signs you in once.
       <//>
       <${Code} text=${recovery_codes.join("\n")} />
     <//>`);
@@ -79,7 +79,7 @@ const turnOff = (body) =>
 
 const RemoveFactor = () => html`
   <${Dialog} title="Turn the second factor off" action="Turn off" danger onSubmit=${turnOff}>
-    <p>Your password alone will open the account. Your recovery codes and your other sessions end.</p>
+    <p>You will sign in with only your password. Your recovery codes stop working, and your other sessions end.</p>
     <${CurrentPassword} />
     <${CodeField} />
   <//>`;
@@ -91,7 +91,7 @@ const COLUMNS = [
 ];
 
 const UNVERIFIED =
-  "not verified. To verify it, use a reset link that you get by mail or from the operator.";
+  "not verified. To verify it, use a reset link that you get by email or from the operator.";
 
 /** @param {{ verified_by: string | null, second_factor: boolean, recovery_codes_left: number, sign_ins: SignIn[] }} account */
 function overview({ verified_by, second_factor, recovery_codes_left, sign_ins }) {

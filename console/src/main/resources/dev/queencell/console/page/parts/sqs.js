@@ -53,9 +53,9 @@ export function CreateSqsQueue() {
   return html`
     <${Dialog} title="Create an SQS queue" action="Create" onSubmit=${create}>
       <${Field} label="Name" name="name" required maxlength="80"
-        hint="Letters, digits, - and _. A name that ends in .fifo makes a FIFO queue." />
+        hint="Letters, digits, - and _. A name that ends in .fifo creates a FIFO queue." />
       <${Field} label="Visibility timeout, seconds" name="visibility" type="number" min="0" max="43200" required value="30" />
       <${Field} label="Dead-letter queue" name="target" options=${[["", "none"], ...targets]} />
-      <${Field} label="Receives before a message goes there" name="receives" type="number" min="1" max="1000" required value="5" />
+      <${Field} label="Maximum receives before dead-lettering" name="receives" type="number" min="1" max="1000" required value="5" />
     <//>`;
 }

@@ -5,7 +5,7 @@ import { isWorkQueue, keepsOrder } from "./delivery.js";
 import { Interventions, callerText } from "./interventions.js";
 
 export const QUEUE_MODE = "__QUEUE_MODE__";
-export const groupName = (name) => (name === QUEUE_MODE ? "(no group)" : name);
+export const groupName = (name) => (name === QUEUE_MODE ? "(default group)" : name);
 
 /** Consumers count as active for so long after an acknowledgement. */
 const ACTIVE_MS = 60_000;
@@ -21,14 +21,14 @@ export const pauserText = (pauser) =>
 
 function consuming(group) {
   if (!group.alarm) {
-    return { tone: "good", word: "Working", why: "Consumers take messages." };
+    return { tone: "good", word: "Consuming", why: "Consumers are receiving messages." };
   }
   return {
     tone: "warn",
-    word: "Behind",
-    why: `Consumers take messages, and have not caught up. ${behind(group)}`,
+    word: "Lagging",
+    why: `Consumers are receiving messages, but have not caught up. ${behind(group)}`,
     advice: keepsOrder(group)
-      ? "Pop larger batches, or add consumers: each partition keeps one consumer busy."
+      ? "Pop larger batches, or add consumers: up to one per partition."
       : "Add workers: any number of them can share a partition.",
   };
 }
@@ -36,20 +36,22 @@ function consuming(group) {
 function retrying(group) {
   const { attempts, failures, retryAt, holder } = group.head;
   const why = [
-    `Consumers do not complete ${headOf(group)}, ${keepsOrder(group) ? "and the rest waits behind it" : "which holds up no other"}.`,
+    `Consumers have failed to process ${headOf(group)}, ${keepsOrder(group) ? "which blocks the messages behind it" : "which blocks no other message"}.`,
     failures > 0 ? `It failed ${times(failures)}.` : `It was delivered ${times(attempts)}.`,
     retryAt ? `The next attempt is ${relative(retryAt)}.` : "",
-    holder ? `Now ${callerText(holder)} holds it.` : "",
+    holder ? `It is now leased to ${callerText(holder)}.` : "",
   ].join(" ");
   const advice =
     failures > 0
-      ? `The ${keepsOrder(group) ? "partition goes on" : "group gives the message up"} at the queue's retry limit.`
-      : "The consumer may crash on it, or need a longer lease.";
+      ? `The ${keepsOrder(group) ? "partition is unblocked" : "retries stop"} when the message reaches the queue's retry limit.`
+      : "The consumer may be crashing on this message, or need a longer lease.";
   return {
     tone: keepsOrder(group) ? "bad" : "warn",
     word: "Failing",
     why,
-    advice: group.lastError ? advice : `${advice} No error text is known: read the consumer's log.`,
+    advice: group.lastError
+      ? advice
+      : `${advice} No error message was reported: check the consumer's log.`,
     showsHead: true,
     isStuck: true,
   };
@@ -61,11 +63,11 @@ function leased(group) {
   if (acknowledges && !group.alarm) return consuming(group);
   return {
     tone: group.alarm ? "warn" : "",
-    word: "Held",
-    why: `A consumer holds ${headOf(group)} and has not acknowledged it. Nobody else gets this partition until the lease ends ${relative(group.head.leaseExpiresAt)}.${holder ? ` The holder is ${callerText(holder)}.` : ""}`,
+    word: "Awaiting ack",
+    why: `A consumer has leased ${headOf(group)} and has not acknowledged it. The partition is blocked for this group until the lease expires ${relative(group.head.leaseExpiresAt)}.${holder ? ` The lease holder is ${callerText(holder)}.` : ""}`,
     advice: acknowledges
-      ? "Other messages are acknowledged. If this partition stays here, its consumer hangs; otherwise the consumers are too slow."
-      : "Check whether that consumer hangs, has died, or forgets to acknowledge.",
+      ? "Other messages are being acknowledged. If this partition stays blocked, its consumer is hung; otherwise the consumers are too slow."
+      : "Check whether that consumer is hung, has crashed, or never acknowledges.",
     showsHead: true,
     isStuck: true,
   };
@@ -75,8 +77,8 @@ function leased(group) {
 function underWay(group) {
   const { leaseExpiresAt, retryAt, holder } = group.head;
   const why = leaseExpiresAt
-    ? `A consumer works on ${headOf(group)}. The lease ends ${relative(leaseExpiresAt)}.${holder ? ` The holder is ${callerText(holder)}.` : ""}`
-    : `The first attempt at ${headOf(group)} failed. The next one ${retryAt ? `is ${relative(retryAt)}` : "is due"}.`;
+    ? `A consumer is processing ${headOf(group)}. The lease expires ${relative(leaseExpiresAt)}.${holder ? ` The lease holder is ${callerText(holder)}.` : ""}`
+    : `The first attempt at ${headOf(group)} failed. The retry ${retryAt ? `is ${relative(retryAt)}` : "is due"}.`;
   return { word: leaseExpiresAt ? "In flight" : "Retrying", why, showsHead: true, isStuck: true };
 }
 
@@ -84,10 +86,10 @@ function underWay(group) {
 const waitingBehind = (group, oldest) => ({
   ...oldest,
   tone: "warn",
-  word: "Behind",
+  word: "Lagging",
   why: `Due messages have waited for a minute or more, in a backlog of ${some(group.totalLag, "message")}. ${oldest.why}`,
   advice: keepsOrder(group)
-    ? "A partition's messages wait for its first one. Spread them over more partitions, or work faster."
+    ? "A partition's messages are processed in order. Spread them over more partitions, or speed up the workers."
     : "Add workers: any number of them can share a partition.",
 });
 
@@ -95,15 +97,15 @@ function caughtUp(group, { messages }) {
   const skipped = group.state === "Dead" && group.subscriptionMode === "new" && messages.total > 0;
   if (skipped && group.name !== QUEUE_MODE) {
     return {
-      word: "Nothing new",
-      why: `The group began at the end of the queue ${relative(group.subscriptionCreatedAt)}, and has had nothing to read since.`,
-      advice: "To get the earlier messages, move the group to the start.",
+      word: "No new messages",
+      why: `The group started at the end of the queue ${relative(group.subscriptionCreatedAt)}, and has had nothing to read since.`,
+      advice: "To get the earlier messages, reset the group's offsets to the earliest message.",
     };
   }
   return {
     tone: "good",
     word: "Up to date",
-    why: "No message waits for this group.",
+    why: "This group has no backlog.",
     advice: messages.deadLetter > 0 && `The queue has ${some(messages.deadLetter, "dead letter")}.`,
   };
 }
@@ -115,34 +117,34 @@ const BY_REASON = {
   paused: ({ pausedBy, pauser, waitingConsumers }) => ({
     tone: "warn",
     word: "Paused",
-    why: `Pops are paused for ${pausedBy === "cell" ? "the whole cell" : "this queue"}, so consumers get nothing.${pausedBy !== "cell" && waitingConsumers === 0 ? " No consumer waits either." : ""} ${pauserText(pauser)}`,
+    why: `Pops are paused for ${pausedBy === "cell" ? "all tenants" : "this queue"}, so consumers receive no messages.${pausedBy !== "cell" && waitingConsumers === 0 ? " No consumer is polling either." : ""} ${pauserText(pauser)}`,
     advice:
       pausedBy === "cell"
-        ? "The operator resumes them on the screen Cell."
-        : "Admins and operators have the button Resume at the top of the queue.",
+        ? "The operator can resume pops on the Cell page."
+        : "An admin can choose Resume on the queue's page.",
   }),
   delayed: (group) => ({
     word: "Delayed",
     why:
       new Date(group.head.dueAt) > Date.now()
-        ? `${group.alarm ? "Besides," : "Nothing is due:"} ${headOf(group)} is delayed, and comes ${relative(group.head.dueAt)}.`
-        : `The setting windowBuffer holds ${headOf(group)} back, to gather more.`,
-    advice: "Wait. The delay comes from the push or from the queue's settings.",
+        ? `${group.alarm ? "In addition," : "No message is due:"} ${headOf(group)} is delayed, and becomes due ${relative(group.head.dueAt)}.`
+        : `The batching window (windowBuffer) delays ${headOf(group)} to collect a larger batch.`,
+    advice: "No action is needed. The delay was set by the push or by the queue's settings.",
     showsHead: true,
   }),
   limited: (group) => ({
     tone: group.alarm ? "warn" : "",
-    word: "Limited",
-    why: `Partition ${group.head.partition} is at a limit, with ${some(group.leasedMessages, "message")} in flight in the whole group. ${behind(group)}`,
+    word: "Throttled",
+    why: `Partition ${group.head.partition} has reached a concurrency or rate limit, with ${some(group.leasedMessages, "message")} in flight in the whole group. ${behind(group)}`,
     advice:
-      "More workers do not help. The queue's settings have the limits of a partition; a group also has a bound on its open messages.",
+      "More workers will not help. Check the per-partition limits in the queue's settings. A group's in-flight and delayed messages are also limited.",
     showsHead: true,
   }),
   no_consumer: (group) => ({
     tone: "bad",
     word: "No consumer",
-    why: `No consumer asks for messages${group.lastPopAt ? `: the last pop was ${relative(group.lastPopAt)}` : ""}. ${behind(group)}`,
-    advice: "Start the consumer, and check its key and the names of its queue and group.",
+    why: `No consumer is polling${group.lastPopAt ? `: the last pop was ${relative(group.lastPopAt)}` : ""}. ${behind(group)}`,
+    advice: "Start the consumer, and check its API key, queue name and group name.",
   }),
   caught_up: caughtUp,
 };

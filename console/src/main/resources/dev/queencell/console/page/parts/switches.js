@@ -19,7 +19,7 @@ const feature = (path, flag, field) => ({
 const SWITCHES = [
   {
     id: "Pushes",
-    effect: "Pushes wait in the spool on disk, and are stored after the pause.",
+    effect: "Pushes are buffered in the spool on disk, and reach their queues after the pause.",
     ...pause("maintenance", "maintenanceMode"),
   },
   {
@@ -28,28 +28,28 @@ const SWITCHES = [
     ...pause("maintenance/pop", "popMaintenanceMode"),
   },
   {
-    id: "Key-values",
-    effect: "Calls of key-value state are refused with 503.",
+    id: "Key-value store",
+    effect: "Key-value requests are refused with 503.",
     ...feature("kv-timers", "kvEnabled", "kv"),
   },
   {
     id: "New timers",
-    effect: "New timers are refused with 503. The others still fire.",
+    effect: "New timers are refused with 503. Existing timers still fire.",
     ...feature("kv-timers", "timersScheduleEnabled", "timersSchedule"),
   },
   {
-    id: "Firing of timers",
+    id: "Timer delivery",
     effect: "Timers that are due wait, and fire after the pause.",
     ...feature("kv-timers", "timersFireEnabled", "timersFire"),
   },
   {
     id: "Ephemeral queues",
-    effect: "Calls of ephemeral queues are refused with 503.",
+    effect: "Requests to ephemeral queues are refused with 503.",
     ...feature("ephemeral", "ephemeralEnabled", "enabled"),
   },
   {
     id: "Streams",
-    effect: "Calls of streams are refused with 503.",
+    effect: "Stream requests are refused with 503.",
     ...feature("kv-timers", "streamsEnabled", "streams"),
   },
   {
@@ -84,7 +84,7 @@ function Flip({ base, row }) {
   }
   return html`
     <${Dialog} title="${verb(row)} ${row.id.toLowerCase()}" action="${verb(row)} for all tenants" danger=${!row.paused} onSubmit=${flip}>
-      <p>${row.paused ? "The pause ends for the whole cell." : `${row.effect} The pause lasts until somebody ends it, also over a restart.`}</p>
+      <p>${row.paused ? "This ends the pause for all tenants." : `${row.effect} The pause lasts until an operator ends it, even across restarts.`}</p>
     <//>`;
 }
 
@@ -93,7 +93,7 @@ export const FlipButton = ({ base, row }) => html`
 
 export function Switches({ base, rows }) {
   const columns = [
-    { title: "Switch", cell: (row) => html`<b>${row.id}</b>` },
+    { title: "Feature", cell: (row) => html`<b>${row.id}</b>` },
     {
       title: "State",
       cell: ({ paused }) =>

@@ -24,9 +24,9 @@ import { FEATURES, LIMITS, planText, termTitle } from "./plan.js";
 /** Tone, name and effect. */
 const STATUSES = {
   active: ["good", "active", "everything works"],
-  grace: ["warn", "grace", "pushes are refused, consumers work"],
+  grace: ["warn", "grace period", "pushes are refused, consumers work"],
   push_blocked: ["warn", "pushes blocked", "consumers work"],
-  suspended: ["bad", "suspended", "every call is refused"],
+  suspended: ["bad", "suspended", "all requests are refused"],
   deleting: ["bad", "being deleted"],
 };
 
@@ -43,7 +43,7 @@ async function inviteAdmin(cluster, email) {
     const path = route`/api/cp/clusters/${cluster}/members/invitations`;
     const { link, mailed } = await post(path, { email, role: "admin" });
     if (link) return html`<p>The invitation for ${email}:</p><${LinkToCopy} link=${link} />`;
-    return html`<p>${mailed ? `An invitation is on its way to ${email}.` : `${email} is admin now.`}</p>`;
+    return html`<p>${mailed ? `An invitation is on its way to ${email}.` : `${email} is now an admin.`}</p>`;
   } catch (error) {
     return html`<${Strip} tone="bad" title="${email} is not invited">${error.message}<//>`;
   }
@@ -80,13 +80,13 @@ export function Create({ plans, cells, tenant }) {
       ${
         !tenant &&
         html`
-        <${Field} label="Slug" name="tenant_slug" required ...${slug} hint="Small letters, digits and dashes." />
-        <${Field} label="Name" name="tenant_name" placeholder="the slug" />`
+        <${Field} label="Slug" name="tenant_slug" required ...${slug} hint="Lowercase letters, digits and hyphens." />
+        <${Field} label="Name" name="tenant_name" placeholder="Same as the slug" />`
       }
       <${Field} label="Cluster" name="cluster_slug" required=${Boolean(tenant)} ...${slug}
-        placeholder=${tenant ? null : "the slug"} hint="The first label of the cluster's host name." />
+        placeholder=${tenant ? null : "Same as the slug"} hint="The first label of the cluster's host name." />
       <${Field} label="Plan" name="plan" options=${plans.map(({ code }) => code)} value="free" />
-      ${cells.length > 1 && html`<${Field} label="Cell" name="cell" options=${[["", "the one with most room"], ...cells.map((cell) => cell.slug)]} />`}
+      ${cells.length > 1 && html`<${Field} label="Cell" name="cell" options=${[["", "the one with the most free capacity"], ...cells.map((cell) => cell.slug)]} />`}
       <${EmailField} label="Admin's email" name="admin_email" placeholder="no account" />
       <${Field} label="Admin's password" name="password" type="password" minlength="8" autocomplete="new-password"
         hint="Leave it empty to invite the admin by a link." />
@@ -103,14 +103,14 @@ export function SetStatus({ path, of, blocked }) {
   return html`
     <${Dialog} title="Status of ${of.slug}" action="Save" onSubmit=${save}>
       <${Field} label="Status" name="status" options=${options} value=${of.status}
-        hint="The stricter one of the tenant's and the cluster's status applies, within two seconds." />
-      <${Field} label="Reason" name="reason" maxlength="200" hint="The tenant sees it. It replaces an earlier reason." />
+        hint="Takes effect within two seconds. If tenant status and cluster status differ, the stricter one applies." />
+      <${Field} label="Reason" name="reason" maxlength="200" hint="Shown to the tenant. Replaces any earlier reason." />
     <//>`;
 }
 
 export const SetPlan = ({ cluster, plans }) => html`
   <${Dialog} title="Plan of ${cluster.slug}" action="Save" onSubmit=${(body) => put(`/api/cp/clusters/${cluster.id}/plan`, body)}>
-    <${Field} label="Plan" name="plan" options=${plans.map(({ code }) => code)} value=${cluster.plan_code} hint="The plan applies at once. Overrides stay." />
+    <${Field} label="Plan" name="plan" options=${plans.map(({ code }) => code)} value=${cluster.plan_code} hint="The plan applies at once. Overrides are kept." />
   <//>`;
 
 /** The values of an override that are no numbers; an empty field removes the override. */
@@ -128,14 +128,14 @@ export function Override({ cluster, plan, name }) {
   const now = cluster.overrides[name];
   const value = Object.keys(WORDS).find((word) => WORDS[word] === now) ?? now;
   const field = FEATURES[name]
-    ? { options: [["", `as the plan: ${planText(plan, name)}`], "on", "off"] }
+    ? { options: [["", `plan default: ${planText(plan, name)}`], "on", "off"] }
     : {
         pattern: "[0-9]{1,15}|unlimited",
-        hint: `A whole number or “unlimited”. Empty is the plan's limit: ${planText(plan, name)}.`,
+        hint: `A whole number or “unlimited”. Leave it empty for the plan's limit: ${planText(plan, name)}.`,
       };
   return html`
     <${Dialog} title="Override for ${cluster.slug}" action="Save" onSubmit=${save}>
-      <${Field} label=${unit ? `${title} in ${unit}` : title} name="value" value=${value} ...${field} />
+      <${Field} label=${unit ? `${title}, ${unit}` : title} name="value" value=${value} ...${field} />
     <//>`;
 }
 
@@ -149,8 +149,8 @@ export function Purge({ path, slug }) {
   }
   return html`
     <${Dialog} title="Delete ${slug}" action="Purge all messages" danger onSubmit=${purge}>
-      <p>The tenant is shut out, and all its queues and messages are deleted. There is no way back.</p>
-      <p>After the purge, a second step removes its accounts, clusters and keys.</p>
+      <p>The tenant loses access, and all its queues and messages are deleted. This can't be undone.</p>
+      <p>After the purge, a second step removes its accounts, clusters and API keys.</p>
       <${Confirm} slug=${slug} />
     <//>`;
 }
@@ -163,12 +163,12 @@ export function Forget({ path, slug, force }) {
     return `The tenant ${slug} is deleted.`;
   }
   return html`
-    <${Dialog} title="Remove ${slug}" action="Remove for good" danger onSubmit=${forget}>
-      <p>Accounts, clusters and keys are removed. Usage and the log of actions stay.</p>
+    <${Dialog} title="Remove ${slug}" action="Remove permanently" danger onSubmit=${forget}>
+      <p>Accounts, clusters and API keys are removed. Usage records and the audit log are kept.</p>
       ${
         force &&
         html`
-        <p>The purge is not done, so messages stay at the broker. Do this only for a cell that is gone.</p>
+        <p>The purge has not finished, so messages remain in the broker. Do this only if the cell no longer exists.</p>
         <${Confirm} slug=${slug} />`
       }
     <//>`;

@@ -45,8 +45,8 @@ function state({
     ...statuses.filter((of) => of !== "active").map((of) => html`<${Status} of=${of} /> `),
     push_block && html`<${Badge} tone="bad">${BLOCKS[push_block]}<//> `,
     troubled_groups &&
-      html`<a href=${link("groups", { cluster })}><${Badge} tone="bad">${some(troubled_groups, "group")} stuck<//></a> `,
-    refusals && html`<${Badge} tone="warn">refused<//> `,
+      html`<a href=${link("groups", { cluster })}><${Badge} tone="bad">${some(troubled_groups, "group")} stalled<//></a> `,
+    refusals && html`<${Badge} tone="warn">requests refused<//> `,
     dead_letters && html`<${Badge} tone="warn">dead letters<//> `,
     dormant_since && html`<${Badge} tone="warn">dormant<//> `,
     deletion_at && html`<${Badge} tone="bad">closed<//> `,
@@ -112,6 +112,6 @@ export function TenantTable({ label, rows, sortable, empty }) {
 export const SilentCells = ({ page }) =>
   page.silent_cells.length > 0 &&
   html`
-    <${Strip} tone="warn" title="Backlogs, dead letters and stuck groups are unknown">
-      No answer from the broker of ${page.silent_cells.join(", ")}.
+    <${Strip} tone="warn" title="Backlogs, dead letters and stalled groups are unknown">
+      No response from the broker of ${page.silent_cells.join(", ")}.
     <//>`;

@@ -101,30 +101,30 @@ export function Traffic({ queue, queues, groups }) {
     return endingIn(rate(field), { name, values });
   }
   const samples = new Map(history?.backlog.map((row) => [bucketOf(row.bucket), row.pending]));
-  const backlog = { name: "not completed", values: times.map((time) => samples.get(time)) };
+  const backlog = { name: "unacknowledged", values: times.map((time) => samples.get(time)) };
   return html`
-    <${Tabs} label="Range of the charts" tabs=${rangeTabs(range)} />
+    <${Tabs} label="Time range" tabs=${rangeTabs(range)} />
     ${long.error && html`<${Strip} tone="warn" title="This range could not be loaded">${long.error.message}<//>`}
     <${Tiles}>
-      <${Tile} label="In" value=${count(rate("pushMessages"))} note="a minute">
-        ${chart("In a minute", [flow("pushed", "pushMessages")])}
+      <${Tile} label="Messages in" value=${count(rate("pushMessages"))} note="per minute">
+        ${chart("Messages in per minute", [flow("pushed", "pushMessages")])}
       <//>
-      <${Tile} label="Out" value=${count(rate("popMessages"))} note="a minute">
-        ${chart("Out a minute", [flow("delivered", "popMessages"), flow("failures", "failures")])}
+      <${Tile} label="Messages out" value=${count(rate("popMessages"))} note="per minute">
+        ${chart("Messages out per minute", [flow("delivered", "popMessages"), flow("failures", "failures")])}
       <//>
       <${Tile} label="Backlog" value=${count(held("pending"))}
-        note="with ${count(held("processing"))} under lease">
+        note="including ${count(held("processing"))} in flight">
         ${chart("Backlog", [endingIn(held("pending"), backlog)])}
       <//>
-      <${Tile} label="Oldest unread" value=${duration(oldestUnread(groups))}>
-        ${chart("Oldest unread", [line("longest wait at a pop", "maxLagMs")], (ms) => duration(ms && ms / 1000))}
+      <${Tile} label="Backlog age" value=${duration(oldestUnread(groups))}>
+        ${chart("Backlog age", [line("maximum age at delivery", "maxLagMs")], (ms) => duration(ms && ms / 1000))}
       <//>
-      <${Tile} label="Dead letters" value=${count(held("deadLetter"))} note="kept"
+      <${Tile} label="Dead letters" value=${count(held("deadLetter"))} note="stored"
         tone=${held("deadLetter") > 0 ? "bad" : ""} href=${link("dead-letters", { queue })}>
         ${chart("New dead letters", [line("new", "deadLetters", 0)])}
       <//>
       <${Tile} label="Waiting consumers" value=${count(sum(groups, (group) => group.waitingConsumers))} note="now">
-        ${chart("Waiting consumers", [line(queue ? "waiting" : "most at one queue", "parkedCount")])}
+        ${chart("Waiting consumers", [line(queue ? "waiting" : "maximum per queue", "parkedCount")])}
       <//>
     <//>`;
 }

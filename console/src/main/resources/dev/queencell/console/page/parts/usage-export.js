@@ -21,7 +21,7 @@ async function download({ month }) {
 }
 
 export const UsageExport = () => html`
-  <${Dialog} title="Export a month of all tenants" action="Export" onSubmit=${download}>
+  <${Dialog} title="Export the monthly usage of all tenants" action="Export" onSubmit=${download}>
     <${Field} label="Month (UTC)" name="month" type="month" required value=${thisMonth()}
-      hint="A line of CSV for each cluster, deleted ones too. Export a day after the month: late counts are added to their month." />
+      hint="One CSV row per cluster, including deleted ones. Usage can be reported late, so export a day after the month ends." />
   <//>`;

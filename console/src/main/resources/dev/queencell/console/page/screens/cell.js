@@ -47,7 +47,7 @@ const millis = (ms) => (ms == null ? UNKNOWN : duration(ms / 1000));
 /** The first of a picture's `lines` gives its figure. */
 function pictures(now) {
   const ofCap = (cap, text) =>
-    now.memory_bytes == null ? "unknown without a control group" : cap ? `of ${text}` : "no cap";
+    now.memory_bytes == null ? "unknown without a cgroup" : cap ? `of ${text}` : "no cap";
   return [
     {
       label: "CPU",
@@ -58,10 +58,10 @@ function pictures(now) {
       warns: now.cap_cpus && now.cpus >= CPU_FULL * now.cap_cpus,
     },
     {
-      label: "Throttling",
-      lines: { throttled_share: "periods that hit the cap" },
+      label: "CPU throttling",
+      lines: { throttled_share: "throttled periods" },
       format: percent,
-      note: ofCap(now.cap_cpus, "the cap's periods"),
+      note: ofCap(now.cap_cpus, "scheduler periods"),
       warns: now.throttled_share >= THROTTLED,
     },
     {
@@ -74,30 +74,30 @@ function pictures(now) {
     {
       label: "Messages",
       lines: { pushed_per_sec: "in", delivered_per_sec: "out" },
-      note: `in, ${count(now.delivered_per_sec)} out a second`,
+      note: `in, ${count(now.delivered_per_sec)} out per second`,
     },
     {
       label: "Backlog",
-      lines: { backlog: "unread, counted once a minute" },
+      lines: { backlog: "unconsumed, sampled every minute" },
       note: "in all queues",
     },
     {
       label: "Push latency",
-      lines: { push_mean_ms: "mean", push_max_ms: "slowest lately" },
+      lines: { push_mean_ms: "mean", push_max_ms: "recent maximum" },
       format: millis,
-      note: now.push_mean_ms == null ? "no push through the proxy now" : "at the proxy",
+      note: now.push_mean_ms == null ? "no recent pushes" : "at the proxy",
     },
-    { label: "Commits", lines: { commits_per_sec: "commits a second" }, note: "a second" },
+    { label: "Commits", lines: { commits_per_sec: "commits per second" }, note: "per second" },
     {
       label: "Commit time",
       lines: { commit_ms: "mean" },
       format: millis,
-      note: now.commit_ms == null ? "no commit now" : "in PostgreSQL",
+      note: now.commit_ms == null ? "no recent commits" : "in PostgreSQL",
     },
     {
       label: "Requests per commit",
       lines: { requests_per_commit: "pushes, pops and acknowledgements" },
-      note: now.commit_ms == null && "no commit now",
+      note: now.commit_ms == null && "no recent commits",
     },
   ];
 }
@@ -117,7 +117,7 @@ function LastHour({ samples, now_ms, interval_ms }) {
   return html`
     ${
       ageMs > interval_ms + LATE_MS
-        ? html`<${Strip} tone="warn" title=${age}>The next one is late, so these figures may not hold any more.<//>`
+        ? html`<${Strip} tone="warn" title=${age}>The next sample is overdue, so these figures may be out of date.<//>`
         : html`<p class="quiet">${age}.</p>`
     }
     <${Tiles}>${pictures(now).map(tile)}<//>`;
@@ -138,8 +138,8 @@ function useHistory() {
 const storage = ({ database, tables }, spool) => ({
   Database: `${bytes(database.sizeBytes)} in PostgreSQL ${database.version}`,
   Rows: `${count(sum(tables, (table) => table.rowsLive))} live, ${count(sum(tables, (table) => table.rowsDead))} dead`,
-  Sessions: `${database.sessions} of ${database.sessionsMax}`,
-  Spool:
+  Connections: `${database.sessions} of ${database.sessionsMax}`,
+  "Disk spool":
     spool && `${some(spool.pendingCount, "message")} waiting, ${count(spool.failedCount)} failed`,
 });
 
@@ -154,10 +154,10 @@ function Broker({ base, facts, children }) {
     ${
       spool?.dbHealthy === false &&
       html`
-      <${Strip} tone="bad" title="PostgreSQL is away">The spool holds ${some(spool.pendingCount, "message")}.<//>`
+      <${Strip} tone="bad" title="PostgreSQL is unavailable">The disk spool holds ${some(spool.pendingCount, "message")}.<//>`
     }
     ${children}
-    <${Section} title="Pauses">
+    <${Section} title="Pause for all tenants">
       <${Loaded} from=${switches}>${() => html`<${Switches} base=${base} rows=${rows} />`}<//>
     <//>
     <${Section} title="Broker and database">
@@ -186,14 +186,14 @@ function AtProxy({ cells, query }) {
       Cell: cell.slug,
       Brokers: [cell.base_url, ...cell.standby_urls].join(", "),
       Clusters: cell.capacity == null ? cell.clusters : `${cell.clusters} of ${cell.capacity}`,
-      Owner: owner,
+      "Active broker": owner,
     };
     return html`
       ${cells.length > 1 && html`<${Tabs} label="Cells" tabs=${tabs} />`}
-      ${owner === null && html`<${Strip} tone="bad" title="No broker serves the cell"><code>vm-cell.sh status</code> tells why.<//>`}
+      ${owner === null && html`<${Strip} tone="bad" title="The cell has no active broker"><code>vm-cell.sh status</code> shows why.<//>`}
       <${Broker} base=${route`/api/cp/cells/${cell.slug}/broker`} facts=${facts}>
         ${isSampled && html`<${Processes} />`}
-        ${isSampled ? html`<${LastHour} samples=${samples} ...${clock} />` : html`<${Strip}>The console on this cell's own machine shows its last hour.<//>`}
+        ${isSampled ? html`<${LastHour} samples=${samples} ...${clock} />` : html`<${Strip}>For this cell's metrics, open the console on its own machine.<//>`}
       <//>`;
   }
   return html`<${Loaded} from=${history}>${show}<//>`;
@@ -205,7 +205,7 @@ export default function Cell({ query }) {
     <${Screen} title="Cell" about="Whole cell, all tenants." actions=${html`<${Refresh} />`}>
       ${
         session.atBroker
-          ? html`<${Broker} base="/api/v1"><${Strip}>The console at the proxy also shows the cell's last hour.<//><//>`
+          ? html`<${Broker} base="/api/v1"><${Strip}>The console at the proxy also shows the cell's metrics of the last hour.<//><//>`
           : html`<${Loaded} from=${load}>${({ cells }) => html`<${AtProxy} cells=${cells} query=${query} />`}<//>`
       }
     <//>`;

@@ -42,7 +42,7 @@ const ERROR_CHARS = 120;
 
 const None = () => html`
   <${Empty} title="No dead letters">
-    A message comes here when it has failed more often than its queue's retry limit allows.
+    A message becomes a dead letter when it has failed more often than its queue's retry limit allows.
   <//>`;
 
 function DeleteAll({ filter, n }) {
@@ -50,7 +50,7 @@ function DeleteAll({ filter, n }) {
     `Deleted ${some((await del("/api/v1/dlq", filter)).deleted, "dead letter")}.`;
   return html`
     <${Destroy} title="Delete ${some(n, "dead letter")}" action="Delete" queue=${filter.queue} onSubmit=${remove}>
-      The dead letters of “${causeText(filter.signature)}” are deleted, with any that came meanwhile.
+      The dead letters of “${causeText(filter.signature)}” are deleted, including any that arrived after this page was loaded.
     <//>`;
 }
 
@@ -63,7 +63,7 @@ function Causes({ filter, causes: { signatures, signatureCount, rowsNow, groups 
     <//>`;
   const columns = [
     { title: "Cause", kind: "wide", by: ({ text }) => text, cell: cause },
-    numbers("Letters", ({ n }) => n),
+    numbers("Messages", ({ n }) => n),
     {
       title: "Share",
       cell: ({ share }) => html`<progress class="bad" aria-label="Share" value=${share} />`,
@@ -84,10 +84,10 @@ function Causes({ filter, causes: { signatures, signatureCount, rowsNow, groups 
   const whose = filter.consumerGroup ? ` of ${groupName(filter.consumerGroup)}` : "";
   const title = `${some(rowsNow, "dead letter")}${whose}, ${some(signatureCount, "cause")}`;
   const cutOff =
-    signatureCount > signatures.length ? ` These are the ${signatures.length} largest.` : "";
+    signatureCount > signatures.length ? ` These are the ${signatures.length} most frequent.` : "";
   return html`
     <${Section} title=${title} actions=${actions}
-      about="Errors that differ only in numbers and ids are one cause.${cutOff}">
+      about="Errors that differ only in numbers and ids are grouped as one cause.${cutOff}">
       <${Table} label="Causes" columns=${columns} rows=${signatures} id=${({ text }) => text}
         size=${CAUSES_AT_ONCE} marked=${({ text }) => text === filter.signature}
         empty=${html`<${None} />`} />
@@ -131,7 +131,7 @@ function Letters({ filter, n, query }) {
     <${Pager} query=${query} next=${(errorContains ? messages.length === PAGE : offset + messages.length < n) && { offset: offset + messages.length }} />`;
   return html`
     <${Section} title=${causeText(filter.signature)} actions=${actions}
-      about="${errorContains ? "The letters that match" : some(n, "letter")}, newest first.">
+      about="${errorContains ? "Matching dead letters" : some(n, "dead letter")}, newest first.">
       <${Filters} action="Search"><${Field} label="Error contains" name="error" value=${errorContains} maxlength="256" /><//>
       <${Loaded} from=${page}>${show}<//>
     <//>`;
@@ -170,7 +170,7 @@ export default function DeadLetters({ query }) {
       ? html`<${DeadLettersOf} query=${query} />`
       : queues.length === 0 && html`<${Replays} /><${None} />`;
   return html`
-    <${Screen} title="Dead letters" about="See why messages failed, mend the cause, and send them back." actions=${picker}>
+    <${Screen} title="Dead letters" about="See why messages failed, fix the cause, and replay them." actions=${picker}>
       <${Loaded} from=${loaded}>${show}<//>
     <//>`;
 }

@@ -27,13 +27,13 @@ const PARTITION_COLUMNS = [{ title: "Partition", cell: (row) => row.partition },
 const GROUP_COLUMNS = [
   { title: "Group", cell: (row) => groupName(row.group) },
   backlog,
-  { title: "Missed", kind: "number", cell: (row) => count(row.skipped) },
+  { title: "Dropped before delivery", kind: "number", cell: (row) => count(row.skipped) },
 ];
 
 function Depth({ queue, options }) {
   const depth = usePoll(() => get(route`/api/v1/ephemeral/queues/${queue}/depth`));
   const show = ({ groups, partitions }) => html`
-    <${Section} title="Groups"><${Table} columns=${GROUP_COLUMNS} rows=${groups} /><//>
+    <${Section} title="Consumer groups"><${Table} columns=${GROUP_COLUMNS} rows=${groups} /><//>
     <${Section} title="Partitions"><${Table} columns=${PARTITION_COLUMNS} rows=${partitions} /><//>
     <${Payload} title="Options" value=${options} />`;
   return html`<${Dialog} title=${queue} drawer><${Loaded} from=${depth}>${show}<//><//>`;
@@ -48,14 +48,14 @@ const COLUMNS = [
   numbers("Messages", (row) => row.depth),
   size,
   numbers("Dropped: full", (row) => row.drops.bounds),
-  numbers("Dropped: too old", (row) => row.drops.ttl),
+  numbers("Dropped: expired", (row) => row.drops.ttl),
   numbers("Dropped: failed", (row) => row.drops.retry),
 ];
 
 export default function Ephemeral() {
   const empty = html`
     <${Empty} title="No ephemeral queues" command=${curl("/api/v1/ephemeral/push", EXAMPLE)}>
-      The first push makes its queue:
+      The first push creates the queue:
     <//>`;
   const show = ({ queues }) =>
     html`<${Table} label="Queues" columns=${COLUMNS} rows=${queues} id=${(row) => row.queue} empty=${empty} />`;

@@ -38,13 +38,13 @@ import { Standing, groupName } from "../parts/standing.js";
 const pathOf = (group) => route`/api/v1/consumer-groups/${group.name}/queues/${group.queueName}`;
 
 const PLACES = [
-  ["time", "A time"],
-  ["start", "The start"],
-  ["end", "The end"],
+  ["time", "Timestamp"],
+  ["start", "Earliest"],
+  ["end", "Latest"],
 ];
 const EFFECTS = {
-  time: "The group gets every message since then, completed ones too, and skips earlier ones.",
-  start: "The group gets every stored message, completed ones too.",
+  time: "The group receives every message since that time, including completed ones, and skips earlier ones.",
+  start: "The group receives every stored message, including completed ones.",
   end: "The group skips its whole backlog.",
 };
 
@@ -55,14 +55,14 @@ function Move({ group, partition }) {
       to === "end" ? { toEnd: true } : { timestamp: new Date(to === "time" ? time : 0) };
     const within = partition ? route`/partitions/${partition}` : "";
     const { partitionsUpdated = 1 } = await post(`${pathOf(group)}${within}/seek`, place);
-    return `Moved the group on ${some(partitionsUpdated, "partition")}.`;
+    return `Reset the group's offset on ${some(partitionsUpdated, "partition")}.`;
   }
-  const title = `Move ${groupName(group.name)} on ${partition ? `partition ${partition}` : group.queueName}`;
+  const title = `Reset the offsets of ${groupName(group.name)} on ${partition ? `partition ${partition}` : group.queueName}`;
   return html`
-    <${Dialog} title=${title} action="Move" danger onSubmit=${move} onInput=${setValues}>
-      <${Field} label="Move to" name="to" options=${PLACES} />
+    <${Dialog} title=${title} action="Reset" danger onSubmit=${move} onInput=${setValues}>
+      <${Field} label="Reset to" name="to" options=${PLACES} />
       ${to === "time" && html`<${Field} label="Time" name="time" type="datetime-local" step="1" required />`}
-      <p>${EFFECTS[to]} Its leases end, so acknowledgements of work under way are refused.</p>
+      <p>${EFFECTS[to]} Its leases end, so acknowledgements of messages in flight are refused.</p>
     <//>`;
 }
 
@@ -74,8 +74,8 @@ function Delete({ group }) {
   }
   return html`
     <${Dialog} title="Delete ${groupName(group.name)} on ${group.queueName}" action="Delete" danger onSubmit=${remove}>
-      <p>The group loses its place and its leases. Messages that no group has completed stay in the queue.</p>
-      <p>Its next pop creates it again. A named group then skips the backlog, unless it pops with <code>subscriptionMode=all</code>. The only group of a shared queue keeps its scheduled jobs.</p>
+      <p>The group loses its offsets and its leases. Messages that no group has completed stay in the queue.</p>
+      <p>The next pop recreates the group. A named group then skips the backlog, unless it pops with <code>subscriptionMode=all</code>. The only group of a shared queue keeps its scheduled jobs.</p>
     <//>`;
 }
 
@@ -86,7 +86,7 @@ function Partitions({ group, named }) {
   const name = ({ partition }) =>
     html`<a href=${link("messages", { queue: group.queueName, partition })}>${partition}</a>`;
   const buttons = (head) => html`
-    <${Opens} dialog=${Move} of=${{ group, partition: head.partition }}>Move<//>
+    <${Opens} dialog=${Move} of=${{ group, partition: head.partition }}>Reset offset<//>
     <${Interventions} group=${group} head=${head} />`;
   const lease = (row) => html`
     ${row.leaseActive ? html`<${When} at=${row.leaseExpiresAt} />` : "no lease"}
@@ -96,10 +96,10 @@ function Partitions({ group, named }) {
     { title: "Partition", by: (row) => row.partition, cell: name },
     numbers("Backlog", (row) => row.offsetLag),
     isWorkQueue(group) && numbers("In flight", (row) => row.leasedMessages),
-    numbers("Oldest unread", (row) => row.timeLagSeconds, duration),
+    numbers("Backlog age", (row) => row.timeLagSeconds, duration),
     numbers("Deliveries", (row) => row.attempts),
     numbers("Failures", (row) => row.failures),
-    { title: "Lease ends", by: (row) => row.leaseExpiresAt, cell: lease },
+    { title: "Lease expires", by: (row) => row.leaseExpiresAt, cell: lease },
     session.may("admin") && {
       title: "Actions",
       kind: "wide",
@@ -114,7 +114,7 @@ function Partitions({ group, named }) {
   }
   return html`
     <${Section} title="Partitions with a backlog" actions=${html`<${Refresh} />`}>
-      ${isWorkQueue(group) && html`<p class="quiet">Deliveries, failures, lease and buttons concern each partition's oldest open message.</p>`}
+      ${isWorkQueue(group) && html`<p class="quiet">Deliveries, failures, lease and actions refer to each partition's oldest unacknowledged message.</p>`}
       <${Filters}><${Field} label="Find a partition by name" name="named" value=${named} /><//>
       ${!named && group.partitionsWithLag > PARTITIONS_LISTED && html`<p class="quiet">Of ${some(group.partitionsWithLag, "partition")} with a backlog, up to ${PARTITIONS_LISTED} are listed.</p>`}
       <${Loaded} from=${detail}>${show}<//>
@@ -126,19 +126,19 @@ export default function Group({ query }) {
     const group = groups.find(
       (each) => each.name === query.group && each.queueName === query.queue,
     );
-    if (!group) return html`<${Empty} title="There is no such group" />`;
-    const about = html`A group on the queue <${QueueLink} queue=${group.queueName} />`;
+    if (!group) return html`<${Empty} title="Consumer group not found" />`;
+    const about = html`Consumer group of the queue <${QueueLink} queue=${group.queueName} />`;
     const actions =
       session.may("admin") &&
       html`
-      <${Opens} dialog=${Move} of=${{ group }}>Move the group<//>
+      <${Opens} dialog=${Move} of=${{ group }}>Reset offsets<//>
       <${Opens} class="destroys" dialog=${Delete} of=${{ group }}>Delete<//>`;
     return html`
       <${Screen} title=${groupName(group.name)} about=${about} actions=${actions}>
         <${Standing} group=${group} />
         <${Tiles}>
           <${Tile} label="Backlog" value=${count(group.totalLag)} />
-          <${Tile} label="Oldest unread" value=${duration(group.maxTimeLag)} />
+          <${Tile} label="Backlog age" value=${duration(group.maxTimeLag)} />
           ${
             isWorkQueue(group)
               ? html`<${BacklogTiles} group=${group} />`

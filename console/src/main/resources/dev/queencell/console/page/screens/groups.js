@@ -26,32 +26,32 @@ const COLUMNS = [
     by: (group) => group.standing.word,
     cell: (group) => html`<${State} of=${group.standing} />`,
   },
-  { title: "Why, and what to do", kind: "wide", cell: (group) => html`<${Why} group=${group} />` },
+  { title: "Diagnosis", kind: "wide", cell: (group) => html`<${Why} group=${group} />` },
   numbers("Backlog", (group) => group.totalLag),
-  numbers("Oldest", (group) => group.maxTimeLag, duration),
-  numbers("Waiting pops", (group) => group.waitingConsumers),
+  numbers("Backlog age", (group) => group.maxTimeLag, duration),
+  numbers("Long polls", (group) => group.waitingConsumers),
 ];
 
 export const GroupTable = ({ groups, empty }) =>
   html`<${Table} label="Groups" columns=${COLUMNS} rows=${groups} id=${groupLink} empty=${empty} />`;
 
 export const NoGroups = ({ queue = "orders" }) => html`
-  <${Empty} title="No consumer has asked for messages"
+  <${Empty} title="No consumer groups yet"
     command=${curl(route`/api/v1/pop/queue/${queue}?consumerGroup=workers&subscriptionMode=all`)}>
-    If a consumer runs, check its address, key and queue name. The first pop makes its group:
+    If a consumer is running, check its URL, API key and queue name. The first pop creates the group:
   <//>`;
 
 export default function Groups({ query }) {
   const wanted = (group) => matches(`${groupName(group.name)} ${group.queueName}`, query.search);
   const unknown = html`
-    <${Empty} title="No group has such a name">
-      A group appears with its first pop. If its consumer runs, check its address and key.
+    <${Empty} title="No matching consumer groups">
+      A group appears with its first pop. If the consumer is running, check its URL and API key.
     <//>`;
   const show = ({ groups, queues }) => html`
     <${GroupTable} groups=${groups.filter(wanted)}
       empty=${groups.length > 0 ? unknown : html`<${NoGroups} queue=${queues[0]?.name} />`} />`;
   return html`
-    <${Screen} title="Groups" about="The consumers of each queue, and why they stand still.">
+    <${Screen} title="Consumer groups" about="The backlog of each group, and the cause if it has stalled.">
       <${Field} label="Search" type="search" value=${query.search}
         onInput=${(event) => setQuery({ search: event.target.value || null })} />
       <${Loaded} from=${useCluster()}>${show}<//>

@@ -19,6 +19,7 @@ import {
   some,
   usePoll,
 } from "../kit.js";
+import { SKIP_REASONS } from "../parts/schedule.js";
 import { useOffer } from "../parts/service.js";
 import { groupName } from "../parts/standing.js";
 
@@ -31,7 +32,7 @@ const ALARMS = {
   no_consumer: "no consumer is polling",
   failing: "a message keeps failing",
   paused: "pops are paused",
-  behind: "its consumers are behind",
+  behind: "its consumers are lagging",
 };
 
 /** @type {Record<string, { title: string, screen: string, details: (incident: Incident) => string }>} */
@@ -45,12 +46,13 @@ const KINDS = {
   dead_letters: {
     title: "New dead letters",
     screen: "dead-letters",
-    details: ({ count }) => `${some(count, "dead letter")} in all`,
+    details: ({ count }) => `${some(count, "dead letter")} in total`,
   },
   skipping_schedule: {
-    title: "Skipping schedule",
+    title: "Skipped runs",
     screen: "timers",
-    details: ({ name, reason, count }) => `${name} has skipped ${some(count, "run")}: ${reason}`,
+    details: ({ name, reason, count }) =>
+      `${name} has skipped ${some(count, "run")}, most recently ${SKIP_REASONS[reason]}`,
   },
 };
 
@@ -68,14 +70,14 @@ const COLUMNS = [
 /** @param {{ enabled: boolean }} properties */
 function MailSwitch({ enabled }) {
   if (useOffer().data?.mail === false) {
-    return html`<${Strip} title="This service sends no mail">Poll /api/v1/account for these incidents, or use Prometheus.<//>`;
+    return html`<${Strip} title="This service sends no email">Poll /api/v1/account for these incidents, or use Prometheus.<//>`;
   }
   const toggle = () =>
     put(PATH, { mail_enabled: !enabled }).then(refresh, (error) => notify(error.message));
   return html`
-    <${Strip} title=${enabled ? "Mails are on" : "Mails are off"}
+    <${Strip} title=${enabled ? "Email notifications are on" : "Email notifications are off"}
       actions=${session.may("admin") && html`<button onClick=${toggle}>${enabled ? "Turn off" : "Turn on"}</button>`}>
-      ${enabled ? "The admins get one mail for each incident, and at most five a day." : "Incidents are still listed here and at /api/v1/account."}
+      ${enabled ? "The admins get one email per incident, up to five per day." : "Incidents are still listed here and at /api/v1/account."}
     <//>`;
 }
 
@@ -89,13 +91,13 @@ const scrapeConfig = () => `scrape_configs:
 /** @param {{ mail_enabled: boolean, incidents: Incident[] }} response */
 const show = ({ mail_enabled, incidents }) => html`
   <${MailSwitch} enabled=${mail_enabled} />
-  <${Table} label="Incidents" columns=${COLUMNS} rows=${incidents} empty=${html`<${Empty} title="No open incident" />`} />`;
+  <${Table} label="Incidents" columns=${COLUMNS} rows=${incidents} empty=${html`<${Empty} title="No open incidents" />`} />`;
 
 export default function Incidents() {
   return html`
-    <${Screen} title="Incidents" about="Stalled groups, new dead letters and skipping schedules. The list is a few minutes behind.">
+    <${Screen} title="Incidents" about="Stalled groups, new dead letters and schedules that skip runs. The list lags by a few minutes.">
       <${Loaded} from=${usePoll(() => get(PATH))}>${show}<//>
-      <${Section} title="Prometheus" about="Backlog, age and dead letters of this cluster's queues. The file holds an API key with the scope read.">
+      <${Section} title="Prometheus" about="Backlog, age and dead letters of this cluster's queues. Put an API key with the read scope in the file queen.key.">
         <${Code} text=${scrapeConfig()} />
       <//>
     <//>`;

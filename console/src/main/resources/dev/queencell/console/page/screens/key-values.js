@@ -31,7 +31,7 @@ const expiry = (row) => (row.expiresAt ? html`<${When} at=${row.expiresAt} />` :
 
 const Entry = ({ row }) => html`
   <${Dialog} title=${row.key} drawer>
-    <${Facts} of=${{ Version: JSON.stringify(row.version), Written: dateTime(row.updatedAt), Expires: expiry(row) }} />
+    <${Facts} of=${{ Version: JSON.stringify(row.version), Updated: dateTime(row.updatedAt), Expires: expiry(row) }} />
     <${Payload} title="Value" value=${row.value} />
   <//>`;
 
@@ -41,7 +41,7 @@ const COLUMNS = [
     cell: (row) => html`<${Opens} class="link" dialog=${Entry} of=${{ row }}>${row.key}<//>`,
   },
   { title: "Value", kind: "wide", cell: (row) => preview(row.value) },
-  { title: "Written", cell: (row) => html`<${When} at=${row.updatedAt} />` },
+  { title: "Updated", cell: (row) => html`<${When} at=${row.updatedAt} />` },
   { title: "Expires", cell: expiry },
 ];
 
@@ -60,7 +60,7 @@ function Entries({ namespaces, namespace = namespaces[0].namespace }) {
     refresh();
   }
   const show = ({ rows, truncated, nextAfter }) => html`
-    <${Table} label="Keys" columns=${COLUMNS} rows=${rows} id=${(row) => row.key} />
+    <${Table} label="Key-value pairs" columns=${COLUMNS} rows=${rows} id=${(row) => row.key} />
     <div class="actions">
       ${truncated && html`<button onClick=${() => setRange({ ...range, after: nextAfter })}>Next page</button>`}
     </div>`;
@@ -68,7 +68,7 @@ function Entries({ namespaces, namespace = namespaces[0].namespace }) {
     <form class="filters" onSubmit=${submit}>
       <${Field} label="Namespace" name="namespace" value=${namespace}
         options=${namespaces.map((each) => [each.namespace, `${each.namespace} (${some(each.keys, "key")})`])} />
-      <${Field} label="Key begins with" name="prefix" />
+      <${Field} label="Key prefix" name="prefix" />
       <button>Show</button>
     </form>
     <${Loaded} from=${page}>${show}<//>`;
@@ -78,9 +78,9 @@ export default function KeyValues({ query }) {
   const show = ({ namespaces }) =>
     namespaces.length > 0
       ? html`<${Entries} namespaces=${namespaces} namespace=${query.namespace} />`
-      : html`<${Empty} title="No keys yet" command=${curl("/api/v1/kv", EXAMPLE)}>The first put makes its namespace:<//>`;
+      : html`<${Empty} title="No key-value pairs yet" command=${curl("/api/v1/kv", EXAMPLE)}>The first put creates the namespace:<//>`;
   return html`
-    <${Screen} title="Key-values" about="The state that programs keep beside their queues.">
+    <${Screen} title="Key-value store" about="State that applications store alongside their queues.">
       <${Loaded} from=${useLoad(() => get("/api/v1/resources/kv/namespaces"))}>${show}<//>
     <//>`;
 }

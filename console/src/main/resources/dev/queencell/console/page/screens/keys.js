@@ -14,8 +14,8 @@ export default function Keys() {
     revoke: (id) => del(`${KEYS}/${id}`),
   };
   return html`
-    <${Screen} title="Keys" about="Programs call this cluster with a key."
-      actions=${html`<${Opens} class="primary" dialog=${MakeKey} of=${{ calls }}>New key<//>`}>
+    <${Screen} title="API keys" about="Applications authenticate to this cluster with an API key."
+      actions=${html`<${Opens} class="primary" dialog=${MakeKey} of=${{ calls }}>New API key<//>`}>
       <${KeyList} calls=${calls} />
     <//>`;
 }

@@ -41,15 +41,15 @@ export function Forgot() {
   function show(offer) {
     if (!offer.mail) {
       return html`
-        <p>This service sends no mail. Ask an admin of your team, or the operator, for a reset link.</p>
+        <p>This service sends no email. Ask an admin of your team, or the operator, for a reset link.</p>
         <${Contact} />`;
     }
     if (asked) {
       return html`
-        <p role="status"><b>Check your mail.</b> If the address has an account, a link is on its way. It works for a day.</p>`;
+        <p role="status"><b>Check your email.</b> If the email address has an account, a link is on its way. It is valid for 24 hours.</p>`;
     }
     return html`
-      <${Form} action="Mail a link" onSubmit=${ask}>
+      <${Form} action="Send reset link" onSubmit=${ask}>
         <${Field} label="Email" name="email" inputmode="email" autocomplete="username" required />
       <//>`;
   }
@@ -58,11 +58,11 @@ export function Forgot() {
 
 const NewPassword = () => html`
   <${Field} label="New password" name="password" type="password" autocomplete="new-password" required
-    minlength="8" hint="At least 8 characters, at most 72 bytes, and no common password." />`;
+    minlength="8" hint="At least 8 characters, at most 72 bytes, and not a common password." />`;
 
 const ExistingAccount = () => html`
   <${CurrentPassword} />
-  <small class="quiet">This address has an account already. <a href="/console/forgot">Forgot your password?</a></small>`;
+  <small class="quiet">This email address already has an account. <a href="/console/forgot">Forgot your password?</a></small>`;
 
 export function UseLink() {
   const token = location.hash.slice(1);
@@ -89,7 +89,7 @@ export function UseLink() {
   const form = ({ kind, email, tenant_name, needs_sign_in, needs_code }) => html`
     <${Form} action=${kind === "reset" && !needs_sign_in ? "Save password" : "Join"} onSubmit=${save}>
       ${kind === "invitation" && html`<p>You are invited to <b>${tenant_name}</b>.</p>`}
-      ${kind === "sign_up" && html`<${Field} label="Name of your team" name="name" maxlength="200" required />`}
+      ${kind === "sign_up" && html`<${Field} label="Team name" name="name" maxlength="200" required />`}
       <${Field} label="Email" value=${email} autocomplete="username" readonly />
       <${needs_sign_in ? ExistingAccount : NewPassword} />
       ${needs_code && html`<${CodeField} />`}
@@ -116,16 +116,16 @@ export function SignUp() {
   function step({ mode, terms, mail, plan }) {
     if (mode === "off") return html`<p>Sign-up is closed.</p>`;
     const next = mail
-      ? "A link is on its way to your address."
+      ? "A link is on its way to your inbox."
       : "The operator will send you a link.";
     if (asked)
-      return html`<p role="status"><b>Confirm your address.</b> ${next} It works for a day.</p>`;
+      return html`<p role="status"><b>Confirm your email address.</b> ${next} It is valid for 24 hours.</p>`;
     return html`
       <${Form} action="Sign up" onSubmit=${ask}>
         ${plan && html`<${FirstPlan} of=${plan} />`}
         <${EmailField} autocomplete="email" required />
         ${mode === "code" && html`<${Field} label="Invitation code" name="code" required />`}
-        ${terms && html`<p class="terms">${terms}</p><${Field} label="I accept these terms" type="checkbox" required />`}
+        ${terms && html`<p class="terms">${terms}</p><${Field} label="I accept the terms of service" type="checkbox" required />`}
       <//>`;
   }
   /** @param {Offer} offer */
@@ -141,7 +141,7 @@ function Welcome({ apiKey }) {
   -H 'Content-Type: application/json' \\
   -d '{"items":[{"queue":"hello","payload":{"n":1}}]}'`;
   return html`
-    <${Strip} tone="warn" title="Copy the key now">It is shown this once. The console makes further keys, also for SQS.<//>
+    <${Strip} tone="warn" title="Copy the API key now">It is shown only once. You can create more API keys, and SQS credentials, in the console.<//>
     <${Code} text=${apiKey} />
     <p>A first push:</p>
     <${Code} text=${push} />

@@ -14,7 +14,7 @@ const calls = {
 
 const Add = () => html`
   <${Grant} calls=${calls}>
-    <small class="quiet">A person without an account in this tenant is invited by a link that works for a week.</small>
+    <small class="quiet">A user without an account in this tenant gets an invitation link, valid for seven days.</small>
   <//>`;
 
 export default function Members({ query }) {
@@ -22,10 +22,10 @@ export default function Members({ query }) {
     ${!session.operator && html`<${Opens} class="destroys" dialog=${CloseTenant}>Close the tenant<//>`}
     <${Opens} class="primary" dialog=${Add}>Add member<//>`;
   return html`
-    <${Screen} title="Members" about="The people who may open this cluster." actions=${actions}>
+    <${Screen} title="Members" about="Users with access to this cluster." actions=${actions}>
       <${MemberList} calls=${calls} />
-      <${Section} title="Log of actions" actions=${html`<${Refresh} />`}
-        about="Changes by people and by the cell, newest first. Calls with a key are not listed.">
+      <${Section} title="Audit log" actions=${html`<${Refresh} />`}
+        about="Changes by users and by the system, newest first. Ordinary requests with an API key are not listed.">
         <${AuditLog} path="/api/console/audit" query=${query} />
       <//>
     <//>`;

@@ -31,7 +31,7 @@ import { Steps } from "./traces.js";
 const PAGE = 50;
 const STATUSES = {
   pending: "Pending",
-  processing: "Under lease",
+  processing: "In flight",
   completed: "Completed",
   dead_letter: "Dead letter",
 };
@@ -42,13 +42,13 @@ function status({ overallStatus, busStatus: { consumedBy, totalGroups } }) {
   const isPartly = consumedBy > 0 && ["pending", "processing"].includes(overallStatus);
   return html`
     <${Badge} tone=${TONES[overallStatus]}>
-      ${STATUSES[overallStatus]}${isPartly && `, done by ${consumedBy} of ${totalGroups}`}
+      ${STATUSES[overallStatus]}${isPartly && `, completed by ${consumedBy} of ${totalGroups} groups`}
     <//>`;
 }
 
 function progress({ consumed, leaseExpiresAt }) {
-  if (consumed) return "Past this message";
-  return leaseExpiresAt ? `Under lease until ${dateTime(leaseExpiresAt)}` : "Pending";
+  if (consumed) return "Consumed or skipped";
+  return leaseExpiresAt ? `Leased until ${dateTime(leaseExpiresAt)}` : "Pending";
 }
 
 const GROUP_COLUMNS = [
@@ -81,14 +81,14 @@ export function MessageView({ partitionId, transactionId, offset }) {
       "Transaction id": html`<code>${transactionId}</code>`,
       "Message id": html`<code>${message.id}</code>`,
       "Partition id": html`<code>${partitionId}</code>`,
-      Address: html`<a href=${own}>Open by itself</a> <${Copy} text=${location.origin + own}>Copy the address<//>`,
+      Permalink: html`<a href=${own}>Open</a> <${Copy} text=${location.origin + own}>Copy URL<//>`,
     };
     return html`
       ${message.status === "dead_letter" && html`<${Strip} tone="bad" title="A dead letter">${message.errorMessage}<//>`}
       <${Facts} of=${facts} />
       <${MessageHeaders} of=${message.headers} />
       <${MessagePayload} queue=${queue} value=${message.data} actions=${actions} />
-      <${Section} title="Groups">
+      <${Section} title="Consumer groups">
         <${Table} columns=${GROUP_COLUMNS} rows=${message.consumerGroups} id=${(group) => group.name}
           empty=${html`<p class="quiet">No group reads this partition.</p>`} />
       <//>
@@ -139,7 +139,7 @@ export function MessageList({ queue, query }) {
         !complete &&
         html`
         <${Strip} tone="warn" title="This list is not complete">
-          The broker stopped looking at one of its bounds. Name a queue, a partition or a shorter time.
+          The search reached the broker's scan limit. Filter by queue, partition or a shorter time range.
         <//>`
       }
       <${Table} label="Messages" dense columns=${columns} rows=${messages}
@@ -162,7 +162,7 @@ export function MessageList({ queue, query }) {
 
 export default function Messages({ query }) {
   return html`
-    <${Screen} title="Messages" about="Newest first. Looking takes nothing from consumers."
+    <${Screen} title="Messages" about="Newest first. Browsing does not consume or lease messages."
       actions=${html`<${PushButton} queue=${query.queue} />`}>
       <${MessageList} query=${query} />
     <//>`;

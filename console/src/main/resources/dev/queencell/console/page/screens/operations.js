@@ -41,15 +41,16 @@ function CellLine() {
     const facts = [
       sample?.cpus != null &&
         `CPU ${sample.cpus.toFixed(2)}${sample.cap_cpus ? ` of ${sample.cap_cpus}` : ""}`,
-      sample?.pushed_per_sec != null && `${count(sample.pushed_per_sec)} messages pushed a second`,
+      sample?.pushed_per_sec != null &&
+        `${count(sample.pushed_per_sec)} messages pushed per second`,
       restarts > 0 && some(restarts, "restart"),
       diskText(machine),
     ];
     const tone = unwell.length > 0 ? "bad" : isDiskLow(machine) ? "warn" : "good";
     const title =
-      unwell.length > 0 ? `Not well: ${unwell.join(", ")}` : `${well} processes are well`;
+      unwell.length > 0 ? `Unhealthy: ${unwell.join(", ")}` : `${well} processes are healthy`;
     return html`
-      <${Strip} tone=${tone} title=${title} role=${null} actions=${html`<a class="button" href=${link("cell")}>Open the cell</a>`}>
+      <${Strip} tone=${tone} title=${title} role=${null} actions=${html`<a class="button" href=${link("cell")}>Cell details</a>`}>
         ${facts.filter(Boolean).join(" · ")}
       <//>`;
   }
@@ -62,16 +63,16 @@ const useStandings = (query) => useLoad(() => get("/api/cp/standings", query), [
 /** @param {Page} page */
 const troubled = (page) => html`
   <${SilentCells} page=${page} />
-  <${Section} title="In trouble" actions=${page.total > TROUBLED_ROWS && html`<a href=${link("tenants")}>All ${count(page.total)}</a>`}
-    about="Worst first: blocked by a quota, stuck groups, refusals of the last minute, dead letters.">
-    <${TenantTable} label="Tenants in trouble" rows=${page.standings} empty=${html`<${Empty} title="No tenant is known to be in trouble" />`} />
+  <${Section} title="Needs attention" actions=${page.total > TROUBLED_ROWS && html`<a href=${link("tenants")}>All ${count(page.total)}</a>`}
+    about="Most severe first: blocked by a quota, stalled consumer groups, requests refused in the last minute, dead letters.">
+    <${TenantTable} label="Tenants that need attention" rows=${page.standings} empty=${html`<${Empty} title="No known problems" />`} />
   <//>`;
 
 /** @param {Page} page */
 const heaviest = (page) => html`
-  <${Section} title="Heaviest" about="By messages through the proxy, then by backlog."
+  <${Section} title="Busiest tenants" about="By message rate, then by backlog."
     actions=${html`<a href=${link("tenants", { sort: "msgs_per_sec", order: "desc" })}>All ${count(page.total)}</a>`}>
-    <${TenantTable} label="Heaviest tenants" rows=${page.standings} />
+    <${TenantTable} label="Busiest tenants" rows=${page.standings} />
   <//>`;
 
 export default function Operations() {

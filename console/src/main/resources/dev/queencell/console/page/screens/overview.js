@@ -11,7 +11,7 @@ const WORST = 5;
 function Troubled({ groups }) {
   const troubled = groups.filter((group) => severity(group.standing) > 1);
   if (troubled.length === 0) return null;
-  const title = `${some(troubled.length, "group")} ${troubled.length === 1 ? "needs" : "need"} a look`;
+  const title = `${some(troubled.length, "group")} ${troubled.length === 1 ? "needs" : "need"} attention`;
   const named = (group) =>
     `${groupName(group.name)} on ${group.queueName} (${group.standing.word.toLowerCase()})`;
   const why = html`<a class="button" href=${link("groups")}>See why</a>`;
@@ -30,12 +30,12 @@ export default function Overview() {
         ? html`<${NoQueues} />`
         : html`
       <${Traffic} queues=${queues} groups=${groups} />
-      <${Section} title="Queues to look at first" actions=${all}>
+      <${Section} title="Top queues by severity" actions=${all}>
         <${QueueTable} queues=${queues.slice(0, WORST)} />
       <//>`
     }`;
   return html`
-    <${Screen} title="Overview" about="Now, and over time." actions=${html`<${PushButton} />`}>
+    <${Screen} title="Overview" about="Current state and history of all queues." actions=${html`<${PushButton} />`}>
       <${Loaded} from=${useCluster()}>${show}<//>
     <//>`;
 }

@@ -55,7 +55,7 @@ function Records({ query }) {
   const columns = columnsOf(query.queue, useIsSqs());
   function show({ error, partition, records = [], logStartOffset: first, highWatermark: end }) {
     if (error === "UNKNOWN_TOPIC_OR_PARTITION") {
-      return html`<${Empty} title="${query.queue} has no partition ${partition}">The queue's screen lists its partitions.<//>`;
+      return html`<${Empty} title="${query.queue} has no partition ${partition}">The queue's page lists its partitions.<//>`;
     }
     const rows = records.slice(0, PAGE);
     const next = rows.at(-1)?.offset + 1;
@@ -70,12 +70,12 @@ function Records({ query }) {
 
 export default function Partition({ query }) {
   return html`
-    <${Screen} title="Read by offset" about="A partition in its order. Reading takes nothing from consumers.">
+    <${Screen} title="Read by offset" about="A partition's messages in offset order. Reading does not consume or lease them.">
       <${Filters} action="Read">
         <${QueueField} value=${query.queue} required />
         <${Field} label="Partition" name="partition" value=${query.partition} placeholder="Default" />
-        <${Field} label="From offset" name="offset" type="number" min="0" value=${query.offset} placeholder="The oldest" />
+        <${Field} label="From offset" name="offset" type="number" min="0" value=${query.offset} placeholder="Earliest" />
       <//>
-      ${query.queue ? html`<${Records} query=${query} />` : html`<${Empty} title="Name a queue and a partition" />`}
+      ${query.queue ? html`<${Records} query=${query} />` : html`<${Empty} title="Enter a queue and a partition" />`}
     <//>`;
 }

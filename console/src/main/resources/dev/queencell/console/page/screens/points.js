@@ -23,7 +23,12 @@ import {
   useLoad,
 } from "../kit.js";
 
-const KINDS = { points: "single points", ladder: "ladder", compare: "comparison", bench: "bench" };
+const KINDS = {
+  points: "single runs",
+  ladder: "ladder of rising rates",
+  compare: "comparison",
+  bench: "bench",
+};
 const VERDICT_TONES = { PASS: "good", FAIL: "bad" };
 const unit = (name) => (n) => (n == null ? UNKNOWN : `${count(n)}${name}`);
 const exact = (n) => n?.toFixed(2) ?? UNKNOWN;
@@ -48,14 +53,14 @@ const pointsOf = async (folder) => (await get("/api/cp/points/summaries", { fold
 async function summaryOf(name) {
   const [folder, runId] = name.split("/");
   const summary = (await pointsOf(folder)).find((point) => point.run_id === runId)?.summary;
-  if (!summary) throw new Error(`The point ${name} is gone or can't be read.`);
+  if (!summary) throw new Error(`The run ${name} was deleted or can't be read.`);
   return summary;
 }
 
 const doubts = (point) =>
   [
-    point.partial && "cut short",
-    point.loaderSaturated && "loader saturated",
+    point.partial && "interrupted",
+    point.loaderSaturated && "load generator saturated",
     point.neighbours?.quiet === false && "busy machine",
   ].filter(Boolean);
 
@@ -80,7 +85,7 @@ function Comparison({ names }) {
     const change = ({ values: [a, b] }) =>
       a && b != null ? `${b > a ? "+" : ""}${percent(b / a - 1)}` : null;
     const columns = [
-      { title: "Figure", cell: (row) => row.id },
+      { title: "Metric", cell: (row) => row.id },
       ...names.map((title, i) => ({ title, cell: side(i) })),
       { title: "Change", kind: "number", cell: change },
     ];
@@ -116,14 +121,14 @@ function PointList({ folder, chosen }) {
     return { title, kind: "number", cell: ({ summary }) => format(summary && read(summary)) };
   }
   const columns = [
-    { title: "Point", cell: tick },
+    { title: "Run", cell: tick },
     { title: "Verdict", cell: ({ summary }) => html`<${Verdict} of=${summary} />` },
     ...["Offered", "Delivered", "p99", "CPU per message"].map(figure),
-    { title: "Limited by", cell: ({ summary }) => summary?.limitedBy },
+    { title: "Bottleneck", cell: ({ summary }) => summary?.limitedBy },
   ];
   return html`
-    <${Section} title="Points in ${folder}" about="Tick two points to compare them, also from two folders.">
-      <${Loaded} from=${load}>${(rows) => html`<${Table} label="Points" columns=${columns} rows=${rows} id=${(row) => row.run_id} />`}<//>
+    <${Section} title="Runs in ${folder}" about="Select two runs to compare them. They can be in different folders.">
+      <${Loaded} from=${load}>${(rows) => html`<${Table} label="Runs" columns=${columns} rows=${rows} id=${(row) => row.run_id} />`}<//>
     <//>`;
 }
 
@@ -147,7 +152,7 @@ function Folders({ folders, open }) {
         row.problem ?? html`${KINDS[row.kind]}<div class="quiet">${row.ceiling?.text}</div>`,
     },
     {
-      title: "Points",
+      title: "Runs",
       by: (row) => row.points,
       kind: "number",
       cell: (row) => (row.problem ? null : row.points),
@@ -159,9 +164,9 @@ function Folders({ folders, open }) {
 
 function NoPoints({ path }) {
   if (!path)
-    return html`<${Empty} title="No folder of points is set">QUEENCELL_STATE_POINTS_DIR names it to the tenant-state service.<//>`;
+    return html`<${Empty} title="No results folder is configured">Set QUEENCELL_STATE_POINTS_DIR for the tenant-state service.<//>`;
   const command = `./runpt.sh --home '${path.replace(/\/[^/]*$/, "")}' '${path}/first' rate-200 -- \\\n  -mode openloop -rate 200 -duration 20 -verify`;
-  return html`<${Empty} title="No measured points yet" command=${command}>This command puts load on the cell and measures a first point.<//>`;
+  return html`<${Empty} title="No benchmark runs yet" command=${command}>This command puts load on the cell and records a first run, which the scripts call a point.<//>`;
 }
 
 export default function Points({ query }) {
@@ -178,12 +183,12 @@ export default function Points({ query }) {
         chosen.length > 0 &&
         html`
         <${Section} title="Comparison" actions=${html`<a class="button" href=${here({ a: null, b: null })}>Clear</a>`}>
-          ${chosen.length === 2 ? html`<${Comparison} names=${chosen} />` : html`<p class="card quiet">Tick a second point to compare with ${chosen[0]}.</p>`}
+          ${chosen.length === 2 ? html`<${Comparison} names=${chosen} />` : html`<p class="card quiet">Select a second run to compare with ${chosen[0]}.</p>`}
         <//>`
       }`;
   }
   return html`
-    <${Screen} title="Measured points" about=${load.data?.path && `In ${load.data.path}, newest first.`} actions=${html`<${Refresh} />`}>
+    <${Screen} title="Benchmark runs" about=${load.data?.path && `In ${load.data.path}, newest first.`} actions=${html`<${Refresh} />`}>
       <${Loaded} from=${load}>${show}<//>
     <//>`;
 }

@@ -68,7 +68,7 @@ function Partitions({ queue: { name: queue, partitions: total }, query }) {
   const columns = [
     { title: "Partition", by: (row) => row.name, cell: name },
     numbers("Backlog", ({ stats }) => stats.pending),
-    numbers("Under lease", ({ stats }) => stats.processing),
+    numbers("In flight", ({ stats }) => stats.processing),
     numbers("Stored", ({ stats }) => stats.total),
     numbers("Dead letters", ({ stats }) => stats.deadLetter),
     {
@@ -85,7 +85,7 @@ function Partitions({ queue: { name: queue, partitions: total }, query }) {
   }
   return html`
     <${Filters}><${Field} label="Name contains" name="search" value=${query.search} /><//>
-    ${isLarge && html`<p class="quiet">Of ${some(total, "partition")}, up to ${PARTITIONS_LISTED} are listed: those with a backlog, then the newest. Enter a whole name to find any other.</p>`}
+    ${isLarge && html`<p class="quiet">Of ${some(total, "partition")}, up to ${PARTITIONS_LISTED} are listed: those with a backlog, then the newest. Enter an exact name to find any other.</p>`}
     <${Loaded} from=${detail}>${show}<//>`;
 }
 
@@ -93,7 +93,7 @@ const Groups = ({ queue }) =>
   html`<${GroupTable} groups=${queue.groups} empty=${html`<${NoGroups} queue=${queue.name} />`} />`;
 
 const TABS = [
-  { title: "Now", view: Now },
+  { title: "Status", view: Now },
   { title: "Partitions", tab: "partitions", view: Partitions },
   { title: "Groups", tab: "groups", view: Groups },
   { title: "Messages", tab: "messages", view: MessageList },
@@ -143,7 +143,7 @@ export default function Queue({ query }) {
     const queue = queues.find(({ name }) => name === query.queue);
     return queue
       ? html`<${Found} key=${queue.id} queue=${queue} queues=${queues} query=${query} />`
-      : html`<${Empty} title="There is no such queue">It was deleted, or nothing was pushed to it.<//>`;
+      : html`<${Empty} title="Queue not found">It was deleted, or nothing was pushed to it.<//>`;
   }
   return html`<${Loaded} from=${useCluster()}>${show}<//>`;
 }

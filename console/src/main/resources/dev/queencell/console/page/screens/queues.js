@@ -22,7 +22,7 @@ import { CreateSqsQueue } from "../parts/sqs.js";
 function Create() {
   async function create({ queue, delivery }) {
     if ((await loadQueues()).some(({ name }) => name === queue)) {
-      throw new Error(`The queue ${queue} exists already.`);
+      throw new Error(`The queue ${queue} already exists.`);
     }
     await post("/api/v1/configure", { queue, options: { delivery } });
     go(link("queue", { queue, tab: "settings" }));
@@ -30,9 +30,9 @@ function Create() {
   }
   return html`
     <${Dialog} title="Create a queue" action="Create" onSubmit=${create}>
-      <${Field} label="Name" name="queue" required hint="You see its settings next." />
-      <${Field} label="Mode of delivery" name="delivery" options=${DELIVERIES}
-        hint="Choose shared for a list of jobs. The first pop fixes the mode." />
+      <${Field} label="Name" name="queue" required hint="You can change the queue's settings in the next step." />
+      <${Field} label="Delivery mode" name="delivery" options=${DELIVERIES}
+        hint="Choose shared for a job queue. The mode can't be changed after the first pop." />
     <//>`;
 }
 
@@ -43,9 +43,9 @@ export default function Queues({ query, features }) {
     ${session.may("admin") && html`<${Opens} class="primary" dialog=${Create}>Create a queue<//>`}`;
   const show = ({ queues }) => html`
     <${QueueTable} queues=${queues.filter((queue) => matches(queue.name, query.search))}
-      empty=${queues.length > 0 ? html`<${Empty} title="No queue has such a name" />` : html`<${NoQueues} />`} />`;
+      empty=${queues.length > 0 ? html`<${Empty} title="No matching queues" />` : html`<${NoQueues} />`} />`;
   return html`
-    <${Screen} title="Queues" about="The worst stand first." actions=${actions}>
+    <${Screen} title="Queues" about="Queues with problems are listed first." actions=${actions}>
       <${Field} label="Search" type="search" value=${query.search}
         onInput=${(event) => setQuery({ search: event.target.value || null })} />
       <${Loaded} from=${useCluster()}>${show}<//>

@@ -9,7 +9,7 @@ const Account = () => html`
 
 const Token = () => html`
   <${Field} label="Token" name="token" type="password" required pattern=" *[!-~]+ *"
-    hint="This broker asks for a JSON Web Token. The browser keeps it until you close the tab." />`;
+    hint="This broker requires a JSON Web Token. The browser keeps it until you close the tab." />`;
 
 export default function SignIn({ onDone }) {
   const [needsCode, setNeedsCode] = useState(false);

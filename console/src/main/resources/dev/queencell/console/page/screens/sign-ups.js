@@ -35,10 +35,10 @@ const MODES = [
 async function save(changes) {
   const { code } = await put("/api/cp/sign-up", changes);
   refresh();
-  if (!code) return notify("The rules are saved.");
+  if (!code) return notify("The sign-up settings are saved.");
   openDialog(html`
     <${Dialog} title="The invitation code">
-      <${Strip} tone="warn" title="Copy the code now">It is shown this once, and works until you replace it.<//>
+      <${Strip} tone="warn" title="Copy the code now">It is shown only once, and works until you replace it.<//>
       <${Code} text=${code} />
     <//>`);
 }
@@ -48,7 +48,7 @@ const saveForm = (values) => save({ ...values, per_day: Number(values.per_day) }
 
 const NewCode = () => html`
   <${Dialog} title="Replace the invitation code" action="Replace" danger onSubmit=${() => save({ mode: "code", new_code: true })}>
-    <p>The present code stops working. Links that were asked for with it keep working.</p>
+    <p>The current code stops working. Sign-up links already requested with it keep working.</p>
   <//>`;
 
 /** @param {Waiting} row */
@@ -70,13 +70,13 @@ const COLUMNS = [
 
 /** @param {{ waiting: Waiting[] }} rules */
 const Requests = ({ waiting }) => html`
-  <${Section} title="Waiting for a link" about="No mail has reached these addresses. Send each link to its address, which confirms the address.">
+  <${Section} title="Waiting for a link" about="These users have not been emailed their sign-up link. Send each link only to the listed email address: using the link verifies that address.">
     <${Table} label="Requests" columns=${COLUMNS} rows=${waiting} />
   <//>`;
 
 const Unbounded = () => html`
   <${Strip} tone="warn" title="A cell has no limit on its number of tenants">
-    Until you set its capacity, only "Tenants in 24 hours" limits sign-ups.
+    Until you set its capacity, only "Maximum sign-ups per day" limits sign-ups.
   <//>`;
 
 /** @param {[Rules, { plans: { code: string }[] }, { cells: { capacity: number | null }[] }]} answers */
@@ -94,11 +94,11 @@ const show = ([
       <div class="fields">
         <${Field} label="Sign-up" name="mode" options=${MODES} value=${mode} />
         <${Field} label="Plan" name="plan" options=${plans.map(({ code }) => code)} value=${plan} />
-        <${Field} label="Tenants in 24 hours" name="per_day" type="number" min="1" max="10000" value=${per_day} required />
+        <${Field} label="Maximum sign-ups per day" name="per_day" type="number" min="1" max="10000" value=${per_day} required />
       </div>
-      <${Field} label="Name of the service" name="service_name" maxlength="200" value=${service_name} hint="Shown at sign-up, and below every mail." />
-      <${Field} label="Contact" name="contact" maxlength="200" value=${contact} hint="Shown wherever a tenant is told to ask the operator. A mail address is also notified of closed tenants." />
-      <${Field} label="Terms" name="terms" rows="5" value=${terms} hint="Plain text, up to 30,000 characters. New users must accept it to sign up." />
+      <${Field} label="Service name" name="service_name" maxlength="200" value=${service_name} hint="Shown at sign-up, and in the footer of every email." />
+      <${Field} label="Contact" name="contact" maxlength="200" value=${contact} hint="Shown wherever a tenant is told to ask the operator. If it is an email address, it is also notified when a tenant is closed." />
+      <${Field} label="Terms of service" name="terms" rows="5" value=${terms} hint="Plain text, up to 30,000 characters. New users must accept it to sign up." />
     <//>
   </div>`;
 
@@ -106,6 +106,6 @@ const PATHS = ["/api/cp/sign-up", "/api/cp/plans", "/api/cp/cells"];
 
 export default function SignUps() {
   const load = useLoad(() => Promise.all(PATHS.map((path) => get(path))));
-  const about = html`Strangers make tenants at <a href="/console/sign-up" target="_blank">${location.origin}/console/sign-up</a>`;
+  const about = html`New users create their own tenant at <a href="/console/sign-up" target="_blank">${location.origin}/console/sign-up</a>`;
   return html`<${Screen} title="Sign-up" about=${about}><${Loaded} from=${load}>${show}<//><//>`;
 }

@@ -32,8 +32,12 @@ export default function Streams() {
   const queue = (name) => (name ? html`<${QueueLink} queue=${name} />` : "none");
   const columns = [
     { title: "Query", by: (row) => row.name, cell: (row) => row.name },
-    { title: "Reads", by: (row) => row.source_queue, cell: (row) => queue(row.source_queue) },
-    { title: "Writes", by: (row) => row.sink_queue, cell: (row) => queue(row.sink_queue) },
+    {
+      title: "Source queue",
+      by: (row) => row.source_queue,
+      cell: (row) => queue(row.source_queue),
+    },
+    { title: "Sink queue", by: (row) => row.sink_queue, cell: (row) => queue(row.sink_queue) },
     { title: "State", cell: (row) => state(groupOf(row)) },
     numbers("Backlog", (row) => groupOf(row)?.totalLag),
     {
@@ -53,7 +57,7 @@ export default function Streams() {
   const show = ({ queries }) =>
     html`<${Table} label="Queries" columns=${columns} rows=${queries} id=${(row) => row.query_id} empty=${empty} />`;
   return html`
-    <${Screen} title="Streams" about="The queries that programs run over queues." actions=${html`<${Refresh} />`}>
+    <${Screen} title="Streams" about="Stream-processing queries that applications have registered." actions=${html`<${Refresh} />`}>
       <${Loaded} from=${useLoad(() => get("/api/v1/resources/streams"))}>${show}<//>
     <//>`;
 }

@@ -86,7 +86,7 @@ function Keys({ cluster }) {
     revoke: (id) => del(`/api/cp/keys/${id}`),
   };
   return html`
-    <${Section} title="Keys of ${cluster.slug}" actions=${html`<${Opens} dialog=${MakeKey} of=${{ calls }}>New key<//>`}>
+    <${Section} title="API keys of ${cluster.slug}" actions=${html`<${Opens} dialog=${MakeKey} of=${{ calls }}>New API key<//>`}>
       <${KeyList} calls=${calls} />
     <//>`;
 }
@@ -94,7 +94,7 @@ function Keys({ cluster }) {
 const AddMember = ({ calls }) => html`
   <${Grant} calls=${calls}>
     <${Field} label="Password" name="password" type="password" minlength="8" autocomplete="new-password"
-      hint="Leave it empty to invite by a link. An account that exists keeps its password." />
+      hint="Leave it empty to invite by a link. An existing account keeps its password." />
   <//>`;
 
 function Members({ cluster }) {
@@ -115,12 +115,13 @@ function Invoice({ cluster, query: { month = thisMonth() } }) {
   const load = useLoad(() => get(`/api/cp/clusters/${cluster.id}/usage`, { month }), [month]);
   return html`
     <${Section} title="Usage of ${cluster.slug} in ${month}" actions=${html`<${MonthFilter} month=${month} />`}
-      about="Take an invoice a day after the month: late counts are added to their month.">
+      about="Usage can be reported late, so invoice a day after the month ends.">
       <${Loaded} from=${load}>${(usage) => html`<${MonthUsage} usage=${usage} />`}<//>
     <//>`;
 }
 
 const TABS = { Limits, Keys, Members, Accounts, Invoice, Log: null };
+const TAB_TITLES = { Keys: "API keys", Log: "Audit log" };
 
 /** Reads how far the purge is; a look never begins one. */
 function Deletion({ path, slug }) {
@@ -131,7 +132,7 @@ function Deletion({ path, slug }) {
       ? "The messages are purged"
       : begun
         ? "The purge is running"
-        : "The purge has not begun";
+        : "The purge has not started";
     const actions = html`
       ${!begun && html`<${Opens} class="destroys" dialog=${Purge} of=${{ path, slug }}>Purge<//>`}
       <${Opens} class="destroys" dialog=${Forget} of=${{ path, slug, force: !done }}>${done ? "Remove tenant" : "Remove without purge"}<//>`;
@@ -162,7 +163,7 @@ function Clusters({ clusters, plans, cells, chosen }) {
           ? html`<b>${slug}</b>`
           : html`<a href=${here({ of: slug })}>${slug}</a>`,
     },
-    { title: "Own status", cell: (cluster) => html`<${Status} of=${cluster.status} />` },
+    { title: "Status", cell: (cluster) => html`<${Status} of=${cluster.status} />` },
     { title: "Plan", cell: (cluster) => cluster.plan_code },
     { title: "Cell", cell: (cluster) => cluster.cell },
     { title: "Actions", kind: "buttons", cell: buttons },
@@ -181,7 +182,7 @@ export default function Tenant({ query }) {
     const cluster = clusters.find((each) => each.slug === query.of) ?? clusters[0];
     const tab = Object.hasOwn(TABS, query.tab) ? query.tab : "Limits";
     const tabs = Object.keys(TABS).map((title) => ({
-      title,
+      title: TAB_TITLES[title] ?? title,
       href: here({ tab: title }),
       current: title === tab,
     }));

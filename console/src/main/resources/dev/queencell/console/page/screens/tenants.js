@@ -43,29 +43,29 @@ function TenantList({ query }) {
   return html`
     <${Filters} action="Search">
       <${Field} label="Tenant, cluster or email" name="search" type="search" maxlength="200" value=${search} />
-      <${Field} label="Idle for at least, days" name="idle_days" type="number" min="0" value=${idle_days} />
+      <${Field} label="Minimum idle days" name="idle_days" type="number" min="0" value=${idle_days} />
     <//>
     <${Loaded} from=${{ ...load, data: last.current }}>${(page) => html`
       <${SilentCells} page=${page} />
       <${TenantTable} label="Tenants" sortable rows=${page.standings} empty=${html`<${Empty} title="No tenant matches" />`} />
-      <p class="quiet">${count(page.total)} in all${!sort && ", worst first"}. Rates and refusals are of the last whole minute and the running one.</p>
+      <p class="quiet">${count(page.total)} in total${!sort && ", most severe first"}. Rates and refused requests cover the previous and the current minute.</p>
       <${Pager} query=${query} next=${page.next_offset && { offset: page.next_offset }} />`}
     <//>`;
 }
 
 function Enforce() {
   const options = [
-    ["true", "Refuse it"],
-    ["false", "Count it and let it pass"],
-    ["null", "As each proxy was started"],
+    ["true", "Refuse them (enforce)"],
+    ["false", "Count and allow them (shadow mode)"],
+    ["null", "Use each proxy's own setting"],
   ];
   async function save({ enforce }) {
     await put("/api/cp/settings", { enforce: JSON.parse(enforce) });
-    return "All proxies follow within two seconds.";
+    return "All proxies apply the change within two seconds.";
   }
   return html`
-    <${Dialog} title="Limits of all tenants" action="Save" onSubmit=${save}>
-      <${Field} label="A call over a limit" name="enforce" options=${options} />
+    <${Dialog} title="Limit enforcement for all tenants" action="Save" onSubmit=${save}>
+      <${Field} label="Requests over a limit" name="enforce" options=${options} />
     <//>`;
 }
 
@@ -81,7 +81,7 @@ function Plans({ plans }) {
     {
       title: "Limit",
       cell: (name) =>
-        name === SINGLE_MESSAGES ? "Carries single messages a second" : termTitle(name),
+        name === SINGLE_MESSAGES ? "Unbatched messages per second" : termTitle(name),
     },
     ...plans.map((plan) => ({
       title: plan.code,
@@ -93,7 +93,7 @@ function Plans({ plans }) {
   return html`
     <${Loaded} from=${proxy}>${({ enforce }) => html`
       <${Strip} title=${enforce ? "Limits are enforced" : "Limits are in shadow mode"} actions=${html`<${Opens} dialog=${Enforce}>Change<//>`}>
-        ${enforce ? "The proxy refuses calls over a limit." : "The proxy counts calls over a rate and lets them pass. Sizes, storage and monthly quotas still hold."}
+        ${enforce ? "The proxy refuses requests over a limit." : "The proxy counts requests over a rate limit, but allows them. Size limits, storage quotas and monthly quotas are still enforced."}
       <//>`}
     <//>
     <div class="actions"><${Opens} dialog=${NewPlan} of=${{ plans }}>New plan<//>${plans.map(edit)}</div>
@@ -109,10 +109,10 @@ export default function Tenants({ query }) {
   const tabs = [
     [undefined, "All tenants"],
     ["plans", "Plans"],
-    ["log", "Log of actions"],
+    ["log", "Audit log"],
   ].map(([tab, title]) => ({ title, href: link("tenants", { tab }), current: tab === query.tab }));
   const actions = html`
-    <${Refresh} /><${Opens} dialog=${UsageExport}>Export month<//>
+    <${Refresh} /><${Opens} dialog=${UsageExport}>Export usage<//>
     <${Opens} class="primary" dialog=${Create} of=${load.data} disabled=${!load.data}>New tenant<//>`;
   return html`
     <${Screen} title="Tenants" actions=${actions}>

@@ -64,11 +64,11 @@ function Cancel(timer) {
     const { status } = await del(pathOf(timer));
     return status === "cancelled"
       ? `Cancelled the ${kind}.`
-      : `Too late: the ${kind} is gone, and may have fired.`;
+      : `The ${kind} no longer exists, and may have fired.`;
   }
   return html`
     <${Dialog} title="Cancel ${timer.timerKey}" action="Cancel the ${kind}" dismiss="Keep it" danger onSubmit=${cancel}>
-      <p>${timer.cron ? `It runs no more. The messages of earlier runs stay in ${timer.queue}.` : `Its message never reaches ${timer.queue}.`}</p>
+      <p>${timer.cron ? `The schedule will not run again. The messages of earlier runs stay in ${timer.queue}.` : `The timer's message will not be pushed to ${timer.queue}.`}</p>
     <//>`;
 }
 
@@ -118,7 +118,7 @@ const QUEUE_COLUMNS = [
   },
   numbers("Timers", (row) => row.timers),
   {
-    title: "Next fires",
+    title: "Next due",
     by: (row) => row.nextDueAt,
     cell: (row) => html`<${When} at=${row.nextDueAt} />`,
   },
@@ -127,8 +127,8 @@ const QUEUE_COLUMNS = [
 function QueuesWithTimers() {
   const show = ({ queues, truncated }) => html`
     <${Table} label="Queues with timers" columns=${QUEUE_COLUMNS} rows=${queues} id=${(row) => row.queue}
-      empty=${html`<${Empty} title="No queue has timers">Name a queue to see how to set one.<//>`} />
-    ${truncated && html`<p class="quiet">More queues have timers. Name one to see its timers.</p>`}`;
+      empty=${html`<${Empty} title="No queue has timers">Enter a queue name to see how to create one.<//>`} />
+    ${truncated && html`<p class="quiet">More queues have timers. Enter a queue name to see its timers.</p>`}`;
   return html`<${Loaded} from=${useLoad(() => get("/api/v1/timers"))}>${show}<//>`;
 }
 

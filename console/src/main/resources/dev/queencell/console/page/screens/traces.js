@@ -57,7 +57,7 @@ export function Steps({ traces, overQueues }) {
     html`<${Opens} class="link" dialog=${Step} of=${{ step }}><${When} at=${step.created_at} /><//>`;
   const columns = [
     { title: "Time", cell: open },
-    overQueues && { title: "Time line", kind: "wide", cell: moment },
+    overQueues && { title: "Timeline", kind: "wide", cell: moment },
     overQueues && {
       title: "Queue",
       cell: (step) => html`<${QueueLink} queue=${step.queue_name} />`,
@@ -96,7 +96,7 @@ export default function Traces({ query }) {
     ${traces ? html`<${Steps} traces=${traces} overQueues />` : html`<${Names} names=${trace_names} />`}
     <${Pager} query=${query} next=${page.offset + PAGE < total && { offset: page.offset + PAGE }} />`;
   return html`
-    <${Screen} title="Traces" about="The steps that consumers recorded under a name, over all queues.">
+    <${Screen} title="Traces" about="Processing steps that consumers recorded, by trace name, across all queues.">
       <${Filters}><${Field} label="Name" name="name" value=${query.name} /><//>
       <${Loaded} from=${loaded}>${show}<//>
     <//>`;

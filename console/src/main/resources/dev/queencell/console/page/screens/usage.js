@@ -20,12 +20,12 @@ import {
 import { LIMITS, MonthFilter, MonthUsage, termText, termTitle, thisMonth } from "../parts/plan.js";
 
 const NEAR = 0.8;
-const BUSIEST = "Mean of the last hour's busiest minute";
+const BUSIEST = "Average over the busiest minute of the last hour";
 const MEASURES = {
   monthly_msgs_quota: "Pushed and delivered this month",
   max_retained_bytes: "Measured about once a minute",
-  max_queues: "Now",
-  max_partitions_per_queue: "Of the queue with the most; finished partitions do not count",
+  max_queues: "Current count",
+  max_partitions_per_queue: "In the queue with the most. Fully consumed partitions do not count",
   max_req_per_sec: BUSIEST,
   max_msgs_per_sec: BUSIEST,
 };
@@ -44,7 +44,7 @@ const REFUSED_FOR = {
   storage: "max_retained_bytes",
   monthly: "monthly_msgs_quota",
 };
-const OTHER_REASONS = { size: "Size of a request", share: "Share of the proxy" };
+const OTHER_REASONS = { size: "Request size", share: "Fair share of proxy capacity" };
 const reasonTitle = (reason) =>
   REFUSED_FOR[reason] ? termTitle(REFUSED_FOR[reason]) : (OTHER_REASONS[reason] ?? reason);
 
@@ -91,7 +91,7 @@ function Gauge({ name, used, limit, isRefusing }) {
   const [title, format] = LIMITS[name];
   const share = used == null || limit == null ? null : limit === 0 ? 1 : used / limit;
   const [tone, words] = isRefusing
-    ? ["bad", ", refuses requests"]
+    ? ["bad", ", refusing requests"]
     : share >= 1
       ? ["bad", ", limit reached"]
       : share >= NEAR
