@@ -9,64 +9,67 @@ usage() {
 Usage: tools/tenant.sh [--home DIR] COMMAND … [--json]
 
   create SLUG [--name TEXT] [--cluster SLUG] [--plan CODE] [--cell SLUG] [--email ADDRESS]
-         [--password-file FILE]     create a tenant with a cluster and an API key (shown only once)
+         [--password-file FILE]     create a tenant with a cluster and an API key, shown only once
   list [--search TEXT] [--idle-days N] [--rows N] [--after SLUG]
-                                    all tenants by slug; with --rows, one page
+                                    list all tenants by slug; with --rows, one page
   top [--search TEXT] [--sort COLUMN] [--troubled] [--idle-days N] [--rows N] [--offset N]
-                                    clusters with backlog, rate, dead letters and refusals, worst first
-  find EMAIL | SLUG                 tenants, deleted ones too, with billing contacts and accepted terms
-  show SLUG                         a tenant and its clusters
-  plans [CODE]                      the plans, and the unbatched messages per second that each allows;
-                                    with CODE, every limit of that plan
+                                    list clusters with backlog, message rate, dead letters and refused
+                                    requests, most severe first
+  find EMAIL | SLUG                 find tenants, including deleted ones, with their billing contacts
+                                    and accepted terms of service
+  show SLUG                         show a tenant and its clusters
+  plans [CODE]                      list the plans, and the unbatched messages per second that each allows;
+                                    with CODE, show every limit of that plan
   define-plan CODE [LIMIT=VALUE …] [FEATURE=on|off …] [--like CODE] [--class shared|dedicated]
                                     create a plan, or change it for all its clusters; a new plan
-                                    starts from --like, else without limits
+                                    copies the limits of --like, or has no limits
   delete-plan CODE                  delete a plan that no cluster uses
   plan CLUSTER CODE                 move a cluster to another plan
-  override CLUSTER LIMIT=VALUE …    VALUE is a number, 'unlimited', or 'plan' for the plan's own;
+  override CLUSTER LIMIT=VALUE …    VALUE is a number, 'unlimited', or 'plan' for the plan's value;
                                     --clear drops all overrides first
   override CLUSTER FEATURE=on|off|plan …
-                                    grant or withhold kv, timers, ephemeral, streams, traces, sqs
-  grace | suspend | resume SLUG     refuse a tenant's pushes | refuse its requests | allow all again
-  reopen SLUG                       reopen a tenant closed by an admin or as idle, within seven days
-  block | unblock CLUSTER           refuse or allow the pushes of one cluster
+                                    enable or disable kv, timers, ephemeral, streams, traces, sqs
+  grace | suspend | resume SLUG     set a tenant's status: grace refuses pushes, suspend refuses all
+                                    requests, resume allows all requests
+  reopen SLUG                       reopen a tenant within seven days after it was closed
+  block | unblock CLUSTER           block or unblock the pushes of one cluster
          [--reason TEXT]            with grace, suspend and block: the reason shown to the tenant
   key CLUSTER [--name TEXT] [--scopes produce,consume,admin,read]
                                     create an API key, with its SQS credentials
-  keys CLUSTER                      list the cluster's API keys
-  rotate KEY-ID [--overlap SECONDS] replace an API key; the old one works during the overlap (a day)
-  revoke KEY-ID                     revoke an API key, with immediate effect
+  keys CLUSTER                      list a cluster's API keys
+  rotate KEY-ID [--overlap SECONDS] replace an API key; the old one works during the overlap (default: a day)
+  revoke KEY-ID                     revoke an API key immediately
   user SLUG EMAIL [--password-file FILE]
                                     create an account in a tenant, or set its password
-  users SLUG                        a tenant's accounts, also those without a role
-  delete-user EMAIL [--tenant SLUG] delete an account, except an operator or a cluster's last admin
+  users SLUG                        list a tenant's accounts, including those without a role
+  delete-user EMAIL [--tenant SLUG] delete an account, unless it is an operator or a cluster's last admin
   reset-second-factor EMAIL [--tenant SLUG]
-                                    for a person who has lost the device and the recovery codes
-  member CLUSTER EMAIL ROLE         admin, producer, consumer, viewer, or none
-  members CLUSTER
+                                    remove the second factor of a user who lost device and recovery codes
+  member CLUSTER EMAIL ROLE         set a role: admin, producer, consumer, viewer, or none
+  members CLUSTER                   list a cluster's members
   link CLUSTER EMAIL [--invite ROLE] [--copy]
-                                    a one-time link that resets a password, or invites; it is
-                                    printed if the cell can't send mail, or with --copy
+                                    email a one-time password reset or invitation link; the link is
+                                    printed instead with --copy, or if the cell has no SMTP server
   sign-up [off|code|open] [--plan CODE] [--per-day N] [--contact TEXT] [--terms-file FILE]
           [--service-name TEXT] [--new-code]
-                                    show or change self-service sign-up; a code is shown only once.
-                                    The terms of service can have up to 30,000 characters
-  sign-up-link REQUEST-ID           print a pending sign-up's link, if the cell can't send mail
-  mail                              sent and failed mails, and the last error
-  incidents CLUSTER [--mail on|off] stalled groups, new dead letters and skipping schedules
-  usage SLUG [--month 2026-11]      a tenant's usage in a month, for its invoice
-  export [--month 2026-11]          a month of all tenants, deleted ones too, as CSV
-  audit SLUG [--rows N]             the audit log, newest first
-  enforce on | off | default        enforce plan limits at all proxies; default: each proxy's setting
-  cells                             all cells, with their brokers and their number of clusters
+                                    show or change the sign-up settings; an invitation code is shown
+                                    only once; the terms of service can have up to 30,000 characters
+  sign-up-link REQUEST-ID           print the link of a sign-up request that was not emailed
+  mail                              show the counts of sent and failed emails, and the last error
+  incidents CLUSTER [--mail on|off] list stalled groups, new dead letters and schedules that skip runs
+  usage SLUG [--month 2026-11]      show a tenant's monthly usage, for an invoice
+  export [--month 2026-11]          export the monthly usage of all tenants, including deleted ones, as CSV
+  audit SLUG [--rows N]             show the audit log, newest first
+  enforce on | off | default        enforce plan limits at all proxies; default: each proxy's own setting
+  cells                             list all cells, with their brokers and their number of clusters
   cell CELL BROKER-URL … [--capacity N] [--class shared|dedicated] [--secret-file FILE]
                                     register a cell, or replace its brokers
   move CLUSTER CELL [--max-seconds N] [--drop-ephemeral]
-                                    move a cluster with its data; its requests wait during the copy
-  purge SLUG --yes                  lock a tenant out, and delete its messages at the broker
-  delete SLUG --yes [--force]       purge, then delete the tenant; --force skips the purge
+                                    move a cluster with all its data; its requests wait during the copy
+  purge SLUG --yes                  refuse a tenant's requests, and delete all its messages
+  delete SLUG --yes [--force]       purge a tenant, then delete it; --force skips the purge
 
---home is the cell's home (default $QUEENCELL_HOME, else .cell beside the scripts). --json prints the
+--home is the cell's home directory (default $QUEENCELL_HOME, else .cell beside the scripts). --json prints the
 response instead of a table. Exit codes: 0 done, 1 refused or failed, 2 bad command line.
 
 Example: tools/tenant.sh create acme --plan dev --email ann@acme.example

@@ -157,7 +157,7 @@ answers() { [[ $(order "$1" | head -n 1) == *" $2 "* ]]; }
   exits 2
   run tenant nonsense
   exits 2
-  has "no command 'nonsense'"
+  has "unknown command 'nonsense'"
   run "$ROOT/tools/tenant.sh" --home "$FOLDER/none" list
   exits 1
   has 'no cell in'
@@ -230,10 +230,10 @@ answers() { [[ $(order "$1" | head -n 1) == *" $2 "* ]]; }
   has ' 201 '
   run tenant delete beta
   exits 2
-  has 'say --yes'
+  has 'confirm with --yes'
   run tenant delete beta --yes
   exits 0
-  has 'beta is gone, with 1 cluster'
+  has 'beta is deleted, with 1 cluster'
   eventually 2 answers "$key" 421
   run tenant show beta
   exits 1

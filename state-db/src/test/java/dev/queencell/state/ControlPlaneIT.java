@@ -49,7 +49,7 @@ class ControlPlaneIT extends ControlPlaneFixture {
       value = {
         "POST | /api/cp/bootstrap | {} | tenant_slug is missing",
         "POST | /api/cp/bootstrap | {\"tenant_slug\": \"-x\"} | tenant_slug is '-x'",
-        "POST | /api/cp/bootstrap | {\"tenant_slug\": 5} | tenant_slug is not a text",
+        "POST | /api/cp/bootstrap | {\"tenant_slug\": 5} | tenant_slug is not a string",
         "POST | /api/cp/bootstrap | {\"tenant_slug\": \"a\", \"plan\": \"gold\"} | no plan 'gold'",
         "POST | /api/cp/bootstrap | {\"tenant_slug\": \"a\", \"cell\": \"moon\"} | no cell 'moon'",
         "POST | /api/cp/bootstrap | {\"tenant_slug\": \"a\", \"password\": \"longenough\"} |"

@@ -222,7 +222,7 @@ class TenantCommandIT {
     assertEquals(1, run("rotate", "00000000-0000-0000-0000-000000000009").code());
     var deleted = run("delete", "acme", "--yes", "--force");
     assertEquals(0, deleted.code());
-    assertTrue(deleted.out().contains("acme is gone, with 1 cluster\n"), deleted.out());
+    assertTrue(deleted.out().contains("acme is deleted, with 1 cluster\n"), deleted.out());
     assertEquals(1, run("show", "acme").code());
   }
 
@@ -249,7 +249,7 @@ class TenantCommandIT {
         refused
             .err()
             .contains(
-                "carol@acme.test is no account of tenant 'acme'; make it first:"
+                "carol@acme.test has no account in tenant 'acme'; create it first:"
                     + " tools/tenant.sh user acme carol@acme.test"),
         refused.err());
     assertEquals(0, run("user", "acme", "carol@acme.test").code());

@@ -51,7 +51,7 @@ public final class BrokerNamespace implements AutoCloseable {
     // An older broker refuses the parameter, or ignores it and keeps the queues.
     if (answer.status() != OK || !body.has("queues")) {
       throw new IOException(
-          "the broker answered %d: %s%s"
+          "the broker responded with %d: %s%s"
               .formatted(
                   answer.status(),
                   body.path("error").asString("no reason given"),

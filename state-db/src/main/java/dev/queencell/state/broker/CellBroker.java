@@ -65,7 +65,8 @@ public final class CellBroker {
     try {
       return read(cell, Clusters.DEFAULT_NAMESPACE, "/api/v1/system/backlogs");
     } catch (IOException e) {
-      throw Refusal.unavailable("the broker of cell %s tells no backlogs".formatted(cell));
+      throw Refusal.unavailable(
+          "the broker of cell %s did not report its backlogs".formatted(cell));
     }
   }
 
@@ -142,13 +143,13 @@ public final class CellBroker {
     try (var broker = namespace(cluster.cell(), cluster.brokerTenantUuid())) {
       var answer = broker.call(method, path, body, QUEUES_BYTES_MAX);
       if (answer.status() >= 500) {
-        throw new IOException("it answered " + answer.status());
+        throw new IOException("it responded with " + answer.status());
       }
       return answer;
     } catch (IOException e) {
       LOG.warn("the broker of cluster {}: {}", cluster.slug(), e.toString());
       throw Refusal.unavailable(
-          "the broker of cluster %s can't be asked".formatted(cluster.slug()));
+          "the broker of cluster %s is unavailable".formatted(cluster.slug()));
     }
   }
 
@@ -162,7 +163,7 @@ public final class CellBroker {
       }
       return answer;
     } catch (IOException e) {
-      throw unavailable(cell, "does not answer");
+      throw unavailable(cell, "does not respond");
     }
   }
 

@@ -126,7 +126,7 @@ final class Commands {
       @Parameters(paramLabel = "LIMIT=VALUE", index = "1..*", arity = "0..*") List<String> changes,
       @Option(names = "--clear") boolean clear) {
     if (changes == null && !clear) {
-      throw wrongUse("say which: LIMIT=NUMBER, LIMIT=unlimited, LIMIT=plan, or --clear");
+      throw wrongUse("specify a change: LIMIT=NUMBER, LIMIT=unlimited, LIMIT=plan, or --clear");
     }
     var cluster = cluster(slug);
     var overrides = clear ? Json.object() : (ObjectNode) cluster.get("overrides");
@@ -314,7 +314,7 @@ final class Commands {
     } catch (CommandException e) {
       if (e.code().equals("not_found") && !none) {
         throw new CommandException(
-            ("%s is no account of tenant '%s'; make it first: tools/tenant.sh user %2$s %1$s"
+            ("%s has no account in tenant '%s'; create it first: tools/tenant.sh user %2$s %1$s"
                     + "%n  or invite it: tools/tenant.sh link %3$s %1$s --invite %4$s")
                 .formatted(email, text(cluster, "tenant_slug"), slug, role),
             e.code());
@@ -389,13 +389,13 @@ final class Commands {
     print(
         answer,
         answer.get("existed").asBoolean()
-            ? "%s is gone, with %s".formatted(slug, clusters(answer))
-            : "there is no tenant '%s': already deleted, or never made".formatted(slug));
+            ? "%s is deleted, with %s".formatted(slug, clusters(answer))
+            : "there is no tenant '%s': already deleted, or never created".formatted(slug));
   }
 
   private void requireSure(String slug, boolean sure) {
     if (!sure) {
-      throw wrongUse("this removes every message of '%s'; say --yes".formatted(slug));
+      throw wrongUse("this removes every message of '%s'; confirm with --yes".formatted(slug));
     }
   }
 
@@ -463,7 +463,7 @@ final class Commands {
   }
 
   private static String keyText(JsonNode answer) {
-    return answer.path("api_key").asString("(shown once, when it was made)");
+    return answer.path("api_key").asString("(shown once, when it was created)");
   }
 
   private static String text(JsonNode node, String name) {

@@ -68,7 +68,8 @@ final class ControlPlane {
       }
       return answer;
     } catch (IOException | JacksonException e) {
-      throw new CommandException("the tenant state at %s does not answer: %s".formatted(base, e));
+      throw new CommandException(
+          "the tenant-state service at %s does not respond: %s".formatted(base, e));
     }
   }
 }

@@ -112,11 +112,11 @@ final class ListCommands {
               "idle_days"));
       for (var cell : page.get("silent_cells")) {
         commands.progress.println(
-            "the broker of cell %s tells no backlogs".formatted(cell.asString()));
+            "the broker of cell %s did not report its backlogs".formatted(cell.asString()));
       }
       if (page.hasNonNull("next_offset")) {
         commands.progress.println(
-            "%s in all; the next page: --offset %s"
+            "%s in total; the next page: --offset %s"
                 .formatted(page.get("total"), page.get("next_offset")));
       }
     }

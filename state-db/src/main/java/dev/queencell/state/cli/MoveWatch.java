@@ -26,7 +26,7 @@ final class MoveWatch {
           "the move is " + move.get("state").asString() + (error == null ? "" : "; " + error);
       failing = error == null ? 0 : failing + 1;
       if (failing == FAILING_LOOKS_MAX) {
-        throw new CommandException(line + "; the tenant state keeps trying");
+        throw new CommandException(line + "; the tenant-state service keeps retrying");
       }
       if (looks % LOOKS_PER_LINE == 0) {
         progress.printf("%d s: %s%n", looks * LOOK_MS / 1000, line);

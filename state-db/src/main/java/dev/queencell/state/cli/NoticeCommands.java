@@ -57,7 +57,7 @@ final class NoticeCommands {
           Table.of(answer.get("incidents"), "kind", "queue", "name", "count", "since", "reason");
       commands.print(
           answer,
-          "mails are %s\n\n%s"
+          "email notifications are %s\n\n%s"
               .formatted(answer.get("mail_enabled").asBoolean() ? "on" : "off", table));
     }
   }

@@ -29,7 +29,7 @@ final class PeopleCommands {
               .formatted(email.asString()));
     }
     if (!answer.path("keys").isEmpty()) {
-      text.append("\nthe former admin may have these keys; rotate or revoke them:\n")
+      text.append("\nthe former admin may have these API keys; rotate or revoke them:\n")
           .append(Table.of(answer.get("keys"), "id", "name", "scopes", "created_by"));
     }
     return text.toString();
@@ -80,7 +80,7 @@ final class PeopleCommands {
       var answer = commands.plane.get("/sign-up");
       var wantedMode = mode == null ? answer.get("mode").stringValue() : mode;
       if (newCode && !wantedMode.equals("code")) {
-        throw commands.wrongUse("--new-code goes with: sign-up code");
+        throw commands.wrongUse("--new-code is only valid with: sign-up code");
       }
       var changes = changes();
       if (newCode || changes.valueStream().anyMatch(value -> !value.isNull())) {
@@ -101,7 +101,7 @@ final class PeopleCommands {
               Stream.concat(
                   Stream.of(cell.get("base_url")), cell.get("standby_urls").valueStream());
           commands.progress.printf(
-              "cell %s has no capacity, so only a full disk stops sign-ups: tools/tenant.sh cell"
+              "cell %s has no capacity limit, so only a full disk stops sign-ups: tools/tenant.sh cell"
                   + " %1$s %s --capacity N%n",
               cell.get("slug").asString(),
               brokers.map(JsonNode::asString).collect(Collectors.joining(" ")));

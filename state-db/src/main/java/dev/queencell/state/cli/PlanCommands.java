@@ -77,7 +77,7 @@ final class PlanCommands {
     public void run() {
       if (changes == null && like == null && cellClass == null) {
         throw commands.wrongUse(
-            "say which: LIMIT=NUMBER, LIMIT=unlimited, FEATURE=on|off, --like or --class");
+            "specify a change: LIMIT=NUMBER, LIMIT=unlimited, FEATURE=on|off, --like or --class");
       }
       if (changes != null && changes.stream().anyMatch(change -> change.endsWith("=plan"))) {
         throw commands.wrongUse(

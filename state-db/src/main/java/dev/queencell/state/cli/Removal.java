@@ -34,7 +34,7 @@ final class Removal {
       }
       if (Instant.now().isAfter(deadline)) {
         throw new CommandException(
-            "the purge is not done yet and goes on by itself; last error: "
+            "the purge has not finished, and continues in the background; last error: "
                 + purge.at("/clusters/0/last_error").asString("none"));
       }
       TimeUnit.MILLISECONDS.sleep(LOOK_AGAIN.toMillis());

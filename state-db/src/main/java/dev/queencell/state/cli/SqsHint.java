@@ -33,7 +33,7 @@ final class SqsHint {
         : """
 
 
-        A first push, with that key in KEY:
+        A first push, with that API key in KEY:
           curl -sS '%s/api/v1/push' -H "Authorization: Bearer $KEY" \\
             -H 'Content-Type: application/json' -d '{"items":[{"queue":"hello","payload":"world"}]}'\
         """
@@ -48,7 +48,7 @@ final class SqsHint {
         : """
 
 
-        The same key for programs that speak Amazon SQS:
+        The same API key as credentials for Amazon SQS clients:
           export AWS_ACCESS_KEY_ID=%s
           export AWS_SECRET_ACCESS_KEY=%s
           aws sqs list-queues --region us-east-1 --endpoint-url '%s'\

@@ -22,7 +22,7 @@ public final class TenantCommand {
   private static String unknown(UnmatchedArgumentException e) {
     var word = e.getUnmatched().getFirst();
     boolean isCommand = e.getCommandLine().getParent() == null && !word.startsWith("-");
-    return (isCommand ? "no command '%s'" : "'%s' is not known here").formatted(word);
+    return (isCommand ? "unknown command '%s'" : "unexpected argument '%s'").formatted(word);
   }
 
   /** The same without ending the process. */

@@ -116,6 +116,6 @@ public final class Accounts {
   }
 
   static HttpProblem changedMeanwhile() {
-    return Refusal.conflict("the account was changed meanwhile; try again");
+    return Refusal.conflict("the account was changed concurrently; try again");
   }
 }

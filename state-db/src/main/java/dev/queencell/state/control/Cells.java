@@ -92,7 +92,7 @@ public final class Cells {
       urls.set(urls.indexOf(formerUrl), url);
     } else if (!urls.contains(ownerUrl)) {
       throw Refusal.conflict(
-          "cell '%s' has the brokers %s, and %s is no standby of theirs"
+          "cell '%s' has the brokers %s, and %s is not a standby for them"
               .formatted(slug, urls, url));
     } else if (urls.size() > STANDBYS_MAX) {
       throw Refusal.conflict("cell '%s' has %d brokers already".formatted(slug, urls.size()));
@@ -116,7 +116,7 @@ public final class Cells {
       return resolve(tx, slug.get());
     }
     throw tx.list("cells/list", UUID.class, 1).isEmpty()
-        ? Refusal.invalid("cell: no cell is registered yet; POST /api/cp/cells makes one")
+        ? Refusal.invalid("cell: no cell is registered yet; POST /api/cp/cells registers one")
         : Refusal.conflict(
             "cell: every cell for this plan is full; raise a capacity or name a cell");
   }

@@ -39,7 +39,7 @@ public final class KeyRotation {
     var wanted = new Keys.Issue(old.name(), keyHash, old.scopes());
     var issued = Keys.insert(tx, Clusters.lock(tx, old.clusterId()), wanted);
     if (issued.id().equals(old.id())) {
-      throw Refusal.conflict("key_hash: that is the key to be rotated");
+      throw Refusal.conflict("key_hash: the new API key must differ from the one being rotated");
     }
     var ends =
         tx.one("keys/replace", String.class, issued.id(), overlapSeconds, old.id()).orElseThrow();

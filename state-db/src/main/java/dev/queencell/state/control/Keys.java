@@ -99,10 +99,11 @@ public final class Keys {
     }
     var known = tx.one("keys/by_hash", Known.class, hash).orElseThrow();
     if (!known.clusterId().equals(cluster.id())) {
-      throw Refusal.conflict("key_hash: that key belongs to another cluster");
+      throw Refusal.conflict("key_hash: that API key belongs to another cluster");
     }
     if (known.revoked()) {
-      throw Refusal.conflict("key_hash: that key was revoked and stays so; mint another");
+      throw Refusal.conflict(
+          "key_hash: that API key was revoked and can't be reused; generate a new one");
     }
     return new Issued(known.id(), true, null);
   }

@@ -134,12 +134,13 @@ public record LinkUse(
   private void requireCapacity(Tx tx, UUID tenantId) throws SQLException {
     if (tx.number("links/accounts_of_tenant", tenantId) >= ACCOUNTS_OF_TENANT_MAX) {
       throw Refusal.conflict(
-          "invitations add no account beyond a tenant's " + ACCOUNTS_OF_TENANT_MAX);
+          "the invitation can't be accepted: the tenant has reached its account limit of "
+              + ACCOUNTS_OF_TENANT_MAX);
     }
     var roles = account == null ? List.<Accounts.Role>of() : Accounts.roles(tx, account);
     if (roles.stream().map(Accounts.Role::tenantId).distinct().count() >= TENANTS_OF_ACCOUNT_MAX) {
       throw Refusal.conflict(
-          "an account can belong to %d tenants".formatted(TENANTS_OF_ACCOUNT_MAX));
+          "an account can belong to at most %d tenants".formatted(TENANTS_OF_ACCOUNT_MAX));
     }
   }
 

@@ -127,7 +127,7 @@ public record Links(String address, boolean mails) {
     if (!mails) {
       throw new HttpProblem(
           409,
-          "this cell sends no mail; ask an admin or %s for a link"
+          "this service sends no email; ask an admin or %s for a reset link"
               .formatted(SignUp.rules(tx).describeOperator()),
           "no_mail");
     }
@@ -138,7 +138,7 @@ public record Links(String address, boolean mails) {
   void ofStranger(Mutation tx, String kind, String client, String email) throws SQLException {
     var day = day(tx, kind, email, null, client);
     if (day.ofAsker() >= DAILY_OF_CLIENT_MAX || day.ofStrangers() >= DAILY_OF_STRANGERS_MAX) {
-      throw tooMany("too many links were asked for in 24 hours");
+      throw tooMany("too many sign-up or reset links were requested in 24 hours");
     }
     if (day.toMailbox() < DAILY_TO_MAILBOX_MAX) {
       var account = tx.one("accounts/of_address", UUID.class, EmailAddress.spellings(email), 1);
@@ -215,11 +215,13 @@ public record Links(String address, boolean mails) {
     if (issuer.userId() != null) {
       var day = day(tx, kind, email, target.tenantId(), null);
       if (day.ofAsker() >= DAILY_OF_TENANT_MAX) {
-        throw tooMany("a tenant gets %d links in 24 hours".formatted(DAILY_OF_TENANT_MAX));
+        throw tooMany(
+            "a tenant can create at most %d invitation or reset links in 24 hours"
+                .formatted(DAILY_OF_TENANT_MAX));
       }
       if (day.toMailbox() >= DAILY_TO_MAILBOX_MAX
           || (invites && day.invitationsToMailbox() >= DAILY_INVITATIONS_TO_MAILBOX_MAX)) {
-        throw tooMany("this address has had enough links for 24 hours");
+        throw tooMany("too many links were created for this email address in 24 hours");
       }
     }
     int days = invites ? INVITATION_DAYS : RESET_DAYS;
@@ -242,8 +244,7 @@ public record Links(String address, boolean mails) {
     tx.change("links/show", shownTo, issuer.userId(), id);
     if (live(tx, id).isEmpty()) {
       throw Refusal.forbidden(
-          "no link for your own account, for an operator, or for an account with rights beyond"
-              + " yours or in another tenant");
+          "you can't create a link for your own account, an operator, or an account that has more permissions than you or a role in another tenant");
     }
     tx.audit(
         target, kind + "_link_issued", Json.object().put("role", role).put("shown_to", shownTo));

@@ -87,14 +87,13 @@ public final class Members {
 
   static void requireMayJoin(Tx tx, ClusterRow cluster, Account account) throws SQLException {
     if (!mayJoin(tx, cluster, account)) {
-      throw unverified(account, "somebody who is no admin of this cluster");
+      throw unverified(account, "somebody who is not an admin of this cluster");
     }
   }
 
   private static HttpProblem unverified(Account account, String holder) {
     return Refusal.conflict(
-        ("email: '%s' is not verified, and %s may hold its account; a reset link that is mailed, or"
-                + " that the operator hands over, verifies the address")
+        ("email: '%s' is not verified, and %s may control the account; to verify the email address, use a reset link that is emailed or comes from the operator")
             .formatted(account.email(), holder));
   }
 
@@ -124,7 +123,6 @@ public final class Members {
   /** An account of another tenant gets the refusal of an unknown one, and so stays hidden. */
   private static HttpProblem nobody(String email) {
     return Refusal.notFound(
-        "email: there is no account '%s' here; it has to be made first, or invited"
-            .formatted(email));
+        "email: there is no account '%s' here; create or invite it first".formatted(email));
   }
 }

@@ -109,7 +109,7 @@ public final class Mutation extends Tx {
     if (actsOfPeople(target) >= ACTS_OF_PEOPLE_PER_DAY_MAX) {
       throw new HttpProblem(
           429,
-          "the people of a tenant may make %d changes in 24 hours; calls with a key do not count"
+          "a tenant's users can make at most %d changes in 24 hours; requests with an API key do not count"
               .formatted(ACTS_OF_PEOPLE_PER_DAY_MAX),
           "rate_limited");
     }

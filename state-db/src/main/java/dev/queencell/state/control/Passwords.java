@@ -135,7 +135,8 @@ public final class Passwords {
       throws SQLException {
     var account = Accounts.named(tx, email, tenantSlug).orElseThrow(() -> Accounts.unknown(email));
     if (bySession && account.isOperator()) {
-      throw Refusal.forbidden("an operator's password needs the admin token, not a session");
+      throw Refusal.forbidden(
+          "setting an operator's password needs the admin token, not a session");
     }
     return account;
   }

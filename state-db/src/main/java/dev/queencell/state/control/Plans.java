@@ -96,7 +96,8 @@ public final class Plans {
   private static ObjectNode lock(Mutation tx, String code) throws SQLException {
     return tx.one("plans/lock", ObjectNode.class, code)
         .map(row -> row.without("id"))
-        .orElseThrow(() -> Refusal.invalid("like is '%s', which is no plan".formatted(code)));
+        .orElseThrow(
+            () -> Refusal.invalid("like is '%s', but there is no such plan".formatted(code)));
   }
 
   private static ObjectNode changes(ObjectNode before, ObjectNode after) {

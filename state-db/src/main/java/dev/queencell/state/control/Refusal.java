@@ -28,7 +28,7 @@ public final class Refusal {
   }
 
   public static HttpProblem keyUnknown(String id) {
-    return new HttpProblem(404, "no key " + id, "key_unknown");
+    return new HttpProblem(404, "no API key " + id, "key_unknown");
   }
 
   public static HttpProblem unauthorized(String text) {

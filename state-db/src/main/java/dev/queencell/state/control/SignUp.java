@@ -106,7 +106,8 @@ public final class SignUp {
       throw Refusal.forbidden("sign-up is closed");
     }
     if (tx.number("sign_up/made_in_day") >= rules.perDay()) {
-      throw new HttpProblem(429, "no more sign-ups today; try again tomorrow", "rate_limited");
+      throw new HttpProblem(
+          429, "the daily sign-up limit is reached; try again tomorrow", "rate_limited");
     }
     if (nextCell(tx).isEmpty()) {
       throw full();
@@ -123,7 +124,7 @@ public final class SignUp {
   }
 
   public static HttpProblem full() {
-    return new HttpProblem(409, "there is no room for another tenant", "full");
+    return new HttpProblem(409, "the service has no free capacity for another tenant", "full");
   }
 
   private static String slug(String name) {

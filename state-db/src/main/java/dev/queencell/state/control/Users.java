@@ -93,7 +93,8 @@ public final class Users {
       throws SQLException {
     var known = Accounts.inTenant(tx, tenantId, email);
     if (known.isEmpty() && Accounts.verified(tx, email).isPresent()) {
-      throw Refusal.conflict("email: that address belongs to another tenant; invite it instead");
+      throw Refusal.conflict(
+          "email: that email address belongs to another tenant; invite it instead");
     }
     var newId = id == null ? UUID.randomUUID() : id;
     boolean created = known.isEmpty();

@@ -34,7 +34,7 @@ record ClosingRoutes(TransactionRunner transactions, Sessions sessions, ConsoleR
   private Object reopenAsAdmin(Context ctx) {
     var visit = console.enterEvenIfSuspended(ctx);
     visit.requireAdmin();
-    var person = sessions.person(Caller.of(ctx).token(), "a session is needed here");
+    var person = sessions.person(Caller.of(ctx).token(), "this request needs a signed-in session");
     var slug = transactions.read(tx -> Clusters.get(tx, visit.clusterId())).tenantSlug();
     return TransactionRunner.asOperator(person.id(), () -> reopen(slug, person.account().email()));
   }

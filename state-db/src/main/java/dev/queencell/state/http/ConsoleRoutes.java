@@ -150,7 +150,8 @@ record ConsoleRoutes(
       throws SQLException {
     var issued = Keys.issue(tx, clusterId, wanted);
     if (tx.number("keys/live_count", clusterId) > LIVE_KEYS_MAX) {
-      throw Refusal.conflict("a cluster may have %d keys; revoke one".formatted(LIVE_KEYS_MAX));
+      throw Refusal.conflict(
+          "a cluster can have at most %d API keys; revoke one".formatted(LIVE_KEYS_MAX));
     }
     return issued;
   }
@@ -235,7 +236,7 @@ record ConsoleRoutes(
           } else {
             throw new HttpProblem(
                 429,
-                "the keys of a cluster may intervene %d times in 24 hours"
+                "a cluster's API keys can release a lease or dead-letter a message at most %d times in 24 hours"
                     .formatted(KEY_CALLS_PER_DAY_MAX),
                 "rate_limited");
           }
@@ -275,12 +276,12 @@ record ConsoleRoutes(
       throw new HttpProblem(421, "no cluster is served under this name", "cluster_unknown");
     }
     if (sessions.tokens().isEmpty()) {
-      throw new HttpProblem(503, "this cell has no sessions", "not_configured");
+      throw new HttpProblem(503, "sign-in is not configured for this cell", "not_configured");
     }
     if (caller.key().isPresent()) {
       throw refuseKey(caller, caller.key().get());
     }
-    var person = sessions.person(caller.token(), "a session is needed here");
+    var person = sessions.person(caller.token(), "this request needs a signed-in session");
     var act = caller.sharedHost() ? caller.actCluster() : Optional.<String>empty();
     var acting = sessions.act(person, caller.hostCluster(), act, caller.sharedHost());
     var cluster = transactions.read(tx -> EdgeViews.clusterById(tx, acting.clusterId()));

@@ -30,7 +30,7 @@ record ControlGuard(TokenGuard admin, TokenGuard edge, Sessions sessions) implem
     if (caller.key().isPresent()) {
       throw blocked();
     }
-    var person = sessions.person(caller.token(), "a session is needed here");
+    var person = sessions.person(caller.token(), "this request needs a signed-in session");
     if (!person.operator() || person.claims().cluster().isPresent()) {
       throw blocked();
     }
@@ -38,7 +38,7 @@ record ControlGuard(TokenGuard admin, TokenGuard edge, Sessions sessions) implem
         !ctx.req().getMethod().equals("GET")
             && ctx.path().matches("/api/cp/cells(/[^/]*(/brokers)?)?");
     if (changesCell || ctx.path().startsWith("/api/cp/operators")) {
-      throw Refusal.forbidden("this call needs the admin token, not a session");
+      throw Refusal.forbidden("this request needs the admin token, not a session");
     }
     ctx.attribute(Answers.OPERATOR, person.id());
     ctx.header("Cache-Control", "no-store");

@@ -63,8 +63,7 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
     var grants = body.optional("grants");
     if (grants.asksForSomething()) {
       throw grants.refusal(
-          "of Queen MQ 2.x are not supported: a key opens every queue of its cluster."
-              + " Narrow the key by scopes, or give the queues a cluster of their own");
+          "of Queen MQ 2.x are not supported: an API key has access to every queue of its cluster. Restrict the API key by scopes, or give the queues a cluster of their own");
     }
     return body;
   }
@@ -157,12 +156,12 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
 
   /** A text for people, trimmed, without control characters. */
   String label() {
-    var text = text("a text of 1 to %d characters".formatted(NAME_CHARS_MAX)).map(String::strip);
+    var text = text("a string of 1 to %d characters".formatted(NAME_CHARS_MAX)).map(String::strip);
     return checked(
         text,
         label ->
             !label.isEmpty() && label.length() <= NAME_CHARS_MAX && !CONTROL.matcher(label).find(),
-        "is empty, longer than %d characters or holds a control character"
+        "is empty, longer than %d characters or contains a control character"
             .formatted(NAME_CHARS_MAX));
   }
 
@@ -188,7 +187,7 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
 
   /** A required text as it is, at most so many characters. */
   String shortText(int charsMax) {
-    var takes = "a text of 1 to " + charsMax + " characters";
+    var takes = "a string of 1 to " + charsMax + " characters";
     return text(takes)
         .filter(text -> !text.isEmpty() && text.length() <= charsMax)
         .orElseThrow(() -> missing(takes));
@@ -216,7 +215,7 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
 
   /** A broker's address: {@code http://host:port}, nothing behind it. */
   String baseUrl() {
-    return parsed("an address like http://127.0.0.1:6632", Field::bareHttp);
+    return parsed("a URL like http://127.0.0.1:6632", Field::bareHttp);
   }
 
   private static String bareHttp(String text) {
@@ -269,7 +268,7 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
   /** A list of at most {@code max} texts, each read under its own name. */
   <T> List<T> list(int max, String what, Function<Field, T> reader) {
     return given("a list of at most %d %s".formatted(max, what))
-        .map(_ -> elements(max, "texts", JsonNode::isString, "is not a text", reader))
+        .map(_ -> elements(max, "texts", JsonNode::isString, "is not a string", reader))
         .orElse(null);
   }
 
@@ -326,9 +325,9 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
 
   /** A text that the database can hold. */
   private Optional<String> text(String takes) {
-    var node = checked(given(takes), JsonNode::isString, "is not a text");
+    var node = checked(given(takes), JsonNode::isString, "is not a string");
     if (node != null && node.stringValue().contains("\0")) {
-      throw refusal("holds a NUL character");
+      throw refusal("contains a NUL character");
     }
     return Optional.ofNullable(node).map(JsonNode::stringValue);
   }

@@ -90,7 +90,7 @@ record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
   /** Takes JSON, and the form of the page, which is sent on afterwards. */
   private void login(Context ctx) throws Exception {
     if (Caller.isForeign(ctx)) {
-      throw Refusal.forbidden("another site asked to log in here");
+      throw Refusal.forbidden("cross-site sign-in requests are refused");
     }
     var caller = Caller.of(ctx);
     var type = ctx.req().getContentType();
@@ -100,7 +100,7 @@ record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
     var password = body.optional("password").anyText();
     var wanted = body.optional("next").anyText();
     if (email == null || password == null) {
-      throw Refusal.invalid("email and password are needed to log in");
+      throw Refusal.invalid("email and password are required to sign in");
     }
     var next = isOwnPath(wanted) ? wanted : AFTER_LOGIN;
     var code = body.optional("code").anyText();
@@ -213,6 +213,6 @@ record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
   }
 
   Sessions.Person person(Optional<String> token) {
-    return sessions.person(token, "there is no live session");
+    return sessions.person(token, "not signed in, or the session has expired");
   }
 }

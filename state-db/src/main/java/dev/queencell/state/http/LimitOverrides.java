@@ -40,7 +40,7 @@ final class LimitOverrides {
         var _ = field.node(accepted, value -> fits(limit, value));
       } else if (!Features.NAMES.contains(name)) {
         throw field.refusal(
-            "is no limit; there are %s, and the features %s"
+            "is not a known limit; the limits are %s, and the features %s"
                 .formatted(
                     String.join(", ", PlanLimit.columns()), String.join(", ", Features.NAMES)));
       } else if (!field.value().isBoolean()) {

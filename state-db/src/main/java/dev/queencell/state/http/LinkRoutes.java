@@ -63,7 +63,7 @@ record LinkRoutes(
 
   private Asker admin(Context ctx) {
     var visit = console.enter(ctx, true);
-    var person = sessions.person(Caller.of(ctx).token(), "a session is needed here");
+    var person = sessions.person(Caller.of(ctx).token(), "this request needs a signed-in session");
     return new Asker(
         visit.transactions(), visit.clusterId(), person.id(), person.operator(), false);
   }
@@ -162,7 +162,7 @@ record LinkRoutes(
     var credentials = sessions.credentials();
     if (use.needsSignIn() && !credentials.isPassword(client, use.account(), password)) {
       throw Refusal.conflict(
-          "this address has an account already; enter the password of that account");
+          "this email address already has an account; enter the password of that account");
     }
     var hash = use.needsSignIn() ? null : CommonPasswords.hashUnlessCommon(password);
     if (use.needsCode()) {
@@ -178,7 +178,7 @@ record LinkRoutes(
   /** Counts a stranger's call; answers the network under which it counts. */
   String admit(Context ctx) {
     if (Caller.isForeign(ctx)) {
-      throw Refusal.forbidden("another site made this call");
+      throw Refusal.forbidden("cross-site requests are refused");
     }
     return sessions.admitForLink(Caller.of(ctx).client());
   }

@@ -75,7 +75,7 @@ record SecurityRoutes(TransactionRunner transactions, Sessions sessions, FrontRo
 
   private Object reset(Context ctx) {
     if (ctx.attribute(Answers.OPERATOR) != null) {
-      throw Refusal.forbidden("this call needs the admin token, not a session");
+      throw Refusal.forbidden("this request needs the admin token, not a session");
     }
     var body = Field.body(ctx);
     var email = body.required("email").email();

@@ -107,7 +107,7 @@ record SignUpRoutes(
 
   private Object leave(Context ctx) throws InterruptedException {
     var caller = Caller.of(ctx);
-    var person = sessions.person(caller.token(), "there is no live session");
+    var person = sessions.person(caller.token(), "not signed in, or the session has expired");
     var body = Field.body(ctx);
     var tenant = body.optional("close_tenant").slug();
     if (tenant != null && !sessions.belongsTo(person, tenant)) {

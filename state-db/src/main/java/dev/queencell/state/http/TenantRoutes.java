@@ -62,7 +62,7 @@ record TenantRoutes(TransactionRunner transactions, SqsPairs sqsPairs) {
     var email = body.optional("admin_email").email();
     var password = body.optional("password").anyText();
     if (password != null && email == null) {
-      throw Refusal.invalid("admin_email is missing; a password needs somebody who has it");
+      throw Refusal.invalid("admin_email is missing; it is required when a password is given");
     }
     var cluster = creation(body, tenantSlug);
     var keyName = keyName(body);
@@ -74,7 +74,7 @@ record TenantRoutes(TransactionRunner transactions, SqsPairs sqsPairs) {
               boolean bySession = ctx.attribute(Answers.OPERATOR) != null;
               if (bySession && done.user().isOperator() && done.user().passwordSet()) {
                 throw Refusal.forbidden(
-                    "an operator's password needs the admin token, not a session");
+                    "setting an operator's password needs the admin token, not a session");
               }
               return done;
             });

@@ -22,7 +22,7 @@ final class IncidentMails {
       text.append("The console lists %d more.\n\n".formatted(count - incidents.size()));
     }
     text.append(
-        "You get one mail for each incident. An admin can turn these mails off in the console,"
+        "You get one email per incident. An admin can turn these emails off in the console,"
             + " under Incidents.");
     var more = count > 1 ? ", and %d more".formatted(count - 1) : "";
     return new Mail(slug + ": " + headline(incidents.get(0)) + more, text.toString());
@@ -32,7 +32,7 @@ final class IncidentMails {
     return switch (incident.get("kind").asString()) {
       case "stalled_group" -> "a consumer group has stalled";
       case "dead_letters" -> "a queue has new dead letters";
-      default -> "a schedule keeps skipping";
+      default -> "a schedule keeps skipping runs";
     };
   }
 
@@ -51,7 +51,7 @@ final class IncidentMails {
               .formatted(queue, count, since);
       default ->
           "The schedule %s of the queue %s has skipped %d runs in a row, since %s.\nThe latest cause: %s."
-              .formatted(Notices.quoted(name), queue, count, since, Notices.quoted(reason));
+              .formatted(Notices.quoted(name), queue, count, since, whySkipped(reason));
     };
   }
 
@@ -59,6 +59,18 @@ final class IncidentMails {
     return name.equals("__QUEUE_MODE__")
         ? "The default consumer group"
         : "The consumer group " + Notices.quoted(name);
+  }
+
+  private static String whySkipped(String reason) {
+    return switch (reason) {
+      case "missed" -> "the service was unavailable";
+      case "overlap" -> "the previous run was unfinished";
+      case "queueFull" -> "the queue was full";
+      case "queuePaused" -> "the queue was paused";
+      case "blocked" -> "pushes were blocked";
+      case "failed" -> "the payload was unreadable";
+      default -> Notices.quoted(reason);
+    };
   }
 
   private static String whyStalled(String alarm) {

@@ -63,7 +63,7 @@ final class Notices {
           case Closings.REOPENED ->
               new Mail(
                   slug + " will not be deleted",
-                  "The closing of the tenant %s was undone by %s."
+                  "The tenant %s was reopened by %s."
                       .formatted(slug, payload.path("by").asString("")));
           default -> SecurityMails.of(kind);
         });
@@ -72,30 +72,32 @@ final class Notices {
   /** The mail that carries a one-time link. */
   static Mail ofLink(Links.Link link, String address) {
     var text =
-        "%s\n\n%s\n\nThe link works once, for %s. If you did not expect this mail, ignore it.";
+        "%s\n\n%s\n\nThe link can be used once, and is valid for %s. If you did not expect this email, ignore it.";
     if (link.signsUp()) {
       return new Mail(
-          "Confirm your address", text.formatted("Finish your sign-up here:", address, "a day"));
+          "Confirm your email address",
+          text.formatted("Finish your sign-up here:", address, "24 hours"));
     }
     return link.invites()
         ? new Mail(
             "You are invited to join a team",
-            text.formatted("Open this link to join as " + link.role() + ":", address, "a week")
-                + "\nThe name that the team has given itself: "
+            text.formatted("Open this link to join as " + link.role() + ":", address, "seven days")
+                + "\nTeam name, as entered by the team: "
                 + quoted(link.tenantName()))
         : new Mail(
-            "Reset your password", text.formatted("Choose a new password here:", address, "a day"));
+            "Reset your password",
+            text.formatted("Choose a new password here:", address, "24 hours"));
   }
 
   private static Mail ofStatus(String slug, JsonNode payload) {
     var subject = (payload.hasNonNull("cluster_id") ? "the cluster " : "the tenant ") + slug;
     var reason =
-        payload.hasNonNull("reason") ? "\nThe reason: " + payload.get("reason").asString() : "";
+        payload.hasNonNull("reason") ? "\nReason: " + payload.get("reason").asString() : "";
     return switch (payload.path("status").asString("")) {
       case "active" ->
           new Mail(
               slug + " is active again",
-              "The operator has made %s active again.%s".formatted(subject, reason));
+              "The operator has reactivated %s.%s".formatted(subject, reason));
       case "suspended" ->
           new Mail(
               slug + " is suspended",
@@ -103,8 +105,8 @@ final class Notices {
                   .formatted(subject, reason));
       default ->
           new Mail(
-              slug + " takes no pushes",
-              "The operator has blocked the pushes of %s. Consumers can go on.%s"
+              slug + " is blocked from pushing",
+              "The operator has blocked the pushes of %s. Consumers still work.%s"
                   .formatted(subject, reason));
     };
   }
@@ -129,7 +131,7 @@ final class Notices {
   private static Mail ofClosing(String slug, JsonNode payload) {
     var day = day(payload.get("deletion_at"));
     boolean dormant = !payload.hasNonNull("closed_by");
-    var cause = dormant ? "because it was not used" : "by " + payload.get("closed_by").asString();
+    var cause = dormant ? "for inactivity" : "by " + payload.get("closed_by").asString();
     var remedy =
         payload.path("to_operator").asBoolean(false)
             ? "run: tools/tenant.sh reopen " + slug

@@ -25,7 +25,6 @@ final class SecurityMails {
         subject,
         subject
             + ", and your other sessions have ended.\n"
-            + "If you did not expect this, reset your password on the sign-in page and tell the"
-            + " operator.");
+            + "If you did not expect this, reset your password on the sign-in page and contact the operator.");
   }
 }

@@ -52,12 +52,12 @@ public final class Smtp {
       return Optional.empty();
     }
     if ((user == null) != (password == null)) {
-      settings.problem("QUEENCELL_SMTP_USER and QUEENCELL_SMTP_PASSWORD go together");
+      settings.problem("QUEENCELL_SMTP_USER and QUEENCELL_SMTP_PASSWORD must be set together");
     }
     var from = sender(sender);
     if (from.isEmpty()) {
       settings.problem(
-          "QUEENCELL_MAIL_FROM is '%s'; it takes the sender's address".formatted(sender));
+          "QUEENCELL_MAIL_FROM is '%s'; it takes the sender's email address".formatted(sender));
     }
     return from.map(one -> new Smtp(properties(host, port, tls, one), one, user, password));
   }
@@ -97,7 +97,7 @@ public final class Smtp {
    */
   void send(String recipient, Mail mail) throws MessagingException {
     if (!MAILBOX.matcher(recipient).matches()) {
-      throw new AddressException("the recipient is not one mailbox in ASCII");
+      throw new AddressException("the recipient is not a single ASCII email address");
     }
     var message = new MimeMessage(Session.getInstance(properties));
     message.setFrom(from);

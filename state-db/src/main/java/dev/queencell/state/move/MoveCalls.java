@@ -129,7 +129,7 @@ final class MoveCalls implements AutoCloseable {
   }
 
   private String owner() throws IOException {
-    var failure = failure("no broker owns its database");
+    var failure = failure("it has no active broker");
     for (var urls = cell.brokerUrls().iterator(); ownerUrl == null; ) {
       if (!urls.hasNext()) {
         throw failure;
@@ -161,12 +161,12 @@ final class MoveCalls implements AutoCloseable {
       answer = http.stream(request);
     } catch (IOException e) {
       throw failure(
-          "no answer from %s%s (%s)"
+          "no response from %s%s (%s)"
               .formatted(request.uri().getAuthority(), request.uri().getPath(), e));
     }
     if (answer.statusCode() != 200) {
       throw failure(
-          json(answer.body()).path("error").asString("it answers " + answer.statusCode()));
+          json(answer.body()).path("error").asString("it responded with " + answer.statusCode()));
     }
     return answer.body();
   }

@@ -80,13 +80,13 @@ public final class Moves {
     cluster.requireStaying();
     if (cluster.brokerTenantUuid().equals(Clusters.DEFAULT_NAMESPACE)) {
       throw Refusal.conflict(
-          "cluster %s is the broker's default namespace, which stays in its cell"
+          "cluster %s is the broker's default namespace, which can't be moved"
               .formatted(cluster.slug()));
     }
     var rival = tx.one("moves/rival", String.class, List.of(cluster.cell(), target));
     if (rival.isPresent()) {
       throw Refusal.conflict(
-          "a cell takes one move at a time, and cluster %s is moving".formatted(rival.get()));
+          "a cell allows one move at a time, and cluster %s is moving".formatted(rival.get()));
     }
   }
 }

@@ -124,7 +124,9 @@ public final class Deletion {
     if (clusters.stream()
         .anyMatch(cluster -> cluster.brokerTenantUuid().equals(Clusters.DEFAULT_NAMESPACE))) {
       throw new HttpProblem(
-          409, "the tenant owns the namespace that is shared without tenancy", "system_tenant");
+          409,
+          "the tenant owns the broker's default namespace, which can't be deleted",
+          "system_tenant");
     }
     return clusters;
   }

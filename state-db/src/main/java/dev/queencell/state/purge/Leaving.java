@@ -25,7 +25,8 @@ public final class Leaving {
   /** Deletes an account, unless it is an operator or a cluster's last admin. */
   public static AdminRemoval deleteAccount(Mutation tx, Account account) throws SQLException {
     if (account.isOperator()) {
-      throw Refusal.forbidden("an operator's account stays until it has lost that right");
+      throw Refusal.forbidden(
+          "an operator's account can't be deleted; remove its operator rights first");
     }
     var removal = AdminRemoval.NONE;
     for (var role : Accounts.roles(tx, account)) {
@@ -49,7 +50,7 @@ public final class Leaving {
             .orElseThrow(() -> Refusal.tenantUnknown(slug));
     if (!tx.holds("leaving/may_close", tenant.tenantId(), userId)) {
       throw Refusal.forbidden(
-          "this needs the role admin on every cluster, and a tenant without operators");
+          "to close a tenant you must be an admin of all its clusters, and it must have no operator account");
     }
     var begun = Closings.of(tx, tenant.tenantId());
     if (begun.isPresent()) {
@@ -63,7 +64,7 @@ public final class Leaving {
   private static void requireClosable(Mutation tx, Tenants.Tenant tenant) throws SQLException {
     if (tenant.status().equals("suspended")) {
       throw Refusal.forbidden(
-          "a suspended tenant is closed by " + SignUp.rules(tx).describeOperator());
+          "a suspended tenant can only be closed by " + SignUp.rules(tx).describeOperator());
     }
     if (tenant.status().equals("deleting")) {
       throw Refusal.deleting("tenant %s is being deleted".formatted(tenant.slug()));
@@ -71,7 +72,7 @@ public final class Leaving {
     if (tx.number("closings/of_day", tenant.tenantId()) >= DAILY_CLOSINGS_MAX) {
       throw new HttpProblem(
           429,
-          "a tenant can be closed %d times in 24 hours".formatted(DAILY_CLOSINGS_MAX),
+          "a tenant can be closed at most %d times in 24 hours".formatted(DAILY_CLOSINGS_MAX),
           "rate_limited");
     }
   }

@@ -174,7 +174,7 @@ public final class Credentials {
   private void admit(String client) {
     if (!clients.admit(client, clock.instant())) {
       throw new HttpProblem(
-          429, "too many attempts to log in; wait a minute", "rate_limited", RETRY_AFTER_SECONDS);
+          429, "too many sign-in attempts; retry in a minute", "rate_limited", RETRY_AFTER_SECONDS);
     }
   }
 
@@ -190,7 +190,10 @@ public final class Credentials {
       throws InterruptedException {
     if (!checks.tryAcquire(CHECK_WAIT_SECONDS, TimeUnit.SECONDS)) {
       throw new HttpProblem(
-          429, "too many attempts to log in at once", "rate_limited", CHECK_WAIT_SECONDS);
+          429,
+          "too many concurrent sign-in attempts; retry in a few seconds",
+          "rate_limited",
+          CHECK_WAIT_SECONDS);
     }
     try {
       if (!passwords.admit(attempt, System.nanoTime())) {

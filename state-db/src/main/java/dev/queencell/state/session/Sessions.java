@@ -122,7 +122,7 @@ public final class Sessions {
   public Account prove(String client, Person person, String password) throws InterruptedException {
     var account = account(person);
     if (!credentials.isPassword(client, account, password)) {
-      throw Refusal.forbidden("the present password is wrong");
+      throw Refusal.forbidden("the current password is wrong");
     }
     return account;
   }
@@ -132,7 +132,7 @@ public final class Sessions {
     return transactions
         .read(tx -> Accounts.byId(tx, person.id()))
         .filter(account -> account.passwordAtMs() <= person.claims().passwordAtMs())
-        .orElseThrow(() -> Refusal.unauthorized("there is no live session"));
+        .orElseThrow(() -> Refusal.unauthorized("not signed in, or the session has expired"));
   }
 
   /** Records the sign-in of an authenticated account, and returns the token of a new session. */
@@ -277,6 +277,7 @@ public final class Sessions {
   }
 
   private static HttpProblem notConfigured() {
-    return new HttpProblem(503, "this cell has no key to sign sessions with", "not_configured");
+    return new HttpProblem(
+        503, "sign-in is unavailable: no session signing key is configured", "not_configured");
   }
 }

@@ -58,7 +58,8 @@ public record SigningKey(String algorithm, Key signer, Key verifier) {
   }
 
   private static IllegalArgumentException notPem(String half) {
-    return new IllegalArgumentException("it is no Ed25519 %s key in PEM".formatted(half));
+    return new IllegalArgumentException(
+        "it is not an Ed25519 %s key in PEM format".formatted(half));
   }
 
   /** A pair whose random seed is the private key's own: the pair's public key belongs to it. */

@@ -195,13 +195,14 @@ public final class Database implements AutoCloseable {
   private static HttpProblem problem(SQLException e) {
     var state = e.getSQLState();
     if (UNIQUE_VIOLATION.equals(state)) {
-      return new HttpProblem(409, "a concurrent call took that name or id", "conflict");
+      return new HttpProblem(409, "a concurrent request took that name or id", "conflict");
     }
     // The parameters of a statement may hold secrets: PostgreSQL's own text names columns at most.
     LOG.error("database failed: SQLSTATE {}: {}", state, e.getMessage());
     return Primary.isLost(e) || STATEMENT_CANCELLED.equals(state)
-        ? new HttpProblem(503, "the tenant-state database is away or too busy", "unavailable")
-        : new HttpProblem(500, "the tenant-state database refused the call", "internal");
+        ? new HttpProblem(
+            503, "the tenant-state database is unavailable or overloaded", "unavailable")
+        : new HttpProblem(500, "the tenant-state database refused the request", "internal");
   }
 
   private static void migrate(Primary primary) {

@@ -168,7 +168,7 @@ public final class Metering {
       if (sample.minute().getEpochSecond() < nowSeconds - MINUTE_AGE_DAYS_MAX * DAY_SECONDS) {
         throw new HttpProblem(
             400,
-            "minute %s is more than %d days ago; what is that old can't be told from a repetition"
+            "minute %s is more than %d days ago; usage that old can't be deduplicated"
                 .formatted(sample.minute(), MINUTE_AGE_DAYS_MAX),
             "too_old");
       }

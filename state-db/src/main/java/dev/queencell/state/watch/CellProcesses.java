@@ -84,7 +84,7 @@ public final class CellProcesses {
       var handle = run.filter(one -> one.pid() > 0).flatMap(one -> ProcessHandle.of(one.pid()));
       var health =
           run.isPresent() && handle.isEmpty()
-              ? new Health(false, "does not run")
+              ? new Health(false, "not running")
               : process.getValue();
       var row = rows.addObject().put("name", process.getKey());
       row.put("well", health.well).put("detail", health.detail);

@@ -128,7 +128,7 @@ public final class MeasuredPoints {
     return folders().stream()
         .filter(folder -> name(folder).equals(name))
         .findFirst()
-        .orElseThrow(() -> Refusal.notFound("folder: no such folder of points"));
+        .orElseThrow(() -> Refusal.notFound("folder: no such results folder"));
   }
 
   private List<Path> folders() {
@@ -199,7 +199,7 @@ public final class MeasuredPoints {
 
   private static byte[] read(Path file, int bytesMax) throws IOException {
     if (!isFile(file)) {
-      throw new IOException(file + " is no plain file");
+      throw new IOException(file + " is not a regular file");
     }
     try (var in = Files.newInputStream(file, LinkOption.NOFOLLOW_LINKS)) {
       return in.readNBytes(bytesMax);
