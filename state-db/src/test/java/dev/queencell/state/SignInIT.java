@@ -1,6 +1,7 @@
 package dev.queencell.state;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.state.session.SecondFactors;
@@ -13,6 +14,43 @@ import org.junit.jupiter.api.Test;
 class SignInIT extends FrontFixture {
   private static final String VIC = "vic@acme.test";
   private static final String PASSWORD = "password of vic";
+
+  @Test
+  void onlyABrowserOverHttpsGetsThePrefixedCookieAndEachNameReplacesTheOther() throws Exception {
+    var plain = "queen_session=" + session(VIC);
+    var prefixed = cookiesOfBrowser("https", plain);
+    assertLinesMatch(
+        List.of(
+            "__Host-queen_session=[^;]+; Path=/; .*=86400; Secure", "queen_session=;.*Max-Age=0.*"),
+        prefixed);
+    var cookie = prefixed.getFirst().split(";", -1)[0];
+    var planted = "queen_session=" + session("eve@other.test") + "; " + cookie;
+    assertEquals(
+        VIC, json(front("GET", "/auth/me", null, "Cookie", planted)).at("/user/email").asString());
+
+    assertLinesMatch(
+        List.of("queen_session=.*=86400", "__Host-queen_session=;.*Max-Age=0; Secure"),
+        cookiesOfBrowser("http", cookie));
+    var ofNode = login(VIC, PASSWORD, "X-Forwarded-Proto", "https", "Sec-Fetch-Mode", "cors");
+    assertLinesMatch(List.of("queen_session=.*; Secure"), ofNode.headers().allValues("Set-Cookie"));
+    state.restartWith("QUEEN_PROXY_COOKIE_DOMAIN", "example.test");
+    assertLinesMatch(
+        List.of("queen_session=.*; Domain=example.test; Secure"), cookiesOfBrowser("https", plain));
+  }
+
+  private List<String> cookiesOfBrowser(String scheme, String cookie) throws Exception {
+    return login(
+            VIC,
+            PASSWORD,
+            "X-Forwarded-Proto",
+            scheme,
+            "Sec-Fetch-Site",
+            "same-origin",
+            "Cookie",
+            cookie)
+        .headers()
+        .allValues("Set-Cookie");
+  }
 
   @Test
   void aCommonPasswordIsRefusedToPeopleAndOnlyWarnsTheOperator() throws Exception {

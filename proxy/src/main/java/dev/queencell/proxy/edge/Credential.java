@@ -3,6 +3,7 @@ package dev.queencell.proxy.edge;
 import dev.queencell.http.Headers;
 import dev.queencell.http.server.BrowserHeaders;
 import dev.queencell.http.server.HttpExchange;
+import dev.queencell.http.server.SessionCookie;
 import dev.queencell.platform.token.Sha256;
 import dev.queencell.proxy.route.RouteClassifier;
 
@@ -18,7 +19,6 @@ public record Credential(String keyHash, String session) {
 
   private static final String SCHEME = "Bearer ";
   private static final String KEY_PREFIX = "qk_";
-  private static final String COOKIE = "queen_session=";
   private static final int KEY_CHARS_MAX = 512;
   private static final int SESSION_CHARS_MAX = 4096;
 
@@ -54,17 +54,9 @@ public record Credential(String keyHash, String session) {
         browser.isNavigation()
             ? reads && !RouteClassifier.mayBeApi(path)
             : !browser.isForeign(pops);
-    return isMeant ? ofCookie(headers) : NONE;
-  }
-
-  private static Credential ofCookie(Headers headers) {
-    for (var part : String.join(";", headers.all("Cookie")).split(";", -1)) {
-      var pair = part.strip();
-      if (pair.startsWith(COOKIE)) {
-        return ofSession(pair.substring(COOKIE.length()));
-      }
-    }
-    return NONE;
+    return isMeant
+        ? SessionCookie.token(headers.all("Cookie")).map(Credential::ofSession).orElse(NONE)
+        : NONE;
   }
 
   private static Credential ofSession(String token) {

@@ -7,6 +7,7 @@ import dev.queencell.http.selector.ClientProbes;
 import dev.queencell.http.server.HttpExchange;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
+import dev.queencell.http.server.SessionCookie;
 import dev.queencell.http.tls.Tls;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Interrupts;
@@ -38,7 +39,12 @@ public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
   private static final Set<String> PROBES = Set.of("/healthz", "/live", "/ready");
 
   private final ConsolePage console =
-      new ConsolePage(ctx -> Json.object().put("hasSession", ctx.cookie("queen_session") != null));
+      new ConsolePage(
+          ctx ->
+              Json.object()
+                  .put(
+                      "hasSession",
+                      SessionCookie.token(HttpServer.headers(ctx).all("Cookie")).isPresent()));
   private final Edge edge;
   private final AsyncRoutes<HttpExchange> sqs;
   private final FrontDoor frontDoor;

@@ -127,6 +127,9 @@ record FrontDoor(
     }
     if (new BrowserHeaders(client::get).isForeign(false)) {
       headers.add(new BasicHeader("Sec-Fetch-Site", "cross-site"));
+    } else if (client.get("Sec-Fetch-Site") != null) {
+      // Only browsers send this header, and they get the session cookie with a prefix.
+      headers.add(new BasicHeader("Sec-Fetch-Site", "same-origin"));
     }
     if (ctx.req().isSecure()) {
       headers.removeIf(header -> header.getName().equals(PROTOCOL));

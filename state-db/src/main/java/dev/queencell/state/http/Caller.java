@@ -1,7 +1,9 @@
 package dev.queencell.state.http;
 
+import dev.queencell.http.server.SessionCookie;
 import io.javalin.http.Context;
-import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -20,7 +22,6 @@ record Caller(
     Optional<String> actCluster,
     String client,
     boolean https) {
-  static final String COOKIE = "queen_session";
 
   /** The one path of the API that is a page, which people open by a link. */
   static final String REPORT_PAGE = "/api/cp/points/report";
@@ -43,7 +44,7 @@ record Caller(
         authorization
             .filter(value -> value.regionMatches(true, 0, BEARER, 0, BEARER.length()))
             .map(value -> value.substring(BEARER.length()).strip()),
-        cookie(request.getHeader("Cookie"))
+        SessionCookie.token(cookieHeaders(ctx))
             .filter(value -> !value.startsWith(KEY_PREFIX))
             .filter(value -> !(navigates && isApi) && !foreign),
         Optional.ofNullable(Field.of(CLUSTER, request.getHeader(CLUSTER)).uuid()),
@@ -69,23 +70,22 @@ record Caller(
     return "cross-site".equals(site) || "same-site".equals(site);
   }
 
+  /**
+   * Browsers send this header over HTTPS; Node's {@code fetch} sends only {@code Sec-Fetch-Mode}.
+   */
+  static boolean isBrowser(Context ctx) {
+    return ctx.req().getHeader("Sec-Fetch-Site") != null;
+  }
+
+  static List<String> cookieHeaders(Context ctx) {
+    return Collections.list(ctx.req().getHeaders("Cookie"));
+  }
+
   static boolean isAtFront(Context ctx) {
     return ctx.path().startsWith(FRONT + "/");
   }
 
   private static boolean isKey(String value) {
     return value.startsWith(KEY_PREFIX);
-  }
-
-  private static Optional<String> cookie(String header) {
-    if (header == null) {
-      return Optional.empty();
-    }
-    return Arrays.stream(header.split(";"))
-        .map(String::strip)
-        .filter(pair -> pair.startsWith(COOKIE + "="))
-        .map(pair -> pair.substring(COOKIE.length() + 1))
-        .filter(value -> !value.isEmpty())
-        .findFirst();
   }
 }

@@ -3,6 +3,7 @@ package dev.queencell.state.http;
 import static dev.queencell.state.http.Answers.json;
 
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.http.server.SessionCookie;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.Resources;
@@ -199,17 +200,27 @@ record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
     setCookie(ctx, caller, token, sessions.life().toSeconds());
   }
 
+  /** Sets the session cookie under one name, and deletes a cookie that has the other name. */
   private void setCookie(Context ctx, Caller caller, String value, long maxAgeSeconds) {
-    var cookie =
-        new StringBuilder(
-            "%s=%s; Path=/; HttpOnly; SameSite=Lax; Max-Age=%d"
-                .formatted(Caller.COOKIE, value, maxAgeSeconds));
-    cookieDomain.ifPresent(domain -> cookie.append("; Domain=").append(domain));
-    if (cookieDomain.isPresent() || caller.https()) {
-      cookie.append("; Secure");
+    boolean prefixed = caller.https() && Caller.isBrowser(ctx) && cookieDomain.isEmpty();
+    var cookie = prefixed ? SessionCookie.PREFIXED : SessionCookie.PLAIN;
+    var other = prefixed ? SessionCookie.PLAIN : SessionCookie.PREFIXED;
+    ctx.res().setHeader("Set-Cookie", cookieHeader(cookie, caller, value, maxAgeSeconds));
+    if (other.valueIn(Caller.cookieHeaders(ctx)).isPresent()) {
+      ctx.res().addHeader("Set-Cookie", cookieHeader(other, caller, "", 0));
     }
-    ctx.res().setHeader("Set-Cookie", cookie.toString());
     ctx.res().setHeader("Cache-Control", "no-store");
+  }
+
+  private String cookieHeader(
+      SessionCookie cookie, Caller caller, String value, long maxAgeSeconds) {
+    var header =
+        "%s=%s; Path=/; HttpOnly; SameSite=Lax; Max-Age=%d"
+            .formatted(cookie.cookieName, value, maxAgeSeconds);
+    if (cookie == SessionCookie.PLAIN && cookieDomain.isPresent()) {
+      return header + "; Domain=" + cookieDomain.get() + "; Secure";
+    }
+    return cookie == SessionCookie.PREFIXED || caller.https() ? header + "; Secure" : header;
   }
 
   Sessions.Person person(Optional<String> token) {

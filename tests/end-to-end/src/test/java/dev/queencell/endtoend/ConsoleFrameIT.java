@@ -26,6 +26,8 @@ class ConsoleFrameIT extends ConsoleFixture {
     cluster.push("orders", "eu", 1);
     var other = cell.newCluster();
     openBrowser();
+    // As behind a reverse proxy that ends TLS. Chromium accepts Secure cookies from loopback.
+    page.setExtraHTTPHeaders(Map.of("X-Forwarded-Proto", "https"));
     page.navigate(cell.processes.proxyUrl() + "/console/queues?cluster=" + cluster.slug());
     expectRefusal(401);
     field("Email").fill(VIEWER);
@@ -48,8 +50,12 @@ class ConsoleFrameIT extends ConsoleFixture {
     look("empty");
     page.goBack();
     assertThat(row("orders")).isVisible();
+    assertEquals(
+        List.of("__Host-queen_session"),
+        page.context().cookies().stream().map(cookie -> cookie.name).toList());
     press("Sign out");
     assertThat(field("Password")).isVisible();
+    assertEquals(List.of(), page.context().cookies());
   }
 
   @Test
