@@ -151,6 +151,7 @@ record ProxyConfig(
         connectionsMax,
         settings.number(
             "QUEENCELL_PROXY_IDLE_TIMEOUT_MS", Listener.IDLE_TIMEOUT_MS_DEFAULT, 1_000, DAY_MS),
+        settings.number("QUEENCELL_PROXY_HSTS_S", -1, -1, Integer.MAX_VALUE),
         settings.number(
             "QUEEN_PROXY_UPSTREAM_TIMEOUT_MS", EdgePolicy.BROKER_TIMEOUT_MS_DEFAULT, 100, HOUR_MS),
         settings.number("QUEEN_PROXY_LONGPOLL_MAX_MS", 90_000, 0, HOUR_MS),

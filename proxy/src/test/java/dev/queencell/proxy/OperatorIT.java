@@ -2,6 +2,7 @@ package dev.queencell.proxy;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -40,6 +41,28 @@ class OperatorIT extends EdgeFixture {
   void startProxy() {
     restart(Map.of("QUEEN_PROXY_OPERATOR_ENABLED", "true"));
     tenant = state.tenant("bench");
+  }
+
+  @Test
+  void hstsIsSentOnlyWhenItIsSetOverHttpsAndForAPublicName() {
+    assertNull(hsts("https", "queues.example", "/console/"));
+    restart(Map.of("QUEENCELL_PROXY_HSTS_S", "31536000"));
+    for (var path : List.of("/console/", "/console/none.js", "/auth/login", "/auth/me")) {
+      assertEquals("max-age=31536000", hsts("https", "queues.example:6711", path), path);
+    }
+    assertNull(hsts("http", "queues.example", "/console/"));
+    for (var host : List.of("localhost:6711", "acme.LOCALHOST.", HOST, "[::1]:6711")) {
+      assertNull(hsts("https", host, "/console/"), host);
+    }
+  }
+
+  private String hsts(String scheme, String host, String path) {
+    return client
+        .get(path)
+        .host(host)
+        .header("X-Forwarded-Proto", scheme)
+        .send()
+        .header("strict-transport-security");
   }
 
   @Test

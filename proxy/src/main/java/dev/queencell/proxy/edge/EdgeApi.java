@@ -168,6 +168,7 @@ public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
 
   private void serveOwn(Context ctx) throws IOException {
     ctx.skipRemainingHandlers();
+    addHsts(ctx);
     switch (ctx.req().getRequestURI()) {
       case "/" ->
           HttpServer.relay(ctx, 302, List.of(Map.entry("Location", "/console/")), new byte[0]);
@@ -176,6 +177,23 @@ public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
       case "/ready" -> ready(ctx);
       case String path when ConsolePage.owns(path) -> console.serve(ctx);
       default -> frontDoor.handle(ctx);
+    }
+  }
+
+  /**
+   * HSTS applies to every port of a host name, so it is never sent for localhost, which other
+   * programs share. Any client's {@code X-Forwarded-Proto} counts, because browsers ignore HSTS
+   * over plain HTTP.
+   */
+  private void addHsts(Context ctx) {
+    var host = HostName.whole(ctx.header("Host"));
+    boolean https =
+        ctx.req().isSecure() || "https".equalsIgnoreCase(ctx.header("X-Forwarded-Proto"));
+    if (edge.policy.hstsSeconds() >= 0
+        && https
+        && !HostName.isAddress(host)
+        && !host.endsWith(".localhost")) {
+      ctx.header("Strict-Transport-Security", "max-age=" + edge.policy.hstsSeconds());
     }
   }
 

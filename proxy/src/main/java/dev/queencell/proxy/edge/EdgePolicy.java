@@ -17,6 +17,7 @@ import java.util.Set;
  * @param cellParkedMax parked pops of all clusters together
  * @param connectionsMax of all clients together
  * @param idleTimeoutMs after which a connection without a request is closed
+ * @param hstsSeconds the {@code max-age} of {@code Strict-Transport-Security}; -1 for no header
  * @param brokerTimeoutMs how long a broker may take for a call that does not wait
  * @param longPollMaxMs cap of the timeout that a pop asks for
  * @param longPollMarginMs how much longer than that the broker may take
@@ -34,6 +35,7 @@ public record EdgePolicy(
     long cellParkedMax,
     int connectionsMax,
     long idleTimeoutMs,
+    long hstsSeconds,
     long brokerTimeoutMs,
     long longPollMaxMs,
     long longPollMarginMs,
