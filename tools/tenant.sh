@@ -45,6 +45,9 @@ Usage: tools/tenant.sh [--home DIR] COMMAND … [--json]
   delete-user EMAIL [--tenant SLUG] delete an account, unless it is an operator or a cluster's last admin
   reset-second-factor EMAIL [--tenant SLUG]
                                     remove the second factor of a user who lost device and recovery codes
+  operator EMAIL on|off [--keep-passwords]
+                                    grant or remove operator rights; off also revokes the passwords that
+                                    the operator may know, unless you pass --keep-passwords
   member CLUSTER EMAIL ROLE         set a role: admin, producer, consumer, viewer, or none
   members CLUSTER                   list a cluster's members
   link CLUSTER EMAIL [--invite ROLE] [--copy]
@@ -90,7 +93,7 @@ while (($# > 0)); do
   esac
   shift
 done
-take_help 'name= cluster= plan= cell= email= password-file= scopes= overlap= month= rows= capacity= class= secret-file= max-seconds= search= after= sort= offset= like= invite= copy reason= idle-days= per-day= contact= service-name= mail= terms-file= new-code troubled drop-ephemeral clear yes force json' "${words[@]}"
+take_help 'name= cluster= plan= cell= email= password-file= scopes= overlap= month= rows= capacity= class= secret-file= max-seconds= search= after= sort= offset= like= invite= copy reason= idle-days= per-day= contact= service-name= mail= terms-file= tenant= keep-passwords new-code troubled drop-ephemeral clear yes force json' "${words[@]}"
 if ((${#words[@]} == 0)); then
   usage >&2
   exit 2

@@ -19,6 +19,8 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -50,6 +52,36 @@ class TenantCommandIT {
   @AfterEach
   void stop() {
     state.close();
+  }
+
+  @Test
+  void theDefaultOperatorStaysDisabledAcrossStartsUntilItIsPromotedAgain() throws Exception {
+    state.restartWith("QUEEN_PROXY_JWT_SECRET", FrontFixture.SECRET);
+    var account =
+        Json.object().put("email", "operator@localhost").put("password", "tulip harbour ladder");
+    BooleanSupplier start =
+        () ->
+            state
+                .client()
+                .put("/api/cp/operators/first", account.toString())
+                .body()
+                .get("can_login")
+                .booleanValue();
+    IntSupplier signIn = () -> state.edge("POST", "/api/edge/front/auth/login", account).status();
+    assertTrue(start.getAsBoolean());
+    assertTrue(run("sign-up", "open").err().contains("default account"));
+    assertEquals(2, run("operator", "operator@localhost", "of").code());
+    assertEquals(200, signIn.getAsInt());
+
+    run("operator", "operator@localhost", "off", "--keep-passwords");
+    assertEquals(401, signIn.getAsInt());
+    assertFalse(start.getAsBoolean());
+    assertEquals(401, signIn.getAsInt());
+    assertFalse(run("sign-up").err().contains("default account"));
+
+    run("operator", "operator@localhost", "on");
+    assertTrue(start.getAsBoolean());
+    assertEquals(200, signIn.getAsInt());
   }
 
   @Test

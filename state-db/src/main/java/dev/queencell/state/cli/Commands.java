@@ -36,6 +36,7 @@ import tools.jackson.databind.node.ObjectNode;
       PeopleCommands.SignUpLink.class,
       PeopleCommands.Users.class,
       PeopleCommands.DeleteUser.class,
+      PeopleCommands.Operator.class,
       PeopleCommands.ResetSecondFactor.class,
       UsageExport.class,
       PlanCommands.Plans.class,

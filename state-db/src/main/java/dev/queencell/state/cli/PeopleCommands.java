@@ -91,6 +91,11 @@ final class PeopleCommands {
       commands.print(answer, describe(answer));
       if (!wantedMode.equals("off")) {
         warnOfUnboundedCells();
+        if (answer.path("default_operator_enabled").asBoolean(false)) {
+          commands.progress.println(
+              "the default account is still enabled; make your own account an operator, then run:"
+                  + " tools/tenant.sh operator operator@localhost off --keep-passwords");
+        }
       }
     }
 
@@ -172,6 +177,36 @@ final class PeopleCommands {
               "second_factor",
               "last_sign_in_at",
               "link_seen_by"));
+    }
+  }
+
+  /** Grants or removes the rights of an operator. */
+  @Command(name = "operator")
+  static final class Operator implements Runnable {
+    @ParentCommand private Commands commands;
+
+    @Parameters(index = "0", paramLabel = "EMAIL")
+    private String email;
+
+    @Parameters(index = "1", paramLabel = "on | off")
+    private String state;
+
+    @Option(names = "--keep-passwords")
+    private boolean keepPasswords;
+
+    @Override
+    public void run() {
+      boolean enabled = state.equals("on");
+      if (!enabled && !state.equals("off")) {
+        throw commands.wrongUse("operator takes on or off");
+      }
+      var body = Json.object().put("email", email).put("enabled", enabled);
+      var response = commands.plane.put("/operators", body.put("keep_passwords", keepPasswords));
+      commands.print(
+          response,
+          email
+              + (enabled ? " is an operator" : " is not an operator")
+              + describeRemoval(response));
     }
   }
 

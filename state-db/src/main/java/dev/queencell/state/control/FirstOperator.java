@@ -1,6 +1,7 @@
 package dev.queencell.state.control;
 
 import dev.queencell.platform.Json;
+import dev.queencell.platform.sql.Tx;
 import java.sql.SQLException;
 import java.util.UUID;
 
@@ -9,6 +10,9 @@ import java.util.UUID;
  * own, whose cluster shows the queues that clients make at the broker without naming a tenant.
  */
 public final class FirstOperator {
+
+  /** The email address that the scripts and the image give the account. */
+  private static final String DEFAULT_EMAIL = "operator@localhost";
 
   private static final String TENANT = "cell-operators";
   private static final String TENANT_NAME = "Operators";
@@ -19,9 +23,29 @@ public final class FirstOperator {
 
   private FirstOperator() {}
 
+  /** Whether somebody can sign in to the default account. */
+  public static boolean isDefaultEnabled(Tx tx) throws SQLException {
+    return Accounts.verified(tx, DEFAULT_EMAIL).filter(Account::hasPassword).isPresent();
+  }
+
+  /**
+   * Disables the default account if it is no operator and has no role; returns whether that is so.
+   */
+  public static boolean disableIfRetired(Mutation tx, String email) throws SQLException {
+    var account = email.equals(DEFAULT_EMAIL) ? Accounts.verified(tx, email).orElse(null) : null;
+    if (account == null || account.isOperator() || !Accounts.roles(tx, account).isEmpty()) {
+      return false;
+    }
+    if (account.hasPassword()) {
+      Passwords.revoke(tx, account);
+      tx.audit(account.target(), "password_revoked", Json.object());
+    }
+    return true;
+  }
+
   /**
    * Makes the account, or gives the known one this password. An account that has lost the
-   * operator's rights does not get them back.
+   * operator's rights does not get them back, and a disabled account stays disabled.
    *
    * @param cell slug or id; null means the only cell
    * @throws dev.queencell.platform.HttpProblem 409 when another tenant has the address or the
@@ -46,7 +70,7 @@ public final class FirstOperator {
     if (account.created()) {
       tx.change("members/set_operator", true, user.id());
       tx.audit(user.target(), "operator_set", Json.object().put("enabled", true));
-    } else if (hash != null) {
+    } else if (!disableIfRetired(tx, email) && hash != null) {
       Passwords.reset(tx, user, hash, Passwords.Origin.ofOperator(null));
       tx.audit(user.target(), "password_set", Json.object());
     }

@@ -4,6 +4,8 @@ import static dev.queencell.state.http.Answers.json;
 
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.state.broker.CellBroker;
+import dev.queencell.state.control.Account;
+import dev.queencell.state.control.Accounts;
 import dev.queencell.state.control.FirstOperator;
 import dev.queencell.state.control.MailHealth;
 import dev.queencell.state.control.Refusal;
@@ -64,8 +66,10 @@ record OperatorRoutes(
     var email = body.required("email").email();
     var password = body.required("password").require("8 to 72 bytes").anyText();
     var made = FirstOperator.ensure(transactions, email, password, body.optional("cell").slug());
+    var account = transactions.read(tx -> Accounts.byId(tx, made.value()));
     return Answers.warnIfCommon(Answers.of("user_id", made.value()), password)
-        .put("created", made.created());
+        .put("created", made.created())
+        .put("can_login", account.filter(Account::hasPassword).isPresent());
   }
 
   private Object samples(Context ctx) {

@@ -5,6 +5,7 @@ import static dev.queencell.state.http.Answers.json;
 import dev.queencell.platform.Json;
 import dev.queencell.state.control.Accounts;
 import dev.queencell.state.control.AdminRemoval;
+import dev.queencell.state.control.FirstOperator;
 import dev.queencell.state.control.Links;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.control.SignUp;
@@ -59,6 +60,7 @@ record SignUpRoutes(
   private ObjectNode rules() {
     return Answers.tree(transactions.read(SignUp::rules))
         .put("public_url", links.address())
+        .put("default_operator_enabled", transactions.read(FirstOperator::isDefaultEnabled))
         .putPOJO("waiting", transactions.rows("sign_up/waiting", TransactionRunner.ROWS_MAX));
   }
 

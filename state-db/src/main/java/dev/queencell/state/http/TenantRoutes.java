@@ -8,6 +8,7 @@ import dev.queencell.platform.Json;
 import dev.queencell.state.control.BootstrapBatch;
 import dev.queencell.state.control.Closings;
 import dev.queencell.state.control.Clusters;
+import dev.queencell.state.control.FirstOperator;
 import dev.queencell.state.control.Keys;
 import dev.queencell.state.control.Members;
 import dev.queencell.state.control.Passwords;
@@ -233,7 +234,13 @@ record TenantRoutes(TransactionRunner transactions, SqsPairs sqsPairs) {
     boolean enabled = body.required("enabled").flag();
     var email = body.required("email").email();
     boolean keepPasswords = body.optional("keep_passwords").or(false).flag();
-    var removal = transactions.write(tx -> Members.setOperator(tx, email, enabled, keepPasswords));
+    var removal =
+        transactions.write(
+            tx -> {
+              var outcome = Members.setOperator(tx, email, enabled, keepPasswords);
+              FirstOperator.disableIfRetired(tx, email);
+              return outcome;
+            });
     return enabled ? ok() : ok().setAll(Answers.tree(removal));
   }
 

@@ -9,7 +9,7 @@ async function change({ password, new_password, repeated }) {
 }
 
 const OF_FIRST_OPERATOR = html`
-  <p class="quiet">Each start of the cell gives the first operator the password in <code>secrets/operator-password</code> again.</p>`;
+  <p class="quiet">Each start of the cell resets this account's password to the one in <code>secrets/operator-password</code>.</p>`;
 
 export const CurrentPassword = () => html`
   <${Field} label="Your password" name="password" type="password" autocomplete="current-password" required />`;
@@ -20,5 +20,5 @@ export const ChangePassword = () => html`
     <${Field} label="New password" name="new_password" type="password" autocomplete="new-password" required
       minlength="8" hint="At least 8 characters, at most 72 bytes, and not a common password. Your other sessions end; API keys keep working." />
     <${Field} label="Confirm new password" name="repeated" type="password" autocomplete="new-password" required />
-    ${session.operator && OF_FIRST_OPERATOR}
+    ${session.email === "operator@localhost" && OF_FIRST_OPERATOR}
   <//>`;

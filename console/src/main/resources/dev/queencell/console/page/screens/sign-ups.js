@@ -74,6 +74,11 @@ const Requests = ({ waiting }) => html`
     <${Table} label="Requests" columns=${COLUMNS} rows=${waiting} />
   <//>`;
 
+const DefaultAccount = () => html`
+  <${Strip} tone="warn" title="The default account operator@localhost is still enabled">
+    Make your own account an operator, then run <code>tools/tenant.sh operator operator@localhost off --keep-passwords</code>.
+  <//>`;
+
 const Unbounded = () => html`
   <${Strip} tone="warn" title="A cell has no limit on its number of tenants">
     Until you set its capacity, only "Maximum sign-ups per day" limits sign-ups.
@@ -81,11 +86,12 @@ const Unbounded = () => html`
 
 /** @param {[Rules, { plans: { code: string }[] }, { cells: { capacity: number | null }[] }]} answers */
 const show = ([
-  { mode, plan, per_day, service_name, contact, terms, waiting },
+  { mode, plan, per_day, service_name, contact, terms, waiting, default_operator_enabled },
   { plans },
   { cells },
 ]) => html`
   ${mode !== "off" && cells.some(({ capacity }) => capacity === null) && html`<${Unbounded} />`}
+  ${mode !== "off" && default_operator_enabled && html`<${DefaultAccount} />`}
   <${FailingMail} />
   ${waiting.length > 0 && html`<${Requests} waiting=${waiting} />`}
   <div key="rules" class="card">
