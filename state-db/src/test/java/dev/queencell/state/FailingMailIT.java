@@ -49,6 +49,37 @@ class FailingMailIT {
   }
 
   @Test
+  void aStrangersBadAddressesNeitherRaiseNorHideAFailureOfTheServer() {
+    state.client().put("/api/cp/sign-up", "{\"mode\": \"open\"}");
+    int attempts = 0;
+    for (var reply :
+        List.of(
+            "550 5.1.1 <relay@5.7.1.test> unknown",
+            "450 4.1.2 domain not found",
+            "550 no such user")) {
+      signUp("stranger" + attempts + "@new.test", reply);
+      assertEquals(
+          0, afterAttempts(++attempts).body().get("consecutive_failures").intValue(), reply);
+    }
+    signUp("grüße@new.test", "250 ok");
+    assertEquals(0, afterAttempts(++attempts).body().get("consecutive_failures").intValue());
+
+    for (var reply :
+        List.of(
+            "554 5.7.1 access denied",
+            "421 shutting down",
+            "550 relay not permitted",
+            "550 no such user")) {
+      signUp("stranger" + attempts + "@new.test", reply);
+      afterAttempts(++attempts);
+    }
+    var health = afterAttempts(attempts);
+    assertEquals(3, health.body().get("consecutive_failures").intValue());
+    assertEquals(
+        "the mail is rejected permanently: 550 relay not permitted", health.text("last_error"));
+  }
+
+  @Test
   void aTemporaryFailureIsShownAndRetriedAndALinkThatArrivedStillWorksOnce() throws Exception {
     invite("AUTH", "535 wrong password");
     assertEquals(
@@ -85,6 +116,15 @@ class FailingMailIT {
     Await.until("the mail is dropped", () -> state.count(QUEUED) == 0);
     assertEquals("dropped", mailStatus());
     assertEquals(4, afterAttempts(4).body().get("dropped").intValue());
+  }
+
+  private void signUp(String email, String reply) {
+    server.replies = Map.of("RCPT", reply);
+    assertEquals(
+        200,
+        state
+            .edge("POST", "/api/edge/front/auth/sign-up", Json.object().put("email", email))
+            .status());
   }
 
   private void invite(String command, String reply) {

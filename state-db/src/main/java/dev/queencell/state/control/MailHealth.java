@@ -9,7 +9,8 @@ import tools.jackson.databind.node.ObjectNode;
  * The outcomes of all attempts to send mail.
  *
  * @param dropped mails that were rejected permanently, or have failed for a day
- * @param consecutiveFailures failed attempts since the last sent mail
+ * @param consecutiveFailures failed attempts since the last sent mail, except those of a bad email
+ *     address
  * @param lastError may name a recipient, so only operators see it; null before the first failure
  */
 public record MailHealth(

@@ -13,8 +13,9 @@ import org.eclipse.angus.mail.smtp.SMTPSendFailedException;
  * Why an attempt to send a mail has failed.
  *
  * @param detail the server's reply or the network's error, on one line and without any token
+ * @param ofRecipient whether only this email address is at fault, which any stranger can cause
  */
-record Failure(Cause cause, String detail) {
+record Failure(Cause cause, String detail, boolean ofRecipient) {
   /** The kinds of failure. Only {@link #REJECTED} is permanent. */
   enum Cause {
     UNAVAILABLE("the SMTP server is unavailable"),
@@ -36,6 +37,14 @@ record Failure(Cause cause, String detail) {
   /** A server that rejects a mail may quote the link in it. */
   private static final Pattern TOKEN = Pattern.compile("[0-9a-f]{16,}");
 
+  /**
+   * Replies to RCPT that concern every mail: a shutdown, an enhanced status code (RFC 3463) for the
+   * sender, the mail system or its policy, or such a text. Only the start counts, because the rest
+   * may quote the recipient.
+   */
+  private static final Pattern SERVER_WIDE =
+      Pattern.compile("(?i)421|\\d{3}[ -]([45]\\.([37]\\.|1\\.[78]\\b)|(relay|relaying|sender) )");
+
   private static final int DETAIL_CHARS_MAX = 300;
 
   static Failure of(MessagingException thrown) {
@@ -45,8 +54,13 @@ record Failure(Cause cause, String detail) {
     }
     var text = Objects.requireNonNullElse(error.getMessage(), error.getClass().getSimpleName());
     var line = TOKEN.matcher(text).replaceAll("…").replaceAll("\\p{Cc}+", " ").strip();
+    boolean ofRecipient =
+        error instanceof AddressException
+            || (error instanceof SMTPAddressFailedException
+                && causeOf(error) != Cause.LOGIN
+                && !SERVER_WIDE.matcher(line).lookingAt());
     return new Failure(
-        causeOf(error), line.substring(0, Math.min(line.length(), DETAIL_CHARS_MAX)));
+        causeOf(error), line.substring(0, Math.min(line.length(), DETAIL_CHARS_MAX)), ofRecipient);
   }
 
   boolean isPermanent() {

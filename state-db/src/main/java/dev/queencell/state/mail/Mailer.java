@@ -146,7 +146,7 @@ public final class Mailer {
       tx.change("mail/remove", row.id());
     }
     tx.change(
-        "mail/count_failure",
+        failure.ofRecipient() ? "mail/count_recipient_failure" : "mail/count_failure",
         failure.isPermanent(),
         failure.cause().text + ": " + failure.detail());
   }

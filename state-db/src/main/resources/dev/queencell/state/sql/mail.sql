@@ -55,6 +55,13 @@ UPDATE queen_proxy.mail_health
 SET failed_attempts = failed_attempts + 1, consecutive_failures = consecutive_failures + 1,
     dropped = dropped + (?::boolean)::int, last_error = ?, last_failed_at = now();
 
+-- name: count_recipient_failure
+-- A bad email address neither starts nor prolongs a series of failures, and does not replace the error of a series.
+UPDATE queen_proxy.mail_health
+SET failed_attempts = failed_attempts + 1, dropped = dropped + (?::boolean)::int,
+    last_error = CASE WHEN consecutive_failures = 0 THEN ? ELSE last_error END,
+    last_failed_at = CASE WHEN consecutive_failures = 0 THEN now() ELSE last_failed_at END;
+
 -- name: health
 -- A series of failures ends with the next sent mail, or after a day without an attempt.
 SELECT sent, failed_attempts, dropped,
