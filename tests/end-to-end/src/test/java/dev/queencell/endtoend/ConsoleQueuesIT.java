@@ -10,6 +10,7 @@ import java.net.http.HttpRequest;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Overview, queues and groups. */
@@ -155,6 +156,34 @@ class ConsoleQueuesIT extends ConsoleFixture {
     press("Delete");
     confirm(name, "Delete");
     sees("No queues yet");
+  }
+
+  @Test
+  void amongThousandsOfPartitionsThoseWithABacklogAreListedAndAnyOtherIsFoundByName() {
+    cluster.push("orders", "consumed", 1);
+    cluster.ack("billing", cluster.pop("orders", "billing"), "completed", null);
+    var items =
+        IntStream.range(0, 2_000)
+            .mapToObj(n -> Map.of("queue", "orders", "partition", "order-" + n, "payload", "new"))
+            .toList();
+    cluster.post("/api/v1/push", Map.of("items", items));
+
+    open(ADMIN, "queue?queue=orders&tab=partitions");
+    sees("1 to 200 of 250");
+    assertThat(row("consumed")).hasCount(0);
+    look("many-partitions");
+    field("Name contains").fill("consumed");
+    press("Show");
+    assertThat(row("consumed").locator("[data-title=Backlog]")).hasText("0");
+
+    open(ADMIN, "group?queue=orders&group=billing");
+    sees("Of 2,000 partitions with a backlog");
+    sees("1 to 200 of 250");
+    look("many-partitions-of-group");
+    field("Exact partition name").fill("consumed");
+    press("Show");
+    assertThat(row("consumed").getByRole(AriaRole.BUTTON)).hasText(new String[] {"Reset offset"});
+    look("partition-of-group");
   }
 
   @Test

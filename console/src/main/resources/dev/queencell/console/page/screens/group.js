@@ -87,7 +87,7 @@ function Partitions({ group, named }) {
     html`<a href=${link("messages", { queue: group.queueName, partition })}>${partition}</a>`;
   const buttons = (head) => html`
     <${Opens} dialog=${Move} of=${{ group, partition: head.partition }}>Reset offset<//>
-    <${Interventions} group=${group} head=${head} />`;
+    ${head.offsetLag > 0 && html`<${Interventions} group=${group} head=${head} />`}`;
   const lease = (row) => html`
     ${row.leaseActive ? html`<${When} at=${row.leaseExpiresAt} />` : "no lease"}
     ${row.holder && html`<p class="quiet">${callerText(row.holder)}</p>`}
@@ -110,12 +110,13 @@ function Partitions({ group, named }) {
     const listed = queues[group.queueName]?.partitions ?? [];
     const rows = listed.filter((row) => named || row.offsetLag > 0);
     rows.sort((a, b) => b.timeLagSeconds - a.timeLagSeconds);
-    return html`<${Table} label="Partitions" columns=${columns} rows=${rows} id=${(row) => row.partition} />`;
+    const empty = html`<${Empty} title=${named ? "This group reads no partition with that exact name" : "No partition has a backlog"} />`;
+    return html`<${Table} label="Partitions" empty=${empty} columns=${columns} rows=${rows} id=${(row) => row.partition} />`;
   }
   return html`
-    <${Section} title="Partitions with a backlog" actions=${html`<${Refresh} />`}>
+    <${Section} title=${named ? "Partition" : "Partitions with a backlog"} actions=${html`<${Refresh} />`}>
       ${isWorkQueue(group) && html`<p class="quiet">Deliveries, failures, lease and actions refer to each partition's oldest unacknowledged message.</p>`}
-      <${Filters}><${Field} label="Find a partition by name" name="named" value=${named} /><//>
+      <${Filters}><${Field} label="Exact partition name" name="named" value=${named} /><//>
       ${!named && group.partitionsWithLag > PARTITIONS_LISTED && html`<p class="quiet">Of ${some(group.partitionsWithLag, "partition")} with a backlog, up to ${PARTITIONS_LISTED} are listed.</p>`}
       <${Loaded} from=${detail}>${show}<//>
     <//>`;

@@ -81,7 +81,8 @@ function Partitions({ queue: { name: queue, partitions: total }, query }) {
   function show(partitions) {
     const rows = partitions.filter((row) => matches(row.name, query.search));
     rows.sort((a, b) => b.stats.pending - a.stats.pending);
-    return html`<${Table} label="Partitions" columns=${columns} rows=${rows} />`;
+    const empty = html`<${Empty} title=${query.search ? "No matching partitions" : "No partitions yet"} />`;
+    return html`<${Table} label="Partitions" empty=${empty} columns=${columns} rows=${rows} />`;
   }
   return html`
     <${Filters}><${Field} label="Name contains" name="search" value=${query.search} /><//>

@@ -23,7 +23,7 @@ import { FailingMail } from "../parts/failing-mail.js";
 import { showLink } from "../parts/links.js";
 
 /** @typedef {{ id: string, email: string }} Waiting */
-/** @typedef {{ mode: string, plan: string, per_day: number, service_name: string, contact: string, terms: string, waiting: Waiting[] }} Rules */
+/** @typedef {{ mode: string, plan: string, per_day: number, service_name: string, contact: string, terms: string, waiting: Waiting[], default_operator_enabled: boolean }} Rules */
 
 const MODES = [
   ["off", "Closed"],
