@@ -51,7 +51,7 @@ final class IncidentMails {
               .formatted(queue, count, since);
       default ->
           "The schedule %s of the queue %s has skipped %d runs in a row, since %s.\nThe latest cause: %s."
-              .formatted(Notices.quoted(name), queue, count, since, whySkipped(reason));
+              .formatted(Notices.quoted(name), queue, count, since, Notices.quoted(reason));
     };
   }
 
@@ -59,18 +59,6 @@ final class IncidentMails {
     return name.equals("__QUEUE_MODE__")
         ? "The default consumer group"
         : "The consumer group " + Notices.quoted(name);
-  }
-
-  private static String whySkipped(String reason) {
-    return switch (reason) {
-      case "missed" -> "the service was unavailable";
-      case "overlap" -> "the previous run was unfinished";
-      case "queueFull" -> "the queue was full";
-      case "queuePaused" -> "the queue was paused";
-      case "blocked" -> "pushes were blocked";
-      case "failed" -> "the payload was unreadable";
-      default -> Notices.quoted(reason);
-    };
   }
 
   private static String whyStalled(String alarm) {

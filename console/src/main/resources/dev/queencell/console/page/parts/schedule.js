@@ -41,7 +41,7 @@ const MISSED = { once: "Catch up with one run", skip: "Wait for the next run" };
 const OVERLAP = { allow: "Run anyway", skip: "Skip the run" };
 
 /** @type {Record<string, string>} */
-export const SKIP_REASONS = {
+const SKIP_REASONS = {
   missed: "during an outage",
   overlap: "while the previous run was unfinished",
   queueFull: "while the queue was full",

@@ -19,7 +19,6 @@ import {
   some,
   usePoll,
 } from "../kit.js";
-import { SKIP_REASONS } from "../parts/schedule.js";
 import { useOffer } from "../parts/service.js";
 import { groupName } from "../parts/standing.js";
 
@@ -52,7 +51,7 @@ const KINDS = {
     title: "Skipped runs",
     screen: "timers",
     details: ({ name, reason, count }) =>
-      `${name} has skipped ${some(count, "run")}, most recently ${SKIP_REASONS[reason]}`,
+      `${name} has skipped ${some(count, "run")}: ${reason}`,
   },
 };
 
