@@ -135,7 +135,7 @@ function Options({ name: queue, options, enforced, hasGroups }) {
     (name === "delivery" || textOf(name, fallback) === String(fallback));
   const field = ([name, label, fallback, choices]) => html`
     <${Field} key=${name + textOf(name, fallback)} name=${name} label=${label}
-      value=${textOf(name, fallback)} hint=${obstacle(name, delivery, hasGroups) ?? `${name}, default ${BY_PLAN.includes(name) ? "set by the plan" : inWords(fallback)}${name in ZERO_MEANS ? `. 0 means ${ZERO_MEANS[name]}` : ""}`}
+      value=${textOf(name, fallback)} hint=${obstacle(name, delivery, hasGroups) ?? `${name}, default ${BY_PLAN.includes(name) ? "set by the plan" : inWords(fallback)}${name in ZERO_MEANS ? ` (0 = ${ZERO_MEANS[name]})` : ""}`}
       options=${typeof fallback === "boolean" ? YES_NO : choices}
       type=${typeof (fallback ?? 0) === "number" ? "number" : null}
       disabled=${!session.may("admin") || isLocked(name, fallback)} />`;
