@@ -15,7 +15,7 @@ export const LIMITS = {
   max_parked_pops: ["Concurrent long polls", count],
   max_groups: ["Consumer groups", count],
   max_message_groups: ["SQS FIFO message groups", count],
-  max_open_messages: ["In-flight or delayed work-queue messages", count],
+  max_open_messages: ["In-flight work-queue messages", count],
   max_schedules: ["Schedules", count],
   max_connections: ["Connections", count],
   max_bytes_per_sec: ["Data transfer per second", bytes, "bytes"],

@@ -137,7 +137,7 @@ const BY_REASON = {
     word: "Throttled",
     why: `Partition ${group.head.partition} has reached a concurrency or rate limit, with ${some(group.leasedMessages, "message")} in flight in the whole group. ${behind(group)}`,
     advice:
-      "More workers will not help. Check the per-partition limits in the queue's settings. A group's in-flight and delayed messages are also limited.",
+      "More workers will not help. Check the per-partition limits in the queue's settings. The plan also limits the messages in flight.",
     showsHead: true,
   }),
   no_consumer: (group) => ({
