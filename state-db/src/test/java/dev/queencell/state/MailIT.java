@@ -126,7 +126,7 @@ class MailIT {
     assertEquals(2, mails.length);
     assertEquals("eve@other.test", mails[0].getHeader("To", ","));
     assertEquals("other is suspended", mails[0].getSubject());
-    assertTrue(mails[0].getContent().toString().contains("The reason: <b>Gebühr</b> %s"));
+    assertTrue(mails[0].getContent().toString().contains("Reason: <b>Gebühr</b> %s"));
     assertEquals("other is active again", mails[1].getSubject());
     assertEquals(1, state.client().get("/api/cp/outbox").body().get("messages").size());
   }
