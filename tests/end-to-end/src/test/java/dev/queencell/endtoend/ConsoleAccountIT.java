@@ -196,7 +196,7 @@ class ConsoleAccountIT extends ConsoleFixture {
   void aPlanWarnsADormantTenantWhichOperatorAndAdminSee() throws SQLException {
     open(OPERATOR, "tenants?tab=plans");
     press("New plan");
-    field("Code").fill("sleepy");
+    field("Plan code").fill("sleepy");
     field("Idle days before an inactivity warning").fill("30");
     field("Days from inactivity warning to closing").fill("14");
     field("Default retention of completed messages, seconds").fill("7200");

@@ -38,11 +38,11 @@ class ConsoleFrameIT extends ConsoleFixture {
     field("Password").fill(ConsoleCell.PASSWORD);
     page.keyboard().press("Enter");
     assertThat(row("orders")).isVisible();
-    if (field("Cluster").isVisible()) {
-      field("Cluster").selectOption(other.slug());
+    if (field("Tenant cluster").isVisible()) {
+      field("Tenant cluster").selectOption(other.slug());
     } else {
       // Earlier tests have given the viewer more clusters than the list takes.
-      field("Find a cluster").fill(other.slug());
+      field("Find a tenant cluster").fill(other.slug());
       page.keyboard().press("Enter");
     }
     sees("No queues yet");

@@ -53,7 +53,7 @@ class ConsoleNoticesIT extends ConsoleFixture {
       closeAndReopen();
       assertEquals(List.of("second", "third"), json(POP + 10).findValuesAsString("data"));
       sees("No open incidents");
-      press("Turn off");
+      press("Turn off emails");
       sees("Email notifications are off");
       smtp.stop();
       seeMailFail();

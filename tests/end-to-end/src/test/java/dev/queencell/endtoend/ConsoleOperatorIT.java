@@ -34,7 +34,7 @@ class ConsoleOperatorIT extends ConsoleFixture {
                   one -> one.get("push_mean_ms").isNumber() && one.get("commit_ms").isNumber());
         });
     open(OPERATOR, "cell");
-    for (var picture : List.of("Messages", "Backlog", "Push latency", "Commit time")) {
+    for (var picture : List.of("Messages", "Backlog", "Push latency", "Database commit time")) {
       assertThat(named(AriaRole.GROUP, picture)).containsText("peak");
     }
     assertThat(named(AriaRole.GROUP, "CPU")).containsText("– unknown without a cgroup");
@@ -68,7 +68,7 @@ class ConsoleOperatorIT extends ConsoleFixture {
     assertThat(named(AriaRole.TABLE, "Tenants that need attention")).containsText("group stalled");
     sees("processes are healthy");
     look("operations");
-    field("Find a cluster").fill(cluster.slug());
+    field("Find a tenant cluster").fill(cluster.slug());
     page.keyboard().press("Enter");
     sees("workers on orders (failing)");
   }
@@ -208,7 +208,7 @@ class ConsoleOperatorIT extends ConsoleFixture {
     open(OPERATOR, "tenants?tab=plans");
     sees("Limits are enforced");
     press("New plan");
-    field("Code").fill("tiny");
+    field("Plan code").fill("tiny");
     field("Queues").fill("2");
     field("Timers").check();
     look("plan-new");

@@ -127,7 +127,7 @@ class ConsoleSecurityIT extends ConsoleFixture {
     look("join-with-account");
     press("Join");
     assertThat(page.locator("aside footer")).containsText("viewer");
-    field("Cluster").selectOption("solo");
+    field("Tenant cluster").selectOption("solo");
     assertThat(page.locator("aside footer")).containsText("admin");
   }
 
@@ -155,7 +155,7 @@ class ConsoleSecurityIT extends ConsoleFixture {
               () -> page.evaluate("dispatchEvent(new Event('refresh'))"));
           route.resume();
         });
-    press("Turn on");
+    press("Enable second factor");
     sees("Save these recovery codes");
     look("recovery-codes");
     return secret;
@@ -183,6 +183,6 @@ class ConsoleSecurityIT extends ConsoleFixture {
     field("Your password").fill(ConsoleCell.PASSWORD);
     field("Authentication code").fill(recoveryCode);
     look("second-factor-off");
-    confirm("Turn off");
+    confirm("Disable second factor");
   }
 }

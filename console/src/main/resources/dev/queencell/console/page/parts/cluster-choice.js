@@ -43,7 +43,7 @@ function Search({ open }) {
   }
   return html`
     <form role="search" onSubmit=${submit}>
-      <${Field} label="Find a cluster" type="search" required maxlength="200" suggestions=${data ?? []} onInput=${input} />
+      <${Field} label="Find a tenant cluster" type="search" required maxlength="200" suggestions=${data ?? []} onInput=${input} />
     </form>`;
 }
 
@@ -59,6 +59,6 @@ export function ClusterChoice({ screen }) {
   const choose = (event) => open(event.target.value);
   return (
     slugs.length > 1 &&
-    html`<${Field} label="Cluster" options=${slugs} value=${session.cluster} onChange=${choose} />`
+    html`<${Field} label="Tenant cluster" options=${slugs} value=${session.cluster} onChange=${choose} />`
   );
 }

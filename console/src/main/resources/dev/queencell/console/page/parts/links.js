@@ -68,7 +68,7 @@ export function Invitations({ path }) {
   const columns = [
     { title: "Email", cell: (row) => row.email },
     { title: "Invited as", cell: (row) => row.role },
-    { title: "Delivery", cell: (row) => mailStatus(row.mail_status) },
+    { title: "Email status", cell: (row) => mailStatus(row.mail_status) },
     {
       title: "Actions",
       kind: "buttons",

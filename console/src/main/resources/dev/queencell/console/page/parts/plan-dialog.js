@@ -31,7 +31,7 @@ const Terms = ({ plan }) => html`
       <${Field} label=${unit ? `${title}, ${unit}` : title} name=${name} value=${plan[name]}
         type="number" min="0" max=${Number.MAX_SAFE_INTEGER} placeholder=${name.endsWith("_burst") ? "twice the rate limit" : termText(name, null)} />`,
     )}
-    <${Field} label="Cell class" name="cell_class" options=${["shared", "dedicated"]} value=${plan.cell_class} />
+    <${Field} label="Shared or dedicated cell" name="cell_class" options=${["shared", "dedicated"]} value=${plan.cell_class} />
   </div>
   <div class="fields">
     ${Object.entries(FEATURES).map(
@@ -82,7 +82,7 @@ export function NewPlan({ plans }) {
   return html`
     <${Dialog} title="New plan" wide action="Create" onSubmit=${create} onInput=${follow}>
       <div class="fields">
-        <${Field} label="Code" name="code" required maxlength="63" pattern="[a-z0-9]([a-z0-9\\-]*[a-z0-9])?" hint="Lowercase letters, digits and hyphens." />
+        <${Field} label="Plan code" name="code" required maxlength="63" pattern="[a-z0-9]([a-z0-9\\-]*[a-z0-9])?" hint="Lowercase letters, digits and hyphens." />
         <${Field} label="Copy limits from" name="like" options=${plans.map(({ code }) => code)} value=${model.code} />
       </div>
       <${Terms} key=${model.code} plan=${model} />

@@ -7,7 +7,7 @@ export const LIMITS = {
   monthly_msgs_quota: ["Messages per month", count],
   max_retained_bytes: ["Stored data", bytes, "bytes"],
   max_queues: ["Queues", count],
-  max_partitions_per_queue: ["Active partitions per queue", count],
+  max_partitions_per_queue: ["Partitions with a backlog, per queue", count],
   max_req_per_sec: ["Requests per second", count],
   max_msgs_per_sec: ["Messages per second", count],
   req_burst: ["Request burst size", count],

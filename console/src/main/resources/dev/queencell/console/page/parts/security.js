@@ -58,7 +58,7 @@ async function confirmSetup(body) {
 async function beginSetup(body) {
   const { secret, qr } = await post("/auth/second-factor", body);
   openDialog(html`
-    <${Dialog} title="Set up your authenticator app" action="Turn on" onSubmit=${confirmSetup}>
+    <${Dialog} title="Set up your authenticator app" action="Enable second factor" onSubmit=${confirmSetup}>
       <p>Scan the QR code with the app, or enter the setup key below it.</p>
       <${QrCode} rows=${qr} />
       <${Code} text=${secret} />
@@ -78,7 +78,7 @@ const turnOff = (body) =>
   renewingSession(del("/auth/second-factor", {}, body)).then(() => "Your second factor is off.");
 
 const RemoveFactor = () => html`
-  <${Dialog} title="Turn the second factor off" action="Turn off" danger onSubmit=${turnOff}>
+  <${Dialog} title="Turn the second factor off" action="Disable second factor" danger onSubmit=${turnOff}>
     <p>You will sign in with only your password. Your recovery codes stop working, and your other sessions end.</p>
     <${CurrentPassword} />
     <${CodeField} />

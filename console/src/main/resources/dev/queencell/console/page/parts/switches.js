@@ -106,5 +106,5 @@ export function Switches({ base, rows }) {
       cell: (row) => html`<${FlipButton} base=${base} row=${row} />`,
     },
   ];
-  return html`<${Table} label="Switches" columns=${columns} rows=${rows} />`;
+  return html`<${Table} label="Features that can be paused" columns=${columns} rows=${rows} />`;
 }

@@ -87,15 +87,19 @@ function pictures(now) {
       format: millis,
       note: now.push_mean_ms == null ? "no recent pushes" : "at the proxy",
     },
-    { label: "Commits", lines: { commits_per_sec: "commits per second" }, note: "per second" },
     {
-      label: "Commit time",
+      label: "Database commits",
+      lines: { commits_per_sec: "commits per second" },
+      note: "per second",
+    },
+    {
+      label: "Database commit time",
       lines: { commit_ms: "mean" },
       format: millis,
       note: now.commit_ms == null ? "no recent commits" : "in PostgreSQL",
     },
     {
-      label: "Requests per commit",
+      label: "Requests per database commit",
       lines: { requests_per_commit: "pushes, pops and acknowledgements" },
       note: now.commit_ms == null && "no recent commits",
     },

@@ -65,8 +65,9 @@ function Causes({ filter, causes: { signatures, signatureCount, rowsNow, groups 
     { title: "Cause", kind: "wide", by: ({ text }) => text, cell: cause },
     numbers("Messages", ({ n }) => n),
     {
-      title: "Share",
-      cell: ({ share }) => html`<progress class="bad" aria-label="Share" value=${share} />`,
+      title: "Share of total",
+      cell: ({ share }) =>
+        html`<progress class="bad" aria-label="Share of total" value=${share} />`,
     },
     {
       title: "Last seen",

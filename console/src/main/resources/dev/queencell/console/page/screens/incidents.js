@@ -50,8 +50,7 @@ const KINDS = {
   skipping_schedule: {
     title: "Skipped runs",
     screen: "timers",
-    details: ({ name, reason, count }) =>
-      `${name} has skipped ${some(count, "run")}: ${reason}`,
+    details: ({ name, reason, count }) => `${name} has skipped ${some(count, "run")}: ${reason}`,
   },
 };
 
@@ -75,7 +74,7 @@ function MailSwitch({ enabled }) {
     put(PATH, { mail_enabled: !enabled }).then(refresh, (error) => notify(error.message));
   return html`
     <${Strip} title=${enabled ? "Email notifications are on" : "Email notifications are off"}
-      actions=${session.may("admin") && html`<button onClick=${toggle}>${enabled ? "Turn off" : "Turn on"}</button>`}>
+      actions=${session.may("admin") && html`<button onClick=${toggle}>${enabled ? "Turn off emails" : "Turn on emails"}</button>`}>
       ${enabled ? "The admins get one email per incident, up to five per day." : "Incidents are still listed here and at /api/v1/account."}
     <//>`;
 }

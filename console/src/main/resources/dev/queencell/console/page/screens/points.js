@@ -100,8 +100,8 @@ function Comparison({ names }) {
       ),
     ];
     return html`
-      ${warnings.length > 0 && html`<${Strip} tone="warn" title="Compare with care">${warnings.map((text) => html`<p>${text}</p>`)}<//>`}
-      <${Table} label="Figures" columns=${columns} rows=${rows} />`;
+      ${warnings.length > 0 && html`<${Strip} tone="warn" title="These runs may not be comparable">${warnings.map((text) => html`<p>${text}</p>`)}<//>`}
+      <${Table} label="Results" columns=${columns} rows=${rows} />`;
   }
   return html`<${Loaded} from=${load}>${show}<//>`;
 }
@@ -144,7 +144,7 @@ function Folders({ folders, open }) {
       cell: ({ name }) =>
         html`<a href=${here({ folder: name })}>${name === "." ? "points/" : name}</a>`,
     },
-    { title: "Measured", by: (row) => row.at, cell: (row) => html`<${When} at=${row.at} />` },
+    { title: "Measured at", by: (row) => row.at, cell: (row) => html`<${When} at=${row.at} />` },
     {
       title: "Contents",
       kind: "wide",

@@ -70,7 +70,7 @@ const COLUMNS = [
 
 /** @param {{ waiting: Waiting[] }} rules */
 const Requests = ({ waiting }) => html`
-  <${Section} title="Waiting for a link" about="These users have not been emailed their sign-up link. Send each link only to the listed email address: using the link verifies that address.">
+  <${Section} title="Sign-up links to send by hand" about="These users have not been emailed their sign-up link. Send each link only to the listed email address: using the link verifies that address.">
     <${Table} label="Requests" columns=${COLUMNS} rows=${waiting} />
   <//>`;
 

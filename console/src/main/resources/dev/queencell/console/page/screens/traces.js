@@ -70,7 +70,7 @@ export function Steps({ traces, overQueues }) {
 
 const NAME_COLUMNS = [
   { title: "Name", cell: ({ trace_name: name }) => html`<a href=${here({ name })}>${name}</a>` },
-  { title: "Last step", cell: (row) => html`<${When} at=${row.last_seen} />` },
+  { title: "Last event", cell: (row) => html`<${When} at=${row.last_seen} />` },
   { title: "Steps", kind: "number", cell: (row) => count(row.trace_count) },
   { title: "Messages", kind: "number", cell: (row) => count(row.message_count) },
 ];
