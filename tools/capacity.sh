@@ -83,7 +83,7 @@ esac
 if [[ -n $OPT_DISK ]]; then check_decimal --disk "$OPT_DISK"; fi
 if [[ -n $OPT_REFINE ]]; then check_whole --refine "$OPT_REFINE" 0 10; fi
 if [[ -n $OPT_TENANTS ]]; then
-  if [[ -n $OPT_FROM$OPT_TO$OPT_FACTOR$OPT_STEP ]]; then wrong_use '--tenants can't be combined with --from, --to, --step or --factor'; fi
+  if [[ -n $OPT_FROM$OPT_TO$OPT_FACTOR$OPT_STEP ]]; then wrong_use "--tenants can't be combined with --from, --to, --step or --factor"; fi
   check_list "$OPT_TENANTS" check_decimal --tenants
 fi
 PLAN_OPTIONS=()

@@ -1,6 +1,27 @@
 #!/usr/bin/env bash
 # Measures the same points on two sides in turn (A B A B), so that what drifts hits both, and says
-# each side's loader options, which override those of shape s1
+# what differs: by default what the proxy costs. The arithmetic is `measure.jar compare`'s.
+# shellcheck source=/dev/null # checked on its own
+source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh"
+
+RATES_DEFAULT=500,1000
+ROUNDS_DEFAULT=3
+
+usage() {
+  cat <<END
+Usage: tools/compare.sh [OPTIONS] [-- LOADER-OPTIONS…]
+
+Measures every rate alternately through the proxy (A, shape s1) and directly at the broker (B, shape s2),
+over several rounds. Prints per rate the median and the range of both sides and of their differences, and
+the proxy's overhead: CPU per request and latency. Writes the points, compare.json and compare.csv.
+LOADER-OPTIONS apply to both sides, and override the shapes' options.
+
+  --rates A,B,C       messages/s                                        (default $RATES_DEFAULT)
+  --rounds N          how often each point is measured                  (default $ROUNDS_DEFAULT)
+  --resume            continue the interrupted run in --out, keeping its finished points
+
+To compare something else:
+  --a 'OPTIONS' --b 'OPTIONS'  each side's loader options, which override those of shape s1
   --a-name, --b-name           the names of the sides                   (default a and b)
   --b-home DIR                 measure B on another running cell, for example another build
 
