@@ -128,16 +128,12 @@ public final class BrokerApi implements AutoCloseable {
     var popRoute = new PopRoute(pops, gates.cipher(), config, counters);
     var pushRoute = new PushRoute(engine, gates.pushes());
     var ephemeral = new EphemeralRoutes(calls, config, gates.maintenance());
-    store.measure(meters);
     var skipping = new SkippingSchedules();
     var firing = Firing.start(calls, gates.cipher(), gates.maintenance(), meters, skipping);
     ephemeral.measure(meters);
     var messages = new MessageRoutes(engine, pushRoute, popRoute, tenancy, bodies, refusals);
-    var maintenance = gates.maintenance();
-    var transactions =
-        new TransactionRoutes(
-            new TransactionCalls(calls), store, tenancy, bodies, refusals, maintenance);
-    var keyValues = new KvRoutes(store, tenancy, bodies, refusals, maintenance, meters);
+    var transactions = transactions(calls, store, tenancy, bodies, refusals, gates);
+    var keyValues = new KvRoutes(store, tenancy, bodies, refusals, gates.maintenance(), meters);
     var actions = sqsActions(engine, calls, pops, store, gates);
     var sqs = new SqsFront(engine, actions, gates.access(), tenancy, bodies, refusals);
     var moves = moves(calls, tenancy, gates, ephemeral, replays);
@@ -182,6 +178,17 @@ public final class BrokerApi implements AutoCloseable {
   private static BodyBudget bodies(ApiConfig config, WriterCalls calls, Tenancy tenancy) {
     var budgetBytes = calls.shares().budget(Part.BODIES, config.bodyBudgetBytes());
     return new BodyBudget(budgetBytes, config.bodyBytesMax(), tenancy);
+  }
+
+  private static TransactionRoutes transactions(
+      WriterCalls calls,
+      EntryStore store,
+      Tenancy tenancy,
+      BodyBudget bodies,
+      Refusals refusals,
+      Gates gates) {
+    return new TransactionRoutes(
+        new TransactionCalls(calls), store, tenancy, bodies, refusals, gates.maintenance());
   }
 
   private static MoveRoutes moves(
@@ -234,6 +241,7 @@ public final class BrokerApi implements AutoCloseable {
       EntryStore store,
       Meters meters,
       TenantDeletion deletion) {
+    store.measure(meters);
     new TimerRoutes(store, gates.maintenance()).register(api);
     new StreamRoutes(calls, store, gates.maintenance(), meters).register(api);
     new EntryRoutes(

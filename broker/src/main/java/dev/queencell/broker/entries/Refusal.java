@@ -53,7 +53,7 @@ public final class Refusal extends RuntimeException {
       try {
         route.handle(ctx);
       } catch (RuntimeException e) {
-        var coded = Coded.of(family, engine, e);
+        var coded = Coded.ofFailure(family, engine, e);
         if (coded == null) {
           throw e;
         }
@@ -64,9 +64,9 @@ public final class Refusal extends RuntimeException {
   }
 
   /** The same for the failure of a route on an {@link Exchange}. */
-  public static void send(
+  public static void sendCoded(
       String family, Engine engine, Exchange exchange, RuntimeException failure) {
-    var coded = Coded.of(family, engine, failure);
+    var coded = Coded.ofFailure(family, engine, failure);
     if (coded == null) {
       exchange.fail(failure);
     } else {
@@ -76,7 +76,7 @@ public final class Refusal extends RuntimeException {
 
   private record Coded(HttpProblem problem, String code) {
     /** Returns null for a failure that all routes report alike. */
-    static Coded of(String family, Engine engine, RuntimeException failure) {
+    static Coded ofFailure(String family, Engine engine, RuntimeException failure) {
       return switch (failure) {
         case Refusal e -> new Coded(e.problem, e.problem.code());
         case HttpProblem e ->

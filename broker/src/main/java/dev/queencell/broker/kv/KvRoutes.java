@@ -284,7 +284,7 @@ public final class KvRoutes {
     }
 
     private void refuse(RuntimeException failure) {
-      Refusal.send("kv", refusals.engine(), exchange, failure);
+      Refusal.sendCoded("kv", refusals.engine(), exchange, failure);
     }
   }
 
