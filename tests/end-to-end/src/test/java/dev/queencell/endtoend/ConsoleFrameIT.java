@@ -38,8 +38,8 @@ class ConsoleFrameIT extends ConsoleFixture {
     field("Password").fill(ConsoleCell.PASSWORD);
     page.keyboard().press("Enter");
     assertThat(row("orders")).isVisible();
-    if (field("Tenant cluster").isVisible()) {
-      field("Tenant cluster").selectOption(other.slug());
+    if (field("Cluster (set of queues)").isVisible()) {
+      field("Cluster (set of queues)").selectOption(other.slug());
     } else {
       // Earlier tests have given the viewer more clusters than the list takes.
       field("Find a tenant cluster").fill(other.slug());

@@ -20,7 +20,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
     open(ADMIN, "queues");
     press("Create a queue");
     field("Name").fill("jobs");
-    field("Delivery mode").selectOption("shared");
+    field("Delivery mode (FIFO or work queue)").selectOption("shared");
     press("Create");
     assertThat(field("Batching window, seconds")).isDisabled();
     field("Maximum in flight per partition").fill("2");

@@ -127,7 +127,7 @@ class ConsoleSecurityIT extends ConsoleFixture {
     look("join-with-account");
     press("Join");
     assertThat(page.locator("aside footer")).containsText("viewer");
-    field("Tenant cluster").selectOption("solo");
+    field("Cluster (set of queues)").selectOption("solo");
     assertThat(page.locator("aside footer")).containsText("admin");
   }
 

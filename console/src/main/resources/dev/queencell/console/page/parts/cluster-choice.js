@@ -59,6 +59,6 @@ export function ClusterChoice({ screen }) {
   const choose = (event) => open(event.target.value);
   return (
     slugs.length > 1 &&
-    html`<${Field} label="Tenant cluster" options=${slugs} value=${session.cluster} onChange=${choose} />`
+    html`<${Field} label="Cluster (set of queues)" options=${slugs} value=${session.cluster} onChange=${choose} />`
   );
 }

@@ -25,7 +25,7 @@ const OFF = null;
 /** By heading: name, label, default, and the choices of a word. */
 const OPTIONS = {
   "Work queue": [
-    ["delivery", "Delivery mode", "span", DELIVERIES],
+    ["delivery", "Delivery mode (FIFO or work queue)", "span", DELIVERIES],
     ["partitionConcurrency", "Maximum in flight per partition", 0],
     ["partitionRate", "Rate limit per partition, messages", 0],
     ["partitionRateSeconds", "Rate limit window, seconds", 1],

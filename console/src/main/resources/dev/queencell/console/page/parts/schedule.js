@@ -81,9 +81,9 @@ export const SCHEDULE_COLUMNS = [
     cell: ({ cron, timeZone }) =>
       cron ? html`<span><code>${cron}</code> ${timeZone}</span>` : "once",
   },
-  { title: "Runs", kind: "number", cell: ({ cron, runs }) => (cron ? count(runs) : "") },
+  { title: "Runs so far", kind: "number", cell: ({ cron, runs }) => (cron ? count(runs) : "") },
   {
-    title: "Skipped",
+    title: "Skipped runs",
     kind: "number",
     cell: ({ cron, skipped }) =>
       cron ? count(Object.values(skipped).reduce((all, runs) => all + runs, 0)) : "",

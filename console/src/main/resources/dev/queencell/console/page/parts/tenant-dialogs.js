@@ -83,7 +83,7 @@ export function Create({ plans, cells, tenant }) {
         <${Field} label="Slug" name="tenant_slug" required ...${slug} hint="Lowercase letters, digits and hyphens." />
         <${Field} label="Name" name="tenant_name" placeholder="Same as the slug" />`
       }
-      <${Field} label="Tenant cluster" name="cluster_slug" required=${Boolean(tenant)} ...${slug}
+      <${Field} label="Cluster (set of queues)" name="cluster_slug" required=${Boolean(tenant)} ...${slug}
         placeholder=${tenant ? null : "Same as the slug"} hint="The first label of the cluster's host name." />
       <${Field} label="Plan" name="plan" options=${plans.map(({ code }) => code)} value="free" />
       ${cells.length > 1 && html`<${Field} label="Cell" name="cell" options=${[["", "the one with the most free capacity"], ...cells.map((cell) => cell.slug)]} />`}

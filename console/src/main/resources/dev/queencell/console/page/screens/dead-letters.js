@@ -99,7 +99,7 @@ const open = (letter) =>
   html`<${Opens} class="link" dialog=${DeadLetter} of=${{ letter }}><${When} at=${letter.failedAt} /><//>`;
 
 const letterColumns = (isSqs) => [
-  { title: "Failed", cell: open },
+  { title: "Failed at", cell: open },
   { title: "Group", cell: (letter) => groupName(letter.consumerGroup) },
   { title: "Retries", kind: "number", cell: (letter) => count(letter.retryCount) },
   { title: "Error", cell: (letter) => cut(letter.errorMessage ?? "", ERROR_CHARS) },

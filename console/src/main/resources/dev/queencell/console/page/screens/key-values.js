@@ -41,7 +41,7 @@ const COLUMNS = [
     cell: (row) => html`<${Opens} class="link" dialog=${Entry} of=${{ row }}>${row.key}<//>`,
   },
   { title: "Value", kind: "wide", cell: (row) => preview(row.value) },
-  { title: "Updated", cell: (row) => html`<${When} at=${row.updatedAt} />` },
+  { title: "Updated at", cell: (row) => html`<${When} at=${row.updatedAt} />` },
   { title: "Expires", cell: expiry },
 ];
 

@@ -121,7 +121,7 @@ export function MessageList({ queue, query }) {
   const open = (message) => html`
     <${Opens} class="link" dialog=${Message} of=${message}><${When} at=${message.createdAt} /><//>`;
   const columns = [
-    { title: "Pushed", cell: open },
+    { title: "Pushed at", cell: open },
     !queue && { title: "Queue", cell: (message) => html`<${QueueLink} queue=${message.queue} />` },
     { title: "Partition", cell: (message) => message.partition },
     { title: "Offset", kind: "number", cell: (message) => message.offset },
@@ -154,8 +154,8 @@ export function MessageList({ queue, query }) {
         options=${[["", "Any"], ...Object.entries(STATUSES)]} />
       <${Field} label="Payload contains" name="contains" value=${query.contains} />
       <${Field} label="Transaction id" name="id" value=${query.id} />
-      <${Field} label="From" name="from" type="datetime-local" value=${query.from} />
-      <${Field} label="To" name="to" type="datetime-local" value=${query.to} />
+      <${Field} label="Pushed since" name="from" type="datetime-local" value=${query.from} />
+      <${Field} label="Pushed until" name="to" type="datetime-local" value=${query.to} />
     <//>
     <${Loaded} from=${page}>${show}<//>`;
 }

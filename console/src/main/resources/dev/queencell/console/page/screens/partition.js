@@ -46,7 +46,7 @@ const columnsOf = (queue, isSqs) => [
     cell: (row) =>
       html`<${Opens} class="link" dialog=${Record} of=${{ ...row, queue }}>#${row.offset}<//>`,
   },
-  { title: "Pushed", cell: (row) => html`<${When} at=${row.ts} />` },
+  { title: "Pushed at", cell: (row) => html`<${When} at=${row.ts} />` },
   { title: "Transaction id", cell: (row) => html`<code>${row.transactionId}</code>` },
   { title: "Payload", kind: "wide", cell: (row) => preview(row.payload, isSqs(queue)) },
 ];

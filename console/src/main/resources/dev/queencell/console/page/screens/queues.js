@@ -31,7 +31,7 @@ function Create() {
   return html`
     <${Dialog} title="Create a queue" action="Create" onSubmit=${create}>
       <${Field} label="Name" name="queue" required hint="You can change the queue's settings in the next step." />
-      <${Field} label="Delivery mode" name="delivery" options=${DELIVERIES}
+      <${Field} label="Delivery mode (FIFO or work queue)" name="delivery" options=${DELIVERIES}
         hint="Choose shared for a job queue. The mode can't be changed after the first pop." />
     <//>`;
 }

@@ -45,7 +45,7 @@ export default function Streams() {
       cell: (row) => html`<code title=${row.config_hash}>${cut(row.config_hash, 12)}</code>`,
     },
     {
-      title: "Registered",
+      title: "Registered at",
       by: (row) => row.created_at,
       cell: (row) => html`<${When} at=${row.created_at} />`,
     },

@@ -157,7 +157,7 @@ function Clusters({ clusters, plans, cells, chosen }) {
     ${cells.length > 1 && html`<${Opens} dialog=${Move} of=${{ cluster, cells }}>Move<//>`}`;
   const columns = [
     {
-      title: "Cluster",
+      title: "Cluster (set of queues)",
       cell: ({ slug }) =>
         slug === chosen.slug
           ? html`<b>${slug}</b>`

@@ -83,7 +83,7 @@ function TimersOf({ query }) {
       cell: (timer) =>
         html`<${Opens} class="link" dialog=${Timer} of=${timer}>${timer.timerKey}<//>`,
     },
-    { title: "Fires", cell: (timer) => html`<${When} at=${timer.deliverAt} />` },
+    { title: "Fires at", cell: (timer) => html`<${When} at=${timer.deliverAt} />` },
     ...(rows.some((timer) => timer.cron) ? SCHEDULE_COLUMNS : []),
     { title: "Partition", cell: (timer) => timer.partition },
     (session.may("produce") || session.may("consume")) && {

@@ -80,7 +80,7 @@ function Names({ names }) {
     <${Empty} title="No traces yet" command=${curl("/api/v1/traces", EXAMPLE)}>
       A consumer records a step with the ids of the message that it popped:
     <//>`;
-  return html`<${Table} label="Names" columns=${NAME_COLUMNS} rows=${names} id=${(row) => row.trace_name} empty=${empty} />`;
+  return html`<${Table} label="Trace names" columns=${NAME_COLUMNS} rows=${names} id=${(row) => row.trace_name} empty=${empty} />`;
 }
 
 export default function Traces({ query }) {
