@@ -109,7 +109,7 @@ class ConsoleStateIT extends ConsoleFixture {
     confirm("Save schedule");
     assertThat(row("leap day").locator("[data-title=Schedule]"))
         .hasText("0 12 29 2 * Europe/Berlin");
-    assertThat(row("leap day").locator("[data-title=Runs], [data-title=Skipped]"))
+    assertThat(row("leap day").locator("[data-title='Runs so far'], [data-title='Skipped runs']"))
         .hasText(new String[] {"0", "0"});
     look("schedules");
     press("leap day");
