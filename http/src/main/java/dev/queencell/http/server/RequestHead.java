@@ -1,6 +1,7 @@
 package dev.queencell.http.server;
 
 import java.nio.ByteBuffer;
+import java.util.Set;
 import java.util.function.BinaryOperator;
 import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpField;
@@ -13,11 +14,13 @@ import org.eclipse.jetty.server.HttpConfiguration;
 
 /**
  * Reads the heads of a connection's requests with Jetty's parser, and decides which are ordinary: a
- * GET or POST of HTTP/1.1 whose body is plain, of known length and sent without being asked for.
- * Nothing is refused here. Any other request, a malformed one too, is left to Jetty, which parses
- * the same bytes again and answers by its own rules.
+ * GET, POST, PUT or DELETE of HTTP/1.1 whose body is plain, of known length and sent without being
+ * asked for. Nothing is refused here. Any other request, a malformed one too, is left to Jetty,
+ * which parses the same bytes again and answers by its own rules.
  */
 final class RequestHead implements HttpParser.RequestHandler {
+  private static final Set<String> ORDINARY_METHODS = Set.of("GET", "POST", "PUT", "DELETE");
+
   /** No route without a thread takes a larger body. */
   private static final long BODY_BYTES_MAX = 1024 * 1024;
 
@@ -109,7 +112,7 @@ final class RequestHead implements HttpParser.RequestHandler {
     upgrades = false;
     isOrdinary =
         version == HttpVersion.HTTP_1_1
-            && (method.equals("GET") || method.equals("POST"))
+            && ORDINARY_METHODS.contains(method)
             && target.startsWith("/");
     if (isOrdinary) {
       split(target);
