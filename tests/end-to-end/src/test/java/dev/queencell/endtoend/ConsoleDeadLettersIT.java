@@ -72,7 +72,7 @@ class ConsoleDeadLettersIT extends ConsoleFixture {
     press("Start the replay");
     assertThat(front()).containsText(Pattern.compile("Replaying: [1-9]"));
     look("replay");
-    press("Stop");
+    press("Stop the replay");
     sees("Replay stopped");
     int moved = cluster.count("orders", "pending");
     sees("Replay stopped: " + moved + " of 500");

@@ -97,7 +97,7 @@ class ConsoleMessagesIT extends ConsoleFixture {
     assertThat(row("open").locator("[data-title=Offset]")).hasText("1");
     assertThat(row("")).hasCount(1);
     row("open").getByRole(AriaRole.BUTTON).click();
-    follow("Open");
+    follow("Open message");
     page.reload();
     sees(id);
     look("message-address");
@@ -107,7 +107,7 @@ class ConsoleMessagesIT extends ConsoleFixture {
   void aPartitionIsReadByOffset() {
     List.of("first", "second", "third").forEach(word -> cluster.push("orders", "eu", word));
     open(ADMIN, "queue?queue=orders&tab=partitions");
-    follow("Read");
+    follow("Read messages");
     sees("the offsets 0 to 2");
     look("partition");
     field("From offset").fill("2");

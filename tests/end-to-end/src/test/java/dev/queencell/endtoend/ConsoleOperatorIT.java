@@ -144,13 +144,13 @@ class ConsoleOperatorIT extends ConsoleFixture {
 
   private void changeTerms() {
     choose("Change plan", "Plan", "pro");
-    pressIn("Stored data", "Override");
+    pressIn("Stored data", "Override plan");
     field("Stored data, bytes").fill("4096");
     confirm("Save");
-    pressIn("Concurrent long polls", "Override");
+    pressIn("Concurrent long polls", "Override plan");
     field("Concurrent long polls").fill("unlimited");
     confirm("Save");
-    pressIn("Traces", "Override");
+    pressIn("Traces", "Override plan");
     field("Traces").selectOption("off");
     confirm("Save");
     choose("Cluster status", "Status", "push_blocked");
@@ -196,7 +196,7 @@ class ConsoleOperatorIT extends ConsoleFixture {
     cluster.push("orders", "a", 1);
 
     open(OPERATOR, "tenant?tenant=acme");
-    pressIn(cluster.slug(), "Move");
+    pressIn(cluster.slug(), "Move to another cell");
     confirm("Start the move");
     assertThat(row(cluster.slug()).locator("[data-title=Cell]")).hasText("other");
     look("moved");
@@ -220,9 +220,9 @@ class ConsoleOperatorIT extends ConsoleFixture {
     assertThat(row("Queues").locator("[data-title=tiny]").first()).hasText("2");
     assertThat(row("Timers").locator("[data-title=tiny]")).hasText("on");
     look("plans");
-    choose("Change", "Requests over a limit", "false");
+    choose("Change enforcement", "Requests over a limit", "false");
     sees("Limits are in shadow mode");
-    choose("Change", "Requests over a limit", "null");
+    choose("Change enforcement", "Requests over a limit", "null");
     sees("Limits are enforced");
   }
 

@@ -134,13 +134,13 @@ class ConsoleQueuesIT extends ConsoleFixture {
     assertThat(row("")).hasCount(2);
     press("Pause");
     assertThat(field("Pause pops")).isChecked();
-    press("Pause");
+    press("Pause selected operations");
     sees("This queue's pops are paused");
     assertEquals(0, cluster.pop(path, "workers").size());
     look("partitions");
     press("Resume");
     sees("work again");
-    press("Resume");
+    press("Resume pushes and pops");
     assertThat(button("Pause")).isFocused();
     assertEquals(3, cluster.pop(path, "workers").size());
 
@@ -195,16 +195,16 @@ class ConsoleQueuesIT extends ConsoleFixture {
     var backlog = named(AriaRole.GROUP, "Backlog").locator("b");
     press("Reset offsets");
     field("Reset to").selectOption("start");
-    press("Reset");
+    press("Reset offsets");
     assertThat(backlog).hasText("3");
     look("group");
     row("asia").getByText("Reset offset").click();
     field("Reset to").selectOption("end");
-    press("Reset");
+    press("Reset offsets");
     assertThat(backlog).hasText("2");
     press("Reset offsets");
-    field("Time").fill("2000-01-01T00:00");
-    press("Reset");
+    field("Reset to time").fill("2000-01-01T00:00");
+    press("Reset offsets");
     assertThat(backlog).hasText("3");
     press("Delete");
     sees("loses its offsets");
@@ -234,7 +234,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
     assertThat(row("eu")).containsText(ADMIN);
     look("held-group");
     press("Release lease");
-    confirm("Release");
+    confirm("Release lease");
     assertEquals("later", cluster.pop("orders", "billing").at("/0/data").stringValue());
     follow("Members");
     assertThat(row("/partitions/eu/end-lease")).containsText(ADMIN);

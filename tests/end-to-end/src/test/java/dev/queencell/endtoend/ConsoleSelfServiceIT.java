@@ -79,7 +79,7 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
     openSignUp("code");
     var replaced = shown("sign-up-code");
     press("Replace the code");
-    confirm("Replace");
+    confirm("Replace code");
     var code = shown("sign-up-code");
     assertNotEquals(replaced, code);
     askToSignUp(code);
@@ -128,7 +128,7 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
     open(OPERATOR, "sign-ups");
     field("Sign-up").selectOption(mode);
     field("Plan").selectOption("trial");
-    field("Contact").fill("help@example.test");
+    field("Support contact").fill("help@example.test");
     field("Terms of service").fill("Be <b>kind</b>.\nNo warranty.");
     page.waitForResponse("**/api/cp/sign-up", () -> press("Save"));
   }

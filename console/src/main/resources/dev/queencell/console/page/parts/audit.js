@@ -50,7 +50,7 @@ export function AuditLog({ path, filter, query, withTenant }) {
     },
     withTenant && { title: "Tenant", cell: (row) => row.tenant },
     { title: "Action", cell: action },
-    { title: "Target", kind: "wide", cell: subject },
+    { title: "Affected object", kind: "wide", cell: subject },
   ];
   return html`
     <${Loaded} from=${load}>${({ operations, next_before }) => html`

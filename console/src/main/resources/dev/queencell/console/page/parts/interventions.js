@@ -69,7 +69,7 @@ function EndLease(place) {
     return `Released the lease on partition ${partition}.`;
   }
   return html`
-    <${Dialog} title="Release the lease on partition ${partition}?" action="Release" danger onSubmit=${end}>
+    <${Dialog} title="Release the lease on partition ${partition}?" action="Release lease" danger onSubmit=${end}>
       ${holder && html`<p>The lease holder is ${callerText(holder)}.</p>`}
       <p>
         The next consumer gets the leased messages at once. If the lease holder is still processing them, they

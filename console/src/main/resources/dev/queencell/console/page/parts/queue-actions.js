@@ -9,7 +9,7 @@ export function Pause({ queue }) {
     await configure(queue, { paused: { pops: Boolean(pops), pushes: Boolean(pushes) } });
   }
   return html`
-    <${Dialog} title="Pause ${queue}" action="Pause" onSubmit=${pause}>
+    <${Dialog} title="Pause ${queue}" action="Pause selected operations" onSubmit=${pause}>
       <${Field} type="checkbox" name="pops" value=${true} label="Pause pops"
         hint="Consumers receive no messages, and the backlog grows. Nothing is lost." />
       <${Field} type="checkbox" name="pushes" label="Pause pushes"
@@ -18,7 +18,7 @@ export function Pause({ queue }) {
 }
 
 export const Resume = ({ queue }) => html`
-  <${Dialog} title="Resume ${queue}" action="Resume" onSubmit=${() => configure(queue, { paused: null })}>
+  <${Dialog} title="Resume ${queue}" action="Resume pushes and pops" onSubmit=${() => configure(queue, { paused: null })}>
     <p>Pushes and pops work again immediately.</p>
   <//>`;
 

@@ -84,7 +84,7 @@ function Job({ job }) {
   return html`
     <${Strip} tone=${job.waitsFor ? "warn" : { done: "good", failed: "bad" }[job.state]} role=${null}
       title="${TITLES[job.state]}: ${count(job.moved)} of ${count(job.total)}"
-      actions=${runs && session.may("admin") && html`<button onClick=${stop}>Stop</button>`}>
+      actions=${runs && session.may("admin") && html`<button onClick=${stop}>Stop the replay</button>`}>
       ${runs && html`<progress aria-label="Replay" max=${job.total} value=${job.total - job.remaining} />`}
       <span class="quiet">${notes.filter(Boolean).join(" · ")}</span>
     <//>`;

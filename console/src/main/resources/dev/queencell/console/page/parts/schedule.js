@@ -66,7 +66,7 @@ export function scheduleFacts(schedule) {
     "Time zone": schedule.timeZone,
     "Next runs": lines(schedule.nextRuns.map(timeText)),
     Jitter: schedule.jitterSeconds > 0 ? `up to ${count(schedule.jitterSeconds)} s` : "none",
-    "After an outage": MISSED[schedule.missed],
+    "Runs missed in an outage": MISSED[schedule.missed],
     "On overlap": OVERLAP[schedule.overlap],
     Runs: count(schedule.runs),
     "Last run": schedule.lastRunAt ? timeText(schedule.lastRunAt) : "none",
@@ -139,7 +139,7 @@ function NewSchedule({ queue = "" }) {
           hint="Minute, hour, day of the month, month, day of the week." />
         <${Field} label="Time zone" name="timeZone" value=${first.timeZone} required
           suggestions=${Intl.supportedValuesOf("timeZone")} />
-        <${Field} label="After an outage" name="missed" options=${Object.entries(MISSED)} />
+        <${Field} label="Runs missed in an outage" name="missed" options=${Object.entries(MISSED)} />
         <${Field} label="If the previous run is unfinished" name="overlap" options=${Object.entries(OVERLAP)} />
         <${Field} label="Jitter, seconds" name="jitter" type="number" min="0" max="86400" placeholder="0" />
         <${Field} label="Partition" name="partition" placeholder="Default" />

@@ -99,7 +99,7 @@ export function Switches({ base, rows }) {
       cell: ({ paused }) =>
         html`<${Badge} tone=${paused ? "bad" : "good"}>${paused ? "paused" : "running"}<//>`,
     },
-    { title: "While paused", cell: (row) => row.effect },
+    { title: "Effect while paused", cell: (row) => row.effect },
     {
       title: "Actions",
       kind: "buttons",

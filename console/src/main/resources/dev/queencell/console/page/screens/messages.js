@@ -81,7 +81,7 @@ export function MessageView({ partitionId, transactionId, offset }) {
       "Transaction id": html`<code>${transactionId}</code>`,
       "Message id": html`<code>${message.id}</code>`,
       "Partition id": html`<code>${partitionId}</code>`,
-      Permalink: html`<a href=${own}>Open</a> <${Copy} text=${location.origin + own}>Copy URL<//>`,
+      Permalink: html`<a href=${own}>Open message</a> <${Copy} text=${location.origin + own}>Copy URL<//>`,
     };
     return html`
       ${message.status === "dead_letter" && html`<${Strip} tone="bad" title="A dead letter">${message.errorMessage}<//>`}

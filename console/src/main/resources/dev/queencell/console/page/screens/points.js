@@ -87,7 +87,7 @@ function Comparison({ names }) {
     const columns = [
       { title: "Metric", cell: (row) => row.id },
       ...names.map((title, i) => ({ title, cell: side(i) })),
-      { title: "Change", kind: "number", cell: change },
+      { title: "Difference", kind: "number", cell: change },
     ];
     const warnings = [
       ...Object.keys(SET_UP)
@@ -139,14 +139,14 @@ function Folders({ folders, open }) {
       : html`<span class="quiet">no report yet</span>`;
   const columns = [
     {
-      title: "Folder",
+      title: "Results folder",
       by: (row) => row.name,
       cell: ({ name }) =>
         html`<a href=${here({ folder: name })}>${name === "." ? "points/" : name}</a>`,
     },
     { title: "Measured at", by: (row) => row.at, cell: (row) => html`<${When} at=${row.at} />` },
     {
-      title: "Contents",
+      title: "Folder contents",
       kind: "wide",
       cell: (row) =>
         row.problem ?? html`${KINDS[row.kind]}<div class="quiet">${row.ceiling?.text}</div>`,
@@ -182,7 +182,7 @@ export default function Points({ query }) {
       ${
         chosen.length > 0 &&
         html`
-        <${Section} title="Comparison" actions=${html`<a class="button" href=${here({ a: null, b: null })}>Clear</a>`}>
+        <${Section} title="Comparison" actions=${html`<a class="button" href=${here({ a: null, b: null })}>Clear selection</a>`}>
           ${chosen.length === 2 ? html`<${Comparison} names=${chosen} />` : html`<p class="card quiet">Select a second run to compare with ${chosen[0]}.</p>`}
         <//>`
       }`;

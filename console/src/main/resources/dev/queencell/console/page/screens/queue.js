@@ -63,7 +63,7 @@ function Partitions({ queue: { name: queue, partitions: total }, query }) {
   const name = ({ name: partition }) =>
     html`<a href=${link("queue", { queue, tab: "messages", partition })}>${partition}</a>`;
   const buttons = ({ name: partition }) => html`
-    <a class="button" href=${link("partition", { queue, partition })}>Read</a>
+    <a class="button" href=${link("partition", { queue, partition })}>Read messages</a>
     ${session.may("admin") && html`<${Opens} class="destroys" dialog=${Purge} of=${{ queue, partition }}>Purge<//>`}`;
   const columns = [
     { title: "Partition", by: (row) => row.name, cell: name },

@@ -47,7 +47,7 @@ async function save(changes) {
 const saveForm = (values) => save({ ...values, per_day: Number(values.per_day) });
 
 const NewCode = () => html`
-  <${Dialog} title="Replace the invitation code" action="Replace" danger onSubmit=${() => save({ mode: "code", new_code: true })}>
+  <${Dialog} title="Replace the invitation code" action="Replace code" danger onSubmit=${() => save({ mode: "code", new_code: true })}>
     <p>The current code stops working. Sign-up links already requested with it keep working.</p>
   <//>`;
 
@@ -71,7 +71,7 @@ const COLUMNS = [
 /** @param {{ waiting: Waiting[] }} rules */
 const Requests = ({ waiting }) => html`
   <${Section} title="Sign-up links to send by hand" about="These users have not been emailed their sign-up link. Send each link only to the listed email address: using the link verifies that address.">
-    <${Table} label="Requests" columns=${COLUMNS} rows=${waiting} />
+    <${Table} label="Sign-up requests" columns=${COLUMNS} rows=${waiting} />
   <//>`;
 
 const DefaultAccount = () => html`
@@ -103,7 +103,7 @@ const show = ([
         <${Field} label="Maximum sign-ups per day" name="per_day" type="number" min="1" max="10000" value=${per_day} required />
       </div>
       <${Field} label="Service name" name="service_name" maxlength="200" value=${service_name} hint="Shown at sign-up, and in the footer of every email." />
-      <${Field} label="Contact" name="contact" maxlength="200" value=${contact} hint="Shown wherever a tenant is told to ask the operator. If it is an email address, it is also notified when a tenant is closed." />
+      <${Field} label="Support contact" name="contact" maxlength="200" value=${contact} hint="Shown wherever a tenant is told to ask the operator. If it is an email address, it is also notified when a tenant is closed." />
       <${Field} label="Terms of service" name="terms" rows="5" value=${terms} hint="Plain text, up to 30,000 characters. New users must accept it to sign up." />
     <//>
   </div>`;

@@ -58,7 +58,7 @@ function Limits({ cluster, plans }) {
     { title: "Limit", cell: (name) => termTitle(name) },
     { title: `Plan ${plan.code}`, kind: "number", cell: (name) => planText(plan, name) },
     {
-      title: "Override",
+      title: "Overriding value",
       kind: "number",
       cell: (name) =>
         name in cluster.overrides
@@ -68,7 +68,8 @@ function Limits({ cluster, plans }) {
     {
       title: "Actions",
       kind: "buttons",
-      cell: (name) => html`<${Opens} dialog=${Override} of=${{ cluster, plan, name }}>Override<//>`,
+      cell: (name) =>
+        html`<${Opens} dialog=${Override} of=${{ cluster, plan, name }}>Override plan<//>`,
     },
   ];
   return html`
@@ -151,10 +152,10 @@ function Clusters({ clusters, plans, cells, chosen }) {
   const buttons = (cluster) =>
     cluster.tenant_status !== "deleting" &&
     html`
-    <a class="button" href=${link("overview", { cluster: cluster.slug })}>Open</a>
+    <a class="button" href=${link("overview", { cluster: cluster.slug })}>Open overview</a>
     <${Opens} dialog=${SetPlan} of=${{ cluster, plans }}>Change plan<//>
     <${Opens} dialog=${SetStatus} of=${{ path: `/api/cp/clusters/${cluster.id}`, of: cluster, blocked: "push_blocked" }}>Cluster status<//>
-    ${cells.length > 1 && html`<${Opens} dialog=${Move} of=${{ cluster, cells }}>Move<//>`}`;
+    ${cells.length > 1 && html`<${Opens} dialog=${Move} of=${{ cluster, cells }}>Move to another cell<//>`}`;
   const columns = [
     {
       title: "Cluster (set of queues)",

@@ -39,7 +39,7 @@ function Step({ step }) {
     "Transaction id": step.transaction_id,
   };
   return html`
-    <${Dialog} title="Step" drawer><${Facts} of=${facts} /><${Payload} title="Data" value=${step.data} /><//>`;
+    <${Dialog} title="Trace event" drawer><${Facts} of=${facts} /><${Payload} title="Event data" value=${step.data} /><//>`;
 }
 
 /** Steps on a time line, oldest first. */
@@ -63,7 +63,7 @@ export function Steps({ traces, overQueues }) {
       cell: (step) => html`<${QueueLink} queue=${step.queue_name} />`,
     },
     { title: "Event", cell: (step) => html`<${Badge} tone=${tone(step)}>${step.event_type}<//>` },
-    { title: "Data", cell: (step) => preview(step.data) },
+    { title: "Event data", cell: (step) => preview(step.data) },
   ];
   return html`<${Table} label="Steps" columns=${columns} rows=${steps} />`;
 }
