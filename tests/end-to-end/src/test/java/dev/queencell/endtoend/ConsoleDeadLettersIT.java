@@ -56,7 +56,7 @@ class ConsoleDeadLettersIT extends ConsoleFixture {
     press("Delete message");
     press("Delete");
     assertThat(letters()).hasCount(3);
-    press("Delete these");
+    press("Delete all matching");
     field("Type the queue's name").fill("orders");
     press("Delete");
     sees("42 dead letters, 1 cause");

@@ -33,7 +33,7 @@ class ConsoleMessagesIT extends ConsoleFixture {
     open(ADMIN, "messages");
     press("Push a message");
     field("Queue").fill("orders");
-    field("Transaction id").fill("order/1");
+    field("Deduplication id").fill("order/1");
     field("Payload").fill("{");
     press("Push");
     sees("The payload is not JSON");
@@ -49,10 +49,10 @@ class ConsoleMessagesIT extends ConsoleFixture {
     sees("Copied");
     assertEquals(payload, page.evaluate("navigator.clipboard.readText()"));
     press("Push a copy");
-    field("Transaction id").fill("order/1");
+    field("Deduplication id").fill("order/1");
     press("Push");
     sees("Duplicate");
-    field("Transaction id").fill("order/2");
+    field("Deduplication id").fill("order/2");
     press("Push");
     assertThat(row(payload)).hasCount(2);
   }
@@ -92,7 +92,7 @@ class ConsoleMessagesIT extends ConsoleFixture {
     assertThat(row("")).hasCount(1);
     var id = cluster.get("/api/v1/messages").at("/messages/0/transactionId").stringValue();
     field("Status").selectOption("");
-    field("Transaction id").fill(id);
+    field("Deduplication id").fill(id);
     press("Search");
     assertThat(row("open").locator("[data-title=Offset]")).hasText("1");
     assertThat(row("")).hasCount(1);
@@ -143,6 +143,6 @@ class ConsoleMessagesIT extends ConsoleFixture {
     look("traces");
     follow("Messages");
     named(AriaRole.TABLE, "Messages").getByRole(AriaRole.BUTTON).first().click();
-    assertThat(named(AriaRole.TABLE, "Steps")).containsText("parcels");
+    assertThat(named(AriaRole.TABLE, "Trace events")).containsText("parcels");
   }
 }

@@ -109,11 +109,11 @@ class ConsoleOperatorIT extends ConsoleFixture {
   void anOperatorTakesATenantFromItsFirstKeyToItsDeletion() {
     open(OPERATOR, "tenants");
     press("New tenant");
-    field("Slug").fill("acme");
+    field("Tenant slug").fill("acme");
     press("Create");
     sees("The slug acme is taken");
     expectRefusal(404);
-    field("Slug").fill("globex");
+    field("Tenant slug").fill("globex");
     field("Admin's email").fill("first@globex.example");
     look("tenant-new");
     confirm("Create");
@@ -144,16 +144,16 @@ class ConsoleOperatorIT extends ConsoleFixture {
 
   private void changeTerms() {
     choose("Change plan", "Plan", "pro");
-    pressIn("Stored data", "Override plan");
+    pressIn("Stored data", "Override limit");
     field("Stored data, bytes").fill("4096");
     confirm("Save");
-    pressIn("Concurrent long polls", "Override plan");
+    pressIn("Concurrent long polls", "Override limit");
     field("Concurrent long polls").fill("unlimited");
     confirm("Save");
-    pressIn("Traces", "Override plan");
+    pressIn("Traces", "Override limit");
     field("Traces").selectOption("off");
     confirm("Save");
-    choose("Cluster status", "Status", "push_blocked");
+    choose("Tenant cluster status", "Status", "push_blocked");
     choose("Tenant status", "Status", "suspended");
     var made = read("/clusters/globex");
     assertEquals(
@@ -220,9 +220,9 @@ class ConsoleOperatorIT extends ConsoleFixture {
     assertThat(row("Queues").locator("[data-title=tiny]").first()).hasText("2");
     assertThat(row("Timers").locator("[data-title=tiny]")).hasText("on");
     look("plans");
-    choose("Change enforcement", "Requests over a limit", "false");
+    choose("Change limit enforcement", "Requests over a limit", "false");
     sees("Limits are in shadow mode");
-    choose("Change enforcement", "Requests over a limit", "null");
+    choose("Change limit enforcement", "Requests over a limit", "null");
     sees("Limits are enforced");
   }
 
@@ -259,7 +259,7 @@ class ConsoleOperatorIT extends ConsoleFixture {
     field("rate-10").click();
     sees("Select a second run");
     field("rate-20").click();
-    assertThat(row("Offered")).containsText("+100%");
+    assertThat(row("Offered load")).containsText("+100%");
     look("points");
 
     var report = page.context().waitForPage(() -> follow("Open report"));

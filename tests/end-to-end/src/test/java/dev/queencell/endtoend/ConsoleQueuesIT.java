@@ -194,16 +194,16 @@ class ConsoleQueuesIT extends ConsoleFixture {
     follow("billing");
     var backlog = named(AriaRole.GROUP, "Backlog").locator("b");
     press("Reset offsets");
-    field("Reset to").selectOption("start");
+    field("Reset offset to").selectOption("start");
     press("Reset offsets");
     assertThat(backlog).hasText("3");
     look("group");
     row("asia").getByText("Reset offset").click();
-    field("Reset to").selectOption("end");
+    field("Reset offset to").selectOption("end");
     press("Reset offsets");
     assertThat(backlog).hasText("2");
     press("Reset offsets");
-    field("Reset to time").fill("2000-01-01T00:00");
+    field("Reset offset to time").fill("2000-01-01T00:00");
     press("Reset offsets");
     assertThat(backlog).hasText("3");
     press("Delete");
@@ -246,7 +246,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
     field("Error contains").fill("MAILBOX");
     press("Search");
     assertThat(named(AriaRole.TABLE, "Dead letters").locator("tbody tr")).hasCount(1);
-    assertThat(button("Delete these")).hasCount(0);
+    assertThat(button("Delete all matching")).hasCount(0);
   }
 
   @Test

@@ -78,8 +78,8 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
   void withoutMailOperatorAndAdminCopyTheLinks() throws Exception {
     openSignUp("code");
     var replaced = shown("sign-up-code");
-    press("Replace the code");
-    confirm("Replace code");
+    press("Replace invitation code");
+    confirm("Replace invitation code");
     var code = shown("sign-up-code");
     assertNotEquals(replaced, code);
     askToSignUp(code);
@@ -87,7 +87,7 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
     open(OPERATOR, "sign-ups");
     assertThat(row(stranger)).isVisible();
     look("sign-ups");
-    pressIn(stranger, "Show link");
+    pressIn(stranger, "Show sign-up link");
     confirmAndPush(shown("link-shown"));
 
     invite();

@@ -36,7 +36,10 @@ const COLUMNS = [
             .map(([cluster, role]) => `${role} on ${cluster}`)
             .join(", ") || "none",
   },
-  { title: "Email status", cell: ({ verified_by }) => (verified_by ? "verified" : "unverified") },
+  {
+    title: "Email verification",
+    cell: ({ verified_by }) => (verified_by ? "verified" : "unverified"),
+  },
   { title: "Second factor", cell: ({ second_factor }) => (second_factor ? "on" : "off") },
   {
     title: "Actions",

@@ -54,7 +54,7 @@ export function DeadLetter({ letter }) {
     Group: groupName(letter.consumerGroup),
     Queue: letter.queue,
     Partition: letter.partition,
-    "Transaction id": html`<code>${letter.transactionId}</code>`,
+    "Deduplication id": html`<code>${letter.transactionId}</code>`,
   };
   return html`
     <${Dialog} title="Dead letter" drawer>

@@ -67,8 +67,8 @@ export function Invitations({ path }) {
   /** @type {{ title: string, kind?: string, cell: (row: Row) => unknown }[]} */
   const columns = [
     { title: "Email", cell: (row) => row.email },
-    { title: "Invited as", cell: (row) => row.role },
-    { title: "Email status", cell: (row) => mailStatus(row.mail_status) },
+    { title: "Role after joining", cell: (row) => row.role },
+    { title: "Email delivery", cell: (row) => mailStatus(row.mail_status) },
     {
       title: "Actions",
       kind: "buttons",

@@ -30,7 +30,7 @@ export function Move({ cluster, cells }) {
     <${Dialog} title="Move ${cluster.slug}" action="Start the move" onSubmit=${begin}>
       <p>The cluster's messages are copied first. Its requests are then paused while the remaining data is copied.</p>
       <${Field} label="Destination cell" name="cell" options=${others} />
-      <${Field} label="Maximum pause, seconds" name="seconds" type="number" min="1" value="300" required
+      <${Field} label="Maximum pause of requests, seconds" name="seconds" type="number" min="1" value="300" required
         hint="The move is rolled back if requests are paused for longer." />
       <${Field} label="Drop the messages of ephemeral queues" name="drop" type="checkbox" />
     <//>`;

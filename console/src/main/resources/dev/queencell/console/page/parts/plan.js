@@ -88,7 +88,7 @@ export function MonthUsage({ usage: { classes, days } }) {
   );
   const kind = ({ op_class }) => (op_class ? (KINDS[op_class] ?? op_class) : html`<b>Total</b>`);
   return html`
-    <${Table} label="Usage by kind" rows=${[...classes, total]} id=${(row) => row.op_class}
+    <${Table} label="Usage by operation" rows=${[...classes, total]} id=${(row) => row.op_class}
       columns=${[{ title: "Operation", kind: "wide", cell: kind }, ...countColumns]} />
     <details>
       <summary>By day</summary>

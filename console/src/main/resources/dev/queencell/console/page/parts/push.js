@@ -38,7 +38,7 @@ async function push(message) {
     return "Buffered: the message is safe on the broker's disk, and reaches its queue later.";
   if (status === "duplicate")
     throw new Error(
-      "Duplicate: the partition already has a message with this transaction id. Nothing was stored.",
+      "Duplicate: the partition already has a message with this deduplication id. Nothing was stored.",
     );
   throw new Error(`Failed: ${error ?? "the broker did not store the message"}.`);
 }
@@ -50,7 +50,7 @@ function Push({ queue, partition, headers, payload = '{"hello": "world"}' }) {
       <div class="fields">
         <${QueueField} value=${queue} required />
         <${Field} label="Partition" name="partition" value=${partition} placeholder="Default" />
-        <${Field} label="Transaction id" name="id" placeholder="Generated" hint="The deduplication key." />
+        <${Field} label="Deduplication id" name="id" placeholder="Generated" hint="The API calls it transactionId." />
         <${Field} label="Delay, seconds" name="delay" type="number" min="0" placeholder="0" />
       </div>
       <${Field} label="Headers" name="headers" value=${headers} placeholder='{"type": "order.paid"}' />

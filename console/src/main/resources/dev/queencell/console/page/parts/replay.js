@@ -52,7 +52,7 @@ export function ReplayAll({ filter, n }) {
       <div class="fields">
         <${Field} label="Messages per second" name="perSecond" type="number" min="1" max="10000" required
           value=${PER_SECOND} hint=${perSecond > 0 && `Takes about ${duration(Math.ceil(wanted / perSecond))}.`} />
-        <${Field} label="Maximum messages" name="limit" type="number" min="1" placeholder="All"
+        <${Field} label="Maximum messages to replay" name="limit" type="number" min="1" placeholder="All"
           hint="Replay a few first, to check that they now succeed." />
       </div>
       <${QueueField} label="Destination queue" name="toQueue" placeholder=${filter.queue} hint=${AS_NEW} />

@@ -76,11 +76,11 @@ export function Create({ plans, cells, tenant }) {
   }
   const slug = { pattern: "[a-z0-9]([a-z0-9\\-]*[a-z0-9])?", maxlength: 63 };
   return html`
-    <${Dialog} title=${tenant ? `New cluster of ${tenant}` : "New tenant"} action="Create" onSubmit=${create}>
+    <${Dialog} title=${tenant ? `New tenant cluster for ${tenant}` : "New tenant"} action="Create" onSubmit=${create}>
       ${
         !tenant &&
         html`
-        <${Field} label="Slug" name="tenant_slug" required ...${slug} hint="Lowercase letters, digits and hyphens." />
+        <${Field} label="Tenant slug" name="tenant_slug" required ...${slug} hint="Lowercase letters, digits and hyphens." />
         <${Field} label="Name" name="tenant_name" placeholder="Same as the slug" />`
       }
       <${Field} label="Cluster (set of queues)" name="cluster_slug" required=${Boolean(tenant)} ...${slug}

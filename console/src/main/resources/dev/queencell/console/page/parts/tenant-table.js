@@ -81,7 +81,7 @@ const COLUMNS = [
       html`<a href=${link("tenant", { tenant, of: cluster })} title=${tenant_name}>${tenant}</a>`,
   },
   {
-    title: "Cluster",
+    title: "Tenant cluster",
     sort: "cluster",
     cell: ({ cluster }) =>
       cluster &&

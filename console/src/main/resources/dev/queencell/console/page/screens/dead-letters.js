@@ -70,7 +70,7 @@ function Causes({ filter, causes: { signatures, signatureCount, rowsNow, groups 
         html`<progress class="bad" aria-label="Share of total" value=${share} />`,
     },
     {
-      title: "Last seen",
+      title: "Last failure",
       by: ({ newest }) => newest,
       cell: ({ newest }) => html`<${When} at=${newest} />`,
     },
@@ -124,8 +124,8 @@ function Letters({ filter, n, query }) {
       listsAll &&
       session.may("admin") &&
       html`
-      <${Opens} dialog=${ReplayAll} of=${of}>Replay these<//>
-      <${Opens} class="destroys" dialog=${DeleteAll} of=${of}>Delete these<//>`
+      <${Opens} dialog=${ReplayAll} of=${of}>Replay all matching<//>
+      <${Opens} class="destroys" dialog=${DeleteAll} of=${of}>Delete all matching<//>`
     }`;
   const show = ({ messages }) => html`
     <${Table} label="Dead letters" columns=${columns} rows=${messages} />

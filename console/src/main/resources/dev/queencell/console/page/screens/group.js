@@ -60,8 +60,8 @@ function Move({ group, partition }) {
   const title = `Reset the offsets of ${groupName(group.name)} on ${partition ? `partition ${partition}` : group.queueName}`;
   return html`
     <${Dialog} title=${title} action="Reset offsets" danger onSubmit=${move} onInput=${setValues}>
-      <${Field} label="Reset to" name="to" options=${PLACES} />
-      ${to === "time" && html`<${Field} label="Reset to time" name="time" type="datetime-local" step="1" required />`}
+      <${Field} label="Reset offset to" name="to" options=${PLACES} />
+      ${to === "time" && html`<${Field} label="Reset offset to time" name="time" type="datetime-local" step="1" required />`}
       <p>${EFFECTS[to]} Its leases end, so acknowledgements of messages in flight are refused.</p>
     <//>`;
 }

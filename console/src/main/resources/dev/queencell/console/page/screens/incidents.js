@@ -48,7 +48,7 @@ const KINDS = {
     details: ({ count }) => `${some(count, "dead letter")} in total`,
   },
   skipping_schedule: {
-    title: "Skipped runs",
+    title: "Skipped schedule runs",
     screen: "timers",
     details: ({ name, reason, count }) => `${name} has skipped ${some(count, "run")}: ${reason}`,
   },
@@ -62,7 +62,7 @@ const COLUMNS = [
     cell: ({ kind, queue }) => html`<a href=${link(KINDS[kind].screen, { queue })}>${queue}</a>`,
   },
   { title: "Details", cell: (row) => KINDS[row.kind].details(row) },
-  { title: "Since", cell: ({ since }) => dateTime(since) },
+  { title: "Open since", cell: ({ since }) => dateTime(since) },
 ];
 
 /** @param {{ enabled: boolean }} properties */

@@ -78,7 +78,7 @@ export function MessageView({ partitionId, transactionId, offset }) {
       Partition: partition,
       Offset: message.offset,
       Pushed: dateTime(message.createdAt),
-      "Transaction id": html`<code>${transactionId}</code>`,
+      "Deduplication id": html`<code>${transactionId}</code>`,
       "Message id": html`<code>${message.id}</code>`,
       "Partition id": html`<code>${partitionId}</code>`,
       Permalink: html`<a href=${own}>Open message</a> <${Copy} text=${location.origin + own}>Copy URL<//>`,
@@ -153,7 +153,7 @@ export function MessageList({ queue, query }) {
       <${Field} label="Status" name="status" value=${query.status ?? ""}
         options=${[["", "Any"], ...Object.entries(STATUSES)]} />
       <${Field} label="Payload contains" name="contains" value=${query.contains} />
-      <${Field} label="Transaction id" name="id" value=${query.id} />
+      <${Field} label="Deduplication id" name="id" value=${query.id} />
       <${Field} label="Pushed since" name="from" type="datetime-local" value=${query.from} />
       <${Field} label="Pushed until" name="to" type="datetime-local" value=${query.to} />
     <//>

@@ -35,7 +35,7 @@ async function read({ queue, partition, offset }) {
 
 const Record = ({ queue, offset, transactionId, ts, headers, payload }) => html`
   <${Dialog} title="Offset ${offset}" drawer>
-    <${Facts} of=${{ Pushed: dateTime(ts), "Transaction id": transactionId }} />
+    <${Facts} of=${{ Pushed: dateTime(ts), "Deduplication id": transactionId }} />
     <${MessageHeaders} of=${headers} />
     <${MessagePayload} queue=${queue} value=${payload} />
   <//>`;
@@ -47,7 +47,7 @@ const columnsOf = (queue, isSqs) => [
       html`<${Opens} class="link" dialog=${Record} of=${{ ...row, queue }}>#${row.offset}<//>`,
   },
   { title: "Pushed at", cell: (row) => html`<${When} at=${row.ts} />` },
-  { title: "Transaction id", cell: (row) => html`<code>${row.transactionId}</code>` },
+  { title: "Deduplication id", cell: (row) => html`<code>${row.transactionId}</code>` },
   { title: "Payload", kind: "wide", cell: (row) => preview(row.payload, isSqs(queue)) },
 ];
 

@@ -35,7 +35,7 @@ const exact = (n) => n?.toFixed(2) ?? UNKNOWN;
 
 /** A figure's place in a summary, and its format. */
 const FIGURES = {
-  Offered: [(point) => point.offeredPerSec, unit("/s")],
+  "Offered load": [(point) => point.offeredPerSec, unit("/s")],
   Delivered: [(point) => point.deliveredPerSec, unit("/s")],
   p50: [(point) => point.latencyMs?.p50, unit(" ms")],
   p99: [(point) => point.latencyMs?.p99, unit(" ms")],
@@ -123,7 +123,7 @@ function PointList({ folder, chosen }) {
   const columns = [
     { title: "Run", cell: tick },
     { title: "Verdict", cell: ({ summary }) => html`<${Verdict} of=${summary} />` },
-    ...["Offered", "Delivered", "p99", "CPU per message"].map(figure),
+    ...["Offered load", "Delivered", "p99", "CPU per message"].map(figure),
     { title: "Bottleneck", cell: ({ summary }) => summary?.limitedBy },
   ];
   return html`

@@ -8,7 +8,7 @@ const Account = () => html`
   <${Field} label="Password" name="password" type="password" autocomplete="current-password" required />`;
 
 const Token = () => html`
-  <${Field} label="Token" name="token" type="password" required pattern=" *[!-~]+ *"
+  <${Field} label="Access token (JWT)" name="token" type="password" required pattern=" *[!-~]+ *"
     hint="This broker requires a JSON Web Token. The browser keeps it until you close the tab." />`;
 
 export default function SignIn({ onDone }) {

@@ -38,7 +38,7 @@ async function save(changes) {
   if (!code) return notify("The sign-up settings are saved.");
   openDialog(html`
     <${Dialog} title="The invitation code">
-      <${Strip} tone="warn" title="Copy the code now">It is shown only once, and works until you replace it.<//>
+      <${Strip} tone="warn" title="Copy the invitation code now">It is shown only once, and works until you replace it.<//>
       <${Code} text=${code} />
     <//>`);
 }
@@ -47,7 +47,7 @@ async function save(changes) {
 const saveForm = (values) => save({ ...values, per_day: Number(values.per_day) });
 
 const NewCode = () => html`
-  <${Dialog} title="Replace the invitation code" action="Replace code" danger onSubmit=${() => save({ mode: "code", new_code: true })}>
+  <${Dialog} title="Replace the invitation code" action="Replace invitation code" danger onSubmit=${() => save({ mode: "code", new_code: true })}>
     <p>The current code stops working. Sign-up links already requested with it keep working.</p>
   <//>`;
 
@@ -64,7 +64,7 @@ const COLUMNS = [
   {
     title: "Actions",
     kind: "buttons",
-    cell: (row) => html`<button onClick=${() => copy(row)}>Show link</button>`,
+    cell: (row) => html`<button onClick=${() => copy(row)}>Show sign-up link</button>`,
   },
 ];
 
@@ -96,7 +96,7 @@ const show = ([
   ${waiting.length > 0 && html`<${Requests} waiting=${waiting} />`}
   <div key="rules" class="card">
     <${Form} action="Save" onSubmit=${saveForm}
-      buttons=${mode === "code" && html`<${Opens} dialog=${NewCode}>Replace the code<//>`}>
+      buttons=${mode === "code" && html`<${Opens} dialog=${NewCode}>Replace invitation code<//>`}>
       <div class="fields">
         <${Field} label="Sign-up" name="mode" options=${MODES} value=${mode} />
         <${Field} label="Plan" name="plan" options=${plans.map(({ code }) => code)} value=${plan} />

@@ -41,7 +41,7 @@ export default function Streams() {
     { title: "State", cell: (row) => state(groupOf(row)) },
     numbers("Backlog", (row) => groupOf(row)?.totalLag),
     {
-      title: "Config hash",
+      title: "Query config hash",
       cell: (row) => html`<code title=${row.config_hash}>${cut(row.config_hash, 12)}</code>`,
     },
     {
@@ -51,11 +51,11 @@ export default function Streams() {
     },
   ];
   const empty = html`
-    <${Empty} title="No stream queries" command=${curl("/streams/v1/queries", EXAMPLE)}>
+    <${Empty} title="No stream-processing queries" command=${curl("/streams/v1/queries", EXAMPLE)}>
       A client library registers its query like this when it starts:
     <//>`;
   const show = ({ queries }) =>
-    html`<${Table} label="Queries" columns=${columns} rows=${queries} id=${(row) => row.query_id} empty=${empty} />`;
+    html`<${Table} label="Stream-processing queries" columns=${columns} rows=${queries} id=${(row) => row.query_id} empty=${empty} />`;
   return html`
     <${Screen} title="Streams" about="Stream-processing queries that applications have registered." actions=${html`<${Refresh} />`}>
       <${Loaded} from=${useLoad(() => get("/api/v1/resources/streams"))}>${show}<//>

@@ -69,7 +69,7 @@ function Limits({ cluster, plans }) {
       title: "Actions",
       kind: "buttons",
       cell: (name) =>
-        html`<${Opens} dialog=${Override} of=${{ cluster, plan, name }}>Override plan<//>`,
+        html`<${Opens} dialog=${Override} of=${{ cluster, plan, name }}>Override limit<//>`,
     },
   ];
   return html`
@@ -154,7 +154,7 @@ function Clusters({ clusters, plans, cells, chosen }) {
     html`
     <a class="button" href=${link("overview", { cluster: cluster.slug })}>Open overview</a>
     <${Opens} dialog=${SetPlan} of=${{ cluster, plans }}>Change plan<//>
-    <${Opens} dialog=${SetStatus} of=${{ path: `/api/cp/clusters/${cluster.id}`, of: cluster, blocked: "push_blocked" }}>Cluster status<//>
+    <${Opens} dialog=${SetStatus} of=${{ path: `/api/cp/clusters/${cluster.id}`, of: cluster, blocked: "push_blocked" }}>Tenant cluster status<//>
     ${cells.length > 1 && html`<${Opens} dialog=${Move} of=${{ cluster, cells }}>Move to another cell<//>`}`;
   const columns = [
     {
@@ -169,7 +169,7 @@ function Clusters({ clusters, plans, cells, chosen }) {
     { title: "Cell", cell: (cluster) => cluster.cell },
     { title: "Actions", kind: "buttons", cell: buttons },
   ];
-  return html`<${Table} label="Clusters" columns=${columns} rows=${clusters} marked=${(row) => clusters.length > 1 && row === chosen} />`;
+  return html`<${Table} label="Tenant clusters" columns=${columns} rows=${clusters} marked=${(row) => clusters.length > 1 && row === chosen} />`;
 }
 
 export default function Tenant({ query }) {
@@ -191,7 +191,7 @@ export default function Tenant({ query }) {
     const actions =
       status !== "deleting" &&
       html`
-      <${Opens} dialog=${Create} of=${{ plans, cells, tenant: slug }}>New cluster<//>
+      <${Opens} dialog=${Create} of=${{ plans, cells, tenant: slug }}>New tenant cluster<//>
       <${Opens} dialog=${SetStatus} of=${{ path, of: tenant, blocked: "grace" }}>Tenant status<//>
       ${mayDelete && html`<${Opens} class="destroys" dialog=${Purge} of=${{ path, slug }}>Delete<//>`}`;
     return html`

@@ -92,7 +92,7 @@ function Plans({ plans }) {
   const edit = (plan) => html`<${Opens} dialog=${ChangePlan} of=${{ plan }}>Edit ${plan.code}<//>`;
   return html`
     <${Loaded} from=${proxy}>${({ enforce }) => html`
-      <${Strip} title=${enforce ? "Limits are enforced" : "Limits are in shadow mode"} actions=${html`<${Opens} dialog=${Enforce}>Change enforcement<//>`}>
+      <${Strip} title=${enforce ? "Limits are enforced" : "Limits are in shadow mode"} actions=${html`<${Opens} dialog=${Enforce}>Change limit enforcement<//>`}>
         ${enforce ? "The proxy refuses requests over a limit." : "The proxy counts requests over a rate limit, but allows them. Size limits, storage quotas and monthly quotas are still enforced."}
       <//>`}
     <//>

@@ -46,7 +46,7 @@ function Timer(listed) {
       Fires: `${dateTime(timer.deliverAt)}, ${relative(timer.deliverAt)}`,
       ...(timer.cron && scheduleFacts(timer)),
       Partition: timer.partition,
-      "Transaction id": timer.txn,
+      "Deduplication id": timer.txn,
       Attempts: timer.attempts,
       "Last error": timer.lastError ?? "none",
     };

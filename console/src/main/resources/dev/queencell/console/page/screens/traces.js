@@ -36,7 +36,7 @@ function Step({ step }) {
     Event: step.event_type,
     Group: groupName(step.consumer_group),
     Names: step.trace_names?.join(", "),
-    "Transaction id": step.transaction_id,
+    "Deduplication id": step.transaction_id,
   };
   return html`
     <${Dialog} title="Trace event" drawer><${Facts} of=${facts} /><${Payload} title="Event data" value=${step.data} /><//>`;
@@ -65,13 +65,13 @@ export function Steps({ traces, overQueues }) {
     { title: "Event", cell: (step) => html`<${Badge} tone=${tone(step)}>${step.event_type}<//>` },
     { title: "Event data", cell: (step) => preview(step.data) },
   ];
-  return html`<${Table} label="Steps" columns=${columns} rows=${steps} />`;
+  return html`<${Table} label="Trace events" columns=${columns} rows=${steps} />`;
 }
 
 const NAME_COLUMNS = [
   { title: "Name", cell: ({ trace_name: name }) => html`<a href=${here({ name })}>${name}</a>` },
   { title: "Last event", cell: (row) => html`<${When} at=${row.last_seen} />` },
-  { title: "Steps", kind: "number", cell: (row) => count(row.trace_count) },
+  { title: "Trace events", kind: "number", cell: (row) => count(row.trace_count) },
   { title: "Messages", kind: "number", cell: (row) => count(row.message_count) },
 ];
 
