@@ -84,7 +84,11 @@ public final class Terms {
     synchronized (this) {
       if (role != Role.LOADING) {
         var next = term == null ? new Tenants() : term.tenants;
-        next.inheritLimits(tenants);
+        if (term == null) {
+          next.rememberLimits(tenants);
+        } else {
+          next.inheritLimits(tenants);
+        }
         tenants = next;
         time = term == null ? null : term.parts.clock.time;
       }

@@ -220,11 +220,20 @@ public final class Tenants {
   /** Takes over the limits that requests named before this term; they may not be stored yet. */
   public void inheritLimits(Tenants earlier) {
     for (var tenant : earlier.all()) {
-      var named = tenant.namedLimits;
-      if (named != null) {
-        nameLimits(tenant.id, named);
+      boolean isNewer =
+          tenant.namedLimits != null || limits(tenant.id).equals(TenantLimits.UNKNOWN);
+      if (isNewer && !tenant.limits().equals(TenantLimits.UNKNOWN)) {
+        nameLimits(tenant.id, tenant.limits());
       }
     }
+  }
+
+  /**
+   * Keeps limits on a standby. The owner may store newer ones, so a later term inherits these only
+   * for tenants without stored limits.
+   */
+  public void rememberLimits(Tenants earlier) {
+    earlier.all().forEach(tenant -> replaceLimits(tenant.id, tenant.limits()));
   }
 
   /** Adds a tenant's limits to a commit, if they have changed. */
