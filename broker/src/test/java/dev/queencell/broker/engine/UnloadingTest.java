@@ -1,5 +1,6 @@
 package dev.queencell.broker.engine;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.broker.store.Option;
@@ -38,6 +39,17 @@ class UnloadingTest {
         seed ->
             requireSame(
                 ComparedHistory.runPaging(seed, false), ComparedHistory.runPaging(seed, true)));
+  }
+
+  /**
+   * In this history a pop drops an expired message, and then waits for another partition's read.
+   */
+  @Test
+  void memoryAccountingIsExactWhileAPopWaitsForARead() {
+    assertDoesNotThrow(
+        () ->
+            ComparedHistory.run(
+                122, ComparedHistory.Interruption.UNLOADING_FROM_A_WARM_CACHE, true));
   }
 
   private static List<String> requireSame(List<String> expected, List<String> actual) {

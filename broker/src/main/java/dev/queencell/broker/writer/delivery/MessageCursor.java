@@ -629,7 +629,8 @@ public final class MessageCursor extends GroupCursor {
         + (shelved == null ? 0 : shelved.heapBytes());
   }
 
-  private void charge() {
+  /** Brings the memory accounting up to date with the open messages. */
+  public void charge() {
     int bytes = (int) heldBytes();
     partition.queue.charge.hold(bytes - chargedBytes);
     chargedBytes = bytes;

@@ -105,6 +105,8 @@ public final class MessageOffer implements PopClaims.Offer {
     var end = addReturned();
     tooOld.forEach(cursor::close);
     tooEarly.forEach((message, dueMicros) -> cursor.place(message, State.WAITING, null, dueMicros));
+    // The offer may never be taken, and then nothing settles the cursor.
+    cursor.charge();
     if (end == End.EXHAUSTED && cursor.shelvedCount() > 0) {
       end = pieces.isEmpty() && loadsShelved() ? End.READING : End.COMPLETE;
     }
