@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.WireClient.Message;
 import dev.queencell.broker.engine.SkippingHost;
 import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.broker.writer.WriterMemory;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
@@ -215,5 +216,32 @@ class ConformanceOverTimeIT {
   private static void maintenance(boolean enabled) {
     ObjectNode body = Json.object().put("enabled", enabled);
     assertEquals(200, api.post("/api/v1/system/maintenance", body.toString()).status());
+  }
+
+  @Test
+  void aMessageBehindALongJobRaisesItsAlarmByItsOwnAgeAlsoWhenItIsNotCached() {
+    client.configure(queue, "{\"delivery\":\"shared\",\"leaseTime\":3600}");
+    client.push(queue, "p", "long");
+    client.pop(queue, "");
+    HOST.skip(engine, Duration.ofMinutes(2));
+    client.push(queue, "p", "next");
+    Await.until(
+        "the tenant is unloaded", () -> WriterMemory.unload(engine.calls(), client.tenant()));
+
+    assertEquals("null", alarm());
+    HOST.skip(engine, Duration.ofMinutes(2));
+    assertEquals("\"behind\"", alarm());
+  }
+
+  private String alarm() {
+    return client
+        .get("/api/v1/consumer-groups")
+        .json()
+        .valueStream()
+        .filter(group -> group.get("queueName").asString().equals(queue))
+        .findFirst()
+        .orElseThrow()
+        .get("alarm")
+        .toString();
   }
 }

@@ -86,10 +86,10 @@ public record GroupState(
    * The open messages of a cursor. A span has leased messages, and no open ones.
    *
    * @param waiting for a retry, or for their own delay
-   * @param nextDueAt when the first message behind the open ones was, or is, due; null unless its
-   *     segment is in memory
+   * @param nextOffset of the first message behind the open ones
+   * @param nextDueAt when that message was, or is, due; null unless its segment is in memory
    */
-  public record Open(int messages, long leased, int waiting, Instant nextDueAt) {}
+  public record Open(int messages, long leased, int waiting, long nextOffset, Instant nextDueAt) {}
 
   /**
    * The delivery of a cursor's next message.

@@ -5,10 +5,13 @@ import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.store.SegmentReader.Place;
 import dev.queencell.broker.store.Timeline;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
+import java.util.stream.Stream;
 
 /**
  * The position of a group in one partition, and the delivery of its next message. {@link Groups}
@@ -25,6 +28,9 @@ public final class CursorView {
 
   /** When the next message was, or is, due; null when there is none. */
   public Instant dueAt;
+
+  /** The same for the first message that was never delivered; null while unknown. */
+  private Instant undeliveredDueAt;
 
   /** Null when no error is known. */
   final GroupState.Failure failure;
@@ -64,6 +70,7 @@ public final class CursorView {
     this.group = group;
     state = cursor;
     dueAt = cursor.dueAt();
+    undeliveredDueAt = cursor.open().nextDueAt();
     delivery = cursor.delivery();
     oldest = cursor.oldest();
     failure =
@@ -76,17 +83,37 @@ public final class CursorView {
   CursorView alone() {
     var copy = group.with(state).cursors.getFirst();
     copy.dueAt = dueAt;
+    copy.undeliveredDueAt = undeliveredDueAt;
     return copy;
   }
 
-  /** Takes the due time from when the next message was written, and from its queue's delay. */
-  void takeDueTime(long writtenMicros, Timeline timeline) {
-    dueAt = timeline.instant(writtenMicros + Visibility.delayMicros(group.options));
+  /**
+   * The messages whose due times the lag or the alarm needs, and that the writer had not cached.
+   */
+  Stream<Place> unknownTimes() {
+    long partition = state.partitionId().partition();
+    var open = state.open();
+    boolean lacksUndelivered =
+        undeliveredDueAt == null && open.messages() > 0 && state.lag() > open.messages();
+    return Stream.of(
+            dueAt == null ? new Place(partition, state.nextOffset()) : null,
+            lacksUndelivered ? new Place(partition, open.nextOffset()) : null)
+        .filter(Objects::nonNull);
   }
 
-  /** Takes the due time from the next message's segment, which knows a message's own delay. */
-  void takeDueTime(Segment segment, Timeline timeline) {
-    dueAt = timeline.instant(Visibility.dueMicros(segment, state.nextOffset(), group.options));
+  /** Takes a due time from when the message was written, and from its queue's delay. */
+  void takeDueTime(long offset, long writtenMicros, Timeline timeline) {
+    takeDueTime(offset, timeline.instant(writtenMicros + Visibility.delayMicros(group.options)));
+  }
+
+  /** Takes a due time from the message's segment, which knows a message's own delay. */
+  void takeDueTime(long offset, Segment segment, Timeline timeline) {
+    takeDueTime(offset, timeline.instant(Visibility.dueMicros(segment, offset, group.options)));
+  }
+
+  private void takeDueTime(long offset, Instant due) {
+    dueAt = offset == state.nextOffset() ? due : dueAt;
+    undeliveredDueAt = offset == state.open().nextOffset() ? due : undeliveredDueAt;
   }
 
   /** How long the next message has been due; 0 when there is none. */
@@ -156,10 +183,10 @@ public final class CursorView {
 
   /** Whether the first message that was never delivered has waited long. */
   private boolean isBehindOpenMessages() {
-    if (state.open().nextDueAt() != null) {
-      return group.secondsSince(state.open().nextDueAt()) >= BEHIND_SECONDS;
+    if (undeliveredDueAt != null) {
+      return group.secondsSince(undeliveredDueAt) >= BEHIND_SECONDS;
     }
-    // The message has left the memory, so the oldest message's age stands in for its own.
+    // The message's time was not read, so the oldest message's age stands in for its own.
     return state.lag() > state.open().messages()
         && !mayBeDelayed()
         && lagSeconds() >= BEHIND_SECONDS;

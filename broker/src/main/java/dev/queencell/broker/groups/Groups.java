@@ -9,11 +9,12 @@ import dev.queencell.broker.store.SegmentReader;
 import dev.queencell.broker.store.SegmentReader.Place;
 import dev.queencell.broker.writer.GroupCalls;
 import dev.queencell.broker.writer.WriterCalls;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.PriorityQueue;
 import java.util.UUID;
-import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
@@ -103,32 +104,35 @@ public record Groups(WriterCalls calls) {
    * message share a read.
    */
   void readDueTimes(List<GroupView> groups) {
-    var unknown =
+    var unknown = new HashMap<Place, List<CursorView>>();
+    for (var cursor : groups.stream().flatMap(GroupView::lagging).toList()) {
+      cursor
+          .unknownTimes()
+          .forEach(place -> unknown.computeIfAbsent(place, _ -> new ArrayList<>()).add(cursor));
+    }
+    var delayed =
         groups.stream()
-            .flatMap(GroupView::lagging)
-            .filter(cursor -> cursor.dueAt == null)
-            .collect(Collectors.groupingBy(Groups::next));
+            .filter(group -> group.options.delaysMessages())
+            .flatMap(
+                group ->
+                    group
+                        .lagging()
+                        .flatMap(CursorView::unknownTimes)
+                        .distinct()
+                        .limit(DELAYS_PER_GROUP))
+            .distinct()
+            .toList();
     for (var some :
         unknown.keySet().stream().gather(Gatherers.windowFixed(TIMES_PER_READ)).toList()) {
       calls
           .readSegments(reader -> reader.times(some))
           .forEach(
               (place, micros) ->
-                  unknown.get(place).forEach(one -> one.takeDueTime(micros, calls.timeline())));
+                  unknown
+                      .get(place)
+                      .forEach(one -> one.takeDueTime(place.offset(), micros, calls.timeline())));
     }
-    groups.stream()
-        .filter(group -> group.options.delaysMessages())
-        .flatMap(group -> places(group).filter(unknown::containsKey).limit(DELAYS_PER_GROUP))
-        .distinct()
-        .forEach(place -> readOwnDelay(place, unknown.get(place)));
-  }
-
-  private static Stream<Place> places(GroupView group) {
-    return group.lagging().map(Groups::next);
-  }
-
-  private static Place next(CursorView cursor) {
-    return new Place(cursor.state.partitionId().partition(), cursor.state.nextOffset());
+    delayed.forEach(place -> readOwnDelay(place, unknown.get(place)));
   }
 
   private void readOwnDelay(Place place, List<CursorView> cursors) {
@@ -137,6 +141,7 @@ public record Groups(WriterCalls calls) {
     calls
         .readSegments(reader -> reader.forward(source, offset, offset + 1, 1, Long.MAX_VALUE))
         .forEach(
-            segment -> cursors.forEach(cursor -> cursor.takeDueTime(segment, calls.timeline())));
+            segment ->
+                cursors.forEach(cursor -> cursor.takeDueTime(offset, segment, calls.timeline())));
   }
 }

@@ -134,7 +134,11 @@ public record GroupStates(
         completed,
         cursor.wasDelivered() && completed > 0,
         new GroupState.Open(
-            cursor.openCount(), cursor.processing(), cursor.waitingCount(), nextDueAt(cursor)),
+            cursor.openCount(),
+            cursor.processing(),
+            cursor.waitingCount(),
+            cursor.nextWanted(),
+            nextDueAt(cursor)),
         head.leaseId() != null || cursor.hasPending()
             ? delivery(cursor, head)
             : GroupState.Delivery.NONE,

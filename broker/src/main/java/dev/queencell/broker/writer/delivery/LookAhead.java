@@ -17,6 +17,9 @@ final class LookAhead {
   /** A busy cursor moves all the time, and is looked at so often. */
   private static final long LOOK_MICROS = MessageCursor.MICROS;
 
+  /** The wait for a pop's read, after which the pop moves the head. */
+  private static final long FETCH_WAIT_MICROS = 5_000;
+
   private final MessageCursor cursor;
 
   /** The head at which the last look has stopped, and when that message is due. */
@@ -50,6 +53,10 @@ final class LookAhead {
   void look(ColdReader reader) {
     long nowMicros = cursor.nowMicros();
     boolean isDue = dueMicros() <= nowMicros;
+    if (isDue && cursor.fetching) {
+      nextMicros = nowMicros + FETCH_WAIT_MICROS;
+      return;
+    }
     nextMicros = nextMicros <= nowMicros ? nowMicros + LOOK_MICROS : nextMicros;
     if (!isDue) {
       return;
