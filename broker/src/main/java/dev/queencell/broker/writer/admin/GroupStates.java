@@ -131,7 +131,8 @@ public record GroupStates(
         cursor.pending(),
         head.offset(),
         dueAt(cursor, head),
-        completed,
+        // Deleted messages count at once, since no pop moves a paged-out cursor over them.
+        completed + Math.max(0, partition.firstOffset - 1 - cursor.passed()),
         cursor.wasDelivered() && completed > 0,
         new GroupState.Open(
             cursor.openCount(),
