@@ -163,6 +163,7 @@ public final class Commit {
         && savedQueuesGone.isEmpty()
         && contents.isEmpty()
         && !leavesRows()
+        && paging.idleOffsets.isEmpty()
         && checkpointMicros == 0
         && clock == null
         && restoredCursors.isEmpty()

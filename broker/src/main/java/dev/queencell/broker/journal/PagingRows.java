@@ -3,7 +3,9 @@ package dev.queencell.broker.journal;
 import dev.queencell.broker.store.Rows.PagedRow;
 import dev.queencell.broker.store.Rows.PagingRow;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
@@ -15,7 +17,16 @@ public final class PagingRows {
   /** One row for each queue whose paged-out partitions have changed. */
   public final List<PagingRow> states = new ArrayList<>();
 
+  /** The next offsets of the partitions in memory whose backlog is only that of a replay. */
+  public final Map<Long, Long> idleOffsets = new LinkedHashMap<>(0);
+
   void addTo(List<Part> parts) {
+    if (!idleOffsets.isEmpty()) {
+      var ids = List.copyOf(idleOffsets.keySet());
+      parts.add(
+          Part.of(
+              "paging/idle", Part.longs(ids, Long::longValue), Part.longs(ids, idleOffsets::get)));
+    }
     if (!pagedIn.isEmpty()) {
       parts.add(Part.of("paging/in", Part.longs(pagedIn, Long::longValue)));
     }

@@ -98,7 +98,8 @@ final class PostgresQueues implements StoredQueues {
             row.getLong("queue_id"),
             row.getString("name"),
             row.getLong("created_at_micros")),
-        contents(row));
+        contents(row),
+        row.getLong("idle_offset"));
   }
 
   static Contents contents(ResultSet row) throws SQLException {

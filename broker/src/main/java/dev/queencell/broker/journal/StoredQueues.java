@@ -22,8 +22,12 @@ import java.util.function.Consumer;
  * those of deleted groups until retention has reclaimed them. Not thread-safe.
  */
 public interface StoredQueues extends AutoCloseable {
-  /** A partition as of its last checkpoint. */
-  record StoredPartition(PartitionRow row, Contents contents) {}
+  /**
+   * A partition as of its last checkpoint.
+   *
+   * @param idleOffset the partition has no work if this is its next offset
+   */
+  record StoredPartition(PartitionRow row, Contents contents, long idleOffset) {}
 
   /** The dead letters of a partition, and what they count towards their tenant's storage. */
   record DeadLetterSum(long queueId, long partitionId, long count, long bytes) {}

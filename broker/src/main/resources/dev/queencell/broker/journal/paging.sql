@@ -3,7 +3,7 @@
 UPDATE queen.partitions p
 SET first_offset = n.first_offset, next_offset = n.next_offset, segment_count = n.segment_count,
   retained_bytes = n.retained_bytes, oldest_at_micros = n.oldest_at_micros, newest_at_micros = n.newest_at_micros,
-  sweep_due = n.sweep_due, paged_epoch = n.epoch, paged_used_micros = n.used_micros,
+  sweep_due = n.sweep_due, idle_offset = n.next_offset, paged_epoch = n.epoch, paged_used_micros = n.used_micros,
   paged_written_micros = greatest(p.created_at_micros, n.newest_at_micros),
   paged_oldest_micros = CASE WHEN n.first_offset < n.next_offset THEN n.oldest_at_micros END,
   generation = queen.next_generation(p.generation, p.ctid)
@@ -19,6 +19,13 @@ UPDATE queen.partitions p
 SET paged_epoch = NULL, paged_written_micros = NULL, paged_oldest_micros = NULL, paged_used_micros = NULL,
   generation = queen.next_generation(p.generation, p.ctid)
 FROM unnest(?::bigint[]) AS n (id)
+WHERE p.ctid = (SELECT ctid FROM queen.partitions WHERE id = n.id ORDER BY generation DESC LIMIT 1);
+
+-- name: idle
+-- The same index.
+UPDATE queen.partitions p
+SET idle_offset = greatest(p.idle_offset, n.next_offset), generation = queen.next_generation(p.generation, p.ctid)
+FROM unnest(?::bigint[], ?::bigint[]) AS n (id, next_offset)
 WHERE p.ctid = (SELECT ctid FROM queen.partitions WHERE id = n.id ORDER BY generation DESC LIMIT 1);
 
 -- name: write_states

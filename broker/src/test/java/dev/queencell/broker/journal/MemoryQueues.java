@@ -51,7 +51,11 @@ record MemoryQueues(MemoryTables tables) implements StoredQueues {
   public void partitions(long[] queueIds, Consumer<StoredPartition> each) {
     for (var row : only(tables.partitions.values(), PartitionRow::queueId, queueIds)) {
       if (!tables.pagedOut.containsKey(row.id())) {
-        each.accept(new StoredPartition(row, tables.checkpoints.get(row.id())));
+        each.accept(
+            new StoredPartition(
+                row,
+                tables.checkpoints.get(row.id()),
+                tables.idleOffsets.getOrDefault(row.id(), 0L)));
       }
     }
   }

@@ -47,6 +47,7 @@ final class MemoryTables {
   final Map<Long, PartitionRow> partitions = new TreeMap<>();
   final Map<Long, Contents> checkpoints = new HashMap<>();
   final Map<Long, PagedRow> pagedOut = new HashMap<>();
+  final Map<Long, Long> idleOffsets = new HashMap<>();
   final Map<Long, PagingRow> pagingStates = new HashMap<>();
   final Map<CursorKey, CursorRow> cursors = new LinkedHashMap<>();
   final NavigableMap<Long, List<CursorRow>> cursorLog = new TreeMap<>();
@@ -112,9 +113,11 @@ final class MemoryTables {
   }
 
   private void writePaging(PagingRows rows) {
+    rows.idleOffsets.forEach((id, offset) -> idleOffsets.merge(id, offset, Math::max));
     rows.pagedIn.forEach(pagedOut::remove);
     for (var row : rows.pagedOut) {
       pagedOut.put(row.partitionId(), row);
+      idleOffsets.put(row.partitionId(), row.contents().nextOffset());
       checkpoints.replace(row.partitionId(), row.contents());
     }
     rows.states.forEach(row -> pagingStates.put(row.queueId(), row));

@@ -110,14 +110,14 @@ abstract class StorageContract extends StorageFixture {
 
   @Test
   void aPartitionIsItsCheckpointRolledForwardByLaterSegments() throws SQLException {
-    assertEquals(new StoredPartition(partition(id), Contents.NONE), partition());
+    assertEquals(new StoredPartition(partition(id), Contents.NONE, 0), partition());
     assertNull(rolledForward());
     writeThreeSegments();
     var all = new Contents(0, 6, 3, 3 * FRAME_BYTES, start + 10, start + 30, false);
     assertEquals(all, rolledForward());
     var kept = new Contents(2, 6, 2, 2 * FRAME_BYTES, start + 20, start + 30, true);
     write(commit -> commit.contents(id, kept), commit -> commit.checkpointMicros = start + 31);
-    assertEquals(new StoredPartition(partition(id), kept), partition());
+    assertEquals(new StoredPartition(partition(id), kept, 0), partition());
     assertNull(rolledForward());
     write(commit -> commit.segment(segment(6, 4, 40)));
     var grown = new Contents(2, 10, 3, 3 * FRAME_BYTES, start + 20, start + 40, true);
@@ -631,7 +631,9 @@ abstract class StorageContract extends StorageFixture {
     assertEquals(expected, reader.paged().numbered(new long[] {id, -1}));
 
     write(commit -> commit.paging.pagedIn.add(id));
-    assertEquals(contents, partition().contents());
+    assertEquals(new StoredPartition(partition(id), contents, 2), partition());
+    write(commit -> commit.paging.idleOffsets.put(id, 5L));
+    assertEquals(5, partition().idleOffset());
     assertEquals(List.of(), reader.paged().page(id, Order.LAST_WRITE, Position.START, 9));
   }
 

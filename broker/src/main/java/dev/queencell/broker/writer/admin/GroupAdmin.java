@@ -224,7 +224,7 @@ public record GroupAdmin(
     group.ready.clear();
     group.seeding = false;
     directory.remove(group);
-    group.queue.partitions.values().forEach(group.queue.idle::follow);
+    group.queue.idle.groupRemoved();
 
     if (!deleteMetadata && group.registered) {
       directory.resubscribe(group);

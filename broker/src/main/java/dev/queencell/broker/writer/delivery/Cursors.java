@@ -194,6 +194,7 @@ public record Cursors(
     } else {
       placeSince(group, own);
     }
+    group.queue.idle.storeReplayed();
   }
 
   private void subscribe(Group group, PopRequest request) {

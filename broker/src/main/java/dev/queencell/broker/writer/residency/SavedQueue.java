@@ -25,7 +25,7 @@ import java.util.Map;
  */
 final class SavedQueue {
   /** Raise this with any change of the bytes, also of a cursor's. Other formats are ignored. */
-  private static final int FORMAT = 1;
+  private static final int FORMAT = 2;
 
   /** The entries that set no alarm, so that a load may restore them in steps. */
   private enum Entry {
@@ -33,7 +33,6 @@ final class SavedQueue {
     GROUP,
     UNWRITTEN_CURSOR,
     READY_CURSOR,
-    REPLAYED_PARTITION,
     END
   }
 
@@ -64,9 +63,7 @@ final class SavedQueue {
             .numbers(filled.stream().mapToLong(one -> one.id).toArray());
     var detailed = new ArrayList<GroupCursor>();
     for (var partition : queue.partitions.values()) {
-      if (!partition.hasWork && !partition.isFinished()) {
-        begin(out, Entry.REPLAYED_PARTITION).number(partition.id);
-      }
+      queue.idle.storeIfReplayed(partition);
       if (partition.usedAtSeconds != 0 || partition.waitsForGroup) {
         begin(out, Entry.PARTITION)
             .number(partition.id)
@@ -126,7 +123,6 @@ final class SavedQueue {
         cursors.add(groups.get(in.number()), partition, in.number());
       }
       case READY_CURSOR -> cursor(queue, groups).lineUpBehind(in.number());
-      case REPLAYED_PARTITION -> queue.idle.add(partition(queue));
       case END -> queue.served = in.number();
     }
     return entry != Entry.END;

@@ -143,7 +143,7 @@ public final class TenantLoader {
     var partition =
         new Partition(queue, row.id(), row.name(), row.createdAtMicros(), stored.contents());
     directory.add(partition);
-    queue.idle.addWork(partition);
+    queue.idle.load(partition, stored.idleOffset());
     partitions.put(partition.id, partition);
     stepRowsLeft -= queue.groups.size();
     unwatched.add(partition);

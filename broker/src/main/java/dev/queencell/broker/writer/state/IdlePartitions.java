@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer.state;
 
 import java.util.ArrayDeque;
+import java.util.Iterator;
 
 /**
  * Counts the partitions of a queue that have work, and lists the other partitions in memory, which
@@ -19,6 +20,8 @@ public final class IdlePartitions {
 
   /** No page of a backlog is read while so many times as many partitions can't leave. */
   private static final int OVERFLOW_FACTOR = 8;
+
+  private static final int STORED_PER_COMMIT = 1_000;
 
   /** Longest idle first. A listed partition may have work again, or be deleted. */
   public final ArrayDeque<Partition> recent = new ArrayDeque<>(0);
@@ -68,22 +71,79 @@ public final class IdlePartitions {
     }
   }
 
-  /** Counts a partition as one with work, until {@link #follow} finds it finished. */
-  public void addWork(Partition partition) {
+  /**
+   * Counts a loaded partition. Unless its row says idle, it has work until {@link #follow} finds it
+   * finished.
+   */
+  public void load(Partition partition, long idleOffset) {
+    partition.isStoredIdle = idleOffset == partition.nextOffset;
+    if (!partition.isStoredIdle) {
+      addWork(partition);
+    }
+  }
+
+  private void addWork(Partition partition) {
+    partition.isStoredIdle = false;
     partition.hasWork = true;
     withWork++;
   }
 
   /** Follows a change of a partition's cursors or messages. */
   public void follow(Partition partition) {
+    storeIfReplayed(partition);
+    recheck(partition);
+  }
+
+  private void recheck(Partition partition) {
     partition.idleReviews = 0;
     if (!partition.hasWork || partition.isFinished()) {
       add(partition);
     }
   }
 
+  /** Follows the deletion of a group. */
+  public void groupRemoved() {
+    queue.partitions.values().forEach(this::recheck);
+    storeReplayed();
+  }
+
+  /**
+   * Has the open commit store that a partition with a backlog is idle, which a load could not tell.
+   */
+  public void storeIfReplayed(Partition partition) {
+    if (isUnstoredReplay(partition)) {
+      partition.isStoredIdle = true;
+      commit.rows().paging.idleOffsets.put(partition.id, partition.nextOffset);
+    }
+  }
+
+  private static boolean isUnstoredReplay(Partition partition) {
+    return !partition.hasWork && !partition.isStoredIdle && !partition.isFinished();
+  }
+
+  /** The same for all partitions in memory, a bounded number with each commit. */
+  public void storeReplayed() {
+    storeSome(
+        queue.partitions.values().stream()
+            .filter(IdlePartitions::isUnstoredReplay)
+            .toList()
+            .iterator());
+  }
+
+  private void storeSome(Iterator<Partition> left) {
+    if (queue.charge.isReleased()) {
+      return;
+    }
+    for (int i = 0; i < STORED_PER_COMMIT && left.hasNext(); i++) {
+      storeIfReplayed(left.next());
+    }
+    if (left.hasNext()) {
+      commit.later(() -> storeSome(left));
+    }
+  }
+
   /** Takes a partition as idle, whatever its backlog. */
-  public void add(Partition partition) {
+  void add(Partition partition) {
     endWork(partition);
     // A standard queue of SQS has a few partitions, and chooses among them by their number.
     if (!partition.isListedIdle && (queue.options.sqs() == null || queue.isFifo())) {

@@ -56,6 +56,7 @@ public final class Partition {
   // See IdlePartitions.
   public boolean hasWork;
   public boolean recurs;
+  boolean isStoredIdle;
   public boolean isListedIdle;
   public byte idleReviews;
 

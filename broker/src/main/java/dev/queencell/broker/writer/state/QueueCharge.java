@@ -189,6 +189,10 @@ public final class QueueCharge {
     update();
   }
 
+  boolean isReleased() {
+    return released;
+  }
+
   /** What the ledger holds for the queue. */
   public long bytes() {
     return chargedBytes;

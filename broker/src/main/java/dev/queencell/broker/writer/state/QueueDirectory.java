@@ -472,6 +472,7 @@ public final class QueueDirectory {
     partition.queue.pagedOut.remove(partition);
     commit.rows().paging.pagedIn.add(partition.id);
     partition.isPagedOut = false;
+    partition.isStoredIdle = true;
     add(partition);
     partition.queue.idle.add(partition);
     pagedOutCount--;
