@@ -18,7 +18,7 @@ public final class IdlePartitions {
   /** The same while memory is short. */
   private static final int WAITING_MAX_WHEN_SHORT = 300;
 
-  /** No page of a backlog is read while so many times as many partitions can't leave. */
+  /** A replay may keep so many times as many partitions in memory, whatever its tenant holds. */
   private static final int OVERFLOW_FACTOR = 8;
 
   private static final int STORED_PER_COMMIT = 1_000;
@@ -199,7 +199,8 @@ public final class IdlePartitions {
 
   /** Whether more partitions may be paged in that no request names. */
   public boolean admitsPage() {
-    return Math.min(count(), recent.size()) < OVERFLOW_FACTOR * waitingMax();
+    return Math.min(count(), recent.size()) < OVERFLOW_FACTOR * waitingMax()
+        || queue.charge.admitsReplay();
   }
 
   public void cancelAlarm() {

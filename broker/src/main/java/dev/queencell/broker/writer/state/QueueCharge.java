@@ -178,6 +178,11 @@ public final class QueueCharge {
     return !accounting.isExceeded();
   }
 
+  /** See {@link MemoryAccounting#admitsReplay}. */
+  boolean admitsReplay() {
+    return accounting.admitsReplay(queue.key.tenant());
+  }
+
   /** See {@link MemoryAccounting#isShort}. */
   public boolean isMemoryShort() {
     return accounting.isShort(queue.key.tenant());

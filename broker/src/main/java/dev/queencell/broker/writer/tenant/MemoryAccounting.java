@@ -28,6 +28,7 @@ import java.util.function.Predicate;
 public final class MemoryAccounting {
   private static final int RESERVE_PARTS = 32;
   private static final int OVERDRAFT_PARTS = 10;
+  private static final int REPLAY_PARTS = 16;
 
   /** The part of all charges that pays for cursors that are not needed yet; for any thread. */
   public final AtomicLong prepaidBytes = new AtomicLong();
@@ -94,6 +95,15 @@ public final class MemoryAccounting {
   /** Whether some bytes fit the overdraft, a tenth of the ledger, for spooled pushes and leases. */
   public boolean admitsOverdraft(long bytes) {
     return noted(bytes <= 0 || bytes <= budget.free() + budget.capacity() / OVERDRAFT_PARTS);
+  }
+
+  /**
+   * Whether a tenant's replays may keep more partitions in memory than each queue is granted. No
+   * cap counts those, so a tenant with a cap may hold only a small part of what is free.
+   */
+  public boolean admitsReplay(UUID tenant) {
+    return budget.held(tenant) + potentialBytes(tenant)
+        < budget.free() / (isCapped.test(tenant) ? REPLAY_PARTS : 1);
   }
 
   private boolean noted(boolean admitted) {
