@@ -8,9 +8,11 @@ import dev.queencell.broker.writer.state.PagedReads;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
@@ -33,6 +35,41 @@ record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
    */
   record Copied<T>(T value, Position next) {}
 
+  private interface PageReader<T> {
+    T read(WriterParts writer, Queue queue, PagedReads.Page page);
+  }
+
+  /** A page of a limited list; {@code rest} is null for the last one. */
+  private record Ranked<T>(T value, Ranking rest) {}
+
+  /**
+   * The progress of a limited list, which takes several pages when the queue has many groups.
+   *
+   * @param contenders the partitions in memory that may still be listed; null for all
+   */
+  private record Ranking(Position after, Set<String> listed, List<String> contenders) {
+    static final Ranking START = new Ranking(Position.END, Set.of(), null);
+
+    /** The partitions that would complete the list if this page were the last. */
+    List<Partition> candidates(Queue queue, PagedReads.Page page, Group group, int limit) {
+      var inMemory =
+          contenders == null
+              ? queue.partitions.values().stream()
+              : contenders.stream().map(queue.partitions::get).filter(Objects::nonNull);
+      return Stream.concat(inMemory, page.partitions().stream())
+          .filter(one -> !listed.contains(one.name))
+          .sorted(busiestFirst(group))
+          .limit(limit - listed.size())
+          .toList();
+    }
+
+    Ranking next(PagedReads.Page page, List<Partition> candidates, List<Partition> taken) {
+      var names = new HashSet<>(listed);
+      taken.forEach(one -> names.add(one.name));
+      return new Ranking(page.next(), names, candidates.stream().map(one -> one.name).toList());
+    }
+  }
+
   /**
    * The pages of a filter; none without the queue.
    *
@@ -51,26 +88,52 @@ record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
                     : copier.copy(writer, partition.queue, List.of(partition));
               }));
     }
-    if (filter.limit() == 0) {
-      return pages(Order.NAME, Position.START, copier);
-    }
-    Copier<T> first =
-        (writer, queue, newest) ->
-            copier.copy(
-                writer,
-                queue,
-                Stream.concat(queue.partitions.values().stream(), newest.stream())
-                    .sorted(busiestFirst(queue.groups.get(group)))
-                    .limit(filter.limit())
-                    .toList());
-    return page(Order.LAST_WRITE_DESCENDING, Position.END, filter.limit(), true, first)
-        .map(Copied::value)
-        .stream();
+    return filter.limit() == 0
+        ? pages(Order.NAME, Position.START, copier)
+        : busiest(filter, group, copier);
+  }
+
+  private <T> Stream<T> busiest(PartitionFilter filter, String group, Copier<T> copier) {
+    Function<Ranking, Ranked<T>> read =
+        ranking ->
+            ranking == null
+                ? null
+                : read(
+                        Order.LAST_WRITE_DESCENDING,
+                        ranking.after,
+                        filter.limit(),
+                        true,
+                        (writer, queue, page) -> {
+                          var candidates =
+                              ranking.candidates(
+                                  queue, page, queue.groups.get(group), filter.limit());
+                          var certain =
+                              candidates.stream()
+                                  .takeWhile(
+                                      one ->
+                                          backlog(one, queue.groups.get(group)) > 0
+                                              || page.next() == null
+                                              || one.writtenMicros() >= page.next().micros())
+                                  .toList();
+                          boolean isLast =
+                              page.next() == null
+                                  || ranking.listed.size() + certain.size() == filter.limit();
+                          return new Ranked<>(
+                              copier.copy(writer, queue, certain),
+                              isLast ? null : ranking.next(page, candidates, certain));
+                        })
+                    .orElse(null);
+    return Stream.iterate(
+            read.apply(Ranking.START), Objects::nonNull, last -> read.apply(last.rest))
+        .map(Ranked::value);
+  }
+
+  private static long backlog(Partition partition, Group group) {
+    return group == null ? partition.pending() : partition.pendingFor(group);
   }
 
   private static Comparator<Partition> busiestFirst(Group group) {
-    ToLongFunction<Partition> backlog =
-        one -> group == null ? one.pending() : one.pendingFor(group);
+    ToLongFunction<Partition> backlog = one -> backlog(one, group);
     return Comparator.comparingLong(backlog)
         .reversed()
         .thenComparingLong(
@@ -89,6 +152,17 @@ record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
   /** One page; empty without the queue. */
   <T> Optional<Copied<T>> page(
       Order order, Position after, int rowsMax, boolean withCursors, Copier<T> copier) {
+    return read(
+        order,
+        after,
+        rowsMax,
+        withCursors,
+        (writer, queue, page) ->
+            new Copied<>(copier.copy(writer, queue, page.partitions()), page.next()));
+  }
+
+  private <T> Optional<T> read(
+      Order order, Position after, int rowsMax, boolean withCursors, PageReader<T> reader) {
     return calls.inSteps(
         tenant,
         (writer, work) -> {
@@ -103,11 +177,7 @@ record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
                   after,
                   rowsMax,
                   withCursors,
-                  page ->
-                      work.finish(
-                          Optional.of(
-                              new Copied<>(
-                                  copier.copy(writer, queue, page.partitions()), page.next())))));
+                  page -> work.finish(Optional.of(reader.read(writer, queue, page)))));
         });
   }
 }

@@ -8,11 +8,13 @@ import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
+import dev.queencell.broker.engine.PartitionFilter;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.SqsCommands;
+import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.store.SqsOptions;
@@ -21,6 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -28,6 +31,8 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Finished partitions leave memory, and what spans their queue never brings them all back. */
 class PagingTest {
@@ -313,5 +318,86 @@ class PagingTest {
     new SqsCalls(simulation.engine().calls())
         .create(TENANT, name, new SqsCommands.Change(options, sqs), PlanHeaders.NO_LIMIT);
     return new SimulatedQueue(simulation, TENANT, name);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"subscription", "seek", "deletion"})
+  void aCrashCountsNoReplayedPartitionAgainstTheCap(String cause) {
+    handle(0, 3 * BATCH);
+    queue.pushTo("order-1", 0, "-1");
+    switch (cause) {
+      case "subscription" -> queue.pop(1);
+      case "seek" -> simulation.seek(all("billing"), 0);
+      default ->
+          new GroupCalls(simulation.engine().calls()).delete(TENANT, "billing", "orders", true);
+    }
+    queue.pushTo("order-599", 0, "-599");
+
+    simulation.kill();
+
+    assertEquals(
+        2,
+        simulation
+            .engine()
+            .calls()
+            .onQueue(TENANT, "orders", found -> found.idle.withWork())
+            .orElseThrow());
+  }
+
+  @Test
+  void aCursorBehindExpiredMessagesCountsThemAlsoWhenPagedOut() {
+    simulation.restartPagingOutAtOnce(true);
+    queue.configure("'retentionEnabled':true,'retentionSeconds':60").push("a", "b", "c");
+    queue.ack(queue.pop(1), AckStatus.COMPLETED);
+    simulation.pass(Duration.ofMinutes(2));
+    runRetention();
+    queue.pop(1);
+
+    assertEquals(0, inMemory());
+    var pages =
+        new GroupCalls(simulation.engine().calls())
+            .pages(TENANT, PopRequest.QUEUE_MODE, "orders", PartitionFilter.ALL);
+    assertEquals(3, pages.toList().getFirst().getFirst().cursors().getFirst().completed());
+  }
+
+  @Test
+  void leasesStallAReplayOnlyOnceTheyTakeTheTenantsShareOfMemory() {
+    int orders = 9_000;
+    simulation.skipInvariants();
+    simulation.restartWithLedger(32L << 20);
+    queue.configure("'leaseTime':3600,'dedupWindowSeconds':0");
+    handle(0, orders);
+
+    var free =
+        Map.of(PlanHeaders.DEFAULT_RETENTION_SECONDS, "86400", PlanHeaders.PARTITIONS_MAX, "2000");
+    simulation.engine().calls().admit(TENANT, TenantLimits.of(free::get));
+    int leased = leaseAll();
+    assertTrue(leased >= 8_000 && leased < orders, leased + " partitions are leased");
+
+    simulation.restartWithLedger(256L << 20);
+    assertEquals(orders, leased + leaseAll());
+  }
+
+  private int leaseAll() {
+    return IntStream.generate(() -> queue.pop(BATCH).size()).takeWhile(size -> size > 0).sum();
+  }
+
+  @Test
+  void aLimitedListIsFullHoweverManyGroupsShortenItsReads() {
+    simulation.skipInvariants();
+    handle(0, 3 * BATCH);
+    IntStream.range(0, 30).forEach(n -> pop("group-" + n, true));
+    queue.pushTo("order-7", 0, "-7");
+
+    var listed =
+        new QueueCalls(simulation.engine().calls())
+            .partitions(TENANT, "orders", null, new PartitionFilter(null, 250))
+            .map(one -> Integer.valueOf(one.name().substring("order-".length())))
+            .toList();
+
+    assertEquals(
+        List.of(250, 250, 7), List.of(listed.size(), Set.copyOf(listed).size(), listed.getFirst()));
+    assertEquals(
+        range(2 * BATCH, 3 * BATCH), listed.subList(1, 1 + BATCH).stream().sorted().toList());
   }
 }
