@@ -42,14 +42,29 @@ WHERE partition_id = ANY (?::bigint[]);
 
 -- name: dead_letters
 -- How many dead letters each partition has, and their size: the sums by primary key, and the changes that are not
--- folded in yet. The paged-out partitions of a queue count together, as partition 0.
-SELECT queue_id,
-  CASE WHEN (SELECT paged_epoch FROM queen.partitions WHERE id = partition_id LIMIT 1) IS NULL THEN partition_id ELSE 0 END,
-  sum(letters)::bigint AS count, sum(bytes)::bigint AS bytes
+-- folded in yet. The paged-out partitions of a queue count together, as partition 0: the queue's total (the row of
+-- partition -1) less the partitions in partitions_loaded.
+WITH loaded AS (
+  SELECT s.*
+  FROM unnest(?1::bigint[]) AS q (id),
+    LATERAL (
+      SELECT id FROM queen.partitions
+      WHERE queue_id = q.id AND paged_epoch IS NULL AND EXISTS (SELECT FROM queen.dead_letter_sums WHERE queue_id = q.id)
+      OFFSET 0) p,
+    LATERAL (SELECT * FROM queen.dead_letter_sums WHERE queue_id = q.id AND partition_id = p.id LIMIT 1) s
+)
+SELECT queue_id, partition_id, sum(letters)::bigint AS count, sum(bytes)::bigint AS bytes
 FROM (
-  SELECT queue_id, partition_id, letters, bytes FROM queen.dead_letter_sums WHERE queue_id = ANY (?1::bigint[])
+  SELECT queue_id, partition_id, letters, bytes FROM loaded
   UNION ALL
-  SELECT queue_id, partition_id, letters, bytes FROM queen.dead_letter_changes WHERE queue_id = ANY (?1::bigint[])) parts
+  SELECT queue_id, 0, -letters, -bytes FROM loaded
+  UNION ALL
+  SELECT queue_id, 0, letters, bytes FROM queen.dead_letter_sums WHERE queue_id = ANY (?1::bigint[]) AND partition_id = -1
+  UNION ALL
+  SELECT queue_id,
+    CASE WHEN (SELECT paged_epoch IS NULL FROM queen.partitions WHERE id = partition_id LIMIT 1) THEN partition_id ELSE 0 END,
+    letters, bytes
+  FROM queen.dead_letter_changes WHERE queue_id = ANY (?1::bigint[])) parts
 GROUP BY 1, 2 HAVING sum(letters) > 0;
 
 -- name: former_ids

@@ -1,6 +1,6 @@
 -- name: fold_dead_letters
 -- Moves a bounded number of changes into the sums, by the primary keys; yields how many. Only this session writes the
--- sums, and a sum of no letters has no row.
+-- sums, and a sum of no letters has no row. Each change also counts for partition -1, its queue's total.
 WITH taken AS (
   DELETE FROM queen.dead_letter_changes
   WHERE id = ANY (ARRAY(SELECT id FROM queen.dead_letter_changes ORDER BY id LIMIT ?))
@@ -8,7 +8,7 @@ WITH taken AS (
 ), summed AS (
   SELECT queue_id, partition_id, sum(letters) + coalesce(min(s.old_letters), 0) AS letters,
     sum(bytes) + coalesce(min(s.old_bytes), 0) AS bytes
-  FROM taken t
+  FROM (SELECT queue_id, unnest(ARRAY[partition_id, -1]) AS partition_id, letters, bytes FROM taken) t
   LEFT JOIN LATERAL (
     SELECT letters AS old_letters, bytes AS old_bytes FROM queen.dead_letter_sums
     WHERE (queue_id, partition_id) = (t.queue_id, t.partition_id) LIMIT 1) s ON true

@@ -11,9 +11,11 @@ import dev.queencell.broker.engine.Scope;
 import dev.queencell.broker.engine.SkippingHost;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.writer.HistoryCalls;
+import dev.queencell.broker.writer.WriterMemory;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -173,5 +175,23 @@ class PagedPartitionsIT {
     Await.until(
         "all partitions are removed",
         () -> engine.queues(client.tenant()).getFirst().partitionCount() == 0);
+  }
+
+  @Test
+  void aLoadCountsTheDeadLettersOfPagedOutAndLoadedPartitionsFromTheirSums() {
+    client.push("q", "busy", "dead", "waiting");
+    client.ack(client.pop("q", "batch=1").getFirst(), "dlq");
+    var bytes = get("/api/v1/resources/queues").get("deadLetterBytes");
+    HOST.skip(engine, Duration.ofSeconds(61));
+    Await.until(
+        "the changes are folded",
+        () -> DATABASE.number("SELECT count(*) FROM queen.dead_letter_changes") == 0);
+    Await.until(
+        "the tenant is unloaded", () -> WriterMemory.unload(engine.calls(), client.tenant()));
+
+    var queue = get(QUEUE + "?partitionName=busy");
+    assertEquals(2, queue.at("/totals/deadLetter").intValue());
+    assertEquals(1, queue.at("/partitions/0/stats/deadLetter").intValue());
+    assertEquals(bytes, get("/api/v1/resources/queues").get("deadLetterBytes"));
   }
 }

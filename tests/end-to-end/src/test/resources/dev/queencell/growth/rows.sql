@@ -141,6 +141,7 @@ BEGIN
   ORDER BY n, i;
 
   INSERT INTO queen.segments SELECT n, i, 1, 0, 0, i, '7' FROM r;
+  INSERT INTO queen.dead_letter_sums SELECT n, 1000000 + i, 1, 7 FROM r;
   INSERT INTO queen.transaction_hashes SELECT n, i, 0, i, uuid_send(id) FROM r;
   INSERT INTO queen.transaction_keys SELECT n, i::text::bytea, 0, i, i FROM r;
   INSERT INTO queen.open_messages SELECT n, n, i, i, i, i, i, 7, 7, i, i, i, 1, 0, true, '7', 0, i FROM r;

@@ -153,7 +153,8 @@ public final class TenantLoader {
     var queue = queues.get(sum.queueId());
     if (queue != null && !queue.awaited) {
       directory.addDeadLetterBytes(queue, sum.bytes());
-      queue.deadLetters.addAndGet(sum.partitionId() == 0 ? sum.count() : 0);
+      queue.deadLetters.addAndGet(
+          sum.partitionId() == 0 && queue.pagedOut.count() > 0 ? sum.count() : 0);
     }
     var partition = partitions.get(sum.partitionId());
     if (partition != null) {
