@@ -83,12 +83,23 @@ record ShareMeters(Meters meters, WriterCalls calls) {
     budgetOfTerm("open_messages", Term::openMessages);
     budgetOfTerm("ended_lease_bytes", Term::endedLeases);
     budgetOfTerm("cursor_log", Term::cursorLog);
+    nameCache("timers", shares.timerNameBytes::get);
+    nameCache("spool", shares.spooledNameBytes::get);
   }
 
   /** Between terms such a budget has no capacity. */
   private void budgetOfTerm(String name, Function<Term, BudgetUse> use) {
     meters.budget(
         name, () -> Optional.ofNullable(calls.termNow()).map(use).orElse(new BudgetUse(0, 0)));
+  }
+
+  private void nameCache(String cache, DoubleSupplier bytes) {
+    meters.gauge(
+        "queencell.name.cache.bytes",
+        "Memory for the queue and partition names of timers and spooled pushes",
+        bytes,
+        "cache",
+        cache);
   }
 
   private void waiting(String resource, DoubleSupplier value) {

@@ -14,6 +14,12 @@ import java.util.Map;
  * less than the heap, whatever the ledger holds.
  */
 public record HeapPlan(long heapBytes) {
+  /**
+   * The bound of each of the two caches of names that the caps need: those of timers, and those of
+   * spooled pushes. They can't shrink, so the parts give way to what they hold.
+   */
+  public static final long NAME_CACHE_BYTES = 4L << 20;
+
   private static final double PLANNED = 0.99;
 
   /** The old generation of the serial collector is two thirds of the heap. */

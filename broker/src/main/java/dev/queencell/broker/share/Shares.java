@@ -3,6 +3,7 @@ package dev.queencell.broker.share;
 import dev.queencell.broker.share.HeapPlan.Part;
 import dev.queencell.platform.HttpProblem;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /** What the tenants of one broker share. Outlives terms, as answers under way do. Thread-safe. */
@@ -34,6 +35,10 @@ public final class Shares {
   /** Lists and searches while their answers are put together. */
   public final Permits listings;
 
+  // What the caches of names hold; see HeapPlan.NAME_CACHE_BYTES.
+  public final AtomicLong timerNameBytes = new AtomicLong();
+  public final AtomicLong spooledNameBytes = new AtomicLong();
+
   private volatile long ledgerBytes;
 
   public Shares(long answerBytes) {
@@ -59,7 +64,8 @@ public final class Shares {
 
   /** The same for a part whose whole size is a setting. */
   public LongSupplier budget(Part part, long wholeBytes) {
-    return () -> heap.bytes(part, wholeBytes, ledgerBytes);
+    return () ->
+        heap.bytes(part, wholeBytes, ledgerBytes + timerNameBytes.get() + spooledNameBytes.get());
   }
 
   /** Lets all budgets follow the bytes that the ledger holds now. */

@@ -27,6 +27,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -66,7 +67,7 @@ public final class Pushes implements AutoCloseable {
   private final BooleanSupplier paused;
   private final Replay replay;
   private final Thread replayThread;
-  private final SpooledDestinations destinations = new SpooledDestinations();
+  private final SpooledDestinations destinations;
   private final IdMint mint = new IdMint();
   private volatile boolean stopping;
 
@@ -90,6 +91,9 @@ public final class Pushes implements AutoCloseable {
     this.engine = engine;
     this.spool = spool;
     this.paused = paused;
+    destinations =
+        new SpooledDestinations(
+            spool == null ? new AtomicLong() : engine.shares().spooledNameBytes);
     if (spool == null) {
       replay = null;
       replayThread = null;

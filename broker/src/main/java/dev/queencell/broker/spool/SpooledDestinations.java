@@ -2,6 +2,7 @@ package dev.queencell.broker.spool;
 
 import dev.queencell.broker.engine.Destination;
 import dev.queencell.broker.engine.QueueCaps;
+import dev.queencell.broker.share.HeapPlan;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -9,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The queues and partitions that tenants with caps have spooled messages for. The replay must store
@@ -16,12 +18,16 @@ import java.util.UUID;
  */
 final class SpooledDestinations {
   /** Further names are not remembered; the size of the spool still bounds them. */
-  private static final long BYTES_MAX = 4L * 1024 * 1024;
+  private static final long BYTES_MAX = HeapPlan.NAME_CACHE_BYTES;
 
   private static final int NAME_OVERHEAD_BYTES = 160;
 
   private final Map<UUID, Map<String, Set<String>>> byTenant = new HashMap<>();
-  private volatile long bytes;
+  private final AtomicLong bytes;
+
+  SpooledDestinations(AtomicLong bytes) {
+    this.bytes = bytes;
+  }
 
   /**
    * What the caps must have room for if a push is spooled: its destinations, the other spooled
@@ -60,12 +66,12 @@ final class SpooledDestinations {
   }
 
   private synchronized void remember(UUID tenant, String queue, String partition) {
-    if (bytes < BYTES_MAX) {
+    if (bytes.get() < BYTES_MAX) {
       byTenant
           .computeIfAbsent(tenant, _ -> new HashMap<>())
           .computeIfAbsent(queue, _ -> new HashSet<>())
           .add(partition);
-      bytes += NAME_OVERHEAD_BYTES + 2L * (queue.length() + partition.length());
+      bytes.addAndGet(NAME_OVERHEAD_BYTES + 2L * (queue.length() + partition.length()));
     }
   }
 
@@ -85,10 +91,10 @@ final class SpooledDestinations {
 
   /** Forgets all names, once the spool has been replayed. Takes no lock while there are none. */
   void clear() {
-    if (bytes > 0) {
+    if (bytes.get() > 0) {
       synchronized (this) {
         byTenant.clear();
-        bytes = 0;
+        bytes.set(0);
       }
     }
   }

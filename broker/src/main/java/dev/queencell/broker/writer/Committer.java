@@ -121,6 +121,7 @@ final class Committer {
     partitionCount = parts.directory.partitionCount();
     pagedOutCount = parts.directory.pagedOutCount();
     parts.shares.ledgerHolds(parts.accounting.use().used());
+    parts.shares.timerNameBytes.set(parts.entries.timerDestinations.heapBytes());
     parts.dedup.budget.trim();
     parts.entries.closed(parts.stage::whenDurable);
     parts.reader.start(parts.stage::whenDurable);

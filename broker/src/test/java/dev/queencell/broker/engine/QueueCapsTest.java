@@ -165,6 +165,7 @@ class QueueCapsTest {
     cell.restart();
     assertRefused(PARTITIONS, () -> push("q/c"));
     push("q/b");
+    assertTrue(cell.engine.shares().timerNameBytes.get() > 0, "the heap plan counts the names");
   }
 
   @Test

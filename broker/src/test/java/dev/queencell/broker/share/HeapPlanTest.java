@@ -16,7 +16,7 @@ class HeapPlanTest {
     for (long mib : new long[] {123, 341, 776, 16_384}) {
       var each = new HeapPlan(mib << 20);
       for (int percent = 0; percent <= 100; percent++) {
-        long used = each.ledgerBytes() * percent / 100;
+        long used = each.ledgerBytes() * percent / 100 + 2 * HeapPlan.NAME_CACHE_BYTES;
         long sum = used;
         for (var part : Part.values()) {
           sum += each.bytes(part, each.wholeBytes(part), used);
@@ -52,5 +52,16 @@ class HeapPlanTest {
     shares.answers.take(UUID.randomUUID(), 1_000, 1_000).close();
     shares.ledgerHolds(0);
     assertEquals(1_000, shares.answers.freeBytes());
+  }
+
+  @Test
+  void theCacheOfMessagesGivesWayToTheCachesOfNames() {
+    var shares = new Shares(plan, 1_000, () -> 0);
+    shares.ledgerHolds(plan.heapBytes() / 10);
+    var cache = shares.budget(Part.TAIL_CACHE);
+    long before = cache.getAsLong();
+    shares.timerNameBytes.set(1_000);
+    shares.spooledNameBytes.set(2_000);
+    assertEquals(3_000, (double) (before - cache.getAsLong()), 2);
   }
 }

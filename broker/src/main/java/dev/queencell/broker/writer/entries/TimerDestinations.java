@@ -2,6 +2,7 @@ package dev.queencell.broker.writer.entries;
 
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.journal.Storage.TimerName;
+import dev.queencell.broker.share.HeapPlan;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.inbox.WriterCommand;
@@ -22,8 +23,10 @@ import java.util.UUID;
  * again before they refuse a request. Used by the writer's thread.
  */
 public final class TimerDestinations {
-  /** Of all tenants together, at about 80 bytes each. */
-  private static final int NAMES_MAX = 50_000;
+  private static final int NAME_BYTES = 80;
+
+  /** Of all tenants together. */
+  private static final long NAMES_MAX = HeapPlan.NAME_CACHE_BYTES / NAME_BYTES;
 
   /** What an empty set counts towards {@link #NAMES_MAX}. */
   private static final int SET_WEIGHT = 8;
@@ -65,6 +68,10 @@ public final class TimerDestinations {
     }
     names.await(work);
     return null;
+  }
+
+  public long heapBytes() {
+    return weight * NAME_BYTES;
   }
 
   void added(EntryKey timer, String attributes) {
