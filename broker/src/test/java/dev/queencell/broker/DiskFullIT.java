@@ -14,6 +14,7 @@ import dev.queencell.broker.store.Reserve;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
+import java.net.URI;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -70,6 +71,15 @@ class DiskFullIT {
     engine.disk().close();
     engine.close();
     api.close();
+  }
+
+  private void restart() {
+    close();
+    engine = ApiFixture.engineOn(DATABASE);
+    api = new ApiFixture(engine, true);
+    var url = URI.create("http://127.0.0.1:" + api.port());
+    large = new DocumentedClient(api, large.openApi(), url, large.tenant());
+    neighbour = new DocumentedClient(api, neighbour.openApi(), url, neighbour.tenant());
   }
 
   private static void sql(String statement) {
@@ -260,11 +270,7 @@ class DiskFullIT {
     watch.look();
     assertEquals(0, engine.disk().marksPassed());
     kept.addAll(push(neighbour, 1, 40));
-    engine.close();
-    api.close();
-    engine.disk().close();
-    engine = ApiFixture.engineOn(DATABASE);
-    api = new ApiFixture(engine, true);
+    restart();
     assertEquals(kept.stream().sorted().toList(), drain(neighbour));
   }
 
@@ -281,7 +287,7 @@ class DiskFullIT {
 
   /** The old snapshot keeps compaction from returning anything. */
   @ParameterizedTest
-  @ValueSource(strings = {"deleted", "purged", "overwritten"})
+  @ValueSource(strings = {"deleted", "purged", "overwritten", "deleted before a restart"})
   void deadBytesAreHeldAgainstTheirTenant(String how) throws SQLException {
     fillBelowCompaction(neighbour);
     leaveFree(1_000 * MIB);
@@ -298,10 +304,14 @@ class DiskFullIT {
           push(large, 1, 50_000);
         }
       }
-      if (how.equals("deleted")) {
+      if (how.startsWith("deleted")) {
         large.delete("resources/queues/q");
       } else if (how.equals("purged")) {
         large.post("purge", "{'queue':'q'}");
+      }
+      if (how.endsWith("restart")) {
+        leaveFree(70 * MIB);
+        restart();
       }
 
       leaveFree(9 * MIB);

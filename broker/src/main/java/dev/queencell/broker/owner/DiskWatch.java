@@ -82,6 +82,7 @@ public final class DiskWatch implements AutoCloseable {
       if (engine.role() == Role.OWNER) {
         tendReserve();
         disk.limitWal();
+        disk.saveUsage();
       }
     } catch (SQLException e) {
       if (!disk.notice(e) && !e.toString().equals(failureTold)) {
@@ -121,9 +122,10 @@ public final class DiskWatch implements AutoCloseable {
   private Optional<Map<UUID, DiskUsage.Use>> uses() {
     try {
       if (engine.role() == Role.OWNER) {
+        disk.restoreUsage();
         return Optional.of(disk.usage.measured(new QueueCalls(engine.calls()).storedBytes()));
       }
-    } catch (EngineUnavailableException | IllegalStateException e) {
+    } catch (SQLException | EngineUnavailableException | IllegalStateException e) {
       LOG.debug("the tenants' storage usage can't be read now: {}", e.getMessage());
     }
     return Optional.empty();

@@ -1,5 +1,6 @@
 package dev.queencell.broker.store;
 
+import dev.queencell.broker.store.DiskUsage.Total;
 import dev.queencell.platform.sql.Primary;
 import dev.queencell.platform.sql.Statements;
 import java.sql.SQLException;
@@ -25,6 +26,9 @@ public final class Disk implements AutoCloseable {
 
   private static final long SCARCE_BYTES = 8L << 30;
 
+  /** The usage is saved when it has changed by this part of the first water mark. */
+  private static final int UNSAVED_DIVISOR = 32;
+
   public final Reserve reserve;
   public final DiskUsage usage = new DiskUsage();
 
@@ -37,6 +41,8 @@ public final class Disk implements AutoCloseable {
   private final KeptSession session;
   private volatile Level level = Level.UNKNOWN;
   private volatile boolean exhausted;
+  private volatile boolean isUsageRestored;
+  private volatile long savedAtChangedBytes;
 
   /**
    * One measurement.
@@ -73,6 +79,31 @@ public final class Disk implements AutoCloseable {
   public void wrote(UUID tenant, long bytes) {
     if (level.sizeBytes() > 0) {
       usage.wrote(tenant, bytes);
+    }
+  }
+
+  /** Reads the usage that the last owner has saved, once after this broker has become the owner. */
+  public void restoreUsage() throws SQLException {
+    if (!isUsageRestored) {
+      usage.restore(session.call(tx -> tx.list("disk/read_usage", Total.class)));
+      isUsageRestored = true;
+    }
+  }
+
+  /** Saves the usage if it has changed enough, unless the disk is full or not measured. */
+  public void saveUsage() throws SQLException {
+    if (level.sizeBytes() == 0 || marksPassed() == 2) {
+      return;
+    }
+    restoreUsage();
+    long changedBytes = usage.changedBytes();
+    if (changedBytes - savedAtChangedBytes
+        > WaterMarks.of(level.sizeBytes()).firstBytes() / UNSAVED_DIVISOR) {
+      var totals = usage.largest();
+      var tenants = totals.stream().map(Total::tenant).toList();
+      var bytes = totals.stream().map(Total::bytes).toList();
+      session.call(tx -> tx.change("disk/write_usage", tenants, bytes));
+      savedAtChangedBytes = changedBytes;
     }
   }
 
@@ -155,6 +186,7 @@ public final class Disk implements AutoCloseable {
   /** Ends the sessions, and with them the reserve. Later calls open others. */
   @Override
   public void close() {
+    isUsageRestored = false;
     reserve.close();
     session.close();
   }

@@ -1,6 +1,8 @@
 package dev.queencell.broker.store;
 
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
@@ -13,12 +15,25 @@ import java.util.UUID;
  * database's size leaves for them.
  *
  * <p>Deduplication keys can outlive their messages. Each round of compaction measures those.
+ *
+ * <p>{@link Disk} stores the largest accounts, so that the next owner knows their dead bytes.
  */
 public final class DiskUsage {
+  /** Stands for the stored bytes of a tenant that has to be loaded before they are known. */
+  public static final long UNKNOWN_BYTES = -1;
+
+  private static final int SAVED_ACCOUNTS_MAX = 1_000;
+
   /** A tenant with fewer bytes is not worth its account's heap. */
   private static final long ACCOUNT_BYTES_MIN = 64 * 1024;
 
   private final Map<UUID, Account> accounts = new HashMap<>();
+
+  /** By how much the {@link Total}s have changed, up or down, since the broker started. */
+  private long changedBytes;
+
+  /** A tenant's stored and dead bytes together, which no deletion changes. */
+  public record Total(UUID tenant, long bytes) {}
 
   /** One tenant's bytes on the disk. */
   public record Use(long storedBytes, long keyBytes, long deadBytes) {
@@ -44,6 +59,32 @@ public final class DiskUsage {
 
   synchronized void wrote(UUID tenant, long bytes) {
     account(tenant).storedBytes += bytes;
+    changedBytes += bytes;
+  }
+
+  synchronized long changedBytes() {
+    return changedBytes;
+  }
+
+  synchronized List<Total> largest() {
+    return accounts.entrySet().stream()
+        .map(one -> new Total(one.getKey(), one.getValue().storedBytes + one.getValue().deadBytes))
+        .filter(total -> total.bytes >= ACCOUNT_BYTES_MIN)
+        .sorted(Comparator.comparingLong(Total::bytes).reversed())
+        .limit(SAVED_ACCOUNTS_MAX)
+        .toList();
+  }
+
+  /** Replaces all accounts. The next measurement finds which of their bytes are dead. */
+  synchronized void restore(List<Total> totals) {
+    accounts.clear();
+    totals.forEach(total -> account(total.tenant).storedBytes = total.bytes);
+  }
+
+  private void update(Account account, long storedBytes, long deadBytes) {
+    changedBytes += Math.abs(storedBytes + deadBytes - account.storedBytes - account.deadBytes);
+    account.storedBytes = storedBytes;
+    account.deadBytes = deadBytes;
   }
 
   /** Takes what all tenants store now, and returns their use of the disk. */
@@ -58,9 +99,10 @@ public final class DiskUsage {
     accounts.forEach(
         (tenant, account) -> {
           long stored = storedBytes.getOrDefault(tenant, 0L);
-          account.deadBytes = Math.max(0, account.deadBytes + account.storedBytes - stored);
-          account.storedBytes = stored;
-          uses.put(tenant, new Use(stored, account.keyBytes, account.deadBytes));
+          if (stored != UNKNOWN_BYTES) {
+            update(account, stored, Math.max(0, account.deadBytes + account.storedBytes - stored));
+          }
+          uses.put(tenant, new Use(account.storedBytes, account.keyBytes, account.deadBytes));
         });
     return uses;
   }
@@ -79,7 +121,7 @@ public final class DiskUsage {
         Math.min(1, (double) Math.max(bytesMin, databaseBytes - stored) / Math.max(1, estimated));
     for (var account : accounts.values()) {
       account.keyBytes = (long) (account.keyBytes * share);
-      account.deadBytes = (long) (account.deadBytes * share);
+      update(account, account.storedBytes, (long) (account.deadBytes * share));
       account.compactingBytes = (long) (account.compactingBytes * share);
     }
     accounts
@@ -109,8 +151,12 @@ public final class DiskUsage {
     accounts.forEach(
         (tenant, account) -> {
           account.keyBytes = keyBytes.getOrDefault(tenant, 0L);
-          account.deadBytes =
-              Math.max(0, account.deadBytes - (complete ? account.compactingBytes : 0));
+          if (complete) {
+            update(
+                account,
+                account.storedBytes,
+                Math.max(0, account.deadBytes - account.compactingBytes));
+          }
         });
   }
 }

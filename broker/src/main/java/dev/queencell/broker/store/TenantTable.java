@@ -29,6 +29,7 @@ public record TenantTable(String name, List<String> columns, List<String> types)
           "buckets",
           "maintenance",
           "cell_minutes",
+          "disk_usage",
           "reclaims",
           "queue_reclaims",
           "group_reclaims",

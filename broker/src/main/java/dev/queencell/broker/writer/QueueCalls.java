@@ -188,7 +188,7 @@ public record QueueCalls(WriterCalls calls) {
         writer -> writer.residency.hasFailed(tenant) && writer.removals.deleteStoredQueues(tenant));
   }
 
-  /** The bytes that each tenant stores. */
+  /** The bytes that each tenant stores, or {@code DiskUsage.UNKNOWN_BYTES}. */
   public Map<UUID, Long> storedBytes() {
     return calls.inOneTerm(QueueCalls::storedBytes);
   }
@@ -205,7 +205,7 @@ public record QueueCalls(WriterCalls calls) {
                         null,
                         writer ->
                             some.stream()
-                                .collect(toMap(one -> one, writer.inventories::bytesOf)))));
+                                .collect(toMap(one -> one, writer.inventories::knownBytesOf)))));
     return bytes;
   }
 

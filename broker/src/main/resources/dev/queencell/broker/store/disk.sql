@@ -26,3 +26,13 @@ SELECT (pg_current_wal_lsn() - redo_lsn)::bigint FROM pg_control_checkpoint() WH
 
 -- name: checkpoint
 CHECKPOINT;
+
+-- name: read_usage
+-- The table's one row.
+SELECT unnest(tenants) AS tenant, unnest(bytes) AS bytes FROM queen.disk_usage;
+
+-- name: write_usage
+-- The same row. It holds estimates, so the commit waits for no disk and no standby.
+INSERT INTO queen.disk_usage (tenants, bytes)
+SELECT ?::uuid[], ?::bigint[] FROM set_config('synchronous_commit', 'off', true)
+ON CONFLICT (id) DO UPDATE SET tenants = excluded.tenants, bytes = excluded.bytes;

@@ -47,4 +47,14 @@ class DiskUsageTest {
     assertEquals(Set.of(DELETES), marks.refused(90 * MIB, usage.measured(STORED)));
     assertEquals(Set.of(KEEPS, DELETES), marks.refused(50 * MIB, usage.measured(STORED)));
   }
+
+  @Test
+  void theNextOwnerFindsTheDeadBytesAndTakesNoneOfATenantThatIsNotLoadedYet() {
+    usage.wrote(DELETES, 50 * MIB);
+    usage.measured(STORED);
+    var next = new DiskUsage();
+    next.restore(usage.largest());
+
+    assertEquals(usage.measured(STORED), next.measured(Map.of(KEEPS, DiskUsage.UNKNOWN_BYTES)));
+  }
 }

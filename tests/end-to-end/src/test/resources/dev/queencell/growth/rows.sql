@@ -50,6 +50,7 @@ INSERT INTO queen.checkpoints VALUES (0, 1000000);
 INSERT INTO queen.buckets VALUES ('7', 7, 7, NULL);
 INSERT INTO queen.cursor_log VALUES (7, now(), '');
 INSERT INTO queen.entry_marks VALUES (7, 7);
+INSERT INTO queen.disk_usage VALUES (true, ARRAY[id(7)], '{7}');
 INSERT INTO queen.reclaims VALUES (7), (8);
 INSERT INTO queen.tenant_reclaims (tenant) VALUES (id(7));
 INSERT INTO queen.queue_reclaims VALUES (30001);

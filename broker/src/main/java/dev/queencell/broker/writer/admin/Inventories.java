@@ -3,6 +3,7 @@ package dev.queencell.broker.writer.admin;
 import com.fasterxml.jackson.annotation.JsonFormat;
 import dev.queencell.api.plan.Holdings;
 import dev.queencell.broker.engine.Inventory;
+import dev.queencell.broker.store.DiskUsage;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.writer.entries.Entries;
 import dev.queencell.broker.writer.state.Partition;
@@ -144,6 +145,12 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
     return bytesBesideQueues(tenant)
         + (summary == null ? 0 : summary.storedBytes())
         + directory.queuesOf(tenant).stream().mapToLong(Queue::retainedBytes).sum();
+  }
+
+  /** The same, unless the tenant has no summary and is not loaded yet. */
+  public long knownBytesOf(UUID tenant) {
+    var summary = tenants.summary(tenant);
+    return summary == null || summary.isKnown() ? bytesOf(tenant) : DiskUsage.UNKNOWN_BYTES;
   }
 
   public long fingerprint(UUID tenant) {
