@@ -49,7 +49,7 @@ class UnloadingTest {
     assertDoesNotThrow(
         () ->
             ComparedHistory.run(
-                122, ComparedHistory.Interruption.UNLOADING_FROM_A_WARM_CACHE, true));
+                122, ComparedHistory.Interruption.UNLOADING_FROM_A_WARM_CACHE, false));
   }
 
   private static List<String> requireSame(List<String> expected, List<String> actual) {

@@ -15,7 +15,6 @@ import dev.queencell.broker.writer.WriterMemory;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,7 +44,7 @@ class PagedPartitionsIT {
   private static OwnerEngine engine;
   private static ApiFixture api;
 
-  private final WireClient client = new WireClient(api, UUID.randomUUID());
+  private WireClient client = new WireClient(api, UUID.randomUUID());
   private final WireNeighbour neighbour =
       WireNeighbour.beside(api, "q", "order-1", PopRequest.QUEUE_MODE);
   private WireClient.Message first;
@@ -182,7 +181,9 @@ class PagedPartitionsIT {
     client.push("q", "busy", "dead", "waiting");
     client.ack(client.pop("q", "batch=1").getFirst(), "dlq");
     var bytes = get("/api/v1/resources/queues").get("deadLetterBytes");
-    HOST.skip(engine, Duration.ofSeconds(61));
+    close();
+    open();
+    client = new WireClient(api, client.tenant());
     Await.until(
         "the changes are folded",
         () -> DATABASE.number("SELECT count(*) FROM queen.dead_letter_changes") == 0);

@@ -53,8 +53,7 @@ final class LookAhead {
   void look(ColdReader reader) {
     long nowMicros = cursor.nowMicros();
     boolean isDue = dueMicros() <= nowMicros;
-    if (isDue && cursor.fetching) {
-      nextMicros = nowMicros + FETCH_WAIT_MICROS;
+    if (isDue && waitsForFetch()) {
       return;
     }
     nextMicros = nextMicros <= nowMicros ? nowMicros + LOOK_MICROS : nextMicros;
@@ -86,13 +85,21 @@ final class LookAhead {
         });
   }
 
+  /** Postpones the look for a moment while a pop's read holds the cursor. */
+  private boolean waitsForFetch() {
+    if (cursor.fetching) {
+      nextMicros = cursor.nowMicros() + FETCH_WAIT_MICROS;
+    }
+    return cursor.fetching;
+  }
+
   private void stopAt(long offset, long dueMicros) {
     stoppedAt = offset;
     stoppedAtDueMicros = dueMicros;
   }
 
   private void passDelayed(Segment segment) {
-    if (cursor.gone || cursor.fetching || cursor.group.seeding) {
+    if (cursor.gone || waitsForFetch() || cursor.group.seeding) {
       return;
     }
     long now = cursor.nowMicros();
