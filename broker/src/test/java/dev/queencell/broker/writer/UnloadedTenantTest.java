@@ -164,23 +164,4 @@ class UnloadedTenantTest {
   private int usedLanes() {
     return simulation.engine().calls().term().parts.residency.sessions();
   }
-
-  @Test
-  void aPopThatReadsItsMessagesDoesNotPostponeTheLookAhead() {
-    queue.configure("'delivery':'shared'").push("first", "second");
-    queue.pushTo("p", 600, "scheduled");
-    queue.push("due");
-    queue.pop(1);
-    unload();
-    queue.view();
-
-    simulation.holdReads(true);
-    var popped = queue.start(1, 0, null, SimulatedQueue.ORDINARY);
-    simulation.pass(Duration.ofMillis(1_100));
-    simulation.holdReads(false);
-    simulation.pass(Duration.ofMillis(10));
-
-    assertEquals(List.of("second"), SimulatedQueue.texts(popped.join()));
-    assertEquals(1, queue.cursor().open().waiting());
-  }
 }

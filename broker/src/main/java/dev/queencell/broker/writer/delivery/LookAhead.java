@@ -17,9 +17,6 @@ final class LookAhead {
   /** A busy cursor moves all the time, and is looked at so often. */
   private static final long LOOK_MICROS = MessageCursor.MICROS;
 
-  /** The wait for a pop's read, after which the pop moves the head. */
-  private static final long FETCH_WAIT_MICROS = 5_000;
-
   private final MessageCursor cursor;
 
   /** The head at which the last look has stopped, and when that message is due. */
@@ -53,9 +50,6 @@ final class LookAhead {
   void look(ColdReader reader) {
     long nowMicros = cursor.nowMicros();
     boolean isDue = dueMicros() <= nowMicros;
-    if (isDue && waitsForFetch()) {
-      return;
-    }
     nextMicros = nextMicros <= nowMicros ? nowMicros + LOOK_MICROS : nextMicros;
     if (!isDue) {
       return;
@@ -85,21 +79,13 @@ final class LookAhead {
         });
   }
 
-  /** Postpones the look for a moment while a pop's read holds the cursor. */
-  private boolean waitsForFetch() {
-    if (cursor.fetching) {
-      nextMicros = cursor.nowMicros() + FETCH_WAIT_MICROS;
-    }
-    return cursor.fetching;
-  }
-
   private void stopAt(long offset, long dueMicros) {
     stoppedAt = offset;
     stoppedAtDueMicros = dueMicros;
   }
 
   private void passDelayed(Segment segment) {
-    if (cursor.gone || waitsForFetch() || cursor.group.seeding) {
+    if (cursor.gone || cursor.fetching || cursor.group.seeding) {
       return;
     }
     long now = cursor.nowMicros();
