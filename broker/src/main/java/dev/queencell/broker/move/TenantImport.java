@@ -31,8 +31,8 @@ import org.postgresql.copy.CopyManager;
  */
 final class TenantImport {
   /**
-   * The former ids of a loaded tenant take heap. Beyond so many partitions, only those with a lease
-   * or an open message keep theirs.
+   * The former ids of a loaded tenant take heap. Beyond so many partitions, only those that are not
+   * paged out keep theirs.
    */
   private static final int FORMER_IDS_MAX = 100_000;
 

@@ -152,7 +152,8 @@ SET (next_offset, segment_count, retained_bytes, newest_at_micros, oldest_at_mic
       WHERE partition_id = (SELECT id FROM new_partitions WHERE former = p.id) AND base_offset < p.first_offset);
 
 -- name: keep_former_ids
--- Notes the busy ones of the staged partitions, and keeps the former ids of those or of all. Primary keys.
+-- Notes the busy ones of the staged partitions, and keeps the former ids of all, or of those that are not paged out.
+-- Primary keys.
 WITH page AS (
   SELECT n.*, EXISTS (SELECT FROM queen.cursors WHERE partition_id = n.id AND lease_until IS NOT NULL OFFSET 0)
               OR EXISTS (SELECT FROM queen.open_messages WHERE partition_id = n.id OFFSET 0) AS busy
@@ -161,7 +162,8 @@ WITH page AS (
   INSERT INTO busy_partitions SELECT id FROM page WHERE busy
 )
 INSERT INTO queen.former_partitions (tenant, former_id, partition_id, expires_at)
-SELECT current_setting('queen.tenant')::uuid, former_uuid, uuid, now() + interval '7 days' FROM page WHERE busy OR ?;
+SELECT current_setting('queen.tenant')::uuid, former_uuid, uuid, now() + interval '7 days' FROM page
+WHERE ? OR former IN (SELECT id FROM in_partitions WHERE paged_epoch IS NULL);
 
 -- name: adjust_groups
 -- A deleted group leaves its rows for a while.
