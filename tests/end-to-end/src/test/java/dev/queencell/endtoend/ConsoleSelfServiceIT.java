@@ -152,7 +152,7 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
   private void confirmAndPush(String link) throws Exception {
     openBrowser();
     page.navigate(link);
-    field("Team name").fill(TEAM);
+    field("Organisation name").fill(TEAM);
     field("New password").fill(FIRST_PASSWORD);
     look("confirm");
     press("Join");

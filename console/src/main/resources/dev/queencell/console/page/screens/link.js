@@ -89,7 +89,7 @@ export function UseLink() {
   const form = ({ kind, email, tenant_name, needs_sign_in, needs_code }) => html`
     <${Form} action=${kind === "reset" && !needs_sign_in ? "Save password" : "Join"} onSubmit=${save}>
       ${kind === "invitation" && html`<p>You are invited to <b>${tenant_name}</b>.</p>`}
-      ${kind === "sign_up" && html`<${Field} label="Team name" name="name" maxlength="200" required />`}
+      ${kind === "sign_up" && html`<${Field} label="Organisation name" name="name" maxlength="200" required />`}
       <${Field} label="Email" value=${email} autocomplete="username" readonly />
       <${needs_sign_in ? ExistingAccount : NewPassword} />
       ${needs_code && html`<${CodeField} />`}

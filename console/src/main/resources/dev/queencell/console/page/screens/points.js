@@ -122,7 +122,7 @@ function PointList({ folder, chosen }) {
   }
   const columns = [
     { title: "Run", cell: tick },
-    { title: "Verdict", cell: ({ summary }) => html`<${Verdict} of=${summary} />` },
+    { title: "Delivery check", cell: ({ summary }) => html`<${Verdict} of=${summary} />` },
     ...["Offered load", "Delivered", "p99", "CPU per message"].map(figure),
     { title: "Bottleneck", cell: ({ summary }) => summary?.limitedBy },
   ];
@@ -157,7 +157,7 @@ function Folders({ folders, open }) {
       kind: "number",
       cell: (row) => (row.problem ? null : row.points),
     },
-    { title: "Report", kind: "buttons", cell: report },
+    { title: "Benchmark report", kind: "buttons", cell: report },
   ];
   return html`<${Table} label="Folders" columns=${columns} rows=${folders} id=${(row) => row.name} marked=${(row) => row.name === open} />`;
 }
@@ -182,7 +182,7 @@ export default function Points({ query }) {
       ${
         chosen.length > 0 &&
         html`
-        <${Section} title="Comparison" actions=${html`<a class="button" href=${here({ a: null, b: null })}>Clear selection</a>`}>
+        <${Section} title="Comparison of two runs" actions=${html`<a class="button" href=${here({ a: null, b: null })}>Clear selection</a>`}>
           ${chosen.length === 2 ? html`<${Comparison} names=${chosen} />` : html`<p class="card quiet">Select a second run to compare with ${chosen[0]}.</p>`}
         <//>`
       }`;
