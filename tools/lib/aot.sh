@@ -50,7 +50,7 @@ train_aot() {
 
 train_unit() {
   # A JVM refuses to read one cache and write another.
-  QUEENCELL_AOT=0 build_unit "$1"
+  QUEENCELL_AOT=0 QUEENCELL_WARM_UP_MS=${QUEENCELL_WARM_UP_MS:-$WARM_UP_MS_DEFAULT} build_unit "$1"
   add_settings "$1"
   rm -f -- "$QUEENCELL_HOME/log/$1.training.log"
   launch "$QUEENCELL_HOME/log/$1.training.log" '' "${UNIT_ARGV[0]}" "${AOT_FLAGS[@]}" "-XX:AOTCacheOutput=$QUEENCELL_HOME/run/$1.aot" "${UNIT_ARGV[@]:1}"

@@ -6,6 +6,8 @@ UNITS=(pg statepg state broker proxy)
 
 UNIT_READY_DEADLINE_MS=$((60000 * PATIENCE))
 WARM_UP_MS_DEFAULT=30000
+# With TLS there is more to compile, and the first tenants' handshakes leave no CPU for the compilers.
+WARM_UP_MS_TLS=90000
 HOLD_PORT_CLASS=dev.queencell.cell.process.HoldPort
 
 # The file that a unit's output goes to; what that held before it was full is beside it, in `.1`.
@@ -149,7 +151,7 @@ build_java_unit() {
       ;;
   esac
   UNIT_ENV+=("QUEENCELL_LOG_FILES=$logs")
-  if [[ $name != state ]]; then UNIT_ENV+=("QUEENCELL_WARM_UP_MS=${QUEENCELL_WARM_UP_MS:-$WARM_UP_MS_DEFAULT}"); fi
+  if [[ $name != state ]]; then UNIT_ENV+=("QUEENCELL_WARM_UP_MS=$(warm_up_ms)"); fi
   if [[ -r $QUEENCELL_HOME/conf/$name.jvm ]]; then mapfile -t flags <"$QUEENCELL_HOME/conf/$name.jvm"; fi
   # Native libraries are unpacked there, and /tmp may be closed to programs.
   if [[ ! -d $tmp ]]; then mkdir -- "$tmp" && own "$tmp"; fi
@@ -269,8 +271,13 @@ start_all() {
   done
 }
 
+warm_up_ms() {
+  local of_tls=${QUEENCELL_TLS_CERT:+$WARM_UP_MS_TLS}
+  printf '%s' "${QUEENCELL_WARM_UP_MS:-${of_tls:-$WARM_UP_MS_DEFAULT}}"
+}
+
 # await_warm_up: broker and proxy serve while they warm up, so one that takes too long fails nothing.
-await_warm_up() { wait_until "$UNIT_READY_DEADLINE_MS" is_warm || STEP_NOTE='still running'; }
+await_warm_up() { wait_until "$((UNIT_READY_DEADLINE_MS + WARM_UP_MS_TLS))" is_warm || STEP_NOTE='still running'; }
 
 is_warm() {
   http GET "$QUEENCELL_PORT_PROXY_ADMIN" /healthz

@@ -63,7 +63,10 @@ record BrokerWarmUp(BrokerConfig config, Gates gates)
   private static final int MEMORY_BYTES = 8 * 1024 * 1024;
 
   /** The first compiler takes a method after some hundred calls. */
-  private static final int ROUNDS_MAX = 1_000;
+  private static final int ROUNDS_MIN = 1_000;
+
+  /** A longer time limit also allows more rounds, for the optimising compiler. */
+  private static final int LIMIT_MS_PER_ROUND = 15;
 
   @Override
   public int run(BooleanSupplier goesOn) throws Exception {
@@ -150,7 +153,8 @@ record BrokerWarmUp(BrokerConfig config, Gates gates)
                 management,
                 new HttpServer.Async(async, async, client),
                 NamedPaths::whole)) {
-      return new SampleTraffic(client, server.port(), this).run(ROUNDS_MAX, goesOn);
+      int rounds = Math.max(ROUNDS_MIN, config.warmUpMs() / LIMIT_MS_PER_ROUND);
+      return new SampleTraffic(client, server.port(), this).run(rounds, goesOn);
     }
   }
 

@@ -34,7 +34,10 @@ record ProxyWarmUp(ProxyConfig config) implements WarmUp.Workload {
   private static final long METER_MS = 1_000;
 
   /** The optimising compiler takes a method after some thousand calls. */
-  private static final int ROUNDS_MAX = 9_000;
+  private static final int ROUNDS_MIN = 9_000;
+
+  /** A longer time limit also allows more rounds, which reach the code of single routes. */
+  private static final int LIMIT_MS_PER_ROUND = 4;
 
   @Override
   public int run(BooleanSupplier goesOn) throws Exception {
@@ -86,7 +89,8 @@ record ProxyWarmUp(ProxyConfig config) implements WarmUp.Workload {
                 new SqsFront(edge),
                 () -> true)) {
 
-          return new SampleTraffic(client, api.port(), sample).run(ROUNDS_MAX, goesOn);
+          int rounds = Math.max(ROUNDS_MIN, config.warmUpMs() / LIMIT_MS_PER_ROUND);
+          return new SampleTraffic(client, api.port(), sample).run(rounds, goesOn);
         }
       }
     }

@@ -19,7 +19,7 @@ import tools.jackson.databind.node.ObjectNode;
  */
 public final class WarmUp implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(WarmUp.class);
-  private static final int LIMIT_MS_MAX = 30_000;
+  private static final int LIMIT_MS_MAX = 120_000;
   private static final long CLOSE_MS = 1_000;
 
   /** So many requests are traffic, and not only consumers that have come back to wait. */
