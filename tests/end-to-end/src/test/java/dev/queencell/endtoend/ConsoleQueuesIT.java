@@ -39,7 +39,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
     follow("Status");
     follow("Open group");
     assertThat(named(AriaRole.GROUP, "In flight")).containsText("2 leased to workers");
-    assertThat(named(AriaRole.GROUP, "Waiting")).containsText("3 for a worker");
+    assertThat(named(AriaRole.GROUP, "Messages waiting")).containsText("3 for a worker");
     assertThat(named(AriaRole.GROUP, "Delayed")).containsText("1 in backoff");
     look("work-queue-group");
     pressIn("acme", "Dead-letter message");

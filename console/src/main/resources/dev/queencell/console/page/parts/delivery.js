@@ -26,5 +26,5 @@ export const keepsOrder = ({ delivery }) => delivery !== "shared";
  */
 export const BacklogTiles = ({ group: { totalLag, leasedMessages, waitingMessages } }) => html`
   <${Tile} label="In flight" value=${count(leasedMessages)} note="leased to workers" />
-  <${Tile} label="Waiting" value=${count(totalLag - leasedMessages - waitingMessages)} note="for a worker" />
+  <${Tile} label="Messages waiting" value=${count(totalLag - leasedMessages - waitingMessages)} note="for a worker" />
   <${Tile} label="Delayed" value=${count(waitingMessages)} note="in backoff or scheduled" />`;

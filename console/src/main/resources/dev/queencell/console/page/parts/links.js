@@ -73,7 +73,7 @@ export function Invitations({ path }) {
       title: "Actions",
       kind: "buttons",
       cell: ({ email }) =>
-        html`<${Opens} class="destroys" dialog=${Withdraw} of=${{ path, email }}>Withdraw<//>`,
+        html`<${Opens} class="destroys" dialog=${Withdraw} of=${{ path, email }}>Withdraw invitation<//>`,
     },
   ];
   /** @param {{ invitations: Row[] }} answer */

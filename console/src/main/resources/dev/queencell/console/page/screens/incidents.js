@@ -95,7 +95,7 @@ export default function Incidents() {
   return html`
     <${Screen} title="Incidents" about="Stalled groups, new dead letters and schedules that skip runs. The list lags by a few minutes.">
       <${Loaded} from=${usePoll(() => get(PATH))}>${show}<//>
-      <${Section} title="Prometheus" about="Backlog, age and dead letters of this cluster's queues. Put an API key with the read scope in the file queen.key.">
+      <${Section} title="Scrape queue metrics with Prometheus" about="Backlog, age and dead letters of this cluster's queues. Put an API key with the read scope in the file queen.key.">
         <${Code} text=${scrapeConfig()} />
       <//>
     <//>`;

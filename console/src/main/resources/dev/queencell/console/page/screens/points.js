@@ -128,7 +128,7 @@ function PointList({ folder, chosen }) {
   ];
   return html`
     <${Section} title="Runs in ${folder}" about="Select two runs to compare them. They can be in different folders.">
-      <${Loaded} from=${load}>${(rows) => html`<${Table} label="Runs" columns=${columns} rows=${rows} id=${(row) => row.run_id} />`}<//>
+      <${Loaded} from=${load}>${(rows) => html`<${Table} label="Benchmark runs" columns=${columns} rows=${rows} id=${(row) => row.run_id} />`}<//>
     <//>`;
 }
 
@@ -152,14 +152,14 @@ function Folders({ folders, open }) {
         row.problem ?? html`${KINDS[row.kind]}<div class="quiet">${row.ceiling?.text}</div>`,
     },
     {
-      title: "Runs",
+      title: "Benchmark runs",
       by: (row) => row.points,
       kind: "number",
       cell: (row) => (row.problem ? null : row.points),
     },
     { title: "Benchmark report", kind: "buttons", cell: report },
   ];
-  return html`<${Table} label="Folders" columns=${columns} rows=${folders} id=${(row) => row.name} marked=${(row) => row.name === open} />`;
+  return html`<${Table} label="Results folders" columns=${columns} rows=${folders} id=${(row) => row.name} marked=${(row) => row.name === open} />`;
 }
 
 function NoPoints({ path }) {

@@ -135,7 +135,7 @@ function Deletion({ path, slug }) {
         ? "The purge is running"
         : "The purge has not started";
     const actions = html`
-      ${!begun && html`<${Opens} class="destroys" dialog=${Purge} of=${{ path, slug }}>Purge<//>`}
+      ${!begun && html`<${Opens} class="destroys" dialog=${Purge} of=${{ path, slug }}>Purge all messages<//>`}
       <${Opens} class="destroys" dialog=${Forget} of=${{ path, slug, force: !done }}>${done ? "Remove tenant" : "Remove without purge"}<//>`;
     return html`
       <${Strip} tone="warn" title=${title} actions=${actions}>
@@ -201,7 +201,7 @@ export default function Tenant({ query }) {
         ${status === "deleting" && html`<${Deletion} path=${path} slug=${slug} />`}
         ${cells.length > 1 && cluster && status !== "deleting" && html`<${MoveState} cluster=${cluster} />`}
         <${Clusters} clusters=${clusters} plans=${plans} cells=${cells} chosen=${cluster} />
-        ${cluster && html`<${Tabs} label="Views" tabs=${tabs} />`}
+        ${cluster && html`<${Tabs} label="Tabs of this tenant" tabs=${tabs} />`}
         ${
           cluster && TABS[tab]
             ? html`<${TABS[tab]} key=${cluster.id} cluster=${cluster} plans=${plans} query=${query} />`

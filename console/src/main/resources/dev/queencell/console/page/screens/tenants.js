@@ -118,7 +118,7 @@ export default function Tenants({ query }) {
     <${Screen} title="Tenants" actions=${actions}>
       <${Loaded} from=${load}>${({ plans, messages }) => html`
         <${OperatorNotices} of=${messages} />
-        <${Tabs} label="Views" tabs=${tabs} />
+        <${Tabs} label="Tabs of the tenant list" tabs=${tabs} />
         ${!query.tab && html`<${TenantList} query=${query} />`}
         ${query.tab === "plans" && html`<${Plans} plans=${plans} />`}
         ${query.tab === "log" && html`<${AuditLog} path="/api/cp/audit" query=${query} withTenant />`}`}
