@@ -135,7 +135,7 @@ function Deletion({ path, slug }) {
         ? "The purge is running"
         : "The purge has not started";
     const actions = html`
-      ${!begun && html`<${Opens} class="destroys" dialog=${Purge} of=${{ path, slug }}>Purge all messages<//>`}
+      ${!begun && html`<${Opens} class="destroys" dialog=${Purge} of=${{ path, slug }}>Purge messages<//>`}
       <${Opens} class="destroys" dialog=${Forget} of=${{ path, slug, force: !done }}>${done ? "Remove tenant" : "Remove without purge"}<//>`;
     return html`
       <${Strip} tone="warn" title=${title} actions=${actions}>
