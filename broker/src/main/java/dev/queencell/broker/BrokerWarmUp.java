@@ -70,7 +70,9 @@ record BrokerWarmUp(BrokerConfig config, Gates gates)
 
   @Override
   public int run(BooleanSupplier goesOn) throws Exception {
-    if (gates.maintenance().popPaused() || gates.maintenance().pushPaused()) {
+    if (gates.maintenance().popPaused()
+        || gates.maintenance().pushPaused()
+        || config.engine().database().disk().marksPassed() > 1) {
       return 0;
     }
     var scratch =

@@ -63,6 +63,11 @@ public final class Database {
     return disk;
   }
 
+  /** A disk that is never measured, so that a warm-up's writes count for no tenant. */
+  public Disk scratchDisk() {
+    return new Disk(primary);
+  }
+
   /** Binds the epoch that is about to be taken to the primary of this moment. */
   public void beginTakeOver() {
     switchesAtTakeOver = primary.status().switches();

@@ -88,7 +88,7 @@ public final class Term {
     this.clock = config.clock();
     this.sampler = new ProcessSampler(clock, this::sessions);
     this.database = config.database();
-    this.disk = database.disk();
+    this.disk = isScratch() ? database.scratchDisk() : database.disk();
     this.host = config.host();
     this.counters = counters;
 
