@@ -44,7 +44,6 @@ train_aot() {
   for unit in "${AOT_UNITS[@]}"; do
     if keep_cache "$unit"; then made=$((made + 1)); fi
   done
-  printf '%s' "${QUEENCELL_TLS_CERT:+trained with TLS}" | write_file "$(aot_cache proxy).tls" 0644
   STEP_NOTE="$made of ${#AOT_UNITS[@]} caches"
 }
 
@@ -86,5 +85,6 @@ keep_cache() {
   if [[ ! -s $made || -L $made ]]; then return 1; fi
   install_file "$made" "$(aot_cache "$1")"
   aot_inputs "$1" | write_file "$(aot_cache "$1").for" 0644
+  if [[ $1 == proxy ]]; then printf '%s' "${QUEENCELL_TLS_CERT:+trained with TLS}" | write_file "$(aot_cache proxy).tls" 0644; fi
   rm -f -- "$made"
 }
