@@ -1,5 +1,6 @@
 package dev.queencell.http.server;
 
+import dev.queencell.http.tls.TlsConnection;
 import dev.queencell.platform.process.BudgetUse;
 import dev.queencell.platform.share.Throttle;
 import java.io.IOException;
@@ -250,7 +251,7 @@ public final class ConnectionShares implements Connection.Listener {
     int before = among.size();
     var chosen =
         among.stream()
-            .map(this::candidate)
+            .map(connection -> candidate(connection, last == Rank.BUSY_OVER_SHARE))
             .filter(candidate -> candidate.rank.compareTo(last) <= 0)
             .sorted(EVICTION_ORDER)
             .limit(count)
@@ -264,7 +265,7 @@ public final class ConnectionShares implements Connection.Listener {
     }
   }
 
-  private Candidate candidate(Connection connection) {
+  private Candidate candidate(Connection connection, boolean isListenerFull) {
     var holder = holders.get(connection);
     var socket = socket(connection);
     long idleMs = socket instanceof IdleTimeout timed ? timed.getIdleFor() : 0;
@@ -272,7 +273,14 @@ public final class ConnectionShares implements Connection.Listener {
     boolean isIdle =
         connection.getMessagesIn() <= connection.getMessagesOut() && idleMs >= IDLE_MS_MIN;
     Rank rank;
-    if (((ServerConnection) connection).awaitsTurn()
+    if (isListenerFull
+        && unknown.isOver()
+        && isIdle
+        && socket.getConnection() instanceof TlsConnection tls
+        && tls.needsKeyExchange()) {
+      // Networks take turns, so only the handshakes of a flood wait this long.
+      rank = Rank.ENDED;
+    } else if (((ServerConnection) connection).awaitsTurn()
         || (connection.getBytesIn() == 0 && hasUnreadBytes(socket))) {
       // Its first request has come and waits: the connection only looks idle.
       rank = unknown.isOver() ? Rank.BUSY_OVER_SHARE : Rank.KEPT;
