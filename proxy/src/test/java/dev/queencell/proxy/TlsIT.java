@@ -259,4 +259,22 @@ class TlsIT extends EdgeFixture {
     var asked = new AtomicInteger();
     assertEquals(200, new ProxyWarmUp(config).run(() -> asked.incrementAndGet() <= 200));
   }
+
+  @Test
+  void pipelinedRequestsGetTheirResponsesAfterACloseNotifyWithoutAFin() throws Exception {
+    var context = trusting(issue(EC), "TLSv1.3");
+    start();
+    try (var tcp = new Socket(InetAddress.getLoopbackAddress(), proxy.port());
+        var socket =
+            context.getSocketFactory().createSocket(tcp, "localhost", proxy.port(), false)) {
+      socket.setSoTimeout(60_000);
+      assertEquals(201, status(socket, "POST /api/v1/push", ONE));
+      send(socket, "GET /api/v1/pop/queue/q?wait=true&timeout=80000", "");
+      Await.until("the pop is parked", () -> bench.broker.parked() == 1);
+      send(socket, "POST /api/v1/push", ONE);
+      socket.shutdownOutput();
+      var responses = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      assertTrue(responses.contains("HTTP/1.1 201"), responses);
+    }
+  }
 }

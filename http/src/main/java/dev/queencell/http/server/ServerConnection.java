@@ -114,7 +114,17 @@ final class ServerConnection extends AbstractConnection {
 
   /** Asks the selector for the next bytes. Any thread may call it, also repeatedly. */
   void awaitBytes() {
-    tryFillInterested(fillable);
+    if (socket.getConnection() instanceof TlsConnection tls && tls.hasDeferredAlert()) {
+      // The alert has left the socket, so the selector would not report it.
+      selector.later(
+          () -> {
+            if (!hasWholeRequest() && tls.releaseAlert()) {
+              read();
+            }
+          });
+    } else {
+      tryFillInterested(fillable);
+    }
   }
 
   @Override
@@ -167,12 +177,14 @@ final class ServerConnection extends AbstractConnection {
     }
   }
 
+  private boolean hasWholeRequest() {
+    return state == State.DIRECT
+        ? exchange.bodyBytesLeft() <= unreadBytes()
+        : state == State.JETTY_ANSWERS;
+  }
+
   private void fill() {
-    boolean hasWholeRequest =
-        state == State.DIRECT
-            ? exchange.bodyBytesLeft() == unreadBytes()
-            : state == State.JETTY_ANSWERS && input.isEmpty();
-    if (hasWholeRequest && socket.getConnection() instanceof TlsConnection tls) {
+    if (hasWholeRequest() && socket.getConnection() instanceof TlsConnection tls) {
       tls.readDeferringAlert(input::fill);
     } else {
       input.fill();
@@ -318,9 +330,9 @@ final class ServerConnection extends AbstractConnection {
       getEndPoint().shutdownOutput();
     }
     state = closes || !socket.isOpen() ? State.CLOSING : State.HEAD;
-    if (!input.isEmpty() || hasClientEnded()) {
+    if (!input.isEmpty() || input.hasEnded()) {
       // In a later turn, so that pipelined requests neither nest nor hold up other connections.
-      selector.later(() -> advance(hasClientEnded()));
+      selector.later(() -> advance(false));
     } else {
       awaitBytes();
     }

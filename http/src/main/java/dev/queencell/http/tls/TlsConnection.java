@@ -51,7 +51,7 @@ public final class TlsConnection extends SslConnection {
   private volatile Handshakes.Step step;
   private volatile boolean hasKeys;
   private boolean defersAlert;
-  private boolean hasDeferredAlert;
+  private volatile boolean hasDeferredAlert;
 
   TlsConnection(
       ByteBufferPool pool,
@@ -113,6 +113,13 @@ public final class TlsConnection extends SslConnection {
   /** Whether a record waits for the next ordinary read. */
   public boolean hasDeferredAlert() {
     return hasDeferredAlert;
+  }
+
+  /** Ends the deferral; returns whether a record had been deferred, which the caller then reads. */
+  public boolean releaseAlert() {
+    boolean wasDeferred = hasDeferredAlert;
+    hasDeferredAlert = false;
+    return wasDeferred;
   }
 
   @Override
