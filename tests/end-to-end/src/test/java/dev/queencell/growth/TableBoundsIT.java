@@ -26,8 +26,7 @@ class TableBoundsIT {
   void theManualNamesTheBoundOfEveryTableAndOfNoOther() throws Exception {
     var listed = new ArrayList<String>();
     for (var section :
-        Files.readString(Sources.root().resolve("docs/operators/bounds.md"))
-            .split("\n## ", -1)) {
+        Files.readString(Sources.root().resolve("docs/operators/bounds.md")).split("\n## ", -1)) {
       var schema = SCHEMA.matcher(section);
       if (schema.find()) {
         tablesOf(section).forEach(table -> listed.add(schema.group(1) + "." + table));
