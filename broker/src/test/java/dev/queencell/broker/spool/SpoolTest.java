@@ -11,6 +11,7 @@ import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.QueueCaps;
+import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
@@ -381,9 +382,11 @@ class SpoolTest {
             PushOutcome.failed(null, PushOutcome.NOT_COMMITTED));
     InvocationHandler failing =
         (_, method, _) ->
-            method.getName().equals("role")
-                ? Engine.Role.OWNER
-                : CompletableFuture.completedFuture(failed);
+            switch (method.getName()) {
+              case "role" -> Engine.Role.OWNER;
+              case "shares" -> new Shares(Shares.ANSWER_BYTES);
+              default -> CompletableFuture.completedFuture(failed);
+            };
     var engine =
         (Engine)
             Proxy.newProxyInstance(
