@@ -167,7 +167,7 @@ function Clusters({ clusters, plans, cells, chosen }) {
     { title: "Status", cell: (cluster) => html`<${Status} of=${cluster.status} />` },
     { title: "Plan", cell: (cluster) => cluster.plan_code },
     { title: "Cell", cell: (cluster) => cluster.cell },
-    { title: "Actions", kind: "buttons", cell: buttons },
+    { title: "Actions", kind: "buttons wrapping", cell: buttons },
   ];
   return html`<${Table} label="Tenant clusters" columns=${columns} rows=${clusters} marked=${(row) => clusters.length > 1 && row === chosen} />`;
 }
