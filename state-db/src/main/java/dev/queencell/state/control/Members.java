@@ -93,7 +93,7 @@ public final class Members {
 
   private static HttpProblem unverified(Account account, String holder) {
     return Refusal.conflict(
-        ("email: '%s' is not verified, and %s may control the account; to verify the email address, use a reset link that is emailed or comes from the operator")
+        "email: '%s' is not verified, and %s may control the account; to verify the email address, use a reset link that is emailed or comes from the operator"
             .formatted(account.email(), holder));
   }
 
