@@ -269,6 +269,7 @@ class TlsIT extends EdgeFixture {
             context.getSocketFactory().createSocket(tcp, "localhost", proxy.port(), false)) {
       socket.setSoTimeout(60_000);
       assertEquals(201, status(socket, "POST /api/v1/push", ONE));
+      bench.broker.reset();
       send(socket, "GET /api/v1/pop/queue/q?wait=true&timeout=80000", "");
       Await.until("the pop is parked", () -> bench.broker.parked() == 1);
       send(socket, "POST /api/v1/push", ONE);
