@@ -128,6 +128,8 @@ final class BadClients {
   private static Runnable reconnects(Trial trial) {
     var api = trial.tenant("pro").api;
     var push = Bodies.push("jobs", "1", 1, 1).getBytes(UTF_8);
+    // A short trial may end while all of the flood's handshakes are still queued.
+    trial.count(api.postFromOtherAddress(PUSH, push));
     return trial.paced(
         FLOOD_PER_SECOND, Integer.MAX_VALUE, 200, _ -> api.postFromOtherAddress(PUSH, push));
   }
