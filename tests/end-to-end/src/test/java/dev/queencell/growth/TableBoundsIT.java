@@ -18,7 +18,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class TableBoundsIT {
   @RegisterExtension static final TestDatabase DATABASE = Schemas.migrated();
 
-  private static final Pattern SCHEMA = Pattern.compile("The schema is `(\\w+)`");
+  private static final Pattern SCHEMA = Pattern.compile("schema `(\\w+)`");
   private static final Pattern ROW =
       Pattern.compile("\\| (`.*`) \\| (quota|plan|age|tenants|fixed|operator) \\| .+ \\|");
 
