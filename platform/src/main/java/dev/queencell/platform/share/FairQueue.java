@@ -10,6 +10,8 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * A queue in which tenants take turns, and each tenant's items keep their order. The next turn goes
@@ -74,10 +76,20 @@ public final class FairQueue<K, T> {
    * @return that item, now removed; null when there is none
    */
   public T poll(Predicate<T> ready) {
+    return pollCeding(ready, UnaryOperator.identity());
+  }
+
+  /**
+   * Like {@link #poll}, but the tenant in turn cedes its turn to its {@code preferred} tenant, if
+   * that one waits. Passing over a tenant instead would leave it at the front, where every later
+   * poll examines it again.
+   */
+  public T pollCeding(Predicate<T> ready, UnaryOperator<K> preferred) {
     if (size > 0) {
-      for (var line : turns) {
-        if (ready.test(line.items.element())) {
-          return served(line, line.items.remove());
+      for (var inTurn : turns) {
+        if (ready.test(inTurn.items.element())) {
+          var line = lines.getOrDefault(preferred.apply(inTurn.tenant), inTurn);
+          return served(line, line.items.remove(), inTurn.cost);
         }
       }
     }
@@ -91,16 +103,16 @@ public final class FairQueue<K, T> {
         var item = items.next();
         if (ready.test(item)) {
           items.remove();
-          return served(line, item);
+          return served(line, item, line.cost);
         }
       }
     }
     return null;
   }
 
-  private T served(Line<K, T> line, T item) {
+  private T served(Line<K, T> line, T item, long turnCost) {
     size--;
-    joiningCost = Math.max(joiningCost, line.cost);
+    joiningCost = Math.max(joiningCost, turnCost);
     if (!dropIfEmpty(line)) {
       turns.remove(line);
       line.sequence = nextSequence++;
@@ -172,6 +184,11 @@ public final class FairQueue<K, T> {
   /** Each tenant's oldest item, in the order of the turns. */
   public List<T> heads() {
     return size == 0 ? List.of() : turns.stream().map(line -> line.items.element()).toList();
+  }
+
+  /** All waiting items, in no particular order. */
+  public Stream<T> items() {
+    return lines.values().stream().flatMap(line -> line.items.stream());
   }
 
   /** Whether any item of a tenant waits. */

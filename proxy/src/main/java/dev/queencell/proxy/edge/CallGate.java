@@ -64,6 +64,11 @@ final class CallGate {
   private int othersRunning;
   private boolean sweeping;
 
+  /**
+   * No waiting call has an earlier deadline, so a sweep before this time need not search the queue.
+   */
+  private long firstDeadlineNanos;
+
   enum Kind {
     PUSH,
     LIST,
@@ -75,6 +80,13 @@ final class CallGate {
   record Lane(String tenant, Kind kind) {
     boolean isPush() {
       return kind == Kind.PUSH;
+    }
+
+    /**
+     * The lane whose waiting calls run before this lane's; this lane itself unless it has pushes.
+     */
+    Lane preferred() {
+      return isPush() ? new Lane(tenant, Kind.OTHER) : this;
     }
 
     boolean lists() {
@@ -98,7 +110,9 @@ final class CallGate {
 
   /** Takes a permit if the call need not wait for it. */
   synchronized boolean tryEnter(Lane lane) {
-    if ((!waiting.isEmpty() && waiting.waits(lane)) || !mayRun(lane)) {
+    boolean isBehindOthers =
+        !waiting.isEmpty() && (waiting.waits(lane) || waiting.waits(lane.preferred()));
+    if (isBehindOthers || !mayRun(lane)) {
       return false;
     }
     run(lane);
@@ -118,6 +132,9 @@ final class CallGate {
     }
     long deadlineNanos = nanoTime.getAsLong() + TimeUnit.MILLISECONDS.toNanos(waitMs);
     var waiter = new Waiter(lane, deadlineNanos, permitted, late);
+    if (waiting.isEmpty() || deadlineNanos - firstDeadlineNanos < 0) {
+      firstDeadlineNanos = deadlineNanos;
+    }
     waiting.add(waiter);
     if (!lane.isPush()) {
       others.add(waiter);
@@ -152,10 +169,7 @@ final class CallGate {
         permits.free() > 0
             || (!lane.isPush() && othersRunning < OTHER_CALLS_MIN)
             || (permits.free() > -SPARE_CALLS && permits.held(lane.tenant) < SPARE_THRESHOLD_CALLS);
-    if (!hasPermit || (lane.lists() && lists.held(lane) >= LISTS_MAX)) {
-      return false;
-    }
-    return !lane.isPush() || waiting.isEmpty() || !waiting.waits(new Lane(lane.tenant, Kind.OTHER));
+    return hasPermit && (!lane.lists() || lists.held(lane) < LISTS_MAX);
   }
 
   private void run(Lane lane) {
@@ -170,7 +184,7 @@ final class CallGate {
     if (isFull && othersRunning >= OTHER_CALLS_MIN) {
       return null;
     }
-    var next = (isFull ? others : waiting).poll(call -> mayRun(call.lane));
+    var next = (isFull ? others : waiting).pollCeding(call -> mayRun(call.lane), Lane::preferred);
     if (next != null) {
       (isFull ? waiting : others).remove(next);
       run(next.lane);
@@ -193,14 +207,24 @@ final class CallGate {
   private void sweep() {
     List<Waiter> late;
     synchronized (this) {
-      late = waiting.removeAll(call -> nanoTime.getAsLong() - call.deadlineNanos >= 0);
-      late.forEach(others::remove);
+      late = removeLate(nanoTime.getAsLong());
       sweeping = !waiting.isEmpty();
       if (sweeping) {
         afterInterval.execute(this::sweep);
       }
     }
     late.forEach(call -> call.late().run());
+  }
+
+  private List<Waiter> removeLate(long nowNanos) {
+    if (nowNanos - firstDeadlineNanos < 0) {
+      return List.of();
+    }
+    var late = waiting.removeAll(call -> nowNanos - call.deadlineNanos >= 0);
+    late.forEach(others::remove);
+    firstDeadlineNanos =
+        nowNanos + waiting.items().mapToLong(call -> call.deadlineNanos - nowNanos).min().orElse(0);
+    return late;
   }
 
   /** The calls that run; spare permits let them exceed the capacity. */

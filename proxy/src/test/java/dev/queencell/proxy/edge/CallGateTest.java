@@ -47,6 +47,40 @@ class CallGateTest {
   }
 
   @Test
+  void aPushCedesItsTurnToItsTenantsAcknowledgement() {
+    for (int i = 0; i < PERMITS; i++) {
+      assertTrue(gate.tryEnter(lane(List.of("busy", "next", "third").get(i % 3), false)));
+    }
+    waits(true, "push");
+    assertFalse(gate.enter(lane("next", true), 30_000, () -> permitted.add("neighbour"), () -> {}));
+    waits(false, "ack 1");
+    waits(false, "ack 2");
+
+    for (int i = 0; i < 4; i++) {
+      gate.leave(lane("third", false), 0, 0);
+    }
+    assertEquals(List.of("ack 1", "neighbour", "ack 2", "push"), permitted);
+  }
+
+  @Test
+  void callsEndAtTheirOwnDeadlinesInAnyOrderOfArrival() {
+    fill();
+    var late = new ArrayList<Integer>();
+    for (int seconds : List.of(30, 10, 20)) {
+      gate.enter(
+          lane("busy", true),
+          seconds * 1_000L,
+          () -> fail("has no permit"),
+          () -> late.add(seconds));
+    }
+    for (int seconds : List.of(10, 20, 30)) {
+      late.clear();
+      passSeconds(10);
+      assertEquals(List.of(seconds), late);
+    }
+  }
+
+  @Test
   void acknowledgementsAndPopsRunWhileHeldPushesKeepEveryPermit() {
     for (int i = 0; i < PERMITS; i++) {
       assertTrue(gate.enter(lane("busy", true), 30_000, () -> {}, () -> {}));
