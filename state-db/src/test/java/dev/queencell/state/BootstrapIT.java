@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.testsupport.RunsAlone;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -37,7 +38,9 @@ class BootstrapIT extends ControlPlaneFixture {
     assertFalse(again.body().at("/created/cluster").booleanValue());
   }
 
+  /** Passwords are hashed one at a time, and a request that waits too long for that gets 503. */
   @Test
+  @RunsAlone
   void manyBootstrapsOfOneSlugAtOnceGiveTheSameIdsAndOneKey() throws Exception {
     var calls = new ArrayList<Callable<StateClient.Answer>>();
     // Each with a password, whose hash is slow.

@@ -14,6 +14,7 @@ import dev.queencell.loader.run.Interruption;
 import dev.queencell.loader.run.Invocation;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.RunsAlone;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -253,8 +254,9 @@ class CloudModeTest {
     assertTrue(report().contains("FAULTS ARE MISSING: 0 of 1 cross were injected"), this::report);
   }
 
+  /** An acknowledgement that misses its lease would add duplicates to the injected ones. */
   @Test
-  @Execution(ExecutionMode.CONCURRENT)
+  @RunsAlone
   void allFaultsTogetherAreStillCountedApart() throws Exception {
     server.leaseMs(6_000);
     var record = run("-duration 4 -rate 75 -fault dup-push=2,lose-msg=3,drop-ack=4,swap=1,cross=2");

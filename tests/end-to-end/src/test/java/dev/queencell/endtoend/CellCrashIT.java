@@ -70,7 +70,9 @@ class CellCrashIT {
         "%.0f ms at most, though the broker was away for %s".formatted(longestMs, awayMs));
   }
 
+  /** The new broker must start before the deadline of the pushes that wait for it. */
   @Test
+  @RunsAlone
   void aPointSurvivesTheDeathOfTheBroker() throws Exception {
     judge("broker", SHORT_LEASE_SECONDS, this::killTheBrokerUnderPushesWithoutIds);
   }
