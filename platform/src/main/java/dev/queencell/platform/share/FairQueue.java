@@ -80,15 +80,16 @@ public final class FairQueue<K, T> {
   }
 
   /**
-   * Like {@link #poll}, but the tenant in turn cedes its turn to its {@code preferred} tenant, if
-   * that one waits. Passing over a tenant instead would leave it at the front, where every later
-   * poll examines it again.
+   * Like {@link #poll}, but serves the oldest item of the {@code preferred} key instead, if one
+   * waits. That item must be ready whenever the item in turn is. The key in turn keeps its place
+   * until the caller charges it.
    */
   public T pollCeding(Predicate<T> ready, UnaryOperator<K> preferred) {
     if (size > 0) {
       for (var inTurn : turns) {
         if (ready.test(inTurn.items.element())) {
           var line = lines.getOrDefault(preferred.apply(inTurn.tenant), inTurn);
+          // The preferred line may cost more, which must not raise the cost at which tenants join.
           return served(line, line.items.remove(), inTurn.cost);
         }
       }

@@ -82,9 +82,7 @@ final class CallGate {
       return kind == Kind.PUSH;
     }
 
-    /**
-     * The lane whose waiting calls run before this lane's; this lane itself unless it has pushes.
-     */
+    /** For a push lane, the lane of its tenant's pops and acknowledgements; otherwise this lane. */
     Lane preferred() {
       return isPush() ? new Lane(tenant, Kind.OTHER) : this;
     }
@@ -110,9 +108,9 @@ final class CallGate {
 
   /** Takes a permit if the call need not wait for it. */
   synchronized boolean tryEnter(Lane lane) {
-    boolean isBehindOthers =
+    boolean isBehindOwnCalls =
         !waiting.isEmpty() && (waiting.waits(lane) || waiting.waits(lane.preferred()));
-    if (isBehindOthers || !mayRun(lane)) {
+    if (isBehindOwnCalls || !mayRun(lane)) {
       return false;
     }
     run(lane);

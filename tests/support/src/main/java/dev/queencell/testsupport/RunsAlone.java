@@ -7,8 +7,8 @@ import java.lang.annotation.Target;
 import org.junit.jupiter.api.Tag;
 
 /**
- * Marks a test that measures a heap, or must finish work before a real deadline of the product.
- * {@code tests/all.sh} runs it last, in a JVM of its own, while no other test runs.
+ * Marks a test that measures a heap, or must finish before one of the product's timeouts. {@code
+ * tests/all.sh} runs it last, in a JVM of its own, while no other test runs.
  */
 @Tag("alone")
 @Retention(RetentionPolicy.RUNTIME)
