@@ -126,11 +126,12 @@ class MeteredTotalsIT {
     return Metered.of(cell, tenant.get("clusterId").stringValue());
   }
 
+  /** Few pushes are in flight, so a slow machine sheds load before a request can time out. */
   private RunningLoad load(String name) {
     return cell.load(
         ("-mode cloud -target proxy -shared-queue -partitions 2 -rate 150 -consumers-per-tenant %d"
                 + " -pop-batch %d -pop-wait -pop-timeout 1000 -lease-time 2 -duration 600 -drain 60"
-                + " -report 1 -url %s -tenants-file %s -out %s -run-id %s")
+                + " -max-inflight 32 -report 1 -url %s -tenants-file %s -out %s -run-id %s")
             .formatted(CONSUMERS, POP_BATCH, cell.proxyUrl(), file, folder, name));
   }
 

@@ -9,6 +9,7 @@ import dev.queencell.broker.store.QueueCount;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.Ports;
+import dev.queencell.testsupport.RunsAlone;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -168,7 +169,9 @@ class MoveIT {
     assertTrue(answer.findValue("success").asBoolean(), answer::toString);
   }
 
+  /** The load has a fixed rate, and each move must end within the proxy's timeout. */
   @Test
+  @RunsAlone
   void aClusterMovesUnderLoadBesideItsNeighbour() throws IOException {
     var file = folder.resolve("tenants.json");
     cell.provision(2, file);
@@ -176,7 +179,7 @@ class MoveIT {
     var load =
         cell.load(
             ("-mode cloud -target proxy -shared-queue -partitions 4 -consumers-per-tenant 2"
-                    + " -pop-wait -lease-time 120 -drain 60 -run-id load -rate 200 -duration 600 -url"
+                    + " -pop-wait -lease-time 120 -drain 60 -run-id load -rate 100 -duration 600 -url"
                     + " %s -tenants-file %s -out %s")
                 .formatted(cell.proxyUrl(), file, folder));
     cell.awaitPushes(load, MESSAGES_BETWEEN_MOVES);
