@@ -146,6 +146,7 @@ public record GroupAdmin(
               ? Placement.Kind.SEEK_BACK
               : Placement.Kind.SEEK;
       queue.pagedOut.place(directory.group(queue, key.group()), kind, seek.sinceMicros());
+      queue.size.readersChanged();
     }
     return admits;
   }
@@ -225,6 +226,7 @@ public record GroupAdmin(
     group.seeding = false;
     directory.remove(group);
     group.queue.idle.groupRemoved();
+    group.queue.size.readersChanged();
 
     if (!deleteMetadata && group.registered) {
       directory.resubscribe(group);

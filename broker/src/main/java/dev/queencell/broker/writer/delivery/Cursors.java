@@ -126,6 +126,7 @@ public record Cursors(
     cursor.skipTo = 0;
     cursor.moves++;
     cursor.reset(committed, seek);
+    cursor.partition.queue.size.readersChanged();
     cursor.markDirty();
   }
 
@@ -175,6 +176,7 @@ public record Cursors(
             ? Set.copyOf(group.cursors())
             : Set.<GroupCursor>of();
     group.seeded = true;
+    group.queue.size.readersChanged();
     group.queue.filled.subscribe(group);
     group.queue.pagedOut.place(
         group,
@@ -299,6 +301,7 @@ public record Cursors(
     group.fetching--;
     if (goesOn) {
       group.seeding = false;
+      group.queue.size.readersChanged();
       commit.rows().groups.add(group.toRow());
       group.cursors().forEach(Cursors::follow);
       group.sortReady(Map.of());
@@ -380,6 +383,7 @@ public record Cursors(
   }
 
   private void placePinned(Group group, Partition partition, long sinceMicros) {
+    group.queue.size.readersChanged();
     if (sinceMicros <= 0 && !needsBackfill(group, partition)) {
       write(add(group, partition, partition.firstOffset - 1));
       return;
@@ -393,6 +397,7 @@ public record Cursors(
         start -> {
           if (cursor.revision == 0 && !cursor.dirty && !cursor.gone) {
             cursor.committed = start - 1;
+            group.queue.size.readersChanged();
             cursor.markDirty();
           }
           backfill(List.of(cursor), sinceMicros, cursor::endFetch);

@@ -4,9 +4,9 @@ import java.util.function.LongSupplier;
 
 /**
  * Enforces {@code maxSize}: counts the messages behind each partition's slowest cursor, or all
- * stored ones where no group reads. Pushes raise the count, and nothing lowers it. At the limit the
- * writer recounts, in a small part of its time. So the count is never too low, and too high only
- * briefly.
+ * stored ones where no group reads. Pushes raise the count, and nothing lowers it. At the limit,
+ * and after a group has been placed or deleted, the writer recounts, in a small part of its time.
+ * So the count is wrong only briefly.
  */
 public final class QueueSize {
   /** The pause between two recounts, in multiples of the last one's duration. */
@@ -15,6 +15,7 @@ public final class QueueSize {
   private final LongSupplier pending;
   private long atMost = Long.MAX_VALUE;
   private long nextCountNanos;
+  private boolean isOutdated;
 
   QueueSize(LongSupplier pending) {
     this.pending = pending;
@@ -26,15 +27,21 @@ public final class QueueSize {
       atMost = Long.MAX_VALUE;
       return true;
     }
-    if (atMost >= limit) {
+    if (atMost >= limit || isOutdated) {
       long now = nanoTime.getAsLong();
       if (atMost == Long.MAX_VALUE || now - nextCountNanos >= 0) {
         atMost = pending.getAsLong();
+        isOutdated = false;
         long end = nanoTime.getAsLong();
         nextCountNanos = end + REST_FACTOR * (end - now);
       }
     }
     return atMost < limit;
+  }
+
+  /** Notes that stored messages may be pending again: a group has begun, moved back or gone. */
+  public void readersChanged() {
+    isOutdated = true;
   }
 
   /** Counts an appended message. */
