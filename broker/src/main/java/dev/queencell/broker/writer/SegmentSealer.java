@@ -50,6 +50,13 @@ final class SegmentSealer implements AutoCloseable {
   }
 
   void seal() {
+    for (var partition : commit.created) {
+      if (partition.open == null) {
+        // Its messages were refused, so no segment will schedule its cleanup.
+        retention.leave(partition);
+      }
+    }
+    commit.created.clear();
     var opened = commit.opened;
     if (opened.isEmpty()) {
       return;

@@ -428,6 +428,11 @@ public final class DeferredMessages {
     }
   }
 
+  /** Lets a review that is needed come at once. */
+  void reviewSoon() {
+    nextReviewMicros = 0;
+  }
+
   /** Notes the time, and returns when the messages need a {@link #review}. */
   long dueMicros(long nowMicros) {
     upcoming = count == dueCount ? null : upcoming;

@@ -14,8 +14,11 @@ import dev.queencell.broker.writer.state.StateOutput;
  */
 final class LookAhead {
 
-  /** A busy cursor moves all the time, and is looked at so often. */
-  private static final long LOOK_MICROS = MessageCursor.MICROS;
+  /**
+   * The least time between two looks. It is about one commit, so that a list shows the same head
+   * whether a look came just before a pop or just after it.
+   */
+  private static final long LOOK_MICROS = 5_000;
 
   private final MessageCursor cursor;
 
@@ -30,11 +33,18 @@ final class LookAhead {
     this.cursor = cursor;
   }
 
-  /** When the next look is due; {@link Long#MAX_VALUE} while the head is known. */
+  /** When the next look is due; {@link Long#MAX_VALUE} while the head is known or being read. */
   long dueMicros() {
-    return reading || cursor.undelivered() == 0 || cursor.nextWanted() == stoppedAt
+    return reading
+            || isBlocked()
+            || cursor.nextWanted() >= cursor.partition.sealedEnd()
+            || cursor.nextWanted() == stoppedAt
         ? Long.MAX_VALUE
         : nextMicros;
+  }
+
+  private boolean isBlocked() {
+    return cursor.gone || cursor.fetching || cursor.group.seeding;
   }
 
   /** When the first new message is due; 0 when that is not known. */
@@ -49,12 +59,12 @@ final class LookAhead {
 
   void look(ColdReader reader) {
     long nowMicros = cursor.nowMicros();
-    boolean isDue = dueMicros() <= nowMicros;
-    nextMicros = nextMicros <= nowMicros ? nowMicros + LOOK_MICROS : nextMicros;
-    if (!isDue) {
+    if (dueMicros() > nowMicros) {
       return;
     }
     long head = cursor.nextWanted();
+
+    nextMicros = nowMicros + LOOK_MICROS;
     var cached = cursor.segmentAt(head);
     if (cached != null) {
       passDelayed(cached);
@@ -85,7 +95,7 @@ final class LookAhead {
   }
 
   private void passDelayed(Segment segment) {
-    if (cursor.gone || cursor.fetching || cursor.group.seeding) {
+    if (isBlocked()) {
       return;
     }
     long now = cursor.nowMicros();

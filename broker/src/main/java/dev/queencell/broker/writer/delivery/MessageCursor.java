@@ -217,7 +217,7 @@ public final class MessageCursor extends GroupCursor {
   }
 
   /** The first shelved message, as a copy; null without one. */
-  OpenMessage firstShelved() {
+  public OpenMessage firstShelved() {
     return shelved == null ? null : shelved.first();
   }
 
@@ -580,6 +580,11 @@ public final class MessageCursor extends GroupCursor {
     open.unlist(message);
     if (message.state() == State.WAITING) {
       budget.waiting(this, -1);
+      if (message.deferred && deferred != null) {
+        // The row was loaded before its time, and may have hidden the next row from the last
+        // review.
+        deferred.reviewSoon();
+      }
     }
     if (message.state() == State.LEASED && open.anyOf(message.leaseId) == null) {
       leases.remove(message.leaseId, this);
@@ -619,6 +624,14 @@ public final class MessageCursor extends GroupCursor {
       open = OpenMessages.NONE;
     }
     markReady();
+  }
+
+  @Override
+  public void endFetch() {
+    super.endFetch();
+    if (lookAhead != null) {
+      settle();
+    }
   }
 
   @Override

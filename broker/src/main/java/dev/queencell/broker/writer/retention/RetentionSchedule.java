@@ -15,6 +15,7 @@ import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.QueueMinutes;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -197,6 +198,8 @@ public final class RetentionSchedule {
       }
     }
     publishNext();
+    // An expiry can make a partition ready, and a load changes the order of equal alarms.
+    taken.sort(Comparator.comparingLong(partition -> partition.id));
     return taken;
   }
 
@@ -363,11 +366,15 @@ public final class RetentionSchedule {
       partition.segmentCount--;
       partition.retainedBytes -= head.bytes();
     }
+    long boundMicros = partition.oldestAtMicros;
     if (gone < heads.size()) {
       partition.oldestAtMicros = heads.get(gone).createdAtMicros();
     } else if (gone > 0) {
       // A lower bound for the next segment, which the next round corrects.
       partition.oldestAtMicros = heads.getLast().createdAtMicros();
+    }
+    if (gone > 0 || partition.oldestAtMicros != boundMicros) {
+      commit.contentsChanged(partition);
     }
     if (gone == 0) {
       return false;
@@ -375,7 +382,6 @@ public final class RetentionSchedule {
     history.add(partition.queue, QueueCount.RETENTION_EVENTS, 1);
     partition.sweepDue = true;
     partition.uncacheBelow(partition.firstOffset);
-    commit.contentsChanged(partition);
     for (var cursor : partition.cursors()) {
       cursor.reconsider();
     }
@@ -405,7 +411,7 @@ public final class RetentionSchedule {
     }
   }
 
-  /** Puts a taken partition back on the schedule. */
+  /** Schedules a taken or a new partition, unless it has been deleted. */
   public void leave(Partition partition) {
     cancel(partition);
     if (directory.isThere(partition)) {

@@ -43,6 +43,9 @@ public final class OpenCommit {
   /** The partitions that have an {@link OpenSegment}. */
   public final List<Partition> opened = new ArrayList<>();
 
+  /** The partitions that were created since segments were last sealed. */
+  public final List<Partition> created = new ArrayList<>();
+
   /** The queues that the pager has to look at. */
   public final SequencedSet<Queue> pagingDue = new LinkedHashSet<>();
 

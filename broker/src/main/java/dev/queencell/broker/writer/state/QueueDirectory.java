@@ -324,6 +324,10 @@ public final class QueueDirectory {
     if (!queue.options.delaysMessages()) {
       queue.options = OptionsJson.delaying(queue.options);
       write(queue);
+      if (QueueOptions.DELIVERY_SHARED.equals(queue.options.delivery())) {
+        // From now on, the cursors look ahead for their next message's due time.
+        queue.groups.values().forEach(group -> group.cursors().forEach(GroupCursor::reconsider));
+      }
     }
   }
 
@@ -411,6 +415,7 @@ public final class QueueDirectory {
     partition.keyless = true;
     add(partition);
     queue.idle.add(partition);
+    commit.created.add(partition);
     history.add(queue, QueueCount.PARTITIONS_CREATED, 1);
     commit.rows().partitions.add(new PartitionRow(partition.id, queue.id, name, createdAt));
     noteCap(queue);
