@@ -76,7 +76,7 @@ public final class Leases {
   }
 
   /** The monotonic time of a stored deadline, which may have passed. */
-  long nanosAt(long micros) {
+  public long nanosAt(long micros) {
     return clock.time.nanosAt(micros);
   }
 
@@ -125,6 +125,10 @@ public final class Leases {
     var decision = LeaseExpiry.decide(options, single, cursor.retries, cursor.unanswered);
     history.leaseExpired(cursor.partition.queue);
     if (decision.givesUp() && !(options.deadLetters() && deadLetters.isOverQuota(cursor))) {
+      if (lease.end + 1 < cursor.partition.nextOffset) {
+        // The partition takes its place now, whether or not the dead letter has to be read first.
+        cursor.lineUp(false);
+      }
       giveUp(cursor, lease, new DeadLetterFiling.Lookup());
       return;
     }

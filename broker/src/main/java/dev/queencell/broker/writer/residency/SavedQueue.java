@@ -3,6 +3,7 @@ package dev.queencell.broker.writer.residency;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.store.Rows.SavedQueueRow;
 import dev.queencell.broker.writer.delivery.Cursors;
+import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.state.FilledPartitions;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
@@ -11,6 +12,7 @@ import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.StateInput;
 import dev.queencell.broker.writer.state.StateOutput;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 
@@ -88,6 +90,10 @@ final class SavedQueue {
         }
       }
     }
+    // The order of their alarms, in which a load makes the cursors ready that have fallen due.
+    detailed.sort(
+        Comparator.comparingLong(GroupCursor::wakeMicros)
+            .thenComparingLong(cursor -> cursor.partition.id));
     begin(out, Entry.END)
         .number(queue.served)
         .each(detailed, cursor -> cursor.save(name(out, cursor)));
@@ -130,7 +136,15 @@ final class SavedQueue {
 
   /** Restores leases, suspensions and open messages, once the cursors have loaded their rows. */
   void restoreCursors(Queue queue, Map<Long, Group> groups) {
-    in.each(() -> cursor(queue, groups).restore(in));
+    in.each(
+        () -> {
+          var cursor = cursor(queue, groups);
+          cursor.restore(in);
+          if (cursor instanceof MessageCursor messages) {
+            // All deadlines are set in one step, so that they pass in their usual order.
+            messages.settle();
+          }
+        });
   }
 
   private Partition partition(Queue queue) {
