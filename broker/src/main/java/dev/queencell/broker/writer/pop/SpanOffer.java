@@ -9,6 +9,7 @@ import dev.queencell.broker.writer.delivery.SpanCursor;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.GroupCursor.Suspension;
+import dev.queencell.broker.writer.state.NewestRead;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -17,7 +18,7 @@ import java.util.List;
  * conflating group only the newest. Nothing is leased before {@link #take}.
  */
 final class SpanOffer implements PopClaims.Offer {
-  /** Delayed segments that a conflating pop skips in memory before it asks the database. */
+  /** The delayed segments that a conflating pop skips one by one, in memory or in a read. */
   private static final int NEWEST_SKIPS_MAX = 64;
 
   /** The longest suspension of a conflated partition whose newest messages are all delayed. */
@@ -115,7 +116,7 @@ final class SpanOffer implements PopClaims.Offer {
 
   private void suspend(Suspension.Why why, long micros) {
     // One microsecond more, so that the alarm never rings before the message is due.
-    leases.suspend(cursor, why, claims.nanoTime + (micros + 1) * 1_000);
+    leases.suspend(cursor, why, leases.nanosAt(visible.nowMicros() + micros + 1));
   }
 
   /** Offers the newest due message; its acknowledgement completes all older ones. */
@@ -128,14 +129,11 @@ final class SpanOffer implements PopClaims.Offer {
     long end = cursor.partition.nextOffset;
     for (int tries = 0; end > start; tries++) {
       var segment = tries < NEWEST_SKIPS_MAX ? cursor.partition.cachedAt(end - 1) : null;
-      boolean read = segment == null && !cursor.fetched.isEmpty();
-      if (read) {
-        segment = cursor.fetched.getLast();
-      }
-      if (segment == null || segment.base() >= end) {
-        readNewest(end);
+      if (segment == null && cursor.fetched.isEmpty()) {
+        readNewest(end, NEWEST_SKIPS_MAX - tries);
         return;
       }
+      segment = segment == null ? fetchedBelow(end) : segment;
       long hidden = visible.untilVisibleMicros(segment);
       int from = (int) Math.max(0, start - segment.base());
       int to = (int) Math.min(segment.count(), end - segment.base());
@@ -154,28 +152,42 @@ final class SpanOffer implements PopClaims.Offer {
         return;
       }
       soonest = Math.min(soonest, hidden > 0 ? hidden : visible.untilDueMicros(segment, from));
-      end = read ? start : segment.base();
+      end = segment.base();
     }
     reader.drop(cursor);
     if (cursor.hasPending()) {
-      suspend(Suspension.Why.DELAY, Math.min(soonest, NEWEST_SUSPENSION_MICROS_MAX));
+      // Periods count from the last push, so that the duration of a read does not shift them.
+      long periodLeft =
+          NEWEST_SUSPENSION_MICROS_MAX
+              - Math.floorMod(
+                  visible.nowMicros() - cursor.partition.newestAtMicros,
+                  NEWEST_SUSPENSION_MICROS_MAX);
+      suspend(Suspension.Why.DELAY, Math.min(soonest, periodLeft));
     }
+  }
+
+  /** The newest segment below an offset among those that were read; may be empty. */
+  private Segment fetchedBelow(long end) {
+    return cursor.fetched.stream()
+        .filter(segment -> segment.base() < end)
+        .findFirst()
+        .orElse(NewestRead.NONE);
   }
 
   /**
    * Whether a conflating pop depends on the oldest pending message: {@code windowBuffer} begins
-   * with that message, and the count of attempts ends with its {@code ttl}.
+   * with that message, and it is the first to expire.
    */
   private boolean needsHead() {
     return (visible.windowMicros() > 0 && cursor.pending() < SpanCursor.WINDOW_MESSAGES)
-        || (visible.ttlMicros() > 0 && cursor.attemptBase == cursor.nextWanted());
+        || visible.ttlMicros() > 0;
   }
 
   /** Whether the pop waits for the read of that message, or for the end of its window. */
   private boolean waitsForHead(long start) {
     var head = cursor.segmentAt(start);
     if (head == null && cursor.fetched.isEmpty()) {
-      readNewest(cursor.partition.nextOffset);
+      readNewest(cursor.partition.nextOffset, NEWEST_SKIPS_MAX);
       return true;
     }
     if (head != null && gathers(head)) {
@@ -185,9 +197,11 @@ final class SpanOffer implements PopClaims.Offer {
     return false;
   }
 
-  private void readNewest(long before) {
-    long notAfter = visible.nowMicros() - visible.delayMicros();
-    reader.newest(pop::isOver, cursor, before, notAfter, needsHead());
+  private void readNewest(long before, int skipsMax) {
+    var wanted =
+        new NewestRead(
+            cursor.partition.source(), cursor.nextWanted(), before, visible, skipsMax, needsHead());
+    reader.newest(pop::isOver, cursor, wanted);
   }
 
   private void offer(List<Run> found, int messages, long lastOffset) {

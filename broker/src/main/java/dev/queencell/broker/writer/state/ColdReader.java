@@ -45,6 +45,7 @@ import java.util.stream.Stream;
  * <p>Asked by the writer's thread; one session and one thread, one read at a time.
  */
 public final class ColdReader {
+
   private static final int FETCH_SEGMENTS_MAX = 256;
   private static final long FETCH_BYTES_MAX = 4L * 1024 * 1024;
 
@@ -133,35 +134,13 @@ public final class ColdReader {
         });
   }
 
-  /**
-   * Brings the newest segment below an offset that is not younger than an instant, for a group that
-   * wants only the newest message, and makes its cursor ready.
-   *
-   * @param withHead the segment of the cursor's next message comes in front of it
-   */
-  public void newest(
-      BooleanSupplier popIsOver,
-      GroupCursor cursor,
-      long before,
-      long notAfterMicros,
-      boolean withHead) {
-    long partitionId = cursor.partition.id;
-    var source = cursor.partition.source();
-    long head = cursor.nextWanted();
+  /** Brings the segments of a {@link NewestRead}, and makes the cursor ready. */
+  public void newest(BooleanSupplier popIsOver, GroupCursor cursor, NewestRead wanted) {
     cursor.fetched = List.of();
-    // An empty segment says that nothing was found.
-    var none = new Segment(0, 0, Long.MAX_VALUE, new byte[0]);
     readFor(
         popIsOver,
         cursor,
-        (reader, bytesMax) -> {
-          var segments = new ArrayList<Segment>();
-          if (withHead) {
-            segments.addAll(reader.forward(source, head, head + 1, 1, bytesMax));
-          }
-          segments.add(reader.newest(partitionId, before, notAfterMicros).orElse(none));
-          return segments;
-        },
+        (reader, bytesMax) -> wanted.segments(reader, Math.min(FETCH_BYTES_MAX, bytesMax)),
         _ -> {});
   }
 

@@ -1,0 +1,55 @@
+package dev.queencell.broker.writer.state;
+
+import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.store.SegmentReader;
+import dev.queencell.broker.store.StoredSegments;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The read for a conflating pop, which wants the newest due message from {@code head} to {@code
+ * before}.
+ *
+ * @param skipsMax how many segments the read may pass whose messages all have delays of their own
+ * @param withHead the pop needs the segment of {@code head} too
+ */
+public record NewestRead(
+    SegmentReader.Source source,
+    long head,
+    long before,
+    Visibility visible,
+    int skipsMax,
+    boolean withHead) {
+  /** Stands for a segment that the read has not found. */
+  public static final Segment NONE = new Segment(0, 0, Long.MAX_VALUE, new byte[0]);
+
+  /** Returns at least one segment, newest first. */
+  List<Segment> segments(StoredSegments reader, long bytesMax) throws SQLException {
+    var segments = new ArrayList<Segment>();
+    long notAfterMicros = visible.nowMicros() - visible.delayMicros();
+    boolean foundDue = false;
+    long end = before;
+    while (!foundDue
+        && end > head
+        && segments.size() <= skipsMax
+        && Segment.bytesOf(segments) < bytesMax) {
+      var segment = reader.newest(source.partitionId(), end, notAfterMicros).orElse(NONE);
+      end = segment.base();
+      if (segment.end() > head) {
+        segments.add(segment);
+        foundDue = visible.lastDue(segment, (int) Math.max(0, head - end), segment.count()) >= 0;
+      }
+    }
+    long firstHidden = segments.isEmpty() ? head : segments.getFirst().end();
+    if (!foundDue && firstHidden < before) {
+      // The first segment that the queue's delay hides shows how long the pop has to wait.
+      segments.addAll(0, reader.forward(source, firstHidden, firstHidden + 1, 1, bytesMax));
+    }
+    if (withHead && segments.stream().noneMatch(segment -> segment.holds(head))) {
+      segments.addAll(reader.forward(source, head, head + 1, 1, bytesMax));
+    }
+    return segments.isEmpty() ? List.of(NONE) : segments;
+  }
+}
