@@ -137,16 +137,17 @@ public final class MessageOffer implements PopClaims.Offer {
     for (var returned = cursor.returned(); returned.hasNext(); ) {
       var message = returned.next();
       boolean alone = comesAlone(message);
-      if (alone && pieces.isEmpty() && claims.messages() > 0) {
+      if (alone && pieces.isEmpty() && claims.hasOthers()) {
         // The next pop begins here, so that busy partitions can't keep the message waiting.
         cursor.lineUp(true);
         claims.close();
       }
-      if (!wantsMore() || (alone && (!pieces.isEmpty() || claims.messages() > 0))) {
+      if (!wantsMore() || (alone && (!pieces.isEmpty() || claims.hasOthers()))) {
         return End.COMPLETE;
       }
       var segment = segmentAt(message.offset);
       if (segment == null) {
+        closeIfAlone(message);
         return readsMore() ? readReturned(message) : End.COMPLETE;
       }
       var frame = walk.frameAt(segment, message.offset);
@@ -182,6 +183,13 @@ public final class MessageOffer implements PopClaims.Offer {
     return !autoAck
         && (message.alone
             || (message.failures > 0 && cursor.keepsOrder() && options.countsDeliveries()));
+  }
+
+  /** While a pop waits for the read of a message that comes alone, it tries no other partition. */
+  private void closeIfAlone(OpenMessage message) {
+    if (message != null && comesAlone(message) && claims.waitsForReads()) {
+      claims.close();
+    }
   }
 
   private void add(Piece piece) {
@@ -243,6 +251,9 @@ public final class MessageOffer implements PopClaims.Offer {
       starved = missing == left;
       return false;
     }
+    if (missing == left) {
+      closeIfAlone(cursor.firstShelved());
+    }
     load(cursor.shelved()::loadFirst, missing, room);
     return true;
   }
@@ -277,13 +288,22 @@ public final class MessageOffer implements PopClaims.Offer {
 
   private End addNew() {
     places = room();
+    if (wantsMore() && hasPlace()) {
+      claims.skipExpired(cursor);
+      if (cursor.fetching) {
+        return End.READING;
+      }
+      next = cursor.nextWanted();
+    }
     while (wantsMore() && next < cursor.partition.nextOffset && headDueMicros == 0 && !starved) {
+      if (!hasPlace()) {
+        // A starved cursor tries again and again, and must not read each time.
+        starved = true;
+        break;
+      }
       var segment = segmentAt(next);
       if (segment != null) {
         addNew(segment);
-      } else if (places <= 0 && !autoAck) {
-        // A starved cursor tries again and again, and must not read each time.
-        starved = true;
       } else if (readsMore()) {
         return readNew();
       } else {
@@ -291,6 +311,10 @@ public final class MessageOffer implements PopClaims.Offer {
       }
     }
     return End.COMPLETE;
+  }
+
+  private boolean hasPlace() {
+    return places > 0 || autoAck;
   }
 
   private End readNew() {
@@ -322,7 +346,7 @@ public final class MessageOffer implements PopClaims.Offer {
           return;
         }
       } else if (!visible.isExpired(segment.createdAtMicros(), frame.delaySeconds())) {
-        starved = places <= 0 && !autoAck;
+        starved = !hasPlace();
         if (starved) {
           return;
         }

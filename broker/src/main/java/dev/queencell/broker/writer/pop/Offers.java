@@ -1,6 +1,5 @@
 package dev.queencell.broker.writer.pop;
 
-import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.Leases;
 import dev.queencell.broker.writer.delivery.MessageCursor;
@@ -30,24 +29,31 @@ public record Offers(
   }
 
   void collect(GroupCursor cursor, PopClaims claims) {
-    var visible = claims.visibility(cursor);
+
     if (cursor.isBehindGap()) {
       // The messages that the cursor still wanted are gone for good; its row says so from here on.
       cursor.completeBelow(cursor.partition.nextOffset);
-    } else if (visible.ttlMicros() > 0) {
-      stepOver(cursor, visible);
     }
+    if (cursor instanceof MessageCursor perMessage) {
+      new MessageOffer(perMessage, claims, reader, budget, timeouts).offerNext();
+      return;
+    }
+    skipExpired(cursor, claims);
     if (!cursor.fetching && cursor.hasPending()) {
-      if (cursor instanceof MessageCursor perMessage) {
-        new MessageOffer(perMessage, claims, reader, budget, timeouts).offerNext();
-      } else {
-        new SpanOffer((SpanCursor) cursor, claims, reader, leases).offerNext();
-      }
+      new SpanOffer((SpanCursor) cursor, claims, reader, leases).offerNext();
     }
   }
 
-  /** Moves a cursor that is not held behind the messages that are too old; may set off a read. */
-  private void stepOver(GroupCursor cursor, Visibility visible) {
+  /**
+   * Moves a cursor that is not held behind the messages that are too old; may set off a read. Call
+   * this only if the offer goes on to read the cursor's next new message, so that the result does
+   * not depend on the cache.
+   */
+  void skipExpired(GroupCursor cursor, PopClaims claims) {
+    var visible = claims.visibility(cursor);
+    if (visible.ttlMicros() <= 0) {
+      return;
+    }
     long start = cursor.nextWanted();
     long offset = start;
     boolean cold = false;
@@ -68,6 +74,9 @@ public record Offers(
       // Only its segment knows a message's own delay: then each segment is looked at.
       if (cold && !cursor.options().delaysMessages()) {
         lookFor(cursor, offset, visible.aliveFromMicros());
+      } else if (cold && cursor.group.conflation && claims.waitsForReads()) {
+        // Makes the offer read the new head.
+        reader.drop(cursor);
       }
     }
   }

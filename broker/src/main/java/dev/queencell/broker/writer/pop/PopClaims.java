@@ -14,8 +14,10 @@ import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.OpenCommit;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 
@@ -53,6 +55,8 @@ public final class PopClaims {
 
   /** The partitions that autopilot has chosen; 0 without autopilot. */
   int width;
+
+  private final Map<Group, Integer> widths = new HashMap<>(0);
 
   private int messages;
   private long bytes;
@@ -140,7 +144,9 @@ public final class PopClaims {
       return sent;
     }
     int share = Math.ceilDiv(group.readyCount(), Math.max(1, GroupPops.of(group).parked.size()));
-    width = Math.clamp(share, 1, request.batch());
+    // An earlier round may have taken partitions without due messages out of the ready list.
+    width = Math.clamp(Math.max(share, pop.reads.width(group)), 1, request.batch());
+    widths.put(group, width);
     return isShadow() ? sent : width;
   }
 
@@ -164,6 +170,11 @@ public final class PopClaims {
     }
   }
 
+  /** See {@link Offers#skipExpired}. */
+  void skipExpired(GroupCursor cursor) {
+    source.skipExpired(cursor, this);
+  }
+
   Visibility visibility(GroupCursor cursor) {
     return Visibility.of(cursor.options(), timeline, nowMicros);
   }
@@ -176,6 +187,11 @@ public final class PopClaims {
   /** The messages of all offers. */
   int messages() {
     return messages;
+  }
+
+  /** Whether other partitions have offered messages, or are being read for the pop. */
+  boolean hasOthers() {
+    return messages + coming > 0;
   }
 
   /** Whether the answer takes one more message. */
@@ -224,7 +240,7 @@ public final class PopClaims {
    */
   boolean settle() {
     if (!reading.isEmpty()) {
-      pop.reads.addRound(reading);
+      pop.reads.addRound(reading, widths);
     }
     if (offers.isEmpty() || (patient && !reading.isEmpty())) {
       offers.reversed().forEach(offer -> offer.cursor().lineUp(true));

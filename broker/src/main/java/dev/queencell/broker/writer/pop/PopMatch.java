@@ -259,6 +259,7 @@ public final class PopMatch {
     var claims = server.claims(pop, nanoTime);
     boolean fetching = false;
     var candidates = new ArrayList<Group>();
+    var unseeded = new ArrayList<Group>(0);
     for (var queue : List.copyOf(directory.queuesOf(pop.tenant))) {
       if (queue.matches(pop.request)
           && admitsLeases(queue, pop.request)
@@ -269,7 +270,10 @@ public final class PopMatch {
         group.popped();
         pop.asks(group);
         fetching |= group.queue.pagedOut.pagesInFor(group, 1) || group.fetching > 0;
-        if (group.readyCount() > 0) {
+        // With its segments cached, the pop would have been served before a seeding ended.
+        if (group.seeding || pop.reads.unseeded.contains(group)) {
+          unseeded.add(group);
+        } else if (group.readyCount() > 0) {
           candidates.add(group);
         }
       }
@@ -284,6 +288,11 @@ public final class PopMatch {
     }
     if (server.serve(claims)) {
       serving.forEach(queue -> queue.served = ++servings);
+    } else if (pop.reads.haveBegun()) {
+      pop.reads.unseeded = unseeded;
+    } else if (unseeded.stream().anyMatch(group -> !group.seeding)) {
+      serveDiscovery(pop, nanoTime);
+      return;
     }
     parked.endIfImpatient(pop, fetching);
   }

@@ -1,8 +1,12 @@
 package dev.queencell.broker.writer.pop;
 
 import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -17,6 +21,13 @@ final class PopReads {
   private Set<GroupCursor> cursors;
 
   private Set<GroupCursor> newestRound = Set.of();
+
+  /** The widths that autopilot has chosen in those rounds. */
+  private Map<Group, Integer> widths = Map.of();
+
+  /** The groups that were not seeded yet when a discovery pop began its reads. */
+  List<Group> unseeded = List.of();
+
   private int rounds;
   private boolean over;
 
@@ -32,11 +43,18 @@ final class PopReads {
     return haveBegun() && !over && newestRound.stream().anyMatch(cursor -> cursor.fetching);
   }
 
-  void addRound(Set<GroupCursor> reading) {
+  /** Autopilot's width for a group before the reads; 0 for none. */
+  int width(Group group) {
+    return widths.getOrDefault(group, 0);
+  }
+
+  void addRound(Set<GroupCursor> reading, Map<Group, Integer> chosenWidths) {
     if (rounds++ == 0) {
       cursors = new HashSet<>();
+      widths = new HashMap<>();
     }
     cursors.addAll(reading);
+    widths.putAll(chosenWidths);
     newestRound = reading;
   }
 
@@ -52,6 +70,8 @@ final class PopReads {
     if (haveBegun()) {
       cursors.stream().filter(each -> !each.fetching).forEach(reader::drop);
       cursors = null;
+      unseeded = List.of();
+      widths = Map.of();
       newestRound = Set.of();
       rounds = 0;
       over = false;

@@ -38,6 +38,9 @@ public record PopServer(
         parked.leave(pop);
       } else if (claims.awaitsRoom()) {
         parked.waitForRoom(pop);
+      } else if (!pop.reads.areUnderWay()) {
+        // The reads have brought nothing to deliver, so the pop waits like any other.
+        pop.reads.end(reader);
       }
       return false;
     }
