@@ -286,7 +286,13 @@ final class ComparedClient {
         transcript.accept(
             "written",
             written.orElseThrow().stream()
-                .map(one -> one.place().name() + one.lastOffset())
+
+                // Redrives of one step come microseconds apart, in any order.
+                .map(
+                    one ->
+                        since == 0
+                            ? "Micros=" + one.place().micros()
+                            : one.place().name() + one.lastOffset())
                 .toList());
       }
     }

@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.function.LongConsumer;
 import java.util.regex.Pattern;
 
 /**
@@ -37,12 +38,9 @@ final class ComparedHistory {
   private static final Pattern CACHED_TIME = Pattern.compile("(dueAt|nextDueAt)=[^,\\]]+");
 
   enum Interruption {
+    /** The tenant stays loaded, and its segments leave the cache. */
+    CACHE_EVICTION,
     UNLOADING,
-    /**
-     * An unloading, compared with a tenant whose segments stay cached. Lists and gauges are left
-     * out: for a moment they may lag behind a read.
-     */
-    UNLOADING_FROM_A_WARM_CACHE,
     RESTART
   }
 
@@ -58,9 +56,10 @@ final class ComparedHistory {
     var history = new ComparedHistory();
     var random = new SplittableRandom(seed);
     boolean restarts = interruption == Interruption.RESTART;
-    boolean isWarm = interruption == Interruption.UNLOADING_FROM_A_WARM_CACHE;
+    boolean unloads = interrupts && interruption == Interruption.UNLOADING;
     try (var simulation = new Simulation(seed, 1 << 20, 1 << 20, config -> config)) {
-      simulation.restartUnloadingAtOnce(interrupts && !restarts);
+      simulation.restartUnloadingAtOnce(unloads);
+      simulation.runReadsFirst();
       // The errors that consumers report are deliberately never stored.
       var client = new ComparedClient(simulation, random, !restarts, history::note);
       // Times are compared in milliseconds, so none may lie at the edge of one.
@@ -68,7 +67,7 @@ final class ComparedHistory {
       int unloaded = 0;
       for (int step = 0; step < STEPS; step++) {
         simulation.pass(Duration.ofMillis(TICK_MS));
-        if (!isWarm) {
+        if (interrupts) {
           simulation.evictSegments();
         }
         client.step();
@@ -78,20 +77,21 @@ final class ComparedHistory {
         }
         simulation.pass(Duration.ofMillis(3));
         unloaded += simulation.isResident(ComparedClient.TENANT) ? 0 : 1;
-        if (!isWarm) {
-          history.noteGauges(simulation.engine());
-        }
+        history.noteGauges(simulation.engine(), true);
       }
       client.list();
-      assertEquals(interrupts && !restarts, unloaded > 0, "the tenant was unloaded");
-      history.transcript.removeIf(
-          line -> isWarm && (line.startsWith("queue:") || line.startsWith("group:")));
+      assertEquals(unloads, unloaded > 0, "the tenant was unloaded");
+
       return List.copyOf(history.transcript);
     }
   }
 
-  /** The same with or without paging out every partition as soon as it can be. */
-  static List<String> runPaging(long seed, boolean pagesOut) {
+  /**
+   * The same with or without paging out every partition as soon as it can be.
+   *
+   * @param pagedOut gets the number of paged-out partitions after each step
+   */
+  static List<String> runPaging(long seed, boolean pagesOut, LongConsumer pagedOut) {
     var history = new ComparedHistory();
     var random = new SplittableRandom(seed);
     try (var simulation = new Simulation(seed, 1 << 20, 1 << 20, config -> config)) {
@@ -99,14 +99,15 @@ final class ComparedHistory {
       var client = new ComparedClient(simulation, random, false, history::note);
       client.ignoreOrderOfPartitions();
       simulation.pass(Duration.ofNanos(400_000));
-      long pagedOut = 0;
+
       for (int step = 0; step < STEPS; step++) {
         client.step();
         simulation.pass(Duration.ofMillis(PAGING_TICK_MS));
-        pagedOut += simulation.pagedOutPartitions();
+        pagedOut.accept(simulation.pagedOutPartitions());
         if (random.nextInt(10) == 0 && pagesOut && !client.isWaiting()) {
           simulation.restart();
         }
+        history.noteGauges(simulation.engine(), false);
         history.note(
             "backlogs",
             simulation.engine().queues(ComparedClient.TENANT).stream()
@@ -118,12 +119,12 @@ final class ComparedHistory {
         simulation.pass(Duration.ofMillis(TICK_MS));
       }
       client.list();
-      assertEquals(pagesOut, pagedOut > 0, "partitions were paged out");
+
       return List.copyOf(history.transcript);
     }
   }
 
-  private void noteGauges(OwnerEngine engine) {
+  private void noteGauges(OwnerEngine engine, boolean withCursors) {
     var term = engine.calls().term();
     var backlogs = GroupCalls.listedBacklogs(term, false);
     note(
@@ -131,7 +132,7 @@ final class ComparedHistory {
         List.of(
             backlogs.listed().stream()
                 .filter(one -> one.messages() > 0)
-                .map(ComparedHistory::series)
+                .map(one -> series(one, withCursors))
                 .sorted()
                 .toList(),
             backlogs.otherMessages(),
@@ -144,7 +145,7 @@ final class ComparedHistory {
   }
 
   /** What a group's gauges of backlog, age, idle time and pause are computed from. */
-  private static String series(GroupCommands.GroupBacklog backlog) {
+  private static String series(GroupCommands.GroupBacklog backlog, boolean withCursors) {
     var group = backlog.group();
     var figures =
         group == null
@@ -156,6 +157,7 @@ final class ComparedHistory {
                 group.waiting(),
                 group.options().paused(),
                 group.cursors().stream()
+                    .filter(_ -> withCursors)
                     .map(one -> one.partition() + one.nextOffset())
                     .sorted()
                     .toList());

@@ -2,15 +2,18 @@ package dev.queencell.broker.engine;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.store.Option;
 import dev.queencell.broker.store.QueueOptions;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** No client can tell that its tenant was unloaded, or that the broker was restarted in order. */
@@ -31,14 +34,48 @@ class UnloadingTest {
         });
   }
 
+  @ParameterizedTest(name = "{1}")
+  @CsvSource({
+    "25, a pop and the look-ahead read the same head",
+    "51, the first delayed message is in another partition",
+    "64, a message that comes alone is not cached",
+    "70, jobs of two partitions fall due together",
+    "83, retention corrects the time of the oldest message",
+    "93, leases of two partitions expire together",
+    "109, autopilot meets a partition without due messages",
+    "121, a discovery pop reads while its group is seeded on another queue",
+    "139, windows of two partitions end together",
+    "143, a conflating group has expired messages",
+    "212, a pop at the limit of open messages meets a delayed message",
+    "224, a long poll reads and finds nothing due",
+    "228, expired messages lie behind a leased message",
+    "289, an expired lease needs a read for its dead letter",
+    "421, conflated partitions have only delayed messages",
+    "444, retention empties two partitions together",
+    "559, a message that comes alone is paged out",
+    "2083, a scheduled job is made a dead letter by hand"
+  })
+  void rareHistoriesGetTheSameResponsesListsAndGaugesWithUnloading(long seed, String occasion) {
+    var unloading = ComparedHistory.Interruption.UNLOADING;
+    assertDoesNotThrow(
+        () ->
+            requireSame(
+                ComparedHistory.run(seed, unloading, false),
+                ComparedHistory.run(seed, unloading, true)),
+        occasion);
+  }
+
   @Test
-  void aHistoryGetsTheSameResponsesAndListsWhenItsPartitionsArePagedOut() {
+  void aHistoryGetsTheSameResponsesListsAndGaugesWhenItsPartitionsArePagedOut() {
+    var pagedOut = new LongAdder();
     Seeds.run(
         "PAGING",
         HISTORIES,
         seed ->
             requireSame(
-                ComparedHistory.runPaging(seed, false), ComparedHistory.runPaging(seed, true)));
+                ComparedHistory.runPaging(seed, false, count -> assertEquals(0, count)),
+                ComparedHistory.runPaging(seed, true, pagedOut::add)));
+    assertTrue(pagedOut.sum() > 0, "partitions were paged out");
   }
 
   /**
@@ -47,9 +84,7 @@ class UnloadingTest {
   @Test
   void memoryAccountingIsExactWhileAPopWaitsForARead() {
     assertDoesNotThrow(
-        () ->
-            ComparedHistory.run(
-                122, ComparedHistory.Interruption.UNLOADING_FROM_A_WARM_CACHE, false));
+        () -> ComparedHistory.run(122, ComparedHistory.Interruption.UNLOADING, false));
   }
 
   private static List<String> requireSame(List<String> expected, List<String> actual) {

@@ -89,6 +89,7 @@ public final class Simulation implements AutoCloseable {
   private long databaseBackNanos;
   private boolean held;
   private boolean readsHeld;
+  private boolean readsComeFirst;
   private boolean stepping;
   private boolean checksPasses = true;
 
@@ -233,6 +234,11 @@ public final class Simulation implements AutoCloseable {
     settle();
   }
 
+  /** Runs all started reads before each pass, so that chance decides no race between two reads. */
+  public synchronized void runReadsFirst() {
+    readsComeFirst = true;
+  }
+
   /** Keeps cold reads from running, as a slow database would, or lets them run again. */
   public synchronized void holdReads(boolean holds) {
     readsHeld = holds;
@@ -277,7 +283,7 @@ public final class Simulation implements AutoCloseable {
         host.commits.remove().run();
       } else if (!readsHeld
           && !host.reads.isEmpty()
-          && (!writerHasWork || host.random.nextBoolean())) {
+          && (!writerHasWork || readsComeFirst || host.random.nextBoolean())) {
         host.reads.remove().run();
         assertFalse(term.isOver(), "a cold read has failed; the log has the cause");
       } else if (writerHasWork) {

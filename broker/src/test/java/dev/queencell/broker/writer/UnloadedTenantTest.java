@@ -19,6 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Cases of unloading that the random histories of {@code UnloadingTest} rarely or never reach. */
 class UnloadedTenantTest {
@@ -115,6 +116,52 @@ class UnloadedTenantTest {
     assertFalse(waiting.isDone());
     simulation.pass(Duration.ofSeconds(2));
     assertEquals(List.of("newest"), waiting.getNow(null));
+  }
+
+  @Test
+  void aConflatingGroupGetsTheNewestDueMessageBehindDelayedOnesThatAreNotCached() {
+    queue.push("old", "due");
+    queue.pushTo("p", 600, "later");
+    queue.pushTo("p", 600, "latest");
+    unload();
+    assertEquals(List.of("due"), pop(queue.name(), true, 0).getNow(null));
+  }
+
+  @Test
+  void aReadDoesNotRepeatTheWaitForAFullerBatch() {
+    queue.configure("'minPopWaitTime':1000").push("only");
+    unload();
+    var waiting = queue.start(10, 60_000, null, SimulatedQueue.ORDINARY);
+    simulation.pass(Duration.ofMillis(999));
+    assertFalse(waiting.isDone());
+    simulation.pass(Duration.ofMillis(2));
+    assertEquals(List.of("only"), SimulatedQueue.texts(waiting.getNow(List.of())));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void thePartitionOfARefusedMessageIsCleanedUp(boolean unloads) {
+    queue.configure("'maxSize':1,'emptyPartitionSeconds':10,'dedupWindowSeconds':0").push("kept");
+    queue.pushTo("q", 0, "refused");
+    if (unloads) {
+      unload();
+    }
+    simulation.pass(Duration.ofSeconds(11));
+    assertEquals(1, queue.view().partitionCount());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theBacklogOfANewGroupCountsTowardsMaxSize(boolean unloads) {
+    queue.configure("'maxSize':2").push("a", "b");
+    queue.ack(queue.pop(2), AckStatus.COMPLETED);
+    queue.push("c");
+    assertEquals(List.of("a"), pop(queue.name(), false, 0).getNow(null));
+    if (unloads) {
+      unload();
+    }
+    queue.push("refused");
+    assertEquals(2, queue.view().pending());
   }
 
   @Test
