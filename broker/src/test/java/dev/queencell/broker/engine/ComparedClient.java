@@ -286,7 +286,6 @@ final class ComparedClient {
         transcript.accept(
             "written",
             written.orElseThrow().stream()
-
                 // Redrives of one step come microseconds apart, in any order.
                 .map(
                     one ->

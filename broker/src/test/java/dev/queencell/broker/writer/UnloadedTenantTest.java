@@ -131,7 +131,10 @@ class UnloadedTenantTest {
   void aReadDoesNotRepeatTheWaitForAFullerBatch() {
     queue.configure("'minPopWaitTime':1000").push("only");
     unload();
-    var waiting = queue.start(10, 60_000, null, SimulatedQueue.ORDINARY);
+    var waiting =
+        queue
+            .start(10, 60_000, null, SimulatedQueue.ORDINARY)
+            .applyToEither(queue.start(10, 60_000, null, SimulatedQueue.ORDINARY), same -> same);
     simulation.pass(Duration.ofMillis(999));
     assertFalse(waiting.isDone());
     simulation.pass(Duration.ofMillis(2));
@@ -162,6 +165,60 @@ class UnloadedTenantTest {
     }
     queue.push("refused");
     assertEquals(2, queue.view().pending());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aPopIsServedAlthoughTheOldestMessageExpiresDuringEachRead(boolean conflates) {
+    queue.configure("'ttl':1");
+    for (int i = 0; i < 110; i++) {
+      queue.push("m" + i);
+      simulation.pass(Duration.ofMillis(10));
+    }
+    simulation.evictSegments();
+    simulation.holdReads(true);
+    var waiting = pop(queue.name(), conflates, 60_000);
+    for (int read = 0; read < 5; read++) {
+      simulation.pass(Duration.ofMillis(15));
+      simulation.hold();
+      simulation.runReads();
+      simulation.release();
+    }
+    assertEquals(1, waiting.getNow(List.of()).size());
+  }
+
+  @Test
+  void aReadThatReturnsAsItsPopTimesOutIsReleased() {
+    queue.push("m");
+    simulation.evictSegments();
+    simulation.holdReads(true);
+    var waiting = queue.startOn("p", 100);
+    simulation.pass(Duration.ofMillis(91));
+    simulation.hold();
+    simulation.runReads();
+    simulation.clock().advance(Duration.ofMillis(2).toNanos());
+    simulation.release();
+    assertEquals(List.of(), waiting.getNow(null));
+    var partition =
+        simulation.engine().calls().term().parts.directory.find(queue.tenant(), queue.name(), "p");
+    assertEquals(List.of(), partition.cursor(PopRequest.QUEUE_MODE).fetched);
+  }
+
+  @Test
+  void theLookAheadBacksOffWhileTheCacheKeepsNothing() {
+    int pops = 50;
+    queue
+        .configure("'delivery':'shared'")
+        .push(Collections.nCopies(2 * pops, "m").toArray(String[]::new));
+    queue.pushTo("p", 600, "later");
+    var reads = simulation.engine().calls().term().parts.counters.coldReads;
+    for (int i = 0; i < pops; i++) {
+      simulation.evictSegments();
+      queue.pop(1);
+      simulation.evictSegments();
+      simulation.pass(Duration.ofMillis(3));
+    }
+    assertTrue(reads.sum() <= pops + 10, () -> reads + " reads");
   }
 
   @Test

@@ -428,7 +428,7 @@ public final class DeferredMessages {
     }
   }
 
-  /** Lets a review that is needed come at once. */
+  /** Ends the pause before the next {@link #review}. */
   void reviewSoon() {
     nextReviewMicros = 0;
   }

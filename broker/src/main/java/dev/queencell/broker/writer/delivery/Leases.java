@@ -126,7 +126,7 @@ public final class Leases {
     history.leaseExpired(cursor.partition.queue);
     if (decision.givesUp() && !(options.deadLetters() && deadLetters.isOverQuota(cursor))) {
       if (lease.end + 1 < cursor.partition.nextOffset) {
-        // The partition takes its place now, whether or not the dead letter has to be read first.
+        // The cursor joins the ready list now, whether or not the dead letter must be read first.
         cursor.lineUp(false);
       }
       giveUp(cursor, lease, new DeadLetterFiling.Lookup());

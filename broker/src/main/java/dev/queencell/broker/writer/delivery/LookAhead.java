@@ -15,10 +15,13 @@ import dev.queencell.broker.writer.state.StateOutput;
 final class LookAhead {
 
   /**
-   * The least time between two looks. It is about one commit, so that a list shows the same head
-   * whether a look came just before a pop or just after it.
+   * The pause after a look that has found the head. It is about as long as a commit, so that lists
+   * follow a pop at once.
    */
   private static final long LOOK_MICROS = 5_000;
+
+  /** After so many looks in a row have missed the cache, the pause is a second. */
+  private static final int MISSES_MAX = 8;
 
   private final MessageCursor cursor;
 
@@ -28,12 +31,16 @@ final class LookAhead {
   private long stoppedAtDueMicros;
   private long nextMicros;
   private boolean reading;
+  private int misses;
 
   LookAhead(MessageCursor cursor) {
     this.cursor = cursor;
   }
 
-  /** When the next look is due; {@link Long#MAX_VALUE} while the head is known or being read. */
+  /**
+   * When the next look is due; {@link Long#MAX_VALUE} while the head is known, or can't be read
+   * yet.
+   */
   long dueMicros() {
     return reading
             || isBlocked()
@@ -64,8 +71,9 @@ final class LookAhead {
     }
     long head = cursor.nextWanted();
 
-    nextMicros = nowMicros + LOOK_MICROS;
     var cached = cursor.segmentAt(head);
+    misses = cached == null ? Math.min(misses + 1, MISSES_MAX) : 0;
+    nextMicros = nowMicros + (misses < MISSES_MAX ? LOOK_MICROS : MessageCursor.MICROS);
     if (cached != null) {
       passDelayed(cached);
       return;

@@ -11,8 +11,8 @@ import java.util.ArrayList;
 /**
  * Holds a long poll back for a fuller batch, where its queue has {@code minPopWaitTime}. The hold
  * begins with the first message, and ends when the batch is full, that time is over, or the pop's
- * own wait is about to end. A group has one hold, for its first pop. Pops that don't wait, that
- * want one message, or whose hold has already ended in a read, are not held.
+ * own wait is about to end. A group has one hold, for its first pop. Pops that don't wait, or that
+ * want one message, are not held.
  */
 final class BatchLinger {
   private static final long HOLD_MS_MAX = 60_000;
@@ -27,7 +27,12 @@ final class BatchLinger {
   /** Whether the pop is not to be served in this pass. */
   boolean holds(WriterClock clock, Cursors cursors, Group group, PopCommand pop, long nanoTime) {
     long holdMs = Math.clamp(group.queue.options.minPopWaitTime(), 0, HOLD_MS_MAX);
-    if (holdMs == 0 || !pop.waits || pop.request.batch() == 1 || pop.reads.haveBegun()) {
+    if (holdMs == 0 || !pop.waits || pop.request.batch() == 1) {
+      return false;
+    }
+    if (pop.reads.haveBegun() || !cursors.firstReady(group).fetched.isEmpty()) {
+      // The hold has ended before these messages were read.
+      end();
       return false;
     }
     long there = available(cursors, group, pop);

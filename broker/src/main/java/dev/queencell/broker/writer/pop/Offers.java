@@ -13,9 +13,9 @@ import dev.queencell.broker.writer.state.GroupCursor;
 /**
  * Asks a cursor for its offer to a pop, by the cursor's mode of delivery.
  *
- * <p>Messages that have been due for longer than their queue's {@code ttl} are stepped over first.
- * They count as completed for the group, durably, so that raising the option later brings none of
- * them back.
+ * <p>Messages that have been due for longer than their queue's {@code ttl} are skipped when a pop
+ * reaches them. They count as completed for the group, durably, so that raising the option later
+ * brings none of them back.
  */
 public record Offers(
     Cursors cursors,
@@ -29,7 +29,6 @@ public record Offers(
   }
 
   void collect(GroupCursor cursor, PopClaims claims) {
-
     if (cursor.isBehindGap()) {
       // The messages that the cursor still wanted are gone for good; its row says so from here on.
       cursor.completeBelow(cursor.partition.nextOffset);
@@ -50,10 +49,13 @@ public record Offers(
    * not depend on the cache.
    */
   void skipExpired(GroupCursor cursor, PopClaims claims) {
-    var visible = claims.visibility(cursor);
-    if (visible.ttlMicros() <= 0) {
+    if (cursor.options().ttlInForceSeconds() <= 0) {
       return;
     }
+    // A conflating pop does not deliver the head, and must not chase one that expires during each
+    // read.
+    var visible =
+        cursor.group.conflation ? claims.visibilityBeforeReads(cursor) : claims.visibility(cursor);
     long start = cursor.nextWanted();
     long offset = start;
     boolean cold = false;
@@ -74,9 +76,6 @@ public record Offers(
       // Only its segment knows a message's own delay: then each segment is looked at.
       if (cold && !cursor.options().delaysMessages()) {
         lookFor(cursor, offset, visible.aliveFromMicros());
-      } else if (cold && cursor.group.conflation && claims.waitsForReads()) {
-        // Makes the offer read the new head.
-        reader.drop(cursor);
       }
     }
   }

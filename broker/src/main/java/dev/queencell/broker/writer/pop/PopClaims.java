@@ -170,6 +170,11 @@ public final class PopClaims {
     }
   }
 
+  /** The visibility at the time when the pop began its reads. */
+  Visibility visibilityBeforeReads(GroupCursor cursor) {
+    return Visibility.of(cursor.options(), timeline, pop.reads.sinceMicros(nowMicros));
+  }
+
   /** See {@link Offers#skipExpired}. */
   void skipExpired(GroupCursor cursor) {
     source.skipExpired(cursor, this);
@@ -240,7 +245,7 @@ public final class PopClaims {
    */
   boolean settle() {
     if (!reading.isEmpty()) {
-      pop.reads.addRound(reading, widths);
+      pop.reads.addRound(reading, widths, nowMicros);
     }
     if (offers.isEmpty() || (patient && !reading.isEmpty())) {
       offers.reversed().forEach(offer -> offer.cursor().lineUp(true));

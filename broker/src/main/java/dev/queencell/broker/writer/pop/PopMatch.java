@@ -270,7 +270,8 @@ public final class PopMatch {
         group.popped();
         pop.asks(group);
         fetching |= group.queue.pagedOut.pagesInFor(group, 1) || group.fetching > 0;
-        // With its segments cached, the pop would have been served before a seeding ended.
+        // The pop skips a group that was seeded during its reads: a cache hit would not have
+        // waited.
         if (group.seeding || pop.reads.unseeded.contains(group)) {
           unseeded.add(group);
         } else if (group.readyCount() > 0) {

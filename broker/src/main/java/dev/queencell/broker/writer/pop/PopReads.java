@@ -22,11 +22,14 @@ final class PopReads {
 
   private Set<GroupCursor> newestRound = Set.of();
 
-  /** The widths that autopilot has chosen in those rounds. */
+  /** For each group, the width that autopilot chose before the pop had to wait. */
   private Map<Group, Integer> widths = Map.of();
 
   /** The groups that were not seeded yet when a discovery pop began its reads. */
   List<Group> unseeded = List.of();
+
+  /** The broker time of the first round. */
+  private long sinceMicros;
 
   private int rounds;
   private boolean over;
@@ -43,14 +46,25 @@ final class PopReads {
     return haveBegun() && !over && newestRound.stream().anyMatch(cursor -> cursor.fetching);
   }
 
+  /** Whether the pop has had reads, and all of them have returned. */
+  boolean haveEnded() {
+    return haveBegun() && cursors.stream().noneMatch(cursor -> cursor.fetching);
+  }
+
+  /** When the pop would have been served without its reads. */
+  long sinceMicros(long nowMicros) {
+    return haveBegun() ? sinceMicros : nowMicros;
+  }
+
   /** Autopilot's width for a group before the reads; 0 for none. */
   int width(Group group) {
     return widths.getOrDefault(group, 0);
   }
 
-  void addRound(Set<GroupCursor> reading, Map<Group, Integer> chosenWidths) {
+  void addRound(Set<GroupCursor> reading, Map<Group, Integer> chosenWidths, long nowMicros) {
     if (rounds++ == 0) {
       cursors = new HashSet<>();
+      sinceMicros = nowMicros;
       widths = new HashMap<>();
     }
     cursors.addAll(reading);
@@ -65,7 +79,9 @@ final class PopReads {
     return waited;
   }
 
-  /** Releases the segments that were read for an ended pop; they may stay in the tail cache. */
+  /**
+   * Forgets all rounds, and releases the segments that were read; they may stay in the tail cache.
+   */
   void end(ColdReader reader) {
     if (haveBegun()) {
       cursors.stream().filter(each -> !each.fetching).forEach(reader::drop);

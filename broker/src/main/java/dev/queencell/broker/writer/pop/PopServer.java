@@ -38,7 +38,7 @@ public record PopServer(
         parked.leave(pop);
       } else if (claims.awaitsRoom()) {
         parked.waitForRoom(pop);
-      } else if (!pop.reads.areUnderWay()) {
+      } else if (pop.reads.haveEnded()) {
         // The reads have brought nothing to deliver, so the pop waits like any other.
         pop.reads.end(reader);
       }

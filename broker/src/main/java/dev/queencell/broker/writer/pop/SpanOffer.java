@@ -24,6 +24,9 @@ final class SpanOffer implements PopClaims.Offer {
   /** The longest suspension of a conflated partition whose newest messages are all delayed. */
   private static final long NEWEST_SUSPENSION_MICROS_MAX = 1_000_000;
 
+  /** A pop's further reads fetch so many extra messages, since some may expire during the read. */
+  private static final int EXPIRY_READ_AHEAD_MESSAGES = 1_024;
+
   private static final long NANOS_PER_SECOND = 1_000_000_000L;
 
   private final SpanCursor cursor;
@@ -89,7 +92,9 @@ final class SpanOffer implements PopClaims.Offer {
       }
     }
     if (missing && (found.isEmpty() || claims.waitsForReads())) {
-      reader.fetch(pop::isOver, cursor, seen, offset, left);
+      boolean readsAhead = visible.ttlMicros() > 0 && pop.reads.haveBegun();
+      reader.fetch(
+          pop::isOver, cursor, seen, offset, readsAhead ? left + EXPIRY_READ_AHEAD_MESSAGES : left);
       return;
     }
 

@@ -21,9 +21,10 @@ import java.util.function.Consumer;
 /**
  * Builds the memory of some tenants from their rows, in steps between which the writer serves the
  * other tenants. Nothing may act on a part of a tenant. So the objects come first, without any
- * alarm; one step then restores all leases and open messages; and only then do partitions become
- * ready and due for retention. Leases that are still alive stay with their holders, for what is
- * left of them. A lease that has ended meanwhile expires now.
+ * alarm; one step then restores all leases and open messages, with their deadlines; and only then
+ * do the other partitions become ready, and all are scheduled for retention. Leases that are still
+ * alive stay with their holders, for what is left of them. A lease that has ended meanwhile expires
+ * now.
  */
 public final class TenantLoader {
   private final QueueDirectory directory;

@@ -45,7 +45,6 @@ import java.util.stream.Stream;
  * <p>Asked by the writer's thread; one session and one thread, one read at a time.
  */
 public final class ColdReader {
-
   private static final int FETCH_SEGMENTS_MAX = 256;
   private static final long FETCH_BYTES_MAX = 4L * 1024 * 1024;
 
@@ -141,7 +140,10 @@ public final class ColdReader {
         popIsOver,
         cursor,
         (reader, bytesMax) -> wanted.segments(reader, Math.min(FETCH_BYTES_MAX, bytesMax)),
-        _ -> {});
+        segments ->
+            segments.stream()
+                .takeWhile(segment -> segment.count() > 0)
+                .forEach(segment -> cache.add(cursor.partition, segment)));
   }
 
   private interface BoundedReading {

@@ -22,10 +22,12 @@ public record NewestRead(
     Visibility visible,
     int skipsMax,
     boolean withHead) {
-  /** Stands for a segment that the read has not found. */
+  /** An empty segment, which marks the end of the search for the newest due message. */
   public static final Segment NONE = new Segment(0, 0, Long.MAX_VALUE, new byte[0]);
 
-  /** Returns at least one segment, newest first. */
+  private static final int EXPIRED_SEGMENTS_MAX = 256;
+
+  /** Returns the searched segments, newest first, then {@link #NONE}, then those at the head. */
   List<Segment> segments(StoredSegments reader, long bytesMax) throws SQLException {
     var segments = new ArrayList<Segment>();
     long notAfterMicros = visible.nowMicros() - visible.delayMicros();
@@ -47,9 +49,20 @@ public record NewestRead(
       // The first segment that the queue's delay hides shows how long the pop has to wait.
       segments.addAll(0, reader.forward(source, firstHidden, firstHidden + 1, 1, bytesMax));
     }
+    segments.add(NONE);
     if (withHead && segments.stream().noneMatch(segment -> segment.holds(head))) {
-      segments.addAll(reader.forward(source, head, head + 1, 1, bytesMax));
+      segments.addAll(atHead(reader, bytesMax));
     }
-    return segments.isEmpty() ? List.of(NONE) : segments;
+    return segments;
+  }
+
+  /** The head's segment. If the head has expired, the next segments too, which may also have. */
+  private List<Segment> atHead(StoredSegments reader, long bytesMax) throws SQLException {
+    var first = reader.forward(source, head, head + 1, 1, bytesMax);
+    boolean hasExpired =
+        first.stream().anyMatch(segment -> visible.isExpired(segment, segment.count() - 1));
+    return hasExpired
+        ? reader.forward(source, head, before, EXPIRED_SEGMENTS_MAX, bytesMax)
+        : first;
   }
 }
