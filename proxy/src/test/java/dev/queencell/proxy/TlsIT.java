@@ -5,6 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.http.selector.AsyncRoutes;
+import dev.queencell.http.selector.ClientProbes;
+import dev.queencell.http.server.ConnectionShares;
+import dev.queencell.http.server.HttpExchange;
+import dev.queencell.http.server.HttpServer;
+import dev.queencell.http.server.Listener;
+import dev.queencell.http.tls.Tls;
 import dev.queencell.platform.Settings;
 import dev.queencell.testsupport.Await;
 import java.io.IOException;
@@ -20,6 +27,7 @@ import java.security.GeneralSecurityException;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +43,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The proxy with certificates that {@code openssl} makes. */
 class TlsIT extends EdgeFixture {
   private static final String EC = "ecparam -genkey -name prime256v1";
+  private static final int HANDSHAKE_RECORD = 22;
   @TempDir Path folder;
 
   private void openssl(String words, String output) throws Exception {
@@ -277,5 +286,63 @@ class TlsIT extends EdgeFixture {
       var responses = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
       assertTrue(responses.contains("HTTP/1.1 201"), responses);
     }
+  }
+
+  @Test
+  void aFullListenerClosesAQueuedHandshakeBeforeATenantsIdleConnection() throws Exception {
+    var sockets = trusting(issue(EC), "TLSv1.3").getSocketFactory();
+    tenant = state.tenant("bench");
+    var loopback = InetAddress.getLoopbackAddress();
+    var shares = new ConnectionShares(16);
+    int queued = shares.connectionsMax() - 2;
+    var clients = new ArrayList<Socket>();
+    var otherThreads = handshakeThreads();
+    var tls = new Tls(folder.resolve("cert.pem"), folder.resolve("key.pem"), false);
+    try (var server = serverOfOneTenant(tls, shares);
+        var idle = sockets.createSocket(loopback, server.port())) {
+      idle.setSoTimeout(60_000);
+      // Closing the Tls ends its thread, so every later handshake stays queued.
+      try (tls) {
+        assertEquals(200, status(idle, "GET /", ""));
+      }
+      Await.until("the thread has ended", () -> otherThreads.containsAll(handshakeThreads()));
+      for (int i = 0; i < queued; i++) {
+        clients.add(new Socket(loopback, server.port()));
+        clients.getLast().getOutputStream().write(HANDSHAKE_RECORD);
+      }
+      Await.until("the handshakes are queued", () -> tls.handshakesWaiting() == queued);
+      long queuedNanos = System.nanoTime();
+      Await.until(
+          "all connections count as idle", () -> System.nanoTime() - queuedNanos > 1_000_000_000);
+      assertEquals(0, shares.closed(), "the listener is not full yet");
+
+      clients.add(new Socket(loopback, server.port()));
+
+      Await.until("a handshake is closed", () -> tls.handshakesWaiting() == queued - 1);
+      assertEquals(200, status(idle, "GET /", ""));
+    } finally {
+      for (var socket : clients) {
+        socket.close();
+      }
+    }
+  }
+
+  private static List<Thread> handshakeThreads() {
+    return Thread.getAllStackTraces().keySet().stream()
+        .filter(thread -> thread.getName().equals("tls-handshakes"))
+        .toList();
+  }
+
+  private static HttpServer serverOfOneTenant(Tls tls, ConnectionShares shares) {
+    AsyncRoutes<HttpExchange> routes =
+        request -> {
+          request.send(
+              shares.claim(request, "tenant", 1) ? 200 : 429, new byte[] {'1'}, 1, () -> {});
+          return true;
+        };
+    var listener =
+        new Listener(
+            Listener.bind("127.0.0.1", 0), tls, ClientProbes.DEFAULT, shares, new ArrayDeque<>());
+    return HttpServer.start(listener, 0, _ -> {}, new HttpServer.Async(routes, null, null));
   }
 }
