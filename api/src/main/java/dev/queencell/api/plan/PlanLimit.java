@@ -10,8 +10,7 @@ import java.util.Optional;
  * is a whole number from {@link #min()}. A limit without a value is unlimited, except for a burst,
  * which defaults to {@value #BURST_DEFAULT_SECONDS} seconds of its rate.
  *
- * <p>A new limit takes a row here, a column of the table {@code plans}, the code that enforces it,
- * and a row in {@code docs/developers/limits.md}.
+ * <p>{@code CONTRIBUTING.md} lists the steps for adding a limit.
  */
 public enum PlanLimit {
   MAX_REQ_PER_SEC(Type.RATE, "requests", 0),
