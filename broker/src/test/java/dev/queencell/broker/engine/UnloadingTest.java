@@ -53,7 +53,9 @@ class UnloadingTest {
     "421, conflated partitions have only delayed messages",
     "444, retention empties two partitions together",
     "559, a message that comes alone is paged out",
-    "2083, a scheduled job is made a dead letter by hand"
+    "2083, a scheduled job is made a dead letter by hand",
+    "4173, new messages follow paged-out ones",
+    "4214, the reads of a pop reserve all room for open messages"
   })
   void rareHistoriesGetTheSameResponsesListsAndGaugesWithUnloading(long seed, String occasion) {
     var unloading = ComparedHistory.Interruption.UNLOADING;

@@ -364,6 +364,12 @@ public final class MessageCursor extends GroupCursor {
     return Math.min(messages, concurrencyRoom());
   }
 
+  @Override
+  public long deliverableAfterRead() {
+    // New messages may follow once the shelved ones are in memory.
+    return Math.min(deliverable() + (shelvedCount() > 0 ? undelivered() : 0), concurrencyRoom());
+  }
+
   /** How many more messages {@code partitionConcurrency} lets be leased. */
   public int concurrencyRoom() {
     int limit = options().partitionConcurrency();

@@ -139,8 +139,7 @@ public final class MessageOffer implements PopClaims.Offer {
       boolean alone = comesAlone(message);
       if (alone && pieces.isEmpty() && claims.hasOthers()) {
         // The next pop begins here, so that busy partitions can't keep the message waiting.
-        cursor.lineUp(true);
-        claims.close();
+        keepTurn();
       }
       if (!wantsMore() || (alone && (!pieces.isEmpty() || claims.hasOthers()))) {
         return End.COMPLETE;
@@ -190,6 +189,12 @@ public final class MessageOffer implements PopClaims.Offer {
     if (message != null && comesAlone(message) && claims.waitsForReads()) {
       claims.close();
     }
+  }
+
+  /** Ends the pop's search here, and leaves the partition at the front of the ready list. */
+  private void keepTurn() {
+    cursor.lineUp(true);
+    claims.close();
   }
 
   private void add(Piece piece) {
@@ -288,6 +293,11 @@ public final class MessageOffer implements PopClaims.Offer {
 
   private End addNew() {
     places = room();
+    if (!autoAck && claims.coming() > 0 && places <= claims.coming()) {
+      // Only the results of the pop's other reads can show whether any room is left.
+      keepTurn();
+      return End.COMPLETE;
+    }
     if (wantsMore() && hasPlace()) {
       claims.skipExpired(cursor);
       if (cursor.fetching) {

@@ -164,7 +164,7 @@ public final class PopClaims {
     if (cursor.fetching) {
       reading.add(cursor);
       if (patient) {
-        long there = Math.max(1, cursor.deliverable());
+        long there = Math.max(1, cursor.deliverableAfterRead());
         coming += (int) Math.min(wanted - coming, there);
       }
     }
@@ -192,6 +192,11 @@ public final class PopClaims {
   /** The messages of all offers. */
   int messages() {
     return messages;
+  }
+
+  /** The most messages that the reads under way will bring. */
+  int coming() {
+    return coming;
   }
 
   /** Whether other partitions have offered messages, or are being read for the pop. */

@@ -286,6 +286,11 @@ public abstract class GroupCursor {
   /** The most messages that a pop could get now, were the cursor not held. */
   public abstract long deliverable();
 
+  /** The same once the read that holds the cursor has returned. */
+  public long deliverableAfterRead() {
+    return deliverable();
+  }
+
   /** Open messages, which only a lease for each message has. */
   public int openCount() {
     return 0;
