@@ -295,8 +295,15 @@ final class ComparedClient {
                 .toList());
       }
     }
+    var browsed = new LogCalls(calls).partitions(new Scope(TENANT, null, null, null), null, 100);
     transcript.accept(
-        "browse", new LogCalls(calls).partitions(new Scope(TENANT, null, null, null), null, 100));
+        "browse",
+        browsed.partitions().stream()
+            // The partitions that get redrives are compared by name, not by their last write.
+            .sorted(
+                Comparator.comparing(
+                    one -> one.queue().equals(SQS_QUEUES.getFirst()) ? one.name() : ""))
+            .toList());
     var groups = new GroupCalls(calls);
     for (var group : groups.list(TENANT, null).flatMap(List::stream).toList()) {
       var pages =

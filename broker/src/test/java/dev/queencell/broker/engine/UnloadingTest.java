@@ -55,7 +55,8 @@ class UnloadingTest {
     "559, a message that comes alone is paged out",
     "2083, a scheduled job is made a dead letter by hand",
     "4173, new messages follow paged-out ones",
-    "4214, the reads of a pop reserve all room for open messages"
+    "4214, the reads of a pop reserve all room for open messages",
+    "6034, a pop on one partition places a cursor before a delayed message"
   })
   void rareHistoriesGetTheSameResponsesListsAndGaugesWithUnloading(long seed, String occasion) {
     var unloading = ComparedHistory.Interruption.UNLOADING;
@@ -78,6 +79,20 @@ class UnloadingTest {
                 ComparedHistory.runPaging(seed, false, count -> assertEquals(0, count)),
                 ComparedHistory.runPaging(seed, true, pagedOut::add)));
     assertTrue(pagedOut.sum() > 0, "partitions were paged out");
+  }
+
+  @ParameterizedTest(name = "{1}")
+  @CsvSource({
+    "7135, a seek rewinds a partition that has used up its rate",
+    "7137, a purge empties partitions that have long been unused"
+  })
+  void rareHistoriesGetTheSameResponsesListsAndGaugesWithPaging(long seed, String occasion) {
+    assertDoesNotThrow(
+        () ->
+            requireSame(
+                ComparedHistory.runPaging(seed, false, _ -> {}),
+                ComparedHistory.runPaging(seed, true, _ -> {})),
+        occasion);
   }
 
   /**

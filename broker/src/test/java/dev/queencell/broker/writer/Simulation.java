@@ -89,6 +89,7 @@ public final class Simulation implements AutoCloseable {
   private long databaseBackNanos;
   private boolean held;
   private boolean readsHeld;
+  private boolean seeks;
   private boolean readsComeFirst;
   private boolean stepping;
   private boolean checksPasses = true;
@@ -151,18 +152,23 @@ public final class Simulation implements AutoCloseable {
 
   /** Seeks to a broker time, for which a broker reads PostgreSQL on the request's thread. */
   public int seek(CursorKey key, long sinceMicros) {
-    return new GroupCalls(engine().calls())
-        .seek(
-            key,
-            sinceMicros,
-            Integer.MAX_VALUE,
-            ids -> {
-              try {
-                return storage.segments().firstOffsetsSince(ids, sinceMicros);
-              } catch (SQLException e) {
-                throw new AssertionError(e);
-              }
-            });
+    seeks = true;
+    try {
+      return new GroupCalls(engine().calls())
+          .seek(
+              key,
+              sinceMicros,
+              Integer.MAX_VALUE,
+              ids -> {
+                try {
+                  return storage.segments().firstOffsetsSince(ids, sinceMicros);
+                } catch (SQLException e) {
+                  throw new AssertionError(e);
+                }
+              });
+    } finally {
+      seeks = false;
+    }
   }
 
   /** Sets what tells the writer whether the cell is full; without this it never is. */
@@ -255,6 +261,11 @@ public final class Simulation implements AutoCloseable {
   private synchronized void workArrived() {
     if (!held && !stepping) {
       settle();
+      // A seek's backfill may pause, and its caller blocks, so nobody else can move the clock.
+      while (seeks && !term.parts.dispatcher.waiting().isEmpty()) {
+        clock.advance(term.writer.idleNanos());
+        settle();
+      }
     }
   }
 

@@ -185,8 +185,8 @@ public record GroupAdmin(
         ended += cursor == null ? 0 : cursor.openCount();
         boolean isAtBeginning = cursor == null && group.subscribes() && !group.seeding;
         if (!isAtBeginning || committed >= partition.firstOffset) {
-          cursors.move(
-              cursor == null ? cursors.add(group, partition, committed) : cursor, committed, seek);
+          var placed = cursor == null ? cursors.add(group, partition, committed) : cursor;
+          partition.change(key.partition() != null, () -> cursors.move(placed, committed, seek));
         }
         moved++;
       }

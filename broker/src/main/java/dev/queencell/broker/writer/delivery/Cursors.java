@@ -317,9 +317,9 @@ public record Cursors(
     boolean needsRow =
         placed.committed >= placed.partition.firstOffset || !placed.group.subscribes();
     if (needsRow && !placed.gone) {
-      placed.markDirty();
+      placed.partition.change(!placed.group.subscribes(), placed::markDirty);
     }
-    placed.markReady();
+    follow(placed);
   }
 
   /** Places the cursors by the subscription's instant, once that has been read. */

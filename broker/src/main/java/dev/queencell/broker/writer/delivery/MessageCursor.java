@@ -956,9 +956,9 @@ public final class MessageCursor extends GroupCursor {
     return message;
   }
 
+  /** Restores the recent deliveries; the next {@link #settle} charges their memory. */
   public void load(RateRow row, long nowMicros) {
     log = DeliveryLog.of(row.log(), nowMicros);
-    charge();
   }
 
   @Override

@@ -3,7 +3,6 @@ package dev.queencell.broker.writer.paging;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.writer.delivery.Cursors;
-import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.OpenCommit;
@@ -79,30 +78,27 @@ public record PageIn(
   void takeAll(PartitionRead read) {
     for (var row : read.rows) {
       if (row.epoch() != 0 && !read.queue.partitionsById.containsKey(row.identity().id())) {
-        take(read, read.build(row, cursors));
+        take(read.build(row, cursors));
       }
     }
   }
 
   /** Pages in a partition that a read has built. */
-  void take(PartitionRead read, Partition partition) {
-    int usedAtSeconds = partition.usedAtSeconds;
+  void take(Partition partition) {
+
     directory.pageIn(partition);
     if (partition.sweepDue) {
       commit.contentsChanged(partition);
     }
     for (var cursor : partition.cursors()) {
-      if (cursor instanceof MessageCursor messages && read.rateOf(cursor) != null) {
-        messages.load(read.rateOf(cursor), commit.nowMicros());
-      }
+
       if (cursor.dirty) {
         cursor.dirty = false;
-        cursor.markDirty();
+        partition.change(false, cursor::markDirty);
       }
       cursor.reconsider();
     }
-    // A cursor that catches up with a seek is no use of the partition.
-    partition.usedAtSeconds = usedAtSeconds;
+
     for (var group : partition.queue.groups.values()) {
       if (partition.cursor(group) == null && partition.pendingFor(group) > 0) {
         cursors.addIfNeeded(group, partition);

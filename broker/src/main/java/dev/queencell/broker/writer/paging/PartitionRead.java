@@ -7,9 +7,9 @@ import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.store.Rows.RetryRow;
 import dev.queencell.broker.writer.delivery.Cursors;
+import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.SpanCursor;
 import dev.queencell.broker.writer.state.Group;
-import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.PagedGroup.Placement;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
@@ -129,7 +129,10 @@ final class PartitionRead {
     var partition =
         new Partition(queue, identity.id(), identity.name(), identity.createdAtMicros(), contents);
     partition.isPagedOut = true;
-    partition.usedAtSeconds = (int) TimeUnit.MICROSECONDS.toSeconds(row.usedMicros());
+    partition.usedAtSeconds =
+        (int)
+            TimeUnit.MICROSECONDS.toSeconds(
+                Math.max(row.usedMicros(), isPurged ? queue.pagedOut.purgedAtMicros : 0));
     partition.deadLetters = deadLetters.getOrDefault(partition.id, 0L);
     if (readsCursors) {
       queue.pagedOut.groups.forEach(
@@ -173,6 +176,9 @@ final class PartitionRead {
       span.load(retries.get(id));
       span.singlyUpTo = isMoved ? -1 : span.singlyUpTo;
     }
+    if (cursor instanceof MessageCursor messages && rates.containsKey(id)) {
+      messages.load(rates.get(id), messages.nowMicros());
+    }
     if (isMoved) {
       cursor.pass(next - 1);
       cursor.dirty = true;
@@ -187,10 +193,5 @@ final class PartitionRead {
             starts
                 .getOrDefault(sinceMicros, Map.of())
                 .getOrDefault(partition.id, partition.nextOffset));
-  }
-
-  /** The recent deliveries of a cursor that was built here; null without any. */
-  RateRow rateOf(GroupCursor cursor) {
-    return rates.get(new CursorId(cursor.partition.id, cursor.group.id));
   }
 }

@@ -66,23 +66,20 @@ public record Walks(
         // The groups take turns.
         paged.groups.put(group, paged.groups.remove(group));
         pageIn.read(
-            queue,
-            Order.LAST_WRITE,
-            own.backlogAfter,
-            (read, page) -> takeBacklog(group, own, read, page));
+            queue, Order.LAST_WRITE, own.backlogAfter, (_, page) -> takeBacklog(group, own, page));
         return true;
       }
     }
     return false;
   }
 
-  private void takeBacklog(Group group, PagedGroup own, PartitionRead read, PagedReads.Page page) {
+  private void takeBacklog(Group group, PagedGroup own, PagedReads.Page page) {
     var paged = group.queue.pagedOut;
     own.backlogAfter = Objects.requireNonNullElse(page.next(), Position.END);
     own.foundNothing = true;
     for (var partition : page.partitions()) {
       if (partition.pendingFor(group) > 0) {
-        pageIn.take(read, partition);
+        pageIn.take(partition);
         group.lastPagedIn = cursors.need(partition, group.name);
         own.foundNothing = false;
         if (!own.wantsPage) {
@@ -146,7 +143,7 @@ public record Walks(
         break;
       }
       if (rule != Expiry.COMPLETION || RetentionSchedule.isHeadCompleted(partition)) {
-        pageIn.take(read, partition);
+        pageIn.take(partition);
         paged.expiring.add(partition);
         retention.pagedIn.set(true);
       }

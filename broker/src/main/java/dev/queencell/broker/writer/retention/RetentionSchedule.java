@@ -390,6 +390,7 @@ public final class RetentionSchedule {
 
   /** Gives up all segments of a partition that has no open one. */
   public void purge(Partition partition) {
+    partition.usedAtSeconds = (int) (commit.nowMicros() / MICROS);
     partition.startAt(partition.nextOffset);
     partition.segmentCount = 0;
     partition.retainedBytes = 0;

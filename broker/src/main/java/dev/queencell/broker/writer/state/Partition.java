@@ -213,7 +213,19 @@ public final class Partition {
     return Math.max(createdAtMicros, newestAtMicros);
   }
 
-  /** The time of the last write, delivery or acknowledgement. */
+  /**
+   * Changes cursors of the partition.
+   *
+   * @param isUse whether that postpones the partition's cleanup. A subscription or a seek of the
+   *     whole queue does not, since it touches no paged-out partition either
+   */
+  public void change(boolean isUse, Runnable change) {
+    int before = usedAtSeconds;
+    change.run();
+    usedAtSeconds = isUse ? usedAtSeconds : before;
+  }
+
+  /** The time of the last write, delivery, acknowledgement or purge. */
   public long usedMicros() {
     return Math.max(writtenMicros(), usedAtSeconds * 1_000_000L);
   }
