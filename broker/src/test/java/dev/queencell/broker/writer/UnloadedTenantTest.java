@@ -131,14 +131,15 @@ class UnloadedTenantTest {
   void aReadDoesNotRepeatTheWaitForAFullerBatch() {
     queue.configure("'minPopWaitTime':1000").push("only");
     unload();
-    var waiting =
-        queue
-            .start(10, 60_000, null, SimulatedQueue.ORDINARY)
-            .applyToEither(queue.start(10, 60_000, null, SimulatedQueue.ORDINARY), same -> same);
+    var first = queue.start(10, 60_000, null, SimulatedQueue.ORDINARY);
+    var second = queue.start(10, 60_000, null, SimulatedQueue.ORDINARY);
+    var waiting = first.applyToEither(second, same -> same);
     simulation.pass(Duration.ofMillis(999));
     assertFalse(waiting.isDone());
     simulation.pass(Duration.ofMillis(2));
     assertEquals(List.of("only"), SimulatedQueue.texts(waiting.getNow(List.of())));
+    queue.pushTo("q", 0, "next");
+    assertFalse(first.isDone() && second.isDone(), "the next batch has its own wait");
   }
 
   @ParameterizedTest

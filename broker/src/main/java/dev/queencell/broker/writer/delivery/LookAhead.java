@@ -15,8 +15,8 @@ import dev.queencell.broker.writer.state.StateOutput;
 final class LookAhead {
 
   /**
-   * The pause after a look that has found the head. It is about as long as a commit, so that lists
-   * follow a pop at once.
+   * The usual pause after a look. It is about as long as a commit, so that lists follow a pop at
+   * once.
    */
   private static final long LOOK_MICROS = 5_000;
 

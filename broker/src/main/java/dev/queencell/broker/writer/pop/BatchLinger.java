@@ -21,20 +21,19 @@ final class BatchLinger {
   /** How long before its deadline a held pop is served with a partial batch. */
   private static final long BEFORE_END_NANOS = 20 * NANOS_PER_MS;
 
+  /** The last hold has ended and its messages are being read, so no pop is held for them again. */
+  boolean awaitsRead;
+
   private long untilNanos;
   private Alarms.Alarm<Runnable> alarm;
 
   /** Whether the pop is not to be served in this pass. */
   boolean holds(WriterClock clock, Cursors cursors, Group group, PopCommand pop, long nanoTime) {
     long holdMs = Math.clamp(group.queue.options.minPopWaitTime(), 0, HOLD_MS_MAX);
-    if (holdMs == 0 || !pop.waits || pop.request.batch() == 1) {
+    if (holdMs == 0 || !pop.waits || pop.request.batch() == 1 || awaitsRead) {
       return false;
     }
-    if (pop.reads.haveBegun() || !cursors.firstReady(group).fetched.isEmpty()) {
-      // The hold has ended before these messages were read.
-      end();
-      return false;
-    }
+
     long there = available(cursors, group, pop);
     if (there == 0 || there >= pop.request.batch()) {
       end();

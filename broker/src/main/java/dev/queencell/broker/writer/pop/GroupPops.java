@@ -125,6 +125,7 @@ public final class GroupPops implements Group.Consumers {
       boolean waited = parked.remove(pop);
       if (parked.isEmpty()) {
         linger.end();
+        linger.awaitsRead = false;
       }
       return waited;
     }

@@ -207,6 +207,7 @@ public final class PopMatch {
         serveParked(pops, pop, nanoTime);
       }
     }
+    pops.linger.awaitsRead &= group.fetching > 0;
     boolean pagesIn = group.queue.pagedOut.pagesInFor(group, 1);
     for (var pop : new ArrayList<>(pops.impatient)) {
       if (held && group.readyCount() > 0) {
@@ -236,7 +237,9 @@ public final class PopMatch {
     } else if (pop.take()) {
       var claims = server.claims(pop, nanoTime);
       claims.claimReady(pops.group);
-      if (!server.serve(claims)) {
+      boolean served = server.serve(claims);
+      pops.linger.awaitsRead = !served && pop.reads.areUnderWay();
+      if (!served) {
         moveBack(pops, pop);
       }
     } else {
@@ -270,9 +273,8 @@ public final class PopMatch {
         group.popped();
         pop.asks(group);
         fetching |= group.queue.pagedOut.pagesInFor(group, 1) || group.fetching > 0;
-        // The pop skips a group that was seeded during its reads: a cache hit would not have
-        // waited.
-        if (group.seeding || pop.reads.unseeded.contains(group)) {
+        // A group whose seeding ends during the reads is skipped, as it would be without reads.
+        if (group.seeding || (pop.reads.mayGoOn() && pop.reads.unseeded.contains(group))) {
           unseeded.add(group);
         } else if (group.readyCount() > 0) {
           candidates.add(group);
@@ -292,6 +294,7 @@ public final class PopMatch {
     } else if (pop.reads.haveBegun()) {
       pop.reads.unseeded = unseeded;
     } else if (unseeded.stream().anyMatch(group -> !group.seeding)) {
+      // The reads have brought nothing, so the pop tries the skipped groups after all.
       serveDiscovery(pop, nanoTime);
       return;
     }

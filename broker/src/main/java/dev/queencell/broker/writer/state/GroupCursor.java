@@ -286,7 +286,7 @@ public abstract class GroupCursor {
   /** The most messages that a pop could get now, were the cursor not held. */
   public abstract long deliverable();
 
-  /** The same once the read that holds the cursor has returned. */
+  /** The most messages that a pop can get once the cursor's read has returned. */
   public long deliverableAfterRead() {
     return deliverable();
   }

@@ -51,18 +51,21 @@ public record NewestRead(
     }
     segments.add(NONE);
     if (withHead && segments.stream().noneMatch(segment -> segment.holds(head))) {
-      segments.addAll(atHead(reader, bytesMax));
+      segments.addAll(atHead(reader, Math.max(1, bytesMax - Segment.bytesOf(segments))));
     }
     return segments;
   }
 
-  /** The head's segment. If the head has expired, the next segments too, which may also have. */
+  /** The segments from the head on, up to the first whose last message has not expired. */
   private List<Segment> atHead(StoredSegments reader, long bytesMax) throws SQLException {
-    var first = reader.forward(source, head, head + 1, 1, bytesMax);
-    boolean hasExpired =
-        first.stream().anyMatch(segment -> visible.isExpired(segment, segment.count() - 1));
-    return hasExpired
-        ? reader.forward(source, head, before, EXPIRED_SEGMENTS_MAX, bytesMax)
-        : first;
+    var found = reader.forward(source, head, head + 1, 1, bytesMax);
+    if (found.stream().anyMatch(this::hasExpired)) {
+      found = reader.forward(source, head, before, EXPIRED_SEGMENTS_MAX, bytesMax);
+    }
+    return found.stream().limit(found.stream().takeWhile(this::hasExpired).count() + 1).toList();
+  }
+
+  private boolean hasExpired(Segment segment) {
+    return visible.isExpired(segment, segment.count() - 1);
   }
 }

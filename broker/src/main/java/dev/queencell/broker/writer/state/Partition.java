@@ -217,7 +217,7 @@ public final class Partition {
    * Changes cursors of the partition.
    *
    * @param isUse whether that postpones the partition's cleanup. A subscription or a seek of the
-   *     whole queue does not, since it touches no paged-out partition either
+   *     whole queue does not, because paged-out partitions could not follow
    */
   public void change(boolean isUse, Runnable change) {
     int before = usedAtSeconds;
@@ -225,7 +225,9 @@ public final class Partition {
     usedAtSeconds = isUse ? usedAtSeconds : before;
   }
 
-  /** The time of the last write, delivery, acknowledgement or purge. */
+  /**
+   * The time of the last write or purge, or of the last {@link #change} of a cursor that was a use.
+   */
   public long usedMicros() {
     return Math.max(writtenMicros(), usedAtSeconds * 1_000_000L);
   }
