@@ -56,7 +56,9 @@ class UnloadingTest {
     "2083, a scheduled job is made a dead letter by hand",
     "4173, new messages follow paged-out ones",
     "4214, the reads of a pop reserve all room for open messages",
-    "6034, a pop on one partition places a cursor before a delayed message"
+    "6034, a pop on one partition places a cursor before a delayed message",
+    "9022, a pop reads while a long poll waits for a fuller batch",
+    "9202, one commit appends a message and leases the one before it"
   })
   void rareHistoriesGetTheSameResponsesListsAndGaugesWithUnloading(long seed, String occasion) {
     var unloading = ComparedHistory.Interruption.UNLOADING;

@@ -28,7 +28,7 @@ public record CursorLag(MessageCursor cursor) {
     }
     long newDueMicros = cursor.firstNewDueMicros();
     if (first != null) {
-      return newDueMicros != 0 && newDueMicros < since(first) ? null : first;
+      return newDueMicros != 0 && newDueMicros <= since(first) ? null : first;
     }
     first = cursor.open.waiting().isEmpty() ? null : cursor.open.waiting().first();
     if (first == null || (deferred != null && deferred.dueMicros < first.dueMicros)) {

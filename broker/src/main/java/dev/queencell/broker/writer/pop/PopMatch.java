@@ -238,7 +238,9 @@ public final class PopMatch {
       var claims = server.claims(pop, nanoTime);
       claims.claimReady(pops.group);
       boolean served = server.serve(claims);
-      pops.linger.awaitsRead = !served && pop.reads.areUnderWay();
+      if (pop.waits) {
+        pops.linger.awaitsRead = !served && pop.reads.areUnderWay();
+      }
       if (!served) {
         moveBack(pops, pop);
       }
