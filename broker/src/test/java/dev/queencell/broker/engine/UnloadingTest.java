@@ -9,6 +9,7 @@ import dev.queencell.broker.store.QueueOptions;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -24,14 +25,7 @@ class UnloadingTest {
   @EnumSource
   void aHistoryGetsTheSameResponsesListsAndGaugesWithAnInterruptionAfterEveryStep(
       ComparedHistory.Interruption interruption) {
-    Seeds.run(
-        interruption.name(),
-        HISTORIES,
-        seed -> {
-          var expected = ComparedHistory.run(seed, interruption, false);
-          var actual = ComparedHistory.run(seed, interruption, true);
-          return requireSame(expected, actual);
-        });
+    Seeds.run(interruption.name(), HISTORIES, seed -> compare(seed, interruption));
   }
 
   @ParameterizedTest(name = "{1}")
@@ -62,24 +56,13 @@ class UnloadingTest {
   })
   void rareHistoriesGetTheSameResponsesListsAndGaugesWithUnloading(long seed, String occasion) {
     var unloading = ComparedHistory.Interruption.UNLOADING;
-    assertDoesNotThrow(
-        () ->
-            requireSame(
-                ComparedHistory.run(seed, unloading, false),
-                ComparedHistory.run(seed, unloading, true)),
-        occasion);
+    assertDoesNotThrow(() -> compare(seed, unloading), occasion);
   }
 
   @Test
   void aHistoryGetsTheSameResponsesListsAndGaugesWhenItsPartitionsArePagedOut() {
     var pagedOut = new LongAdder();
-    Seeds.run(
-        "PAGING",
-        HISTORIES,
-        seed ->
-            requireSame(
-                ComparedHistory.runPaging(seed, false, count -> assertEquals(0, count)),
-                ComparedHistory.runPaging(seed, true, pagedOut::add)));
+    Seeds.run("PAGING", HISTORIES, seed -> comparePaging(seed, pagedOut::add));
     assertTrue(pagedOut.sum() > 0, "partitions were paged out");
   }
 
@@ -89,12 +72,7 @@ class UnloadingTest {
     "7137, a purge empties partitions that have long been unused"
   })
   void rareHistoriesGetTheSameResponsesListsAndGaugesWithPaging(long seed, String occasion) {
-    assertDoesNotThrow(
-        () ->
-            requireSame(
-                ComparedHistory.runPaging(seed, false, _ -> {}),
-                ComparedHistory.runPaging(seed, true, _ -> {})),
-        occasion);
+    assertDoesNotThrow(() -> comparePaging(seed, _ -> {}), occasion);
   }
 
   /**
@@ -104,6 +82,18 @@ class UnloadingTest {
   void memoryAccountingIsExactWhileAPopWaitsForARead() {
     assertDoesNotThrow(
         () -> ComparedHistory.run(122, ComparedHistory.Interruption.UNLOADING, false));
+  }
+
+  private static List<String> compare(long seed, ComparedHistory.Interruption interruption) {
+    return requireSame(
+        ComparedHistory.run(seed, interruption, false),
+        ComparedHistory.run(seed, interruption, true));
+  }
+
+  private static List<String> comparePaging(long seed, LongConsumer pagedOut) {
+    return requireSame(
+        ComparedHistory.runPaging(seed, false, count -> assertEquals(0, count)),
+        ComparedHistory.runPaging(seed, true, pagedOut));
   }
 
   private static List<String> requireSame(List<String> expected, List<String> actual) {

@@ -186,7 +186,11 @@ public record GroupAdmin(
         boolean isAtBeginning = cursor == null && group.subscribes() && !group.seeding;
         if (!isAtBeginning || committed >= partition.firstOffset) {
           var placed = cursor == null ? cursors.add(group, partition, committed) : cursor;
-          partition.change(key.partition() != null, () -> cursors.move(placed, committed, seek));
+          if (key.partition() == null) {
+            partition.withoutUse(() -> cursors.move(placed, committed, seek));
+          } else {
+            cursors.move(placed, committed, seek);
+          }
         }
         moved++;
       }

@@ -317,7 +317,11 @@ public record Cursors(
     boolean needsRow =
         placed.committed >= placed.partition.firstOffset || !placed.group.subscribes();
     if (needsRow && !placed.gone) {
-      placed.partition.change(!placed.group.subscribes(), placed::markDirty);
+      if (placed.group.subscribes()) {
+        placed.partition.withoutUse(placed::markDirty);
+      } else {
+        placed.markDirty();
+      }
     }
     follow(placed);
   }

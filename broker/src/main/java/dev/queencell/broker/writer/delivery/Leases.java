@@ -76,7 +76,7 @@ public final class Leases {
   }
 
   /** The monotonic time of a stored deadline, which may have passed. */
-  public long nanosAt(long micros) {
+  long nanosAt(long micros) {
     return clock.time.nanosAt(micros);
   }
 

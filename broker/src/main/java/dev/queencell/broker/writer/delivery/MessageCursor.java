@@ -1015,6 +1015,8 @@ public final class MessageCursor extends GroupCursor {
     defersFromMicros = in.number();
     shelvesAtMicros = in.number();
     beforeLookAhead = in.number();
+    // One step of a load sets the alarms of all cursors, so that they ring in their usual order.
+    settle();
   }
 
   @Override

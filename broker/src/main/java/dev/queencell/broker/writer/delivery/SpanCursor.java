@@ -280,7 +280,7 @@ public final class SpanCursor extends GroupCursor {
   }
 
   @Override
-  protected void suspendUntil(Suspension.Why why, long micros) {
+  public void suspendUntil(Suspension.Why why, long micros) {
     leases.suspend(this, why, leases.nanosAt(micros));
   }
 }

@@ -94,7 +94,7 @@ public record PageIn(
 
       if (cursor.dirty) {
         cursor.dirty = false;
-        partition.change(false, cursor::markDirty);
+        partition.withoutUse(cursor::markDirty);
       }
       cursor.reconsider();
     }

@@ -66,6 +66,7 @@ final class BatchLinger {
 
   /** Ends the hold; the next pop starts a new one. */
   void end() {
+    awaitsRead = false;
     if (alarm != null) {
       alarm.cancel();
       alarm = null;

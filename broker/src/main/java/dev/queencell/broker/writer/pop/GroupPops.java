@@ -125,7 +125,6 @@ public final class GroupPops implements Group.Consumers {
       boolean waited = parked.remove(pop);
       if (parked.isEmpty()) {
         linger.end();
-        linger.awaitsRead = false;
       }
       return waited;
     }

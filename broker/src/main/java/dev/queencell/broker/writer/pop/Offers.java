@@ -44,9 +44,9 @@ public record Offers(
   }
 
   /**
-   * Moves a cursor that is not held behind the messages that are too old; may set off a read. Call
-   * this only if the offer goes on to read the cursor's next new message, so that the result does
-   * not depend on the cache.
+   * Completes the expired messages at a cursor's head; may start a read. Call this only if the
+   * offer goes on to read the cursor's next new message, so that the result does not depend on the
+   * cache.
    */
   void skipExpired(GroupCursor cursor, PopClaims claims) {
     if (cursor.options().ttlInForceSeconds() <= 0) {

@@ -233,7 +233,7 @@ public final class PopClaims {
     return taken;
   }
 
-  /** Asks no further partition, for the sake of a message that is delivered alone. */
+  /** Asks no further partition in this round. */
   void close() {
     closed = true;
   }

@@ -121,7 +121,7 @@ final class SpanOffer implements PopClaims.Offer {
 
   private void suspend(Suspension.Why why, long micros) {
     // One microsecond more, so that the alarm never rings before the message is due.
-    leases.suspend(cursor, why, leases.nanosAt(visible.nowMicros() + micros + 1));
+    cursor.suspendUntil(why, visible.nowMicros() + micros + 1);
   }
 
   /** Offers the newest due message; its acknowledgement completes all older ones. */

@@ -3,7 +3,6 @@ package dev.queencell.broker.writer.residency;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.store.Rows.SavedQueueRow;
 import dev.queencell.broker.writer.delivery.Cursors;
-import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.state.FilledPartitions;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
@@ -90,7 +89,7 @@ final class SavedQueue {
         }
       }
     }
-    // The order of their alarms, in which a load makes the cursors ready that have fallen due.
+    // Cursors are saved in alarm order, so a load makes overdue ones ready in that order.
     detailed.sort(
         Comparator.comparingLong(GroupCursor::wakeMicros)
             .thenComparingLong(cursor -> cursor.partition.id));
@@ -136,15 +135,7 @@ final class SavedQueue {
 
   /** Restores leases, suspensions and open messages, once the cursors have loaded their rows. */
   void restoreCursors(Queue queue, Map<Long, Group> groups) {
-    in.each(
-        () -> {
-          var cursor = cursor(queue, groups);
-          cursor.restore(in);
-          if (cursor instanceof MessageCursor messages) {
-            // All deadlines are set in one step, so that they pass in their usual order.
-            messages.settle();
-          }
-        });
+    in.each(() -> cursor(queue, groups).restore(in));
   }
 
   private Partition partition(Queue queue) {

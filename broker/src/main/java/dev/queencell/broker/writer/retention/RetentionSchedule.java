@@ -198,7 +198,7 @@ public final class RetentionSchedule {
       }
     }
     publishNext();
-    // An expiry can make a partition ready, and a load changes the order of equal alarms.
+    // Partitions expire in id order, so the ready list is the same after a load.
     taken.sort(Comparator.comparingLong(partition -> partition.id));
     return taken;
   }

@@ -214,20 +214,16 @@ public final class Partition {
   }
 
   /**
-   * Changes cursors of the partition.
-   *
-   * @param isUse whether that postpones the partition's cleanup. A subscription or a seek of the
-   *     whole queue does not, because paged-out partitions could not follow
+   * Changes cursors without postponing the partition's cleanup. A subscription or a seek of the
+   * whole queue does so, because the cleanup must not depend on which partitions are paged out.
    */
-  public void change(boolean isUse, Runnable change) {
+  public void withoutUse(Runnable change) {
     int before = usedAtSeconds;
     change.run();
-    usedAtSeconds = isUse ? usedAtSeconds : before;
+    usedAtSeconds = before;
   }
 
-  /**
-   * The time of the last write or purge, or of the last {@link #change} of a cursor that was a use.
-   */
+  /** The time of the last write, purge or change of a cursor; see {@link #withoutUse}. */
   public long usedMicros() {
     return Math.max(writtenMicros(), usedAtSeconds * 1_000_000L);
   }
