@@ -55,6 +55,7 @@ public enum PlantedFault {
       for (var cursor : cursors(term.parts, tenant)) {
         if (cursor instanceof MessageCursor messages) {
           messages.load(new RateRow(cursor.partition.id, cursor.group.id, new byte[0]), 0);
+          messages.charge();
         }
       }
     }
