@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.Simulation;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -220,6 +221,47 @@ class EngineRulesTest {
 
     assertFalse(cell.ack(cell.pop("heir", 1).getFirst(), AckStatus.FAILED).deadLettered());
     assertTrue(cell.ack(cell.pop("heir", 1).getFirst(), AckStatus.FAILED).deadLettered());
+  }
+
+  @Test
+  void aListShowsNoFailuresOfAMessageThatRetentionTook() throws Exception {
+    var options = JsonNodeFactory.instance.objectNode().put("maxWaitTimeSeconds", 10);
+    cell.engine.configure(TENANT, "listed", null, null, options, false);
+    cell.push("listed", "p", "old");
+    cell.ack(cell.pop("listed", 1).getFirst(), AckStatus.FAILED);
+    assertEquals(List.of(1), listedFailures("listed"));
+
+    cell.pass(10_001);
+    cell.push("listed", "p", "new");
+    assertEquals(List.of(0), listedFailures("listed"));
+  }
+
+  private static List<Integer> listedFailures(String queue) {
+    return cell.groupCalls()
+        .list(TENANT, null)
+        .flatMap(List::stream)
+        .filter(group -> group.queue().equals(queue))
+        .flatMap(group -> group.cursors().stream())
+        .map(cursor -> cursor.delivery().failures())
+        .toList();
+  }
+
+  @Test
+  void aRelaxedLeaseSurvivesACrashOnceItsQueueIsStrict() throws Exception {
+    var simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config);
+    try (var own = EngineFixture.on(simulation)) {
+      var options = JsonNodeFactory.instance.objectNode();
+      own.engine.configure(
+          TENANT, "q", null, null, options.put("leaseDurability", "relaxed"), false);
+      own.push("q", "p", "a");
+      assertEquals(List.of("a"), texts(own.pop("q", 1)));
+
+      own.engine.configure(
+          TENANT, "q", null, null, options.put("leaseDurability", "strict"), false);
+      simulation.kill();
+      own.restart();
+      assertEquals(List.of(), own.pop("q", 1));
+    }
   }
 
   @Test

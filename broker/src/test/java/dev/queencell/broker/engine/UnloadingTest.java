@@ -52,7 +52,8 @@ class UnloadingTest {
     "4214, the reads of a pop reserve all room for open messages",
     "6034, a pop on one partition places a cursor before a delayed message",
     "9022, a pop reads while a long poll waits for a fuller batch",
-    "9202, one commit appends a message and leases the one before it"
+    "9202, one commit appends a message and leases the one before it",
+    "10327, a queue becomes strict while it has a relaxed lease"
   })
   void rareHistoriesGetTheSameResponsesListsAndGaugesWithUnloading(long seed, String occasion) {
     var unloading = ComparedHistory.Interruption.UNLOADING;
@@ -69,7 +70,8 @@ class UnloadingTest {
   @ParameterizedTest(name = "{1}")
   @CsvSource({
     "7135, a seek rewinds a partition that has used up its rate",
-    "7137, a purge empties partitions that have long been unused"
+    "7137, a purge empties partitions that have long been unused",
+    "11056, retention deletes a message that has failed"
   })
   void rareHistoriesGetTheSameResponsesListsAndGaugesWithPaging(long seed, String occasion) {
     assertDoesNotThrow(() -> comparePaging(seed, _ -> {}), occasion);

@@ -96,7 +96,7 @@ public final class SpanCursor extends GroupCursor {
         lease == null ? null : lease.holder,
         lease == null ? 0 : lease.deadlineNanos - nanoTime,
         lease != null || attemptBase == nextWanted() ? attempts : 0,
-        retries,
+        headFailures(),
         awaitsRetry() ? Math.max(0, suspension.alarm().at - nanoTime) : 0,
         false);
   }
@@ -148,7 +148,13 @@ public final class SpanCursor extends GroupCursor {
 
   @Override
   public int failuresOf(long offset) {
-    return retries;
+    return headFailures();
+  }
+
+  /** As {@link #retries}, but 0 once retention has deleted the message that failed. */
+  public int headFailures() {
+    long head = nextWanted();
+    return lease == null && head != attemptBase && head > committed + 1 ? 0 : retries;
   }
 
   @Override
@@ -164,6 +170,9 @@ public final class SpanCursor extends GroupCursor {
 
   @Override
   public void reconsider() {
+    if (lease != null && lease.unwritten && !options().relaxesLeases()) {
+      markDirty();
+    }
     markReady();
   }
 

@@ -239,7 +239,7 @@ final class SpanOffer implements PopClaims.Offer {
       } else {
         // Expired leases and failures of a deleted message don't count against the next message.
         cursor.unanswered = 0;
-        cursor.retries = start > cursor.committed + 1 ? 0 : cursor.retries;
+        cursor.retries = cursor.headFailures();
       }
       cursor.attempts = attempt;
       cursor.attemptBase = start;
