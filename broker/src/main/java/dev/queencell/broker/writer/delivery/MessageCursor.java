@@ -4,7 +4,6 @@ import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.ReadPosition;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.journal.Commit;
-import dev.queencell.broker.rule.DeliveryLog;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.QueueOptions;
@@ -89,8 +88,7 @@ public final class MessageCursor extends GroupCursor {
 
   private long handedOut = -1;
   private List<OpenMessage> unwritten = List.of();
-  private DeliveryLog log = DeliveryLog.EMPTY;
-  private boolean logChanged;
+  private PartitionRate rate = PartitionRate.UNUSED;
   private Alarms.Alarm<Runnable> alarm;
   private long alarmMicros;
 
@@ -348,7 +346,7 @@ public final class MessageCursor extends GroupCursor {
 
   @Override
   public boolean isIdle(long nowMicros) {
-    return openCount() == 0 && log.isOver(nowMicros, rateWindowMicros());
+    return openCount() == 0 && rate.isIdle(options(), nowMicros);
   }
 
   @Override
@@ -378,30 +376,19 @@ public final class MessageCursor extends GroupCursor {
 
   /** How many deliveries {@code partitionRate} allows now; at 0 the partition is suspended. */
   public int rateRoom() {
-    int limit = options().partitionRate();
-    if (limit == 0) {
-      return Integer.MAX_VALUE;
+    int permits = rate.permits(options(), nowMicros());
+    if (permits == 0) {
+      suspendUntil(Suspension.Why.RATE, rate.nextPermitMicros(options()));
     }
-    long now = nowMicros();
-    int room = log.room(now, limit, rateWindowMicros());
-    if (room == 0) {
-      long free = log.nextRoomMicros(limit, rateWindowMicros());
-      suspendUntil(Suspension.Why.RATE, free);
-    }
-    return room;
+    return permits;
   }
 
   /** Counts deliveries towards {@code partitionRate}. */
   public void delivered(int messages, long nowMicros) {
     if (options().partitionRate() > 0) {
-      log = log.plus(nowMicros, messages, rateWindowMicros());
-      logChanged = true;
+      rate = rate.plus(options(), messages, nowMicros);
       charge();
     }
-  }
-
-  private long rateWindowMicros() {
-    return options().partitionRateSeconds() * MICROS;
   }
 
   /** Opens a new message, as leased or waiting. */
@@ -643,7 +630,7 @@ public final class MessageCursor extends GroupCursor {
   @Override
   public long heldBytes() {
     return open.heapBytes()
-        + log.heapBytes()
+        + rate.heapBytes()
         + (deferredCount() == 0 ? 0 : DeferredMessages.HEAP_BYTES)
         + (shelved == null ? 0 : shelved.heapBytes());
   }
@@ -753,8 +740,7 @@ public final class MessageCursor extends GroupCursor {
     message.deliveries = Math.max(0, message.deliveries - 1);
     place(message, State.VISIBLE, null, 0);
     if (options().partitionRate() > 0) {
-      log = log.minus(message.leasedAtMicros, rateWindowMicros());
-      logChanged = true;
+      rate = rate.minus(options(), message.leasedAtMicros);
       endSuspension();
     }
   }
@@ -849,7 +835,7 @@ public final class MessageCursor extends GroupCursor {
     if (shelved != null) {
       shelved.clear();
     }
-    log = DeliveryLog.EMPTY;
+    rate = PartitionRate.UNUSED;
     charge();
     cancelAlarm();
   }
@@ -874,8 +860,7 @@ public final class MessageCursor extends GroupCursor {
 
   /** Whether a limit of the partition, or the bound of open messages, holds messages back. */
   boolean isLimited() {
-    int rate = options().partitionRate();
-    boolean usedUp = rate > 0 && log.room(nowMicros(), rate, rateWindowMicros()) == 0;
+    boolean usedUp = rate.permits(options(), nowMicros()) == 0;
     return pending() > processing() && (lacksRoom() || usedUp || concurrencyRoom() == 0);
   }
 
@@ -913,9 +898,9 @@ public final class MessageCursor extends GroupCursor {
       }
     }
     unwritten = List.of();
-    if (logChanged) {
-      logChanged = false;
-      rows.open.rates.add(new RateRow(partition.id, group.id, log.toBytes()));
+    if (rate.isUnwritten()) {
+      rate = rate.written();
+      rows.open.rates.add(new RateRow(partition.id, group.id, rate.log().toBytes()));
     }
   }
 
@@ -958,7 +943,7 @@ public final class MessageCursor extends GroupCursor {
 
   /** Restores the recent deliveries; the next {@link #settle} charges their memory. */
   public void load(RateRow row, long nowMicros) {
-    log = DeliveryLog.of(row.log(), nowMicros);
+    rate = PartitionRate.load(row.log(), nowMicros);
   }
 
   @Override
