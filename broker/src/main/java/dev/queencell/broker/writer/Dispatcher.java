@@ -118,10 +118,16 @@ final class Dispatcher implements WriterCommand.Processor {
   private void dispatch(WriterCommand<?> work) throws SQLException {
     switch (work) {
       case PushCommand push ->
-          push.process(parts.capCheck(), parts.appends, parts.directory, parts.reader);
+          push.process(
+              parts.capCheck(), parts.appends, parts.directory, parts.growth, parts.reader);
       case AckCommand ack -> ack.process(parts.acks, parts.directory.formerIds);
       case SqsSendCommand send ->
-          send.process(parts.appends, parts.directory, parts.entries, parts.commit.nowMicros());
+          send.process(
+              parts.appends,
+              parts.directory,
+              parts.growth,
+              parts.entries,
+              parts.commit.nowMicros());
       case HandleCommand byHandles -> byHandles.process(parts.directory, parts.history);
       case WriterTask<?> task -> task.process(parts);
       case TransactionCommand transaction -> {
@@ -131,6 +137,7 @@ final class Dispatcher implements WriterCommand.Processor {
                 parts.commit,
                 parts.encryption,
                 parts.directory,
+                parts.growth,
                 parts.entries,
                 parts.appends,
                 parts.streamAcks,
@@ -146,9 +153,10 @@ final class Dispatcher implements WriterCommand.Processor {
       }
       case PopRepeat repeat ->
           repeat.process(parts.commit, parts.leases, parts.reader, parts.answers);
-      case SqsMoveCommand move -> move.process(parts.appends, parts.directory);
+      case SqsMoveCommand move -> move.process(parts.appends, parts.directory, parts.growth);
       case ReplayCommand replay ->
-          replay.process(parts.capCheck(), parts.appends, parts.directory, parts.commit);
+          replay.process(
+              parts.capCheck(), parts.appends, parts.directory, parts.growth, parts.commit);
       case DeferredSweep sweep -> sweep.process(parts.directory, parts.cursors);
       default ->
           throw new IllegalArgumentException("no handler for the command " + work.getClass());

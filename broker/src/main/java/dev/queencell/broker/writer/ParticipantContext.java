@@ -17,6 +17,7 @@ import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.intake.Appends;
 import dev.queencell.broker.writer.state.Encryption;
 import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.GrowthLimits;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
@@ -38,6 +39,7 @@ public final class ParticipantContext {
   private final OpenCommit commit;
   private final Encryption encryption;
   private final QueueDirectory directory;
+  private final GrowthLimits growth;
   private final Entries entries;
   private final Appends appends;
   private final AckByCount streamAcks;
@@ -53,6 +55,7 @@ public final class ParticipantContext {
       OpenCommit commit,
       Encryption encryption,
       QueueDirectory directory,
+      GrowthLimits growth,
       Entries entries,
       Appends appends,
       AckByCount streamAcks,
@@ -62,6 +65,7 @@ public final class ParticipantContext {
     this.commit = commit;
     this.encryption = encryption;
     this.directory = directory;
+    this.growth = growth;
     this.entries = entries;
     this.appends = appends;
     this.streamAcks = streamAcks;
@@ -215,15 +219,15 @@ public final class ParticipantContext {
    */
   public void requireRoom(List<String> queueNames, List<PushItem> items) {
     for (var name : queueNames) {
-      requiredBytes += directory.bytesToMake(tenant, name);
+      requiredBytes += growth.bytesToMake(tenant, name);
     }
-    requiredBytes += directory.bytesToAppend(tenant, items);
-    directory.requireRoom(tenant, requiredBytes);
+    requiredBytes += growth.bytesToAppend(tenant, items);
+    growth.requireRoom(tenant, requiredBytes);
   }
 
   /** Whether an item's partition exists, or the ledger has room for it. */
   public boolean hasRoomFor(PushItem item) {
-    return directory.admits(tenant, item);
+    return growth.admits(tenant, item);
   }
 
   /** Whether a tenant moves or has moved; a rider in the broker's own turn leaves its entries. */

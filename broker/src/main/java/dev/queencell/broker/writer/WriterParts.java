@@ -64,6 +64,7 @@ import dev.queencell.broker.writer.state.Encryption;
 import dev.queencell.broker.writer.state.EngineCounters;
 import dev.queencell.broker.writer.state.FormerIds;
 import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.GrowthLimits;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.QueueIndex;
@@ -104,6 +105,7 @@ final class WriterParts {
 
   final QueueMinutes history;
   final QueueDirectory directory;
+  final GrowthLimits growth;
   final ColdReader reader;
   final Entries entries;
   final AppendWatch appendWatch = new AppendWatch();
@@ -178,6 +180,7 @@ final class WriterParts {
     history = new QueueMinutes(clock, commit, counters, term.sampler);
     var touched = new LinkedHashSet<GroupPops>();
     directory = newDirectory(ids, group -> new GroupPops(group, touched, discovery));
+    growth = new GrowthLimits(directory, tenants, accounting);
     cache = newCache(config.tailCacheBytes());
     reader = newReader(term, storage, config, counters);
 
@@ -188,7 +191,7 @@ final class WriterParts {
     appends = new Appends(clock, commit, encryption, directory, dedup, history, disk, quota);
     overload = newOverload(term, config);
 
-    var deadLetters = new DeadLetterFiling(commit, encryption, directory, reader, history, appends);
+    var deadLetters = newDeadLetterFiling();
     var errors = new RecentErrors(commit, history);
     ended = new EndedLeases(clock, shares.budget(Part.ENDED_LEASES));
     leases = new Leases(clock, accounting, reader, history, deadLetters, ended);
@@ -201,11 +204,10 @@ final class WriterParts {
     acks = newAcknowledgements(errors, deadLetters);
     streamAcks = new AckByCount(directory, leases, history);
 
-    int cleanupDays = config.retention().partitionCleanupDays();
-    retention = new RetentionSchedule(commit, directory, history, dedup.budget, cleanupDays);
-    queueAdmin = new QueueAdmin(directory, encryption, cursors, discovery, retention);
-    groupAdmin = new GroupAdmin(commit, directory, cursors, parked, errors, deadLetters, retention);
-    sqsQueues = new SqsQueues(commit, directory, entries, queueAdmin);
+    retention = newRetention(config.retention().partitionCleanupDays());
+    queueAdmin = new QueueAdmin(directory, growth, encryption, cursors, discovery, retention);
+    groupAdmin = newGroupAdmin(errors, deadLetters);
+    sqsQueues = new SqsQueues(commit, directory, growth, entries, queueAdmin);
     groupStates = new GroupStates(clock, commit, directory, cursors, discovery, errors);
     backlogs = new BacklogRanking(commit, directory, tenants, groupStates);
     sealer = newSealer();
@@ -228,6 +230,19 @@ final class WriterParts {
   private Acknowledgements newAcknowledgements(RecentErrors errors, DeadLetterFiling deadLetters) {
     return new Acknowledgements(
         commit, directory, cursors, reader, leases, ended, history, errors, deadLetters, answers);
+  }
+
+  private DeadLetterFiling newDeadLetterFiling() {
+    return new DeadLetterFiling(commit, encryption, directory, growth, reader, history, appends);
+  }
+
+  private RetentionSchedule newRetention(int cleanupDays) {
+    return new RetentionSchedule(commit, directory, history, dedup.budget, cleanupDays);
+  }
+
+  private GroupAdmin newGroupAdmin(RecentErrors errors, DeadLetterFiling deadLetters) {
+    return new GroupAdmin(
+        commit, directory, growth, cursors, parked, errors, deadLetters, retention);
   }
 
   private ColdReader newReader(
@@ -265,7 +280,8 @@ final class WriterParts {
     var offers = new Offers(cursors, reader, leases, budget, timeouts);
     var server =
         new PopServer(commit, reader, offers, parked, answers, history, counters, overload);
-    return new PopMatch(touched, holdMs, clock, directory, cursors, discovery, parked, server);
+    return new PopMatch(
+        touched, holdMs, clock, directory, growth, cursors, discovery, parked, server);
   }
 
   private OpenCommit newCommit(Term term, Host host) {
@@ -316,6 +332,7 @@ final class WriterParts {
         inbox,
         commit,
         directory,
+        accounting,
         reader,
         cache,
         dedup.budget,

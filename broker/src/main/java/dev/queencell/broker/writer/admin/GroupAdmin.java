@@ -15,6 +15,7 @@ import dev.queencell.broker.writer.pop.ParkedPops;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.state.GrowthLimits;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.PagedGroup.Placement;
 import dev.queencell.broker.writer.state.QueueDirectory;
@@ -35,6 +36,7 @@ import java.util.UUID;
 public record GroupAdmin(
     OpenCommit commit,
     QueueDirectory directory,
+    GrowthLimits growth,
     Cursors cursors,
     ParkedPops parked,
     RecentErrors errors,
@@ -138,9 +140,9 @@ public record GroupAdmin(
    */
   public boolean movePagedOut(CursorKey key, Seek seek, int groupsMax) {
     var queue = directory.find(key.tenant(), key.queue());
-    boolean admits = directory.admitsGroup(key.tenant(), queue, key.group(), groupsMax);
+    boolean admits = growth.admitsGroup(key.tenant(), queue, key.group(), groupsMax);
     if (admits && queue != null) {
-      directory.requireRoom(key.tenant(), queue.charge.ofCursors(key.group(), 0));
+      growth.requireRoom(key.tenant(), queue.charge.ofCursors(key.group(), 0));
       var kind =
           seek.back() && !queue.options.leasesSpans()
               ? Placement.Kind.SEEK_BACK
@@ -160,7 +162,7 @@ public record GroupAdmin(
    */
   public Moved move(CursorKey key, List<Map.Entry<Long, Long>> starts, Seek seek, int groupsMax) {
     var queue = directory.find(key.tenant(), key.queue());
-    if (!directory.admitsGroup(key.tenant(), queue, key.group(), groupsMax)) {
+    if (!growth.admitsGroup(key.tenant(), queue, key.group(), groupsMax)) {
       return null;
     }
     if (queue != null) {
@@ -169,7 +171,7 @@ public record GroupAdmin(
               .map(start -> queue.partitionsById.get(start.getKey()))
               .filter(partition -> partition != null && partition.cursor(key.group()) == null)
               .count();
-      directory.requireRoom(key.tenant(), queue.charge.ofCursors(key.group(), missing));
+      growth.requireRoom(key.tenant(), queue.charge.ofCursors(key.group(), missing));
     }
     int moved = 0;
     int taken = 0;

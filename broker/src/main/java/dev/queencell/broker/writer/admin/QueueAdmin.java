@@ -10,6 +10,7 @@ import dev.queencell.broker.writer.delivery.MessageTimeouts;
 import dev.queencell.broker.writer.pop.PopDiscovery;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.Encryption;
+import dev.queencell.broker.writer.state.GrowthLimits;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueCharge;
 import dev.queencell.broker.writer.state.QueueDirectory;
@@ -21,6 +22,7 @@ import tools.jackson.databind.node.ObjectNode;
 /** What management does to queues: creates, configures and empties them. */
 public record QueueAdmin(
     QueueDirectory directory,
+    GrowthLimits growth,
     Encryption encryption,
     Cursors cursors,
     PopDiscovery discovery,
@@ -62,7 +64,7 @@ public record QueueAdmin(
   private void requireRoom(
       UUID tenant, String name, String namespace, String task, QueueOptions options) {
     var known = directory.findPopped(tenant, name);
-    directory.requireRoom(tenant, QueueCharge.ofConfiguring(known, name, namespace, task, options));
+    growth.requireRoom(tenant, QueueCharge.ofConfiguring(known, name, namespace, task, options));
   }
 
   /** Gives a queue that exists other options. */

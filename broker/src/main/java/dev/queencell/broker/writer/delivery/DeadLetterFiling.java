@@ -10,6 +10,7 @@ import dev.queencell.broker.writer.intake.Appends;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.Encryption;
 import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.state.GrowthLimits;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
@@ -29,6 +30,7 @@ public record DeadLetterFiling(
     OpenCommit commit,
     Encryption encryption,
     QueueDirectory directory,
+    GrowthLimits growth,
     ColdReader reader,
     QueueMinutes history,
     Appends appends) {
@@ -143,7 +145,7 @@ public record DeadLetterFiling(
             && queue != source
             && (queue.options.sqs() == null) == (source.options.sqs() == null)
             && !queue.options.paused().pushes()
-            && directory.admitsCopy(queue, cursor.partition.name)
+            && growth.admitsCopy(queue, cursor.partition.name)
             && encryption.refusal(queue.options) == null
             && encryption.refusal(source.options) == null;
     return takes && hasRoom(queue, cursor.partition) ? queue : null;
@@ -196,7 +198,7 @@ public record DeadLetterFiling(
   private boolean hasRoom(Queue target, Partition from) {
     var name = targetName(from);
     return target.partitions.containsKey(name)
-        || directory.hasRoom(target.key.tenant(), QueueCharge.ofPartition(target, name));
+        || growth.hasRoom(target.key.tenant(), QueueCharge.ofPartition(target, name));
   }
 
   /**

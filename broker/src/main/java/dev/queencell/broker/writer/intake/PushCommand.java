@@ -14,6 +14,7 @@ import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.GrowthLimits;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
@@ -126,13 +127,17 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
   }
 
   public void process(
-      CapCheck capCheck, Appends appends, QueueDirectory directory, ColdReader reader) {
-    long newBytes = directory.bytesToAppend(tenant, items);
+      CapCheck capCheck,
+      Appends appends,
+      QueueDirectory directory,
+      GrowthLimits growth,
+      ColdReader reader) {
+    long newBytes = growth.bytesToAppend(tenant, items);
     if (!caps.isUnlimited() && !capCheck.admit(this, caps, Destination.of(items))) {
       return;
     }
     if (!asksByItem) {
-      directory.requireRoom(tenant, newBytes);
+      growth.requireRoom(tenant, newBytes);
     }
     originalOffsets = appends.originals(this, items, keys);
     if (originalOffsets == null) {
@@ -145,7 +150,7 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
     int run = 0;
     for (int i = 0; i < outcomes.length; i++) {
       var item = items.get(i);
-      if (asksByItem && !fits(directory, item)) {
+      if (asksByItem && !fits(growth, item)) {
         outcomes[i] = PushOutcome.failed(item.transactionId(), PushOutcome.MEMORY_FULL);
         continue;
       }
@@ -168,10 +173,8 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
     finish(Arrays.asList(outcomes));
   }
 
-  private boolean fits(QueueDirectory directory, PushItem item) {
-    return item.wasSpooled()
-        ? directory.admitsSpooled(tenant, item)
-        : directory.admits(tenant, item);
+  private boolean fits(GrowthLimits growth, PushItem item) {
+    return item.wasSpooled() ? growth.admitsSpooled(tenant, item) : growth.admits(tenant, item);
   }
 
   private PushOutcome append(

@@ -9,6 +9,7 @@ import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.store.ReplayJob;
 import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterCommand;
+import dev.queencell.broker.writer.state.GrowthLimits;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
@@ -43,7 +44,11 @@ public final class ReplayCommand extends WriterCommand<Step> {
   }
 
   public void process(
-      CapCheck capCheck, Appends appends, QueueDirectory directory, OpenCommit commit) {
+      CapCheck capCheck,
+      Appends appends,
+      QueueDirectory directory,
+      GrowthLimits growth,
+      OpenCommit commit) {
     var destination = directory.find(tenant, job.order().destination());
     var source = directory.find(tenant, job.queueId());
     if (source == null) {
@@ -53,7 +58,7 @@ public final class ReplayCommand extends WriterCommand<Step> {
         if (!capCheck.admit(this, caps, List.of(firstDestination(source, destination)))) {
           return;
         }
-        directory.requireRoom(tenant, directory.bytesToMake(tenant, job.order().destination()));
+        growth.requireRoom(tenant, growth.bytesToMake(tenant, job.order().destination()));
       }
       if (job.isRunning() && source.options.encryptionEnabled()) {
         directory.queueForEncrypted(tenant, job.order().destination());
@@ -69,7 +74,7 @@ public final class ReplayCommand extends WriterCommand<Step> {
       if (originals == null) {
         return;
       }
-      if (append(appends, directory, destination, originals)) {
+      if (append(appends, directory, growth, destination, originals)) {
         commit.rows().replayJobs.add(job);
       }
     }
@@ -91,7 +96,11 @@ public final class ReplayCommand extends WriterCommand<Step> {
 
   /** Moves letters as far as the destination takes them; true when the job has advanced. */
   private boolean append(
-      Appends appends, QueueDirectory directory, Queue destination, long[] originals) {
+      Appends appends,
+      QueueDirectory directory,
+      GrowthLimits growth,
+      Queue destination,
+      long[] originals) {
     int passed = 0;
     int moved = 0;
     var removed = new HashSet<UUID>();
@@ -101,8 +110,8 @@ public final class ReplayCommand extends WriterCommand<Step> {
         continue;
       }
       waitsFor =
-          directory.admits(tenant, letter.item())
-              ? obstacle(appends, directory, destination, letter.item().partition())
+          growth.admits(tenant, letter.item())
+              ? obstacle(appends, growth, destination, letter.item().partition())
               : "the cell has no free memory for a new partition";
       if (waitsFor != null) {
         break;
@@ -129,14 +138,14 @@ public final class ReplayCommand extends WriterCommand<Step> {
   }
 
   private static String obstacle(
-      Appends appends, QueueDirectory directory, Queue destination, String partition) {
+      Appends appends, GrowthLimits growth, Queue destination, String partition) {
     if (destination.options.paused().pushes()) {
       return "pushes to the destination queue are paused";
     }
     if (appends.isDiskFull(destination.key.tenant())) {
       return "the cell's disk is full";
     }
-    if (!directory.admitsCopy(destination, partition)) {
+    if (!growth.admitsCopy(destination, partition)) {
       return "the plan allows the destination queue no more partitions";
     }
     return appends.isFull(destination)

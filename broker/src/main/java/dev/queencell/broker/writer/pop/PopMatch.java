@@ -8,6 +8,7 @@ import dev.queencell.broker.rule.DeliveryOptions;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.state.GrowthLimits;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueCharge;
 import dev.queencell.broker.writer.state.QueueDirectory;
@@ -36,6 +37,7 @@ public final class PopMatch {
 
   private final WriterClock clock;
   private final QueueDirectory directory;
+  private final GrowthLimits growth;
   private final Cursors cursors;
   private final PopDiscovery discovery;
   private final ParkedPops parked;
@@ -48,6 +50,7 @@ public final class PopMatch {
       int pollHoldMs,
       WriterClock clock,
       QueueDirectory directory,
+      GrowthLimits growth,
       Cursors cursors,
       PopDiscovery discovery,
       ParkedPops parked,
@@ -56,6 +59,7 @@ public final class PopMatch {
     this.pollHoldNanos = pollHoldMs * 1_000_000L;
     this.clock = clock;
     this.directory = directory;
+    this.growth = growth;
     this.cursors = cursors;
     this.discovery = discovery;
     this.parked = parked;
@@ -74,7 +78,7 @@ public final class PopMatch {
       pop.reject(GroupCommands.tooManyGroups(request.groupsMax()));
       return;
     }
-    directory.requireRoom(pop.tenant, bytesToSubscribe(request));
+    growth.requireRoom(pop.tenant, bytesToSubscribe(request));
     if (request.queue() == null) {
       parked.park(pop, null);
       return;
@@ -105,7 +109,7 @@ public final class PopMatch {
   /** What a pop adds to the ledger; for a discovery pop, the least on any of its queues. */
   private long bytesToSubscribe(PopRequest request) {
     if (request.queue() == null) {
-      return directory.isShortOfRoom(request.tenant())
+      return growth.isShortOfRoom(request.tenant())
           ? directory.queuesOf(request.tenant()).stream()
               .filter(queue -> queue.matches(request))
               .mapToLong(queue -> queue.charge.ofRegistering(request.group()))
@@ -128,8 +132,7 @@ public final class PopMatch {
   /** Whether the pop's group exists or may be made; for a discovery pop, on some of its queues. */
   private boolean findsGroup(PopRequest request) {
     Predicate<Queue> admits =
-        queue ->
-            directory.admitsGroup(request.tenant(), queue, request.group(), request.groupsMax());
+        queue -> growth.admitsGroup(request.tenant(), queue, request.group(), request.groupsMax());
     if (request.queue() != null) {
       return admits.test(directory.findPopped(request.tenant(), request.queue()));
     }
@@ -268,8 +271,8 @@ public final class PopMatch {
     for (var queue : List.copyOf(directory.queuesOf(pop.tenant))) {
       if (queue.matches(pop.request)
           && admitsLeases(queue, pop.request)
-          && directory.admitsGroup(pop.tenant, queue, pop.request.group(), pop.request.groupsMax())
-          && directory.hasRoom(pop.tenant, queue.charge.ofRegistering(pop.request.group()))) {
+          && growth.admitsGroup(pop.tenant, queue, pop.request.group(), pop.request.groupsMax())
+          && growth.hasRoom(pop.tenant, queue.charge.ofRegistering(pop.request.group()))) {
         var group = directory.group(queue, pop.request.group());
         cursors.register(group, pop.request);
         group.popped();

@@ -16,6 +16,7 @@ import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.TailCache;
+import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -35,6 +36,7 @@ public record TenantUnloader(
     Inbox inbox,
     OpenCommit commit,
     QueueDirectory directory,
+    MemoryAccounting accounting,
     ColdReader reader,
     TailCache cache,
     DedupBudget windows,
@@ -143,7 +145,7 @@ public record TenantUnloader(
             deepest.map(QueueView::deadLetters).orElse(0L));
     return new TenantSummary(
         Math.max(wakeAtMicrosMin, wakeMicros(queues)),
-        directory.chargedBytes(tenant) - stayingBytes,
+        accounting.bytes(tenant) - stayingBytes,
         views.size(),
         views.stream().mapToLong(QueueView::partitionCount).sum(),
         popped.stream().mapToLong(Queue::namedGroups).sum(),

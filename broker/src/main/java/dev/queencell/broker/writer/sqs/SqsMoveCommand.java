@@ -13,6 +13,7 @@ import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.intake.Appends;
+import dev.queencell.broker.writer.state.GrowthLimits;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import java.util.List;
@@ -47,7 +48,7 @@ public final class SqsMoveCommand extends WriterCommand<Boolean> {
         .sum();
   }
 
-  public void process(Appends appends, QueueDirectory directory) {
+  public void process(Appends appends, QueueDirectory directory, GrowthLimits growth) {
     var source = directory.find(addressed);
     var before = source == null ? null : source.options.sqs().runningMove();
     if (before == null || !before.id().equals(taskId)) {
@@ -57,7 +58,7 @@ public final class SqsMoveCommand extends WriterCommand<Boolean> {
     var task = before;
     int passed = 0;
     while (passed < moves.size() && task.status() == MoveStatus.RUNNING) {
-      var next = move(appends, directory, source, task, moves.get(passed));
+      var next = move(appends, directory, growth, source, task, moves.get(passed));
       if (next == null) {
         break;
       }
@@ -74,7 +75,12 @@ public final class SqsMoveCommand extends WriterCommand<Boolean> {
 
   /** Moves a message and returns the updated task; null when the destination refuses it now. */
   private MoveTask move(
-      Appends appends, QueueDirectory directory, Queue source, MoveTask task, Move move) {
+      Appends appends,
+      QueueDirectory directory,
+      GrowthLimits growth,
+      Queue source,
+      MoveTask task,
+      Move move) {
     var partition = directory.find(tenant, PartitionId.of(move.handle().partitionId()));
     var group = source.groups.get(PopRequest.QUEUE_MODE);
     if (partition == null
@@ -96,17 +102,17 @@ public final class SqsMoveCommand extends WriterCommand<Boolean> {
     }
     if (SqsSendCommand.obstacle(appends, destination) != null
         || appends.isDiskFull(tenant)
-        || !directory.admits(tenant, item)
+        || !growth.admits(tenant, item)
         || appends.refusal(source) != null) {
       return null;
     }
     if (appends.quota().isOver(tenant)) {
       return failed(task, "The cluster stores more than its plan allows (max_retained_bytes).");
     }
-    if (!directory.admitsMessageGroup(destination, item.partition(), task.groupsMax())) {
+    if (!growth.admitsMessageGroup(destination, item.partition(), task.groupsMax())) {
       return failed(task, "The plan allows no more message groups (max_message_groups).");
     }
-    if (!directory.admitsCopy(destination, item.partition())) {
+    if (!growth.admitsCopy(destination, item.partition())) {
       return failed(task, "The plan allows no more partitions (max_partitions_per_queue).");
     }
     appends.move(source, destination, null, item);

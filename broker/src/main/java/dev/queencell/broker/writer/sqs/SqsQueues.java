@@ -10,6 +10,7 @@ import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.writer.admin.QueueAdmin;
 import dev.queencell.broker.writer.entries.Entries;
 import dev.queencell.broker.writer.inbox.WriterCommand;
+import dev.queencell.broker.writer.state.GrowthLimits;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.QueueCharge;
 import dev.queencell.broker.writer.state.QueueDirectory;
@@ -21,7 +22,11 @@ import java.util.UUID;
  * SqsCommands#COOL_DOWN_MICROS}, so that no queue of that name is created meanwhile.
  */
 public record SqsQueues(
-    OpenCommit commit, QueueDirectory directory, Entries entries, QueueAdmin admin) {
+    OpenCommit commit,
+    QueueDirectory directory,
+    GrowthLimits growth,
+    Entries entries,
+    QueueAdmin admin) {
   /** Creates a queue, unless another queue or a recent deletion holds the name. */
   public void create(
       String name, QueueOptions options, int queuesMax, WriterCommand<Creation> work) {
@@ -67,7 +72,7 @@ public record SqsQueues(
     if (queue == null || !queue.options.sqs().equals(seen.sqs())) {
       return false;
     }
-    directory.requireRoom(
+    growth.requireRoom(
         seen.tenant(), QueueCharge.ofSqs(change.sqs()) - QueueCharge.ofSqs(seen.sqs()));
     var withSqs = OptionsJson.withSqs(queue.options, change.sqs());
     if (change.options().isEmpty()) {

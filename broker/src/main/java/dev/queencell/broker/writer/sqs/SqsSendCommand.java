@@ -17,6 +17,7 @@ import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.intake.Appends;
 import dev.queencell.broker.writer.intake.PushCommand.Tries;
+import dev.queencell.broker.writer.state.GrowthLimits;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueCharge;
 import dev.queencell.broker.writer.state.QueueDirectory;
@@ -118,7 +119,8 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
     return disk.refuses(tenant);
   }
 
-  public void process(Appends appends, QueueDirectory directory, Entries entries, long now) {
+  public void process(
+      Appends appends, QueueDirectory directory, GrowthLimits growth, Entries entries, long now) {
     if (!keys.isEmpty() && !entries.knowsSqs(keys, this)) {
       return;
     }
@@ -132,18 +134,18 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
       long newBytes = 0;
       var missing = new HashSet<String>(0);
       for (var send : sends) {
-        var name = partitionOf(directory, queue, send.item());
+        var name = partitionOf(growth, queue, send.item());
         boolean isNew = !queue.partitions.containsKey(name) && missing.add(name);
         newBytes += isNew ? QueueCharge.ofPartition(queue, name) : 0;
       }
-      directory.requireRoom(tenant, newBytes);
+      growth.requireRoom(tenant, newBytes);
     }
     var outcomes = new ArrayList<Sent>(sends.size());
     for (var send : sends) {
       outcomes.add(
           queue == null
               ? Sent.refused(Obstacle.NO_QUEUE)
-              : send(appends, directory, entries, queue, send, now));
+              : send(appends, directory, growth, entries, queue, send, now));
     }
     if (queue != null) {
       appends.count(queue, sends.size());
@@ -154,6 +156,7 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
   private Sent send(
       Appends appends,
       QueueDirectory directory,
+      GrowthLimits growth,
       Entries entries,
       Queue queue,
       Send send,
@@ -175,14 +178,13 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
       return new Sent(original.id(), first.updatedAtMicros(), original.offset(), duplicate, null);
     }
     var obstacle = obstacle(appends, queue);
-    if (obstacle == null
-        && !directory.admitsMessageGroup(queue, send.item().partition(), groupsMax)) {
+    if (obstacle == null && !growth.admitsMessageGroup(queue, send.item().partition(), groupsMax)) {
       obstacle = Obstacle.TOO_MANY_GROUPS;
     }
     if (obstacle != null) {
       return Sent.refused(obstacle);
     }
-    var partition = directory.partition(queue, partitionOf(directory, queue, send.item()));
+    var partition = directory.partition(queue, partitionOf(growth, queue, send.item()));
     long offset = partition.nextOffset;
     var id = appends.append(partition, null, send.item(), null, null);
     if (key != null) {
@@ -196,11 +198,11 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
     return new Sent(id, now, offset, false, null);
   }
 
-  private static String partitionOf(QueueDirectory directory, Queue queue, PushItem item) {
+  private static String partitionOf(GrowthLimits growth, Queue queue, PushItem item) {
     boolean shares =
         item.delaySeconds() > 0
             && !queue.partitions.containsKey(item.partition())
-            && directory.partitionsLeft(queue) <= DelayPartitions.RESERVED;
+            && growth.partitionsLeft(queue) <= DelayPartitions.RESERVED;
     return shares ? DelayPartitions.shared(item.delaySeconds()) : item.partition();
   }
 

@@ -4,9 +4,7 @@ import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.broker.engine.DeadLetterCommands;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PartitionId;
-import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PushItem;
-import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.store.QueueCount;
@@ -23,11 +21,7 @@ import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import dev.queencell.broker.writer.tenant.Tenant;
 import dev.queencell.broker.writer.tenant.Tenants;
 import java.util.Collection;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -36,7 +30,7 @@ import java.util.stream.Stream;
 /**
  * The queues, with their partitions and groups, by name and number. What does not exist is created
  * here, in memory and in the open commit at once, and charged to the {@link MemoryAccounting}; the
- * caller has asked for the room.
+ * caller has checked the {@link GrowthLimits}.
  */
 public final class QueueDirectory {
   private static final QueueOptions IMPLICIT =
@@ -174,63 +168,6 @@ public final class QueueDirectory {
   public Partition find(UUID tenant, PartitionId id) {
     var queue = all.find(tenant, id.queue());
     return queue == null ? null : queue.partitionsById.get(id.partition());
-  }
-
-  /** What the ledger is charged for a queue that is made unless it exists or is awaited. */
-  public long bytesToMake(UUID tenant, String queueName) {
-    return findPopped(tenant, queueName) == null ? QueueCharge.ofQueue(queueName) : 0;
-  }
-
-  /** What the ledger is charged for the missing queues and partitions of some items. */
-  public long bytesToAppend(UUID tenant, List<PushItem> items) {
-    Map<String, Set<String>> missing = new HashMap<>(0);
-    Queue queue = null;
-    long bytes = 0;
-    for (var item : items) {
-      if (queue == null || !queue.key.name().equals(item.queue())) {
-        queue = findPopped(tenant, item.queue());
-      }
-      if (queue == null || !queue.partitions.containsKey(item.partition())) {
-        var names = missing.computeIfAbsent(item.queue(), _ -> new HashSet<>());
-        bytes += queue == null && names.isEmpty() ? QueueCharge.ofQueue(item.queue()) : 0;
-        bytes += names.add(item.partition()) ? QueueCharge.ofPartition(queue, item.partition()) : 0;
-      }
-    }
-    return bytes;
-  }
-
-  /** Whether an item's partition exists, or the ledger has room for it and its queue. */
-  public boolean admits(UUID tenant, PushItem item) {
-    return accounting.admits(tenant, bytesToAppend(tenant, List.of(item)));
-  }
-
-  /** The same for a spooled item, which may overdraw the ledger. */
-  public boolean admitsSpooled(UUID tenant, PushItem item) {
-    long bytes = bytesToAppend(tenant, List.of(item));
-    return bytes == 0 || accounting.admitsOverdraft(bytes + accounting.potentialBytes(tenant));
-  }
-
-  /** Whether the ledger lets a tenant grow by some bytes. */
-  public boolean hasRoom(UUID tenant, long bytes) {
-    return accounting.admits(tenant, bytes);
-  }
-
-  /**
-   * Throws unless the ledger lets a tenant grow by some bytes, see {@link
-   * MemoryAccounting#require}.
-   */
-  public void requireRoom(UUID tenant, long bytes) {
-    accounting.require(tenant, bytes);
-  }
-
-  /** What the ledger holds for a tenant. */
-  public long chargedBytes(UUID tenant) {
-    return accounting.bytes(tenant);
-  }
-
-  /** See {@link MemoryAccounting#isShort}. */
-  public boolean isShortOfRoom(UUID tenant) {
-    return accounting.isShort(tenant);
   }
 
   /** Finds a queue, or creates it with the implicit lease time. */
@@ -517,46 +454,6 @@ public final class QueueDirectory {
       commit.rows().groups.add(row);
     }
     return group;
-  }
-
-  /** Whether a queue has a group of this name, or its tenant may have one more. */
-  public boolean admitsGroup(UUID tenant, Queue queue, String name, int groupsMax) {
-    return name.equals(PopRequest.QUEUE_MODE)
-        || (queue != null && queue.groups.containsKey(name))
-        || tenants.sums(tenant).groups() < groupsMax;
-  }
-
-  /** Whether this partition has work, or its tenant's FIFO queues may have one more. */
-  public boolean admitsMessageGroup(Queue queue, String partition, long groupsMax) {
-    if (!queue.isFifo() || partitionCount < groupsMax || queue.hasWorkIn(partition)) {
-      return true;
-    }
-    long groups = 0;
-    for (var own : queuesOf(queue.key.tenant())) {
-      groups += own.isFifo() ? own.idle.withWork() : 0;
-    }
-    return groups < groupsMax;
-  }
-
-  /**
-   * Whether a queue has the partition for a copy of a message, or its plan allows one more. A
-   * redrive, a move task and a replay run without a request, and so use the stored limits.
-   */
-  public boolean admitsCopy(Queue queue, String partition) {
-    var plan = tenants.limits(queue.key.tenant());
-    // A tenant at its limit still has room for each message group in a dead-letter queue.
-    return queue.isFifo()
-        ? admitsMessageGroup(queue, partition, 2L * plan.count(PlanLimit.MAX_MESSAGE_GROUPS))
-        : queue.hasWorkIn(partition)
-            || queue.idle.withWork()
-                < (long) QueueCaps.PARTITIONS_FACTOR
-                    * plan.count(PlanLimit.MAX_PARTITIONS_PER_QUEUE);
-  }
-
-  /** How many partitions a queue lacks to reach its plan's cap. */
-  public int partitionsLeft(Queue queue) {
-    return tenants.limits(queue.key.tenant()).count(PlanLimit.MAX_PARTITIONS_PER_QUEUE)
-        - queue.partitions.size();
   }
 
   /** Takes a new or a stored group into memory. */

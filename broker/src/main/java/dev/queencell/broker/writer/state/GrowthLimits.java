@@ -1,0 +1,112 @@
+package dev.queencell.broker.writer.state;
+
+import dev.queencell.api.plan.PlanLimit;
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.QueueCaps;
+import dev.queencell.broker.writer.tenant.MemoryAccounting;
+import dev.queencell.broker.writer.tenant.Tenants;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * Tells whether a tenant's memory and plan allow a new queue, partition or group. Commands ask here
+ * before the {@link QueueDirectory} creates one. The caps that come with a request are checked by
+ * {@code CapCheck}.
+ */
+public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAccounting accounting) {
+  /** The heap that a new queue takes; 0 if the queue exists or is awaited. */
+  public long bytesToMake(UUID tenant, String queueName) {
+    return directory.findPopped(tenant, queueName) == null ? QueueCharge.ofQueue(queueName) : 0;
+  }
+
+  /** The heap that the missing queues and partitions of some items take. */
+  public long bytesToAppend(UUID tenant, List<PushItem> items) {
+    Map<String, Set<String>> missing = new HashMap<>(0);
+    Queue queue = null;
+    long bytes = 0;
+    for (var item : items) {
+      if (queue == null || !queue.key.name().equals(item.queue())) {
+        queue = directory.findPopped(tenant, item.queue());
+      }
+      if (queue == null || !queue.partitions.containsKey(item.partition())) {
+        var names = missing.computeIfAbsent(item.queue(), _ -> new HashSet<>());
+        bytes += queue == null && names.isEmpty() ? QueueCharge.ofQueue(item.queue()) : 0;
+        bytes += names.add(item.partition()) ? QueueCharge.ofPartition(queue, item.partition()) : 0;
+      }
+    }
+    return bytes;
+  }
+
+  /** Whether an item's partition exists, or fits into the tenant's memory with its queue. */
+  public boolean admits(UUID tenant, PushItem item) {
+    return accounting.admits(tenant, bytesToAppend(tenant, List.of(item)));
+  }
+
+  /** The same for a spooled item, which may exceed the memory limit. */
+  public boolean admitsSpooled(UUID tenant, PushItem item) {
+    long bytes = bytesToAppend(tenant, List.of(item));
+    return bytes == 0 || accounting.admitsOverdraft(bytes + accounting.potentialBytes(tenant));
+  }
+
+  /** Whether a tenant's memory may grow by some bytes. */
+  public boolean hasRoom(UUID tenant, long bytes) {
+    return accounting.admits(tenant, bytes);
+  }
+
+  /**
+   * Throws unless a tenant's memory may grow by some bytes, see {@link MemoryAccounting#require}.
+   */
+  public void requireRoom(UUID tenant, long bytes) {
+    accounting.require(tenant, bytes);
+  }
+
+  /** See {@link MemoryAccounting#isShort}. */
+  public boolean isShortOfRoom(UUID tenant) {
+    return accounting.isShort(tenant);
+  }
+
+  /** Whether a queue has a group of this name, or its tenant may have one more. */
+  public boolean admitsGroup(UUID tenant, Queue queue, String name, int groupsMax) {
+    return name.equals(PopRequest.QUEUE_MODE)
+        || (queue != null && queue.groups.containsKey(name))
+        || tenants.sums(tenant).groups() < groupsMax;
+  }
+
+  /** Whether this partition has work, or its tenant's FIFO queues may have one more. */
+  public boolean admitsMessageGroup(Queue queue, String partition, long groupsMax) {
+    if (!queue.isFifo() || directory.partitionCount() < groupsMax || queue.hasWorkIn(partition)) {
+      return true;
+    }
+    long groups = 0;
+    for (var own : directory.queuesOf(queue.key.tenant())) {
+      groups += own.isFifo() ? own.idle.withWork() : 0;
+    }
+    return groups < groupsMax;
+  }
+
+  /**
+   * Whether a queue has the partition for a copy of a message, or its plan allows one more. A
+   * redrive, a move task and a replay run without a request, and so use the stored limits.
+   */
+  public boolean admitsCopy(Queue queue, String partition) {
+    var plan = tenants.limits(queue.key.tenant());
+    // A tenant at its limit still has room for each message group in a dead-letter queue.
+    return queue.isFifo()
+        ? admitsMessageGroup(queue, partition, 2L * plan.count(PlanLimit.MAX_MESSAGE_GROUPS))
+        : queue.hasWorkIn(partition)
+            || queue.idle.withWork()
+                < (long) QueueCaps.PARTITIONS_FACTOR
+                    * plan.count(PlanLimit.MAX_PARTITIONS_PER_QUEUE);
+  }
+
+  /** How many partitions a queue lacks to reach its plan's cap. */
+  public int partitionsLeft(Queue queue) {
+    return tenants.limits(queue.key.tenant()).count(PlanLimit.MAX_PARTITIONS_PER_QUEUE)
+        - queue.partitions.size();
+  }
+}
