@@ -53,7 +53,8 @@ class UnloadingTest {
     "6034, a pop on one partition places a cursor before a delayed message",
     "9022, a pop reads while a long poll waits for a fuller batch",
     "9202, one commit appends a message and leases the one before it",
-    "10327, a queue becomes strict while it has a relaxed lease"
+    "10327, a queue becomes strict while it has a relaxed lease",
+    "13541, a discovery pop frees open messages of one queue while another queue waits for that"
   })
   void rareHistoriesGetTheSameResponsesListsAndGaugesWithUnloading(long seed, String occasion) {
     var unloading = ComparedHistory.Interruption.UNLOADING;

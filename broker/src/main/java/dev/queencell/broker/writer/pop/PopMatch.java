@@ -267,7 +267,7 @@ public final class PopMatch {
     var claims = server.claims(pop, nanoTime);
     boolean fetching = false;
     var candidates = new ArrayList<Group>();
-    var unseeded = new ArrayList<Group>(0);
+    var skipped = new ArrayList<Group>(0);
     for (var queue : List.copyOf(directory.queuesOf(pop.tenant))) {
       if (queue.matches(pop.request)
           && admitsLeases(queue, pop.request)
@@ -278,9 +278,9 @@ public final class PopMatch {
         group.popped();
         pop.asks(group);
         fetching |= group.queue.pagedOut.pagesInFor(group, 1) || group.fetching > 0;
-        // A group whose seeding ends during the reads is skipped, as it would be without reads.
-        if (group.seeding || (pop.reads.mayGoOn() && pop.reads.unseeded.contains(group))) {
-          unseeded.add(group);
+        // A group that becomes ready during the reads stays skipped, as it would be without reads.
+        if (group.seeding || (pop.reads.mayGoOn() && pop.reads.skipped.contains(group))) {
+          skipped.add(group);
         } else if (group.readyCount() > 0) {
           candidates.add(group);
         }
@@ -288,17 +288,20 @@ public final class PopMatch {
     }
     candidates.sort(BY_RANK);
     var serving = new ArrayList<Queue>();
+    boolean mayRetry = skipped.stream().anyMatch(group -> !group.seeding);
     for (var group : candidates) {
       if (claims.claimReady(group)) {
         serving.add(group.queue);
+      } else if (group.starvedCursors > 0 && group.fetching == 0) {
+        skipped.add(group);
       }
       fetching |= group.queue.pagedOut.pagesInFor(group, 1) || group.fetching > 0;
     }
     if (server.serve(claims)) {
       serving.forEach(queue -> queue.served = ++servings);
     } else if (pop.reads.haveBegun()) {
-      pop.reads.unseeded = unseeded;
-    } else if (unseeded.stream().anyMatch(group -> !group.seeding)) {
+      pop.reads.skipped = skipped;
+    } else if (mayRetry) {
       // The reads have brought nothing, so the pop tries the skipped groups after all.
       serveDiscovery(pop, nanoTime);
       return;

@@ -25,8 +25,11 @@ final class PopReads {
   /** For each group, the width that autopilot chose before the pop had to wait. */
   private Map<Group, Integer> widths = Map.of();
 
-  /** The groups that were not seeded yet when a discovery pop began its reads. */
-  List<Group> unseeded = List.of();
+  /**
+   * The groups that were unseeded, or at the limit of open messages, when a discovery pop began its
+   * reads.
+   */
+  List<Group> skipped = List.of();
 
   /** The broker time of the first round. */
   private long sinceMicros;
@@ -86,7 +89,7 @@ final class PopReads {
     if (haveBegun()) {
       cursors.stream().filter(each -> !each.fetching).forEach(reader::drop);
       cursors = null;
-      unseeded = List.of();
+      skipped = List.of();
       widths = Map.of();
       newestRound = Set.of();
       rounds = 0;
