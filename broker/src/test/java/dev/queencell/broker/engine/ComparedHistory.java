@@ -3,6 +3,7 @@ package dev.queencell.broker.engine;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.writer.GroupCalls;
 import dev.queencell.broker.writer.QueueCalls;
 import dev.queencell.broker.writer.Simulation;
@@ -36,6 +37,15 @@ final class ComparedHistory {
 
   /** Null unless the segment is cached; a route then reads the time from PostgreSQL. */
   private static final Pattern CACHED_TIME = Pattern.compile("(dueAt|nextDueAt)=[^,\\]]+");
+
+  private static final List<QueueCount> REQUEST_COUNTS =
+      List.of(
+          QueueCount.PUSH_MESSAGES,
+          QueueCount.POP_MESSAGES,
+          QueueCount.POP_EMPTY,
+          QueueCount.ACK_SUCCESS,
+          QueueCount.ACK_FAILED,
+          QueueCount.DEAD_LETTERS);
 
   enum Interruption {
     /** The tenant stays loaded, and its segments leave the cache. */
@@ -78,6 +88,9 @@ final class ComparedHistory {
         simulation.pass(Duration.ofMillis(3));
         unloaded += simulation.isResident(ComparedClient.TENANT) ? 0 : 1;
         history.noteGauges(simulation.engine(), true);
+        if (!restarts) {
+          history.noteLastMinute(simulation.engine());
+        }
       }
       client.list();
       assertEquals(unloads, unloaded > 0, "the tenant was unloaded");
@@ -142,6 +155,13 @@ final class ComparedHistory {
             term.totals(null),
             engine.stats().queues(),
             engine.stats().partitions()));
+  }
+
+  private void noteLastMinute(OwnerEngine engine) {
+    var counts =
+        engine.metering().lastMinute().queues().stream()
+            .map(one -> one.queue() + REQUEST_COUNTS.stream().map(one.counts()::get).toList());
+    note("last minute", counts.sorted().toList());
   }
 
   /** What a group's gauges of backlog, age, idle time and pause are computed from. */

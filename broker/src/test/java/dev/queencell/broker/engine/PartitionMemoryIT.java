@@ -8,6 +8,7 @@ import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.host.Host;
 import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.HistoryCalls;
 import dev.queencell.broker.writer.WriterMemory;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
@@ -204,6 +205,10 @@ class PartitionMemoryIT {
           .forEach(Answers::await);
       WriterMemory.unloadAll(calls, tenants);
     }
+    // The counts of the last two minutes are bounded, but their size depends on the time of day.
+    cell.pass(60_000);
+    cell.neighbour.push("orders", "p");
+    new HistoryCalls(calls).flush();
   }
 
   private record Weight(long heapBytes, long ledgerBytes) {

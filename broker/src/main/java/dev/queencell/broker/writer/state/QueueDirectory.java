@@ -290,6 +290,7 @@ public final class QueueDirectory {
     queue.awaited = row.awaited();
     var options = OptionsJson.read(row.optionsJson());
     add(queue, row.namespace(), row.task(), options, row.createdAtMicros());
+    history.load(queue);
     return queue;
   }
 
@@ -316,7 +317,7 @@ public final class QueueDirectory {
 
   /** Takes a queue out of memory, and leaves its rows; the open commit writes its counts. */
   public void unload(Queue queue) {
-    history.write(queue);
+    history.unload(queue);
     uncount(queue);
     queue.charge.release();
     awaited.remove(queue);

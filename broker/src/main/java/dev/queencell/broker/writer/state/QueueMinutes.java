@@ -26,12 +26,18 @@ import java.util.function.Predicate;
  * <p>A queue's minute with nothing but empty pops is shown in the metrics and never stored, so a
  * consumer that only waits takes no disk.
  *
+ * <p>A flush, or the unloading of a queue, writes a part of a minute early. The metrics show the
+ * sum of all parts.
+ *
  * <p>Used by the writer's thread; {@link #lastMinute()} is for everybody.
  */
 public final class QueueMinutes {
   private static final long MICROS_PER_MINUTE = 60_000_000;
   private static final int STEP_ROWS = 500;
   private static final long STEP_PAUSE_NANOS = 50_000_000;
+
+  /** The metrics of a minute include at most so many queues that were unloaded during it. */
+  private static final int UNLOADED_QUEUES_MAX = 5_000;
 
   private final WriterClock clock;
   private final OpenCommit commit;
@@ -41,6 +47,9 @@ public final class QueueMinutes {
 
   /** The rows of the minute that is over, until they go into a commit. */
   private final SequencedMap<Queue, MinuteRow> closed = new LinkedHashMap<>();
+
+  /** For each queue, the sum of the open minute's closed parts; null while no minute is open. */
+  private Map<Queue.Key, QueueCounts> parts;
 
   private int minute;
   private long flushes;
@@ -115,14 +124,19 @@ public final class QueueMinutes {
   private QueueCounts counts(Queue queue) {
     if (queue.minuteCounts == null) {
       queue.minuteCounts = new QueueCounts();
-      if (touched.isEmpty()) {
-        minute = (int) (commit.wallMicros() / MICROS_PER_MINUTE);
-        long leftMicros = MICROS_PER_MINUTE - commit.wallMicros() % MICROS_PER_MINUTE;
-        clock.at(clock.nanoTime() + leftMicros * 1_000, this::closeAndWriteSome);
+      if (parts == null) {
+        openMinute();
       }
       touched.add(queue);
     }
     return queue.minuteCounts;
+  }
+
+  private void openMinute() {
+    minute = (int) (commit.wallMicros() / MICROS_PER_MINUTE);
+    parts = new LinkedHashMap<>(last.minute() == minute ? last.queues() : Map.of());
+    long leftMicros = MICROS_PER_MINUTE - commit.wallMicros() % MICROS_PER_MINUTE;
+    clock.at(clock.nanoTime() + leftMicros * 1_000, this::closeAndWriteSome);
   }
 
   /** Writes all counts with the open commit; returns the number of their queues. */
@@ -152,31 +166,34 @@ public final class QueueMinutes {
 
   /** Closes the current minute; returns the number of queues with a row to write. */
   private int close() {
-    if (touched.isEmpty()) {
+    if (parts == null) {
       return 0;
     }
-    // A flush on demand splits a minute; the metrics show the sum of its parts.
-    var written = new LinkedHashMap<>(last.minute() == minute ? last.queues() : Map.of());
-    for (var queue : touched) {
-      var part = unwritten(queue);
-      var earlier = written.getOrDefault(queue.key, new QueueCounts());
-      var whole = part.copy();
-      whole.fold(earlier);
-      if (whole.hasMoreThanEmptyPops()) {
-        var unstored = earlier.hasMoreThanEmptyPops() ? part : whole.copy();
-        keepClosed(queue, new MinuteRow(queue.id, minute, unstored));
-      }
-      written.put(queue.key, whole);
-      queue.minuteCounts = null;
-    }
+    touched.forEach(queue -> parts.put(queue.key, closePart(queue)));
     touched.clear();
-    var sample = closed.isEmpty() ? null : sampler.take(minute);
+    boolean isStored = parts.values().stream().anyMatch(QueueCounts::hasMoreThanEmptyPops);
+    var sample = isStored ? sampler.take(minute) : null;
     if (sample != null) {
       commit.rows().cellMinute = sample;
     }
     flushes++;
-    last = new Minute(minute, written);
+    last = new Minute(minute, parts);
+    parts = null;
     return closed.size();
+  }
+
+  /** Turns a queue's counts into a row; returns their sum with the minute's earlier parts. */
+  private QueueCounts closePart(Queue queue) {
+    var part = unwritten(queue);
+    var earlier = parts.getOrDefault(queue.key, new QueueCounts());
+    var whole = part.copy();
+    whole.fold(earlier);
+    if (whole.hasMoreThanEmptyPops()) {
+      var unstored = earlier.hasMoreThanEmptyPops() ? part : whole.copy();
+      keepClosed(queue, new MinuteRow(queue.id, minute, unstored));
+    }
+    queue.minuteCounts = null;
+    return whole;
   }
 
   /** A queue has one closed row: one statement can't add to a stored row twice. */
@@ -219,15 +236,26 @@ public final class QueueMinutes {
   }
 
   /** Writes the counts of a queue that leaves memory, with the open commit. */
-  void write(Queue queue) {
-    if (queue.minuteCounts != null && queue.minuteCounts.hasMoreThanEmptyPops()) {
-      keepClosed(queue, new MinuteRow(queue.id, minute, unwritten(queue)));
+  void unload(Queue queue) {
+    if (touched.remove(queue)) {
+      var whole = closePart(queue);
+      if (parts.size() < UNLOADED_QUEUES_MAX || parts.containsKey(queue.key)) {
+        parts.put(queue.key, whole);
+      }
     }
-    if (closed.containsKey(queue)) {
-      commit.rows().minutes.add(closed.get(queue));
+    var row = closed.remove(queue);
+    if (row != null) {
+      commit.rows().minutes.add(row);
       flushes++;
     }
-    drop(queue);
+  }
+
+  /** Gives a loaded queue its empty pops of this minute back, if no row holds them. */
+  void load(Queue queue) {
+    var earlier = parts == null ? null : parts.get(queue.key);
+    if (earlier != null && !earlier.hasMoreThanEmptyPops()) {
+      counts(queue).fold(parts.remove(queue.key));
+    }
   }
 
   /** Drops a deleted queue's counts, which must not be written. */
@@ -235,6 +263,9 @@ public final class QueueMinutes {
     touched.remove(queue);
     closed.remove(queue);
     queue.minuteCounts = null;
+    if (parts != null) {
+      parts.remove(queue.key);
+    }
   }
 
   /** The newest minute that was closed. */
