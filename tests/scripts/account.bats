@@ -55,6 +55,15 @@ setup() { open_folder; }
   for word in --system --user-group --no-create-home queencell; do grep -qx -- "$word" "$FAKES/useradd.calls"; done
 }
 
+@test "a user that another cell has just created is used, although useradd fails" {
+  if ((EUID != 0)); then skip 'only root can'; fi
+  fake getent <<<"[[ -e '$FOLDER/made' ]] && [[ \$2 == queencell ]]"' && echo "queencell:x:991:992::/nonexistent:/usr/sbin/nologin"'
+  fake useradd <<<": >'$FOLDER/made'; exit 9"
+  run kit_shell 'find_account; echo "$ACCOUNT $ACCOUNT_UID $ACCOUNT_GID"'
+  exits 0
+  has 'queencell 991 992'
+}
+
 @test "where no user can be made, nobody is taken; a wanted one is an error" {
   if ((EUID != 0)); then skip 'only root can'; fi
   fake getent <<<'[[ $2 == nobody ]] && echo "nobody:x:65534:65534::/nonexistent:/usr/sbin/nologin"'

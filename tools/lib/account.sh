@@ -24,6 +24,8 @@ make_account() {
     --shell /usr/sbin/nologin "$ACCOUNT" 2>/dev/null; then
     return 0
   fi
+  # Another cell that starts at the same time may have created the user.
+  if getent passwd "$ACCOUNT" >/dev/null; then return 0; fi
   if [[ -n ${QUEENCELL_USER:-} && $QUEENCELL_USER != "$ACCOUNT_DEFAULT" ]]; then
     die "the user '$QUEENCELL_USER' (QUEENCELL_USER) does not exist and useradd could not create it"
   fi
