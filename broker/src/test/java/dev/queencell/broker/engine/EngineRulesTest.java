@@ -236,6 +236,21 @@ class EngineRulesTest {
     assertEquals(List.of(0), listedFailures("listed"));
   }
 
+  @Test
+  void failuresWithoutALeaseCountFromZeroAfterRetentionTookAFailedMessage() throws Exception {
+    var options =
+        JsonNodeFactory.instance.objectNode().put("retryLimit", 1).put("maxWaitTimeSeconds", 10);
+    cell.engine.configure(TENANT, "unleased", null, null, options, false);
+    cell.push("unleased", "p", "old");
+    cell.ack(cell.pop("unleased", 1).getFirst(), AckStatus.FAILED);
+    cell.pass(10_001);
+    cell.push("unleased", "p", "new");
+    var message = cell.pop(request("unleased", "p", "other", 1)).getFirst();
+
+    assertFalse(cell.ack(message, AckStatus.FAILED, "").deadLettered());
+    assertTrue(cell.ack(message, AckStatus.FAILED, "").deadLettered());
+  }
+
   private static List<Integer> listedFailures(String queue) {
     return cell.groupCalls()
         .list(TENANT, null)

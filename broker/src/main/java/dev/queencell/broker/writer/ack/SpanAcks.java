@@ -195,7 +195,7 @@ final class SpanAcks implements Acks {
                 cursor.committed,
                 lease != null,
                 lease == null ? -1 : lease.end,
-                countsAnew() ? 0 : cursor.retries,
+                countsAnew() ? 0 : cursor.headFailures(),
                 options.retryLimit(),
                 options.deadLetters(),
                 options.countsDeliveries()),
@@ -231,7 +231,7 @@ final class SpanAcks implements Acks {
   public AckOutcome[] apply() {
     long dead = decision.deadLetter();
     if (dead >= 0) {
-      deadLetters.file(cursor, poison.segment, dead, cause(dead), cursor.retries);
+      deadLetters.file(cursor, poison.segment, dead, cause(dead), cursor.headFailures());
     }
     boolean givenBack = isGivenBack();
     if (decision.signalAt() != Long.MAX_VALUE && !givenBack) {
@@ -246,15 +246,17 @@ final class SpanAcks implements Acks {
     }
     countUnnamed();
     noteCompleted();
-    boolean changed =
-        decision.committed() != cursor.committed || decision.retries() != cursor.retries;
+    // A failure without a lease passes deleted messages, so that it counts for the next message.
+    boolean passesDeleted = cursor.lease == null && decision.retries() > 0;
+    long committed = Math.max(decision.committed(), passesDeleted ? cursor.nextWanted() - 1 : -1);
+    boolean changed = committed != cursor.committed || decision.retries() != cursor.retries;
     if (givenBack && released && decision.committed() < cursor.attemptBase) {
       cursor.attempts = Math.max(0, cursor.attempts - 1);
     } else if (cursor.unanswered > 0) {
       cursor.unanswered = 0;
       cursor.markDirty();
     }
-    cursor.committed = decision.committed();
+    cursor.committed = committed;
     cursor.retries = decision.retries();
     cursor.group.acknowledged();
     if (decision.batchCompleted()) {

@@ -151,7 +151,10 @@ public final class SpanCursor extends GroupCursor {
     return headFailures();
   }
 
-  /** As {@link #retries}, but 0 once retention has deleted the message that failed. */
+  /**
+   * As {@link #retries}, but 0 if no lease is live and retention has deleted the first message of
+   * the batch that failed.
+   */
   public int headFailures() {
     long head = nextWanted();
     return lease == null && head != attemptBase && head > committed + 1 ? 0 : retries;
