@@ -281,7 +281,7 @@ public final class PopMatch {
         // A group that becomes ready during the reads stays skipped, as it would be without reads.
         if (group.seeding || (pop.reads.mayGoOn() && pop.reads.skipped.contains(group))) {
           skipped.add(group);
-        } else if (group.readyCount() > 0) {
+        } else {
           candidates.add(group);
         }
       }
@@ -290,9 +290,14 @@ public final class PopMatch {
     var serving = new ArrayList<Queue>();
     boolean mayRetry = skipped.stream().anyMatch(group -> !group.seeding);
     for (var group : candidates) {
-      if (claims.claimReady(group)) {
+      // A queue of lower rank must not overtake a backlog that is being paged in.
+      if (group.queue.pagedOut.holdsPop(group, pop.reads.haveBegun() ? 1 : widthMax(pop))) {
+        fetching = true;
+        break;
+      }
+      if (group.readyCount() > 0 && claims.claimReady(group)) {
         serving.add(group.queue);
-      } else if (group.starvedCursors > 0 && group.fetching == 0) {
+      } else if (group.starvedCursors > 0 && group.readyCount() == 0 && group.fetching == 0) {
         skipped.add(group);
       }
       fetching |= group.queue.pagedOut.pagesInFor(group, 1) || group.fetching > 0;
