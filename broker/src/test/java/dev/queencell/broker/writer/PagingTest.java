@@ -2,15 +2,19 @@ package dev.queencell.broker.writer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.api.plan.PlanHeaders;
+import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.PartitionFilter;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.PopRequests;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.SqsCommands;
@@ -139,6 +143,68 @@ class PagingTest {
     assertEquals(first.messageId(), again.messageId());
     queue.pushTo("order-7", 0, "-7");
     assertEquals(List.of(-7), drain("billing"));
+  }
+
+  @Test
+  void aPagedOutBacklogKeepsItsPriorityInADiscoveryPop() {
+    var engine = simulation.engine();
+    engine.configure(TENANT, "orders", "shop", null, Json.object().put("priority", 1), false);
+    handle(0, ORDERS);
+    new SimulatedQueue(simulation, TENANT, "shop.mails").push("mail");
+    simulation.seek(all("billing"), 0);
+
+    var request =
+        PopRequests.plain(
+            TENANT, null, null, "shop", null, "billing", BATCH, BATCH, true, 0, 0, false, null);
+    var texts =
+        Stream.generate(() -> SimulatedQueue.messages(engine.pop(request).result().getNow(null)))
+            .takeWhile(some -> !some.isEmpty())
+            .flatMap(some -> SimulatedQueue.texts(some).stream())
+            .toList();
+    assertEquals(ORDERS, texts.indexOf("mail"));
+  }
+
+  @Test
+  void aPagedOutPartitionKeepsItsLastErrorUntilASeek() {
+    simulation.restartPagingOutAtOnce(true);
+    // The oldest partition of a backlog stays in memory, so "p" needs an older one.
+    for (var partition : List.of("older", "p")) {
+      queue.pushTo(partition, 0, partition);
+      queue.ack(queue.pop(1), AckStatus.COMPLETED);
+    }
+    var waiting = queue.startOn("p", 10_000);
+    simulation.seek(all(PopRequest.QUEUE_MODE), 0);
+    var message = waiting.getNow(null).getFirst();
+    var failure =
+        new AckItem(
+            message.frame().transactionId(),
+            message.handle().partitionId().toString(),
+            AckStatus.FAILED,
+            message.handle().leaseId().toString(),
+            "declined",
+            false,
+            -1);
+    Answers.await(simulation.engine().startAck(TENANT, PopRequest.QUEUE_MODE, List.of(failure)));
+    assertNotNull(pagedOutFailure());
+
+    simulation.seek(all(PopRequest.QUEUE_MODE), 0);
+    assertNull(pagedOutFailure());
+  }
+
+  private Object pagedOutFailure() {
+    simulation.pass(Duration.ofMinutes(1));
+    assertEquals(1, inMemory());
+    var pages =
+        new GroupCalls(simulation.engine().calls())
+            .pages(TENANT, PopRequest.QUEUE_MODE, "orders", PartitionFilter.ALL);
+    return pages
+        .flatMap(List::stream)
+        .flatMap(page -> page.cursors().stream())
+        .filter(cursor -> cursor.partition().equals("p"))
+        .findFirst()
+        .orElseThrow()
+        .delivery()
+        .failure();
   }
 
   @Test

@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer.ack;
 
 import dev.queencell.broker.store.QueueCount;
+import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.QueueMinutes;
@@ -21,12 +22,8 @@ public final class RecentErrors {
   /** The tenants that failed last. */
   private static final int TENANTS_MAX = 256;
 
-  /**
-   * The failure of one message.
-   *
-   * @param moves of the cursor at the failure; a later seek makes the error obsolete
-   */
-  public record Failure(long offset, String text, long atMicros, int moves) {}
+  /** The failure of one message. */
+  public record Failure(long offset, String text, long atMicros) {}
 
   private record CursorId(long groupId, long partitionId) {
     static CursorId of(GroupCursor cursor) {
@@ -53,8 +50,7 @@ public final class RecentErrors {
     }
     var tenant = cursor.tenant();
     var own = byTenant.computeIfAbsent(tenant, _ -> new LinkedHashMap<>());
-    own.putLast(
-        CursorId.of(cursor), new Failure(offset, cut(text), commit.nowMicros(), cursor.moves));
+    own.putLast(CursorId.of(cursor), new Failure(offset, cut(text), commit.nowMicros()));
     byTenant.putLast(tenant, own);
     if (own.size() > ERRORS_PER_TENANT_MAX) {
       own.pollFirstEntry();
@@ -68,9 +64,27 @@ public final class RecentErrors {
   public Failure of(GroupCursor cursor) {
     var own = byTenant.get(cursor.tenant());
     var failure = own == null ? null : own.get(CursorId.of(cursor));
-    boolean current =
-        failure != null && failure.moves == cursor.moves && cursor.isPending(failure.offset);
-    return current ? failure : null;
+    return failure != null && cursor.isPending(failure.offset) ? failure : null;
+  }
+
+  /** Forgets the error of a cursor that a seek has moved. */
+  public void forget(GroupCursor cursor) {
+    var own = byTenant.get(cursor.tenant());
+    if (own != null) {
+      own.remove(CursorId.of(cursor));
+    }
+  }
+
+  /** Forgets a group's errors in all paged-out partitions, after a seek has moved those cursors. */
+  public void forgetPagedOut(Group group) {
+    var own = byTenant.get(group.queue.key.tenant());
+    if (own != null) {
+      own.keySet()
+          .removeIf(
+              id ->
+                  id.groupId == group.id
+                      && !group.queue.partitionsById.containsKey(id.partitionId));
+    }
   }
 
   private static String cut(String text) {

@@ -147,7 +147,9 @@ public record GroupAdmin(
           seek.back() && !queue.options.leasesSpans()
               ? Placement.Kind.SEEK_BACK
               : Placement.Kind.SEEK;
-      queue.pagedOut.place(directory.group(queue, key.group()), kind, seek.sinceMicros());
+      var group = directory.group(queue, key.group());
+      queue.pagedOut.place(group, kind, seek.sinceMicros());
+      errors.forgetPagedOut(group);
       queue.size.readersChanged();
     }
     return admits;
@@ -188,6 +190,7 @@ public record GroupAdmin(
         boolean isAtBeginning = cursor == null && group.subscribes() && !group.seeding;
         if (!isAtBeginning || committed >= partition.firstOffset) {
           var placed = cursor == null ? cursors.add(group, partition, committed) : cursor;
+          errors.forget(placed);
           if (key.partition() == null) {
             partition.withoutUse(() -> cursors.move(placed, committed, seek));
           } else {

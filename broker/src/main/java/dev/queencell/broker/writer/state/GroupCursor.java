@@ -380,19 +380,17 @@ public abstract class GroupCursor {
   // What the rows lack, see SavedQueue.
 
   public boolean hasStateToSave() {
-    return suspension != null || skipTo > partition.firstOffset || (moves > 0 && hasPending());
+    return suspension != null || skipTo > partition.firstOffset;
   }
 
   public void save(StateOutput out) {
-    out.number(moves)
-        .number(skipTo)
+    out.number(skipTo)
         .optional(
             suspension,
             _ -> out.number(REASONS.indexOf(suspension.why())).number(suspendedUntilMicros()));
   }
 
   public void restore(StateInput in) {
-    moves = in.integer();
     skipTo = in.number();
     if (in.flag()) {
       suspendUntil(REASONS.get(in.integer()), in.number());
