@@ -205,7 +205,8 @@ class PartitionMemoryIT {
           .forEach(Answers::await);
       WriterMemory.unloadAll(calls, tenants);
     }
-    // The counts of the last two minutes are bounded, but their size depends on the time of day.
+    // The counts of the last two minutes are bounded, but their size depends on where a minute
+    // ends.
     cell.pass(60_000);
     cell.neighbour.push("orders", "p");
     new HistoryCalls(calls).flush();

@@ -52,6 +52,7 @@ public final class QueueMinutes {
   private Map<Queue.Key, QueueCounts> parts;
 
   private int minute;
+  private int unloadedQueues;
   private long flushes;
   private volatile Minute last = new Minute(0, Map.of());
 
@@ -134,6 +135,7 @@ public final class QueueMinutes {
 
   private void openMinute() {
     minute = (int) (commit.wallMicros() / MICROS_PER_MINUTE);
+    unloadedQueues = last.minute() == minute ? unloadedQueues : 0;
     parts = new LinkedHashMap<>(last.minute() == minute ? last.queues() : Map.of());
     long leftMicros = MICROS_PER_MINUTE - commit.wallMicros() % MICROS_PER_MINUTE;
     clock.at(clock.nanoTime() + leftMicros * 1_000, this::closeAndWriteSome);
@@ -239,7 +241,7 @@ public final class QueueMinutes {
   void unload(Queue queue) {
     if (touched.remove(queue)) {
       var whole = closePart(queue);
-      if (parts.size() < UNLOADED_QUEUES_MAX || parts.containsKey(queue.key)) {
+      if (parts.containsKey(queue.key) || ++unloadedQueues <= UNLOADED_QUEUES_MAX) {
         parts.put(queue.key, whole);
       }
     }
@@ -254,7 +256,8 @@ public final class QueueMinutes {
   void load(Queue queue) {
     var earlier = parts == null ? null : parts.get(queue.key);
     if (earlier != null && !earlier.hasMoreThanEmptyPops()) {
-      counts(queue).fold(parts.remove(queue.key));
+      counts(queue).fold(earlier);
+      parts.put(queue.key, new QueueCounts());
     }
   }
 
