@@ -40,9 +40,6 @@ public interface History {
     public static final Absent NONE = new Absent(0, 0, 0, 0, 0);
   }
 
-  /** The backlog of the queue with this number. */
-  record Pending(long queueId, long messages) {}
-
   /**
    * How recently the partitions of a queue were written.
    *

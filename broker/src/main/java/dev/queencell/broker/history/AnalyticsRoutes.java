@@ -104,8 +104,6 @@ public record AnalyticsRoutes(Analytics analytics) {
     var history = intervals.stream().collect(Collectors.groupingBy(Interval::key));
     var now = analytics.now(scope, groupBy);
     history.keySet().forEach(key -> now.putIfAbsent(key, new QueueSums()));
-    var queueIds = analytics.history.queueIds(scope);
-    long returnedMicros = analytics.history.returnedMicros(scope.tenant());
     return window
         .document()
         .put("groupBy", groupBy.word())
@@ -114,7 +112,7 @@ public record AnalyticsRoutes(Analytics analytics) {
             "rows",
             now,
             (key, sums) -> workloadRow(key, sums, history.getOrDefault(key, List.of()), window))
-        .rows("backlog", analytics.backlogs.of(queueIds, window, returnedMicros), BacklogPoint::new)
+        .rows("backlog", analytics.backlogs.of(scope, window), BacklogPoint::new)
         .put("tenant", scope.tenant());
   }
 

@@ -1,10 +1,10 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.BacklogChart;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.History;
 import dev.queencell.broker.engine.History.Activity;
 import dev.queencell.broker.engine.History.Liveness;
-import dev.queencell.broker.engine.History.Pending;
 import dev.queencell.broker.engine.History.Trace;
 import dev.queencell.broker.engine.History.Unwritten;
 import dev.queencell.broker.engine.PartitionId;
@@ -19,7 +19,6 @@ import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.tenant.Tenants;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.function.BiFunction;
 
@@ -53,11 +52,6 @@ public record HistoryCalls(WriterCalls calls) {
       }
     }
     return new Activity(QueueViews.of(queue, calls.timeline()), leases, queue.parkedPops());
-  }
-
-  /** The numbers under which the rows of a scope's queues are stored. */
-  public Set<Long> queueIds(Scope scope) {
-    return Set.copyOf(ofEach(scope, (_, queue) -> queue.id));
   }
 
   /** How alive the partitions of each queue of a scope are. */
@@ -96,30 +90,19 @@ public record HistoryCalls(WriterCalls calls) {
         term.ofAbsent(summary -> summary.deadLetters().count()));
   }
 
-  /** When a tenant came back into memory with a backlog, by the wall clock; else 0. */
-  public long returnedMicros(UUID tenant) {
-    return calls.onWriter(
-        tenant,
-        writer -> {
-          var resident = writer.tenants.use(tenant, writer.commit.nowMicros());
-          return resident == null || resident.returnedMicros == 0
-              ? 0
-              : writer.commit.timeline().wallMicros(resident.returnedMicros);
-        });
+  /** The sampled backlog of a scope that names a tenant. */
+  public BacklogChart backlogChart(Scope scope) {
+    return calls.onWriter(scope.tenant(), writer -> writer.backlogSamples.chart(scope));
   }
 
-  /** The queues in memory that have a backlog. The writer walks over every partition. */
-  public static List<Pending> backlogs(Term term) {
-    return term.call(
+  /** Samples the backlogs of the loaded tenants. */
+  public static void sampleBacklogs(Term term) {
+    term.call(
         null,
-        writer ->
-            writer.directory.queues().stream()
-                .map(
-                    queue ->
-                        new Pending(
-                            queue.id, QueueViews.of(queue, writer.commit.timeline()).pending()))
-                .filter(queue -> queue.messages() > 0)
-                .toList());
+        writer -> {
+          writer.backlogSamples.take();
+          return null;
+        });
   }
 
   /**

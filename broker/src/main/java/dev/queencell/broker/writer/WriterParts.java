@@ -16,6 +16,7 @@ import dev.queencell.broker.writer.ack.AckByCount;
 import dev.queencell.broker.writer.ack.Acknowledgements;
 import dev.queencell.broker.writer.ack.RecentErrors;
 import dev.queencell.broker.writer.admin.BacklogRanking;
+import dev.queencell.broker.writer.admin.BacklogSamples;
 import dev.queencell.broker.writer.admin.GroupAdmin;
 import dev.queencell.broker.writer.admin.GroupStates;
 import dev.queencell.broker.writer.admin.Inventories;
@@ -121,6 +122,7 @@ final class WriterParts {
   final SqsQueues sqsQueues;
   final GroupStates groupStates;
   final BacklogRanking backlogs;
+  final BacklogSamples backlogSamples;
   final Inventories inventories;
   final Residency residency;
   final Eviction eviction;
@@ -160,7 +162,6 @@ final class WriterParts {
     this.journal = journal;
     shares = config.shares();
     var host = config.host();
-
     counters = term.counters;
     tenants = term.tenants;
     accounting =
@@ -210,6 +211,7 @@ final class WriterParts {
     sqsQueues = new SqsQueues(commit, directory, growth, entries, queueAdmin);
     groupStates = new GroupStates(clock, commit, directory, cursors, discovery, errors);
     backlogs = new BacklogRanking(commit, directory, tenants, groupStates);
+    backlogSamples = new BacklogSamples(commit, directory, tenants);
     sealer = newSealer();
     lookups = new Lookups(directory, reader, newPageIn());
     pager = newPager();
@@ -349,7 +351,7 @@ final class WriterParts {
     Function<TenantRows, TenantLoader> build =
         rows -> new TenantLoader(directory, cursors, retention, clock, rows);
     return new Residency(
-        clock, commit, inbox, tenants, newReader, accounting::use, build, unloader);
+        clock, commit, inbox, tenants, newReader, accounting::use, build, unloader, backlogSamples);
   }
 
   private boolean beginTurn(UUID tenant, Shares shares) {

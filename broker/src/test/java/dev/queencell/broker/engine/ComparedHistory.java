@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.writer.GroupCalls;
+import dev.queencell.broker.writer.HistoryCalls;
 import dev.queencell.broker.writer.QueueCalls;
 import dev.queencell.broker.writer.Simulation;
 import java.time.Duration;
@@ -90,9 +91,14 @@ final class ComparedHistory {
         history.noteGauges(simulation.engine(), true);
         if (!restarts) {
           history.noteLastMinute(simulation.engine());
+          HistoryCalls.sampleBacklogs(simulation.engine().calls().term());
         }
       }
       client.list();
+      var chart =
+          new HistoryCalls(simulation.engine().calls())
+              .backlogChart(Scope.of(ComparedClient.TENANT));
+      history.note("backlog chart", chart.byMinute());
       assertEquals(unloads, unloaded > 0, "the tenant was unloaded");
 
       return List.copyOf(history.transcript);
@@ -109,7 +115,9 @@ final class ComparedHistory {
     var random = new SplittableRandom(seed);
     try (var simulation = new Simulation(seed, 1 << 20, 1 << 20, config -> config)) {
       simulation.restartPagingOutAtOnce(pagesOut);
-      var client = new ComparedClient(simulation, random, false, history::note);
+      // A restart loses the errors that consumers report.
+      boolean restarts = seed % 4 != 2;
+      var client = new ComparedClient(simulation, random, !restarts, history::note);
       client.ignoreOrderOfPartitions();
       simulation.pass(Duration.ofNanos(400_000));
 
@@ -117,7 +125,7 @@ final class ComparedHistory {
         client.step();
         simulation.pass(Duration.ofMillis(PAGING_TICK_MS));
         pagedOut.accept(simulation.pagedOutPartitions());
-        if (random.nextInt(10) == 0 && pagesOut && !client.isWaiting()) {
+        if (random.nextInt(10) == 0 && pagesOut && restarts && !client.isWaiting()) {
           simulation.restart();
         }
         history.noteGauges(simulation.engine(), false);

@@ -30,6 +30,7 @@ class UnloadingTest {
 
   @ParameterizedTest(name = "{1}")
   @CsvSource({
+    "20, a lease expires during a load that fills in the backlog chart",
     "25, a pop and the look-ahead read the same head",
     "51, the first delayed message is in another partition",
     "64, a message that comes alone is not cached",

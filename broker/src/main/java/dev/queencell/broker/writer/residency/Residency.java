@@ -6,6 +6,7 @@ import dev.queencell.broker.journal.Storage;
 import dev.queencell.broker.share.Payer;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.TenantSummary;
+import dev.queencell.broker.writer.admin.BacklogSamples;
 import dev.queencell.broker.writer.inbox.Inbox;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.OpenCommit;
@@ -104,6 +105,7 @@ public final class Residency {
   private final Supplier<BudgetUse> accounting;
   private final Function<TenantRows, TenantLoader> newLoader;
   private final TenantUnloader unloader;
+  private final BacklogSamples samples;
   private final Lane sharedLane;
   private final Lane largeLane;
 
@@ -155,7 +157,8 @@ public final class Residency {
       Supplier<ColdReader> newReader,
       Supplier<BudgetUse> accounting,
       Function<TenantRows, TenantLoader> newLoader,
-      TenantUnloader unloader) {
+      TenantUnloader unloader,
+      BacklogSamples samples) {
     this.clock = clock;
     this.commit = commit;
     this.inbox = inbox;
@@ -164,6 +167,7 @@ public final class Residency {
     this.accounting = accounting;
     this.newLoader = newLoader;
     this.unloader = unloader;
+    this.samples = samples;
     sharedLane = new Lane(newReader.get());
     largeLane = new Lane(newReader.get());
   }
@@ -185,6 +189,7 @@ public final class Residency {
 
   /** Takes a tenant as absent while its queues leave; the summary is of those that have left. */
   void leaveInPart(UUID tenant, TenantSummary summary) {
+    samples.unloading(tenant);
     tenants.become(tenant, State.UNLOADING, summary);
   }
 
@@ -194,6 +199,7 @@ public final class Residency {
       unloader.dropSeries(tenant);
     }
     forget(tenant);
+    samples.unloading(tenant);
     tenants.become(tenant, summary == null ? State.EMPTY : State.UNLOADED, summary);
     if (summary != null) {
       wakeAt(tenant, summary.wakeAtMicros());
@@ -538,6 +544,9 @@ public final class Residency {
         lane.batch
             .keySet()
             .forEach(tenant -> replaceSummary(tenant, State.LOADING, TenantSummary.UNKNOWN));
+        if (lane.loader.isRestored()) {
+          lane.batch.keySet().forEach(id -> samples.fillIn(tenants.find(id)));
+        }
         return;
       }
     } catch (RuntimeException e) {
@@ -547,18 +556,17 @@ public final class Residency {
       return;
     }
     long now = commit.nowMicros();
-    lane.batch.forEach(
-        (tenant, summary) -> {
-          boolean isAsked = wanted.contains(tenant);
-          forget(tenant);
-          replaceSummary(tenant, unloader.hasQueues(tenant) ? State.LOADED : State.EMPTY, null);
-          var resident = tenants.use(tenant, now);
-          if (resident != null) {
-            resident.returnedMicros = summary.pending() > 0 ? now : 0;
-            resident.isUnasked = !isAsked;
-            resident.loadedMicros = now;
-          }
-        });
+    for (var tenant : lane.batch.keySet()) {
+      boolean isAsked = wanted.contains(tenant);
+      forget(tenant);
+      replaceSummary(tenant, unloader.hasQueues(tenant) ? State.LOADED : State.EMPTY, null);
+      var resident = tenants.use(tenant, now);
+      if (resident != null) {
+        samples.fillIn(resident);
+        resident.isUnasked = !isAsked;
+        resident.loadedMicros = now;
+      }
+    }
     end(lane);
   }
 

@@ -83,6 +83,11 @@ public final class TenantLoader {
     return true;
   }
 
+  /** Whether all stored state is in memory, and its alarms are set. */
+  boolean isRestored() {
+    return isRestored;
+  }
+
   /** Takes as many as the step allows; true when none is left. */
   private <T> boolean drain(ArrayDeque<T> left, Consumer<T> each) {
     for (; stepRowsLeft > 0 && !left.isEmpty(); stepRowsLeft--) {

@@ -66,8 +66,11 @@ public final class Tenant {
   /** Before this time the tenant has something due, and leaves only to make room for a request. */
   public long dueUntilMicros;
 
-  /** When the tenant came back with a backlog that no sample has seen meanwhile; else 0. */
-  public long returnedMicros;
+  /** The number of the first backlog sample after the tenant's last unloading. */
+  public int firstMissedSample;
+
+  /** Backlog samples with lower numbers may lack the tenant's queues. */
+  public int firstShownSample;
 
   /** Since when requests wait for the tenant's load. */
   public long wantedMicros;

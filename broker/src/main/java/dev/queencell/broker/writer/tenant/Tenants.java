@@ -88,7 +88,6 @@ public final class Tenants {
           } else {
             loaded.remove(tenant);
             tenant.staysUntilMicros = 0;
-            tenant.returnedMicros = 0;
           }
         });
   }

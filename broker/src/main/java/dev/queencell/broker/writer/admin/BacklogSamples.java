@@ -1,0 +1,140 @@
+package dev.queencell.broker.writer.admin;
+
+import dev.queencell.broker.engine.BacklogChart;
+import dev.queencell.broker.engine.BacklogChart.Gap;
+import dev.queencell.broker.engine.BacklogChart.Sample;
+import dev.queencell.broker.engine.Scope;
+import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.QueueDirectory;
+import dev.queencell.broker.writer.tenant.Tenant;
+import dev.queencell.broker.writer.tenant.Tenants;
+import dev.queencell.platform.share.Budget;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The backlog of each queue over the last hour, kept in memory. It can't be derived from the stored
+ * counts, because seeks, purges and new groups change it too. A cell beyond the bounds gets no
+ * sample, and never a partial one.
+ *
+ * <p>A sample covers the loaded tenants. An unloaded tenant's backlog does not change, so its load
+ * records one {@link Gap} per queue for all the samples that it missed.
+ */
+public final class BacklogSamples {
+  private static final int MINUTES_KEPT = 60;
+
+  /** A sample walks over every partition on the writer's thread. */
+  private static final int PARTITIONS_MAX = 50_000;
+
+  /** Queues with a backlog in one sample; each takes 16 bytes. */
+  private static final int QUEUES_MAX = 5_000;
+
+  /** The gaps of all tenants; each takes 40 bytes, and each tenant with gaps 150 more. */
+  private static final int GAPS_MAX = 10_000;
+
+  private final OpenCommit commit;
+  private final QueueDirectory directory;
+  private final Tenants tenants;
+  private final List<Sample> samples = new ArrayList<>();
+  private final Map<UUID, List<Gap>> gaps = new HashMap<>();
+  private final Budget<UUID> gapBudget = new Budget<>(GAPS_MAX);
+  private int nextNumber;
+
+  private record Backlog(long queueId, long messages) {}
+
+  public BacklogSamples(OpenCommit commit, QueueDirectory directory, Tenants tenants) {
+    this.commit = commit;
+    this.directory = directory;
+    this.tenants = tenants;
+  }
+
+  /** Takes the current minute's sample, or replaces it. */
+  public void take() {
+    int minute = (int) TimeUnit.MICROSECONDS.toMinutes(commit.wallMicros());
+    samples.removeIf(old -> old.minute() < minute - MINUTES_KEPT || old.minute() >= minute);
+    dropGapsBefore(samples.isEmpty() ? nextNumber : samples.getFirst().number());
+    if (directory.partitionCount() > PARTITIONS_MAX) {
+      return;
+    }
+    var backlogs =
+        backlogsOf(directory.queues().stream().filter(queue -> isWhole(queue.key.tenant())));
+    if (backlogs.size() <= QUEUES_MAX) {
+      var ids = backlogs.stream().mapToLong(Backlog::queueId).toArray();
+      var messages = backlogs.stream().mapToLong(Backlog::messages).toArray();
+      samples.add(new Sample(nextNumber++, minute, ids, messages));
+    }
+  }
+
+  private boolean isWhole(UUID tenant) {
+    return tenants.summary(tenant) == null;
+  }
+
+  private List<Backlog> backlogsOf(Stream<Queue> queues) {
+    return queues
+        .map(queue -> new Backlog(queue.id, QueueViews.of(queue, commit.timeline()).pending()))
+        .filter(backlog -> backlog.messages > 0)
+        .toList();
+  }
+
+  private void dropGapsBefore(int number) {
+    gaps.forEach(
+        (tenant, own) -> {
+          own.removeIf(gap -> gap.endSample() <= number);
+          gapBudget.giveBack(tenant, gapBudget.held(tenant) - own.size());
+        });
+    gaps.values().removeIf(List::isEmpty);
+  }
+
+  /**
+   * Notes the first sample that a tenant will miss. Call this before the tenant's state changes.
+   */
+  public void unloading(UUID id) {
+    var tenant = tenants.find(id);
+    if (tenant != null && isWhole(id)) {
+      tenant.firstMissedSample = nextNumber;
+    }
+  }
+
+  /**
+   * Fills in the samples that a tenant has missed; beyond the bound, its chart starts over. Call
+   * this before an alarm can change the loaded queues.
+   */
+  public void fillIn(Tenant tenant) {
+    int first = tenant.firstMissedSample;
+    tenant.firstMissedSample = nextNumber;
+    if (samples.isEmpty() || first == nextNumber) {
+      return;
+    }
+    var backlogs = backlogsOf(directory.queuesOf(tenant.id).stream());
+    if (backlogs.isEmpty()) {
+      return;
+    }
+    if (backlogs.size() > gapBudget.room(tenant.id)) {
+      tenant.firstShownSample = nextNumber;
+      return;
+    }
+    gapBudget.take(tenant.id, backlogs.size());
+    var own = gaps.computeIfAbsent(tenant.id, _ -> new ArrayList<>(backlogs.size()));
+    backlogs.forEach(one -> own.add(new Gap(first, nextNumber, one.queueId, one.messages)));
+  }
+
+  /** The chart of a loaded tenant's queues in a scope. */
+  public BacklogChart chart(Scope scope) {
+    var tenant = tenants.find(scope.tenant());
+    int first = tenant == null ? 0 : tenant.firstShownSample;
+    return new BacklogChart(
+        directory.queuesOf(scope.tenant()).stream()
+            .filter(queue -> queue.isIn(scope))
+            .map(queue -> queue.id)
+            .collect(Collectors.toSet()),
+        samples.stream().filter(sample -> sample.number() >= first).toList(),
+        List.copyOf(gaps.getOrDefault(scope.tenant(), List.of())));
+  }
+}
