@@ -148,6 +148,8 @@ class EngineRulesTest {
 
   @Test
   void theFourthFailureDeadLettersAndThePartitionGoesOn() throws Exception {
+    var earlier =
+        cell.simulation.storage.deadLetters().stream().map(letter -> letter.id()).toList();
     cell.push("poison", "p", "bad", "good");
     for (int failure = 1; failure <= 4; failure++) {
       var got = cell.pop("poison", 1);
@@ -157,7 +159,10 @@ class EngineRulesTest {
       assertEquals(failure == 4, outcome.deadLettered());
     }
     assertEquals(List.of("good"), texts(cell.pop("poison", 1)));
-    var letters = cell.simulation.storage.deadLetters();
+    var letters =
+        cell.simulation.storage.deadLetters().stream()
+            .filter(letter -> !earlier.contains(letter.id()))
+            .toList();
     assertEquals(1, letters.size());
     assertEquals("\"bad\"", Slice.of(letters.getFirst().payload()).text());
     assertEquals("Retries exhausted", letters.getFirst().error());
