@@ -15,6 +15,7 @@ import dev.queencell.broker.engine.PartitionFilter;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopRequests;
+import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.SqsCommands;
@@ -162,6 +163,52 @@ class PagingTest {
             .flatMap(some -> SimulatedQueue.texts(some).stream())
             .toList();
     assertEquals(ORDERS, texts.indexOf("mail"));
+  }
+
+  /** Returns discovery long polls that wait for a page of "orders", while a mail is ready. */
+  private List<CompletableFuture<PopResult>> pollsThatWaitForAPage(int polls) {
+    simulation.restartPagingOutAtOnce(true);
+    var engine = simulation.engine();
+    engine.configure(TENANT, "orders", "shop", null, Json.object().put("priority", 1), false);
+    push(0, 2);
+    drain("billing");
+    var request =
+        PopRequests.plain(
+            TENANT, null, null, "shop", null, "billing", 2, 2, true, 5_000, 0, false, null);
+    simulation.pass(Duration.ofMinutes(1));
+    simulation.seek(all("billing"), 0);
+    new SimulatedQueue(simulation, TENANT, "shop.mails").push("mail");
+    simulation.holdReads(true);
+    var waiting = Stream.generate(() -> engine.pop(request).result()).limit(polls).toList();
+    assertTrue(waiting.stream().noneMatch(CompletableFuture::isDone));
+    return waiting;
+  }
+
+  @Test
+  void discoveryPollsGoOnToOtherQueuesOnceThePageIsTaken() {
+    var polls = pollsThatWaitForAPage(2);
+    simulation.holdReads(false);
+
+    assertTrue(polls.stream().allMatch(CompletableFuture::isDone));
+  }
+
+  @Test
+  void aDiscoveryPollGoesOnWhenTheQueueOfItsPageIsDeleted() {
+    var poll = pollsThatWaitForAPage(1).getFirst();
+    simulation.pass(Duration.ofSeconds(1));
+    simulation.engine().deleteQueue(TENANT, "orders");
+    simulation.holdReads(false);
+
+    assertTrue(poll.isDone());
+  }
+
+  @Test
+  void aPollWhosePageOutlastsItsTimeoutTakesWhatIsReady() {
+    var poll = pollsThatWaitForAPage(1).getFirst();
+    simulation.pass(Duration.ofSeconds(6));
+    simulation.holdReads(false);
+
+    assertEquals(List.of("mail"), SimulatedQueue.texts(SimulatedQueue.messages(poll.getNow(null))));
   }
 
   @Test

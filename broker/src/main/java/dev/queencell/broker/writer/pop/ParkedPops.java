@@ -174,6 +174,8 @@ public final class ParkedPops {
   /** Answers the pops that are parked in a group without messages. */
   public void endEmpty(Group group) {
     endEmpty(GroupPops.of(group).waiting());
+    // A discovery pop may wait for a page of this group, which will never come.
+    discovery.mark(group);
   }
 
   /** The discovery pops of all tenants, and the pops that are parked in some groups. */

@@ -199,7 +199,7 @@ public final class PopMatch {
   private void matchParked(GroupPops pops, long nanoTime) {
     var group = pops.group;
     if (pops.parked.isEmpty()
-        || group.queue.pagedOut.holdsPop(group, widthMax(pops.parked.getFirst()))) {
+        || waitsForPage(pops.parked.getFirst(), group, widthMax(pops.parked.getFirst()))) {
       return;
     }
     boolean held = false;
@@ -225,6 +225,15 @@ public final class PopMatch {
         parked.endIfImpatient(pop, reads);
       }
     }
+  }
+
+  /**
+   * Asks for a page of a group's backlog if a pop needs one, and notes whether the pop waits for
+   * it.
+   */
+  private static boolean waitsForPage(PopCommand pop, Group group, int partitions) {
+    pop.reads.awaitsPage = group.queue.pagedOut.holdsPop(group, partitions) && pop.reads.mayGoOn();
+    return pop.reads.awaitsPage;
   }
 
   /** The most partitions that a pop can take. */
@@ -281,7 +290,9 @@ public final class PopMatch {
         // A group that becomes ready during the reads stays skipped, as it would be without reads.
         if (group.seeding || (pop.reads.mayGoOn() && pop.reads.skipped.contains(group))) {
           skipped.add(group);
-        } else {
+        } else if (group.readyCount() > 0
+            || group.starvedCursors > 0
+            || queue.pagedOut.hasBegun()) {
           candidates.add(group);
         }
       }
@@ -290,8 +301,8 @@ public final class PopMatch {
     var serving = new ArrayList<Queue>();
     boolean mayRetry = skipped.stream().anyMatch(group -> !group.seeding);
     for (var group : candidates) {
-      // A queue of lower rank must not overtake a backlog that is being paged in.
-      if (group.queue.pagedOut.holdsPop(group, pop.reads.haveBegun() ? 1 : widthMax(pop))) {
+      // Queues of lower rank wait while this backlog is paged in.
+      if (waitsForPage(pop, group, pop.reads.haveBegun() ? 1 : widthMax(pop))) {
         fetching = true;
         break;
       }

@@ -34,6 +34,9 @@ final class PopReads {
   /** The broker time of the first round. */
   private long sinceMicros;
 
+  /** The pop waits for a page of paged-out partitions. */
+  boolean awaitsPage;
+
   private int rounds;
   private boolean over;
 
@@ -77,7 +80,7 @@ final class PopReads {
 
   /** Stops the pop's waiting for reads; true when it was waiting for some. */
   boolean lastCall() {
-    boolean waited = haveBegun() && !over;
+    boolean waited = (haveBegun() || awaitsPage) && !over;
     over |= waited;
     return waited;
   }
