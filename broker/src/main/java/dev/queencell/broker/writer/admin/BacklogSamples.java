@@ -64,16 +64,13 @@ public final class BacklogSamples {
       return;
     }
     var backlogs =
-        backlogsOf(directory.queues().stream().filter(queue -> isWhole(queue.key.tenant())));
+        backlogsOf(
+            directory.queues().stream().filter(queue -> !tenants.isUnloaded(queue.key.tenant())));
     if (backlogs.size() <= QUEUES_MAX) {
       var ids = backlogs.stream().mapToLong(Backlog::queueId).toArray();
       var messages = backlogs.stream().mapToLong(Backlog::messages).toArray();
       samples.add(new Sample(nextNumber++, minute, ids, messages));
     }
-  }
-
-  private boolean isWhole(UUID tenant) {
-    return tenants.summary(tenant) == null;
   }
 
   private List<Backlog> backlogsOf(Stream<Queue> queues) {
@@ -97,7 +94,11 @@ public final class BacklogSamples {
    */
   public void unloading(UUID id) {
     var tenant = tenants.find(id);
-    if (tenant != null && isWhole(id)) {
+    if (tenant != null && !tenants.isUnloaded(id)) {
+      if (tenant.state() == Tenant.State.EMPTY) {
+        // The queues arrive from another cell.
+        startOver(tenant);
+      }
       tenant.firstMissedSample = nextNumber;
     }
   }
@@ -117,12 +118,18 @@ public final class BacklogSamples {
       return;
     }
     if (backlogs.size() > gapBudget.room(tenant.id)) {
-      tenant.firstShownSample = nextNumber;
+      startOver(tenant);
       return;
     }
     gapBudget.take(tenant.id, backlogs.size());
     var own = gaps.computeIfAbsent(tenant.id, _ -> new ArrayList<>(backlogs.size()));
     backlogs.forEach(one -> own.add(new Gap(first, nextNumber, one.queueId, one.messages)));
+  }
+
+  private void startOver(Tenant tenant) {
+    tenant.firstShownSample = nextNumber;
+    gaps.remove(tenant.id);
+    gapBudget.giveBack(tenant.id, gapBudget.held(tenant.id));
   }
 
   /** The chart of a loaded tenant's queues in a scope. */

@@ -257,6 +257,7 @@ public final class QueueMinutes {
     var earlier = parts == null ? null : parts.get(queue.key);
     if (earlier != null && !earlier.hasMoreThanEmptyPops()) {
       counts(queue).fold(earlier);
+      // The entry stays, so that the queue counts towards the bound only once.
       parts.put(queue.key, new QueueCounts());
     }
   }

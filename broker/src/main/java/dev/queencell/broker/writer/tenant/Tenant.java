@@ -66,7 +66,7 @@ public final class Tenant {
   /** Before this time the tenant has something due, and leaves only to make room for a request. */
   public long dueUntilMicros;
 
-  /** The number of the first backlog sample after the tenant's last unloading. */
+  /** While the tenant is not loaded: the first backlog sample that its load must fill in. */
   public int firstMissedSample;
 
   /** Backlog samples with lower numbers may lack the tenant's queues. */
