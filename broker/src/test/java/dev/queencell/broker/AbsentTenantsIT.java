@@ -96,6 +96,27 @@ class AbsentTenantsIT {
   }
 
   @Test
+  void theCellsStatusCountsTheLeasesAndBacklogsOfAnUnloadedTenant() {
+    client.push("jobs", "p", "a", "b", "c");
+    client.push("unread", "p", "d");
+    client.pop("jobs", "batch=2&leaseSeconds=3600");
+    // Other tests' leases may expire meanwhile, so one undisturbed round is enough.
+    Await.until(
+        "unloading leaves the status as it is",
+        () -> {
+          client.get("/api/v1/resources/queues");
+          var before = statusOfTheCell();
+          unload();
+          return before.equals(statusOfTheCell());
+        });
+  }
+
+  private List<JsonNode> statusOfTheCell() {
+    var status = cell.api.get("/api/v1/status").json();
+    return List.of(status.get("queues"), status.get("messages"), status.get("leases"));
+  }
+
+  @Test
   void callsThatNameAPartitionByItsIdLoadTheTenant() {
     client.push("jobs", "p", "a", "b");
     var dead = client.pop("jobs", "batch=1").getFirst();

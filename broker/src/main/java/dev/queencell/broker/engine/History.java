@@ -36,8 +36,16 @@ public interface History {
   record Activity(QueueView queue, long leases, long parked) {}
 
   /** The sums of the tenants whose queues are not in memory. */
-  record Absent(long queues, long partitions, long messages, long pending, long deadLetters) {
-    public static final Absent NONE = new Absent(0, 0, 0, 0, 0);
+  record Absent(
+      long queues,
+      long partitions,
+      long messages,
+      long pending,
+      long deadLetters,
+      long queuesWithPending,
+      long leases,
+      long processing) {
+    public static final Absent NONE = new Absent(0, 0, 0, 0, 0, 0, 0, 0);
   }
 
   /**

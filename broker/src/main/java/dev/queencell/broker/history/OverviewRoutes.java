@@ -87,7 +87,7 @@ public record OverviewRoutes(Engine engine, Analytics analytics) {
     var queues =
         Document.of("total", now.count())
             .put("partitions", now.partitions())
-            .put("withPending", now.queues.stream().filter(queue -> queue.pending() > 0).count());
+            .put("withPending", now.withPending());
     var worker = analytics.worker().put("role", engine.role().word());
     long newlyDead = counts.get(QueueCount.DEAD_LETTERS);
     return window
@@ -96,7 +96,7 @@ public record OverviewRoutes(Engine engine, Analytics analytics) {
         .rows("throughput", intervals, interval -> interval.throughput(window.bucketMinutes()))
         .put("queues", queues)
         .put("messages", messages)
-        .put("leases", Document.of("active", now.leases).put("messages", messages.processing()))
+        .put("leases", Document.of("active", now.leases()).put("messages", messages.processing()))
         .put("deadLetterQueue", Document.of("total", messages.deadLetter()).put("added", newlyDead))
         .put("workers", List.of(worker.put("uptimeSeconds", ProcessUse.uptimeMs() / 1_000)))
         .put("errors", Document.of("ackFailed", counts.get(QueueCount.ACK_FAILED)))

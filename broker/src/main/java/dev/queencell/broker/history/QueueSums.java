@@ -32,6 +32,15 @@ final class QueueSums {
     return queues.size() + absent.queues();
   }
 
+  long withPending() {
+    return queues.stream().filter(queue -> queue.pending() > 0).count()
+        + absent.queuesWithPending();
+  }
+
+  long leases() {
+    return leases + absent.leases();
+  }
+
   long partitions() {
     return sum(QueueView::partitionCount) + absent.partitions();
   }
@@ -40,7 +49,7 @@ final class QueueSums {
     return new MessageCounts(
         sum(QueueView::retained) + absent.messages(),
         sum(QueueView::pending) + absent.pending(),
-        sum(QueueView::processing),
+        sum(QueueView::processing) + absent.processing(),
         sum(QueueView::deadLetters) + absent.deadLetters());
   }
 

@@ -100,7 +100,8 @@ final class PostgresSnapshot implements Snapshot {
         row.getLong(10),
         new TenantSummary.Lag(row.getLong(11), row.getLong(12), row.getLong(13)),
         new TenantSummary.DeadLetters(
-            row.getLong(14), row.getLong(15), row.getString(16), row.getLong(17)));
+            row.getLong(14), row.getLong(15), row.getString(16), row.getLong(17)),
+        new TenantSummary.Unfinished(row.getLong(18), row.getLong(19), row.getLong(20)));
   }
 
   @Override

@@ -192,6 +192,9 @@ final class RareRows {
         summary.deadLetters().bytes(),
         summary.deadLetters().deepestQueue(),
         summary.deadLetters().deepestCount(),
+        summary.unfinished().queues(),
+        summary.unfinished().leases(),
+        summary.unfinished().leasedMessages(),
         row.inventory());
   }
 

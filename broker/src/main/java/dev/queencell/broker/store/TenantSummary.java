@@ -23,11 +23,23 @@ public record TenantSummary(
     long storedBytes,
     long fingerprint,
     Lag lag,
-    DeadLetters deadLetters) {
+    DeadLetters deadLetters,
+    Unfinished unfinished) {
   /** Stands for the summary of a tenant that was in memory when its last term ended. */
   public static final TenantSummary UNKNOWN =
       new TenantSummary(
-          0, 0, 0, 0, 0, 0, 0, 0, 0, new Lag(0, 0, 0), new DeadLetters(0, 0, null, 0));
+          0,
+          0,
+          0,
+          0,
+          0,
+          0,
+          0,
+          0,
+          0,
+          new Lag(0, 0, 0),
+          new DeadLetters(0, 0, null, 0),
+          Unfinished.NONE);
 
   /**
    * What the tenant's groups have yet to complete.
@@ -58,6 +70,21 @@ public record TenantSummary(
     }
   }
 
+  /**
+   * Where the pending messages are.
+   *
+   * @param queues those with pending messages
+   * @param leases the cursors that have leased messages
+   */
+  public record Unfinished(long queues, long leases, long leasedMessages) {
+    public static final Unfinished NONE = new Unfinished(0, 0, 0);
+
+    private Unfinished plus(Unfinished more) {
+      return new Unfinished(
+          queues + more.queues, leases + more.leases, leasedMessages + more.leasedMessages);
+    }
+  }
+
   /** The summary with that of further queues of the tenant. */
   public TenantSummary plus(TenantSummary more) {
     return new TenantSummary(
@@ -71,7 +98,8 @@ public record TenantSummary(
         storedBytes + more.storedBytes,
         fingerprint + more.fingerprint,
         lag.plus(more.lag),
-        deadLetters.plus(more.deadLetters));
+        deadLetters.plus(more.deadLetters),
+        unfinished.plus(more.unfinished));
   }
 
   /** Whether the figures are true; every queue takes some heap. */

@@ -45,13 +45,7 @@ public record HistoryCalls(WriterCalls calls) {
   }
 
   private Activity activity(Queue queue) {
-    long leases = 0;
-    for (var partition : queue.partitions.values()) {
-      for (var cursor : partition.cursors()) {
-        leases += cursor.processing() > 0 ? 1 : 0;
-      }
-    }
-    return new Activity(QueueViews.of(queue, calls.timeline()), leases, queue.parkedPops());
+    return new Activity(QueueViews.of(queue, calls.timeline()), queue.leases(), queue.parkedPops());
   }
 
   /** How alive the partitions of each queue of a scope are. */
@@ -87,7 +81,10 @@ public record HistoryCalls(WriterCalls calls) {
         term.ofAbsent(TenantSummary::partitions),
         term.ofAbsent(TenantSummary::messages),
         term.ofAbsent(TenantSummary::pending),
-        term.ofAbsent(summary -> summary.deadLetters().count()));
+        term.ofAbsent(summary -> summary.deadLetters().count()),
+        term.ofAbsent(summary -> summary.unfinished().queues()),
+        term.ofAbsent(summary -> summary.unfinished().leases()),
+        term.ofAbsent(summary -> summary.unfinished().leasedMessages()));
   }
 
   /** The sampled backlog of a scope that names a tenant. */

@@ -82,7 +82,18 @@ abstract class StorageContract extends StorageFixture {
     var lag = new TenantSummary.Lag(9, 10, 11);
     var summary =
         new TenantSummary(
-            1, 15, 2, 3, 4, 5, 6, 7, 8, lag, new TenantSummary.DeadLetters(12, 13, "q", 14));
+            1,
+            15,
+            2,
+            3,
+            4,
+            5,
+            6,
+            7,
+            8,
+            lag,
+            new TenantSummary.DeadLetters(12, 13, "q", 14),
+            new TenantSummary.Unfinished(16, 17, 18));
     write(commit -> commit.summaries.add(new Commit.SummaryRow(tenant, summary, "[]")));
     assertEquals(summary, tenants().get(tenant));
     assertEquals(TenantSummary.UNKNOWN, tenants().get(queue(neighbour).tenant()));

@@ -154,7 +154,11 @@ public record TenantUnloader(
         views.stream().mapToLong(QueueView::retainedBytes).sum(),
         Inventories.fingerprintOf(queues),
         backlogs.leave(tenant, queues),
-        deadLetters);
+        deadLetters,
+        new TenantSummary.Unfinished(
+            views.stream().filter(view -> view.pending() > 0).count(),
+            queues.stream().mapToLong(Queue::leases).sum(),
+            views.stream().mapToLong(QueueView::processing).sum()));
   }
 
   private static long bytesOf(List<Queue> queues) {

@@ -142,6 +142,17 @@ public final class Queue {
     return groups.values().stream().filter(group -> !group.isQueueMode()).count();
   }
 
+  /** The number of cursors that have leased messages. Walks over all partitions. */
+  public long leases() {
+    long leases = 0;
+    for (var partition : partitions.values()) {
+      for (var cursor : partition.cursors()) {
+        leases += cursor.processing() > 0 ? 1 : 0;
+      }
+    }
+    return leases;
+  }
+
   /** The number of pops that are parked on the queue, in all its groups. */
   public int parkedPops() {
     return groups.values().stream().mapToInt(group -> group.consumers.count()).sum();
