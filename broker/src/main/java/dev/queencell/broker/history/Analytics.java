@@ -3,6 +3,7 @@ package dev.queencell.broker.history;
 import dev.queencell.broker.engine.Scope;
 import dev.queencell.broker.host.ProcessUse;
 import dev.queencell.broker.http.Document;
+import dev.queencell.broker.http.Times;
 import dev.queencell.broker.http.Window;
 import dev.queencell.broker.store.HistoryTiers;
 import dev.queencell.broker.writer.HistoryCalls;
@@ -114,6 +115,21 @@ public final class Analytics implements AutoCloseable {
       return List.of();
     }
     return calls.read(SQL, tx -> tx.list(statement, row, parameters));
+  }
+
+  /** The largest backlog of a scope in each interval that has a sample, oldest first. */
+  Map<Instant, Long> backlog(Scope scope, Window window) {
+    var largest = new TreeMap<Instant, Long>();
+    history
+        .backlogChart(scope)
+        .byMinute()
+        .forEach(
+            (minute, total) -> {
+              if (window.holds(minute)) {
+                largest.merge(Times.ofMinute(window.bucketOf(minute)), total, Math::max);
+              }
+            });
+    return largest;
   }
 
   /** The queues of a scope together. */

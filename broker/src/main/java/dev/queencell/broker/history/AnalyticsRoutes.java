@@ -112,7 +112,7 @@ public record AnalyticsRoutes(Analytics analytics) {
             "rows",
             now,
             (key, sums) -> workloadRow(key, sums, history.getOrDefault(key, List.of()), window))
-        .rows("backlog", analytics.backlogs.of(scope, window), BacklogPoint::new)
+        .rows("backlog", analytics.backlog(scope, window), BacklogPoint::new)
         .put("tenant", scope.tenant());
   }
 

@@ -1,19 +1,14 @@
 package dev.queencell.broker.history;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
-import dev.queencell.broker.engine.Scope;
-import dev.queencell.broker.http.Times;
-import dev.queencell.broker.http.Window;
 import dev.queencell.broker.writer.HistoryCalls;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.platform.Housekeeping;
 import java.time.Instant;
-import java.util.Map;
-import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Has the writer sample the backlogs once a minute, and reads the samples. Thread-safe. */
+/** Has the writer sample the backlogs once a minute. Thread-safe. */
 final class BacklogHistory implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(BacklogHistory.class);
 
@@ -50,21 +45,6 @@ final class BacklogHistory implements AutoCloseable {
     } catch (EngineUnavailableException | IllegalStateException e) {
       LOG.debug("backlogs can't be sampled now: {}", e.getMessage());
     }
-  }
-
-  /** The largest backlog of a scope in each interval that has a sample, oldest first. */
-  Map<Instant, Long> of(Scope scope, Window window) {
-    var backlogs = new TreeMap<Instant, Long>();
-    new HistoryCalls(calls)
-        .backlogChart(scope)
-        .byMinute()
-        .forEach(
-            (minute, total) -> {
-              if (window.holds(minute)) {
-                backlogs.merge(Times.ofMinute(window.bucketOf(minute)), total, Math::max);
-              }
-            });
-    return backlogs;
   }
 
   @Override

@@ -246,9 +246,12 @@ final class SpanAcks implements Acks {
     }
     countUnnamed();
     noteCompleted();
-    // A failure without a lease passes deleted messages, so that it counts for the next message.
-    boolean passesDeleted = cursor.lease == null && decision.retries() > 0;
-    long committed = Math.max(decision.committed(), passesDeleted ? cursor.nextWanted() - 1 : -1);
+    long committed = decision.committed();
+    if (cursor.lease == null && decision.retries() > 0) {
+      // Commits past the messages that retention deleted, or headFailures() would drop this
+      // failure.
+      committed = Math.max(committed, cursor.nextWanted() - 1);
+    }
     boolean changed = committed != cursor.committed || decision.retries() != cursor.retries;
     if (givenBack && released && decision.committed() < cursor.attemptBase) {
       cursor.attempts = Math.max(0, cursor.attempts - 1);

@@ -96,7 +96,7 @@ public final class BacklogSamples {
     var tenant = tenants.find(id);
     if (tenant != null && !tenants.isUnloaded(id)) {
       if (tenant.state() == Tenant.State.EMPTY) {
-        // The queues arrive from another cell.
+        // The tenant moves here from another cell; earlier samples would show its backlog as 0.
         startOver(tenant);
       }
       tenant.firstMissedSample = nextNumber;
@@ -104,8 +104,8 @@ public final class BacklogSamples {
   }
 
   /**
-   * Fills in the samples that a tenant has missed; beyond the bound, its chart starts over. Call
-   * this before an alarm can change the loaded queues.
+   * Fills in the samples that a tenant has missed. If the gaps exceed the tenant's share, its
+   * earlier samples are hidden instead. Call this before an alarm can change the loaded queues.
    */
   public void fillIn(Tenant tenant) {
     int first = tenant.firstMissedSample;

@@ -50,7 +50,7 @@ public final class PopDiscovery {
         return false;
       }
       // A read that it waited for may be of a queue that has been moved elsewhere since.
-      boolean waitsForReads = !pop.waits || pop.reads.haveBegun() || pop.reads.awaitsPage;
+      boolean waitsForReads = !pop.waits || pop.reads.areAwaited();
       return waitsForReads || (group.readyCount() > 0 && group.queue.matches(pop.request));
     }
 

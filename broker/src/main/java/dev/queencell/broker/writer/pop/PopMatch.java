@@ -199,7 +199,7 @@ public final class PopMatch {
   private void matchParked(GroupPops pops, long nanoTime) {
     var group = pops.group;
     if (pops.parked.isEmpty()
-        || waitsForPage(pops.parked.getFirst(), group, widthMax(pops.parked.getFirst()))) {
+        || awaitPageIfNeeded(pops.parked.getFirst(), group, widthMax(pops.parked.getFirst()))) {
       return;
     }
     boolean held = false;
@@ -231,7 +231,7 @@ public final class PopMatch {
    * Asks for a page of a group's backlog if a pop needs one, and notes whether the pop waits for
    * it.
    */
-  private static boolean waitsForPage(PopCommand pop, Group group, int partitions) {
+  private static boolean awaitPageIfNeeded(PopCommand pop, Group group, int partitions) {
     pop.reads.awaitsPage = group.queue.pagedOut.holdsPop(group, partitions) && pop.reads.mayGoOn();
     return pop.reads.awaitsPage;
   }
@@ -274,6 +274,7 @@ public final class PopMatch {
       return;
     }
     var claims = server.claims(pop, nanoTime);
+    pop.reads.awaitsPage = false;
     boolean fetching = false;
     var candidates = new ArrayList<Group>();
     var skipped = new ArrayList<Group>(0);
@@ -302,7 +303,7 @@ public final class PopMatch {
     boolean mayRetry = skipped.stream().anyMatch(group -> !group.seeding);
     for (var group : candidates) {
       // Queues of lower rank wait while this backlog is paged in.
-      if (waitsForPage(pop, group, pop.reads.haveBegun() ? 1 : widthMax(pop))) {
+      if (awaitPageIfNeeded(pop, group, pop.reads.haveBegun() ? 1 : widthMax(pop))) {
         fetching = true;
         break;
       }

@@ -48,6 +48,11 @@ final class PopReads {
     return rounds > 0;
   }
 
+  /** Whether the pop has begun reads of segments, or waits for a page. */
+  boolean areAwaited() {
+    return haveBegun() || awaitsPage;
+  }
+
   boolean areUnderWay() {
     return haveBegun() && !over && newestRound.stream().anyMatch(cursor -> cursor.fetching);
   }
@@ -80,7 +85,7 @@ final class PopReads {
 
   /** Stops the pop's waiting for reads; true when it was waiting for some. */
   boolean lastCall() {
-    boolean waited = (haveBegun() || awaitsPage) && !over;
+    boolean waited = areAwaited() && !over;
     over |= waited;
     return waited;
   }

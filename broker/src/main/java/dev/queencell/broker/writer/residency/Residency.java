@@ -539,14 +539,15 @@ public final class Residency {
       return;
     }
     try {
-      if (!lane.loader.step(rowsMax)) {
+      boolean isWhole = lane.loader.step(rowsMax);
+      if (lane.loader.isRestored()) {
+        lane.batch.keySet().forEach(id -> samples.fillIn(tenants.find(id)));
+      }
+      if (!isWhole) {
         // From here on the queues count in the sums, and alarms may change them.
         lane.batch
             .keySet()
             .forEach(tenant -> replaceSummary(tenant, State.LOADING, TenantSummary.UNKNOWN));
-        if (lane.loader.isRestored()) {
-          lane.batch.keySet().forEach(id -> samples.fillIn(tenants.find(id)));
-        }
         return;
       }
     } catch (RuntimeException e) {
@@ -562,7 +563,6 @@ public final class Residency {
       replaceSummary(tenant, unloader.hasQueues(tenant) ? State.LOADED : State.EMPTY, null);
       var resident = tenants.use(tenant, now);
       if (resident != null) {
-        samples.fillIn(resident);
         resident.isUnasked = !isAsked;
         resident.loadedMicros = now;
       }

@@ -135,8 +135,9 @@ public final class QueueMinutes {
 
   private void openMinute() {
     minute = (int) (commit.wallMicros() / MICROS_PER_MINUTE);
-    unloadedQueues = last.minute() == minute ? unloadedQueues : 0;
-    parts = new LinkedHashMap<>(last.minute() == minute ? last.queues() : Map.of());
+    boolean reopensAfterFlush = last.minute() == minute;
+    unloadedQueues = reopensAfterFlush ? unloadedQueues : 0;
+    parts = new LinkedHashMap<>(reopensAfterFlush ? last.queues() : Map.of());
     long leftMicros = MICROS_PER_MINUTE - commit.wallMicros() % MICROS_PER_MINUTE;
     clock.at(clock.nanoTime() + leftMicros * 1_000, this::closeAndWriteSome);
   }
@@ -252,7 +253,10 @@ public final class QueueMinutes {
     }
   }
 
-  /** Gives a loaded queue its empty pops of this minute back, if no row holds them. */
+  /**
+   * Restores the empty pops that a queue had in this minute before it was unloaded; empty pops
+   * alone are never stored.
+   */
   void load(Queue queue) {
     var earlier = parts == null ? null : parts.get(queue.key);
     if (earlier != null && !earlier.hasMoreThanEmptyPops()) {
