@@ -37,13 +37,13 @@ public final class Analytics implements AutoCloseable {
 
   final WriterCalls calls;
   final HistoryCalls history;
-  final BacklogHistory backlogs;
+  final BacklogSampler backlogs;
   final String hostName = ProcessUse.hostName();
 
   public Analytics(WriterCalls calls) {
     this.calls = calls;
     this.history = new HistoryCalls(calls);
-    this.backlogs = new BacklogHistory(calls);
+    this.backlogs = new BacklogSampler(calls);
   }
 
   /**

@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Has the writer sample the backlogs once a minute. Thread-safe. */
-final class BacklogHistory implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(BacklogHistory.class);
+final class BacklogSampler implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(BacklogSampler.class);
 
   /** Half a minute, so that every minute gets a sample, also after a slow one. */
   private static final long PAUSE_MS = 30_000;
@@ -19,7 +19,7 @@ final class BacklogHistory implements AutoCloseable {
   private final Housekeeping sampler = new Housekeeping("backlog-history");
   private int triedMinute;
 
-  BacklogHistory(WriterCalls calls) {
+  BacklogSampler(WriterCalls calls) {
     this.calls = calls;
     sampler.every("sample backlogs", PAUSE_MS, PAUSE_MS, this::sampleOnceAMinute);
   }
