@@ -37,6 +37,7 @@ public final class PagingRows {
       var columns = new ArrayList<>(Part.contents(contents.toList()).parameters());
       columns.add(Part.longs(pagedOut, PagedRow::epoch));
       columns.add(Part.longs(pagedOut, PagedRow::usedMicros));
+      columns.add(Part.longs(pagedOut, PagedRow::dueMicros));
       parts.add(new Part("paging/out", columns));
     }
     if (!states.isEmpty()) {

@@ -34,6 +34,7 @@ record PostgresPagedRows(Tx tx) implements PagedRows {
           case LAST_WRITE_DESCENDING -> "paging/by_write_back";
           case OLDEST_MESSAGE -> "paging/by_oldest";
           case LAST_USE -> "paging/by_use";
+          case LAST_DUE -> "paging/by_due";
         };
     return order == PagedRows.Order.NAME
         ? tx.list(statement, PostgresPagedRows::row, queueId, after.name(), rowsMax)
@@ -47,7 +48,8 @@ record PostgresPagedRows(Tx tx) implements PagedRows {
         stored.row(),
         stored.contents(),
         row.getLong("paged_epoch"),
-        row.getLong("paged_used_micros"));
+        row.getLong("paged_used_micros"),
+        row.getLong("paged_due_micros"));
   }
 
   @Override

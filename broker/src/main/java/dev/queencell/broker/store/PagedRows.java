@@ -21,7 +21,9 @@ public interface PagedRows {
     /** Of the partitions with messages. */
     OLDEST_MESSAGE,
     /** Of the empty partitions. */
-    LAST_USE
+    LAST_USE,
+    /** Of the partitions with delayed messages. */
+    LAST_DUE
   }
 
   /** A position in an {@link Order}. Names compare by their code points, as in the index. */
@@ -64,8 +66,10 @@ public interface PagedRows {
    * A partition's row.
    *
    * @param epoch 0 unless the partition is paged out
+   * @param dueMicros no message falls due later by its own delay; 0 without such messages
    */
-  record Row(PartitionRow identity, Contents contents, long epoch, long usedMicros) {
+  record Row(
+      PartitionRow identity, Contents contents, long epoch, long usedMicros, long dueMicros) {
     public Position positionIn(Order order) {
       long micros =
           switch (order) {
@@ -74,6 +78,7 @@ public interface PagedRows {
                 Math.max(identity.createdAtMicros(), contents.newestAtMicros());
             case OLDEST_MESSAGE -> contents.oldestAtMicros();
             case LAST_USE -> usedMicros;
+            case LAST_DUE -> dueMicros;
           };
       return new Position(micros, identity.name());
     }

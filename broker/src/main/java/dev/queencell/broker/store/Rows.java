@@ -40,7 +40,8 @@ public final class Rows {
   public record PartitionRow(long id, long queueId, String name, long createdAtMicros) {}
 
   /** A partition that leaves memory, in an epoch of its queue. */
-  public record PagedRow(long partitionId, Contents contents, long epoch, long usedMicros) {}
+  public record PagedRow(
+      long partitionId, Contents contents, long epoch, long usedMicros, long dueMicros) {}
 
   /** What a queue knows of its paged-out partitions; only the writer reads state and times. */
   public record PagingRow(long queueId, byte[] state, long[] times) {}

@@ -49,7 +49,6 @@ final class ComparedClient {
   private final BiConsumer<String, Object> transcript;
   private final List<Runnable> steps = new ArrayList<>();
   private final List<Batch> batches = new ArrayList<>();
-  private final List<Delayed> delayed = new ArrayList<>();
   private CompletableFuture<?> longPoll = CompletableFuture.completedFuture(null);
   private int pushed;
 
@@ -58,8 +57,6 @@ final class ComparedClient {
    * promised. So each pop of a whole queue is repeated until it has had all partitions, one by one.
    */
   private boolean ignoresOrder;
-
-  private record Delayed(String queue, String partition, Instant until) {}
 
   private record Batch(PopRequest pop, List<Received> messages) {
     UUID leaseId() {
@@ -139,12 +136,7 @@ final class ComparedClient {
 
   private PushItem item(String queue, int delaySeconds) {
     var text = Slice.utf8("m" + (random.nextInt(8) == 0 ? random.nextInt(pushed + 1) : ++pushed));
-    var partition = pick(PARTITIONS);
-    if (delaySeconds > 0) {
-      delayed.add(
-          new Delayed(queue, partition, simulation.clock().instant().plusSeconds(delaySeconds)));
-    }
-    return new PushItem(queue, partition, text, null, text, null, delaySeconds, null);
+    return new PushItem(queue, pick(PARTITIONS), text, null, text, null, delaySeconds, null);
   }
 
   private void push() {
@@ -266,21 +258,6 @@ final class ComparedClient {
                   new GroupCalls(engine().calls())
                       .delete(TENANT, key.group(), key.queue(), random.nextBoolean()));
       default -> call("seek " + key + " by " + seconds, () -> simulation.seek(key, since));
-    }
-    pageInDelayedMessages(key);
-  }
-
-  /**
-   * A replay finds the delayed messages of a paged-out partition only when it reads that partition.
-   * Ending an unknown lease reads the partition, and changes nothing.
-   */
-  private void pageInDelayedMessages(GroupCommands.CursorKey rewound) {
-    delayed.removeIf(one -> one.until.isBefore(simulation.clock().instant()));
-    for (var one : delayed) {
-      if (one.queue.equals(rewound.queue())) {
-        var key = new GroupCommands.CursorKey(TENANT, rewound.group(), one.queue, one.partition);
-        new GroupCalls(engine().calls()).endLease(key, new UUID(0, 0));
-      }
     }
   }
 

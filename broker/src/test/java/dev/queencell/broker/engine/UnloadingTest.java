@@ -73,7 +73,8 @@ class UnloadingTest {
   @CsvSource({
     "7135, a seek rewinds a partition that has used up its rate",
     "7137, a purge empties partitions that have long been unused",
-    "11056, retention deletes a message that has failed"
+    "11056, retention deletes a message that has failed",
+    "13263, a seek back brings back a delayed job that all groups have skipped"
   })
   void rareHistoriesGetTheSameResponsesListsAndGaugesWithPaging(long seed, String occasion) {
     assertDoesNotThrow(() -> comparePaging(seed, _ -> {}), occasion);

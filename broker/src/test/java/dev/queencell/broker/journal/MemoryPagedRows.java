@@ -23,7 +23,8 @@ record MemoryPagedRows(MemoryTables tables) implements PagedRows {
         identity,
         tables.checkpoints.get(identity.id()),
         paged == null ? 0 : paged.epoch(),
-        paged == null ? 0 : paged.usedMicros());
+        paged == null ? 0 : paged.usedMicros(),
+        paged == null ? 0 : paged.dueMicros());
   }
 
   private Stream<PartitionRow> of(long queueId) {
@@ -71,6 +72,7 @@ record MemoryPagedRows(MemoryTables tables) implements PagedRows {
       case LAST_WRITE, LAST_WRITE_DESCENDING -> row.epoch() != 0;
       case OLDEST_MESSAGE -> row.epoch() != 0 && isFilled;
       case LAST_USE -> row.epoch() != 0 && !isFilled;
+      case LAST_DUE -> row.dueMicros() != 0;
     };
   }
 

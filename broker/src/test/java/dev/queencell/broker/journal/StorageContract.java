@@ -625,11 +625,12 @@ abstract class StorageContract extends StorageFixture {
     var contents = new Contents(0, 2, 1, 8, start, start + 5, false);
     for (long time : List.of(-1L, start)) {
       write(
-          commit -> commit.paging.pagedOut.add(new PagedRow(id, contents, 3, start + 9)),
+          commit ->
+              commit.paging.pagedOut.add(new PagedRow(id, contents, 3, start + 9, start + 11)),
           commit ->
               commit.paging.states.add(new PagingRow(id, new byte[] {1}, new long[] {0, time})));
     }
-    var expected = List.of(new PagedRows.Row(partition(id), contents, 3, start + 9));
+    var expected = List.of(new PagedRows.Row(partition(id), contents, 3, start + 9, start + 11));
     var states = new ArrayList<String>();
     try (var stored = reader.queues()) {
       stored.queues(List.of(tenant), (_, _) -> {}, row -> states.add(Arrays.toString(row.times())));
@@ -646,6 +647,7 @@ abstract class StorageContract extends StorageFixture {
     write(commit -> commit.paging.idleOffsets.put(id, 5L));
     assertEquals(5, partition().idleOffset());
     assertEquals(List.of(), reader.paged().page(id, Order.LAST_WRITE, Position.START, 9));
+    assertEquals(List.of(), walk(Order.LAST_DUE, Position.START));
   }
 
   @Test
@@ -655,9 +657,11 @@ abstract class StorageContract extends StorageFixture {
       var row = new PartitionRow(id + 2 + i, id, names.get(i), start);
       var contents =
           new Contents(0, i < 4 ? 1 : 0, 1, 8, start - i, i < 2 ? start : start + 1, false);
+      long dueMicros = i < 2 ? start + i : 0;
       write(
           commit -> commit.partitions.add(row),
-          commit -> commit.paging.pagedOut.add(new PagedRow(row.id(), contents, 1, start)));
+          commit ->
+              commit.paging.pagedOut.add(new PagedRow(row.id(), contents, 1, start, dueMicros)));
     }
     var byWrite = List.of(names.get(1), names.get(0), "B", "a", "empty");
 
@@ -668,6 +672,7 @@ abstract class StorageContract extends StorageFixture {
     assertEquals(byWrite.reversed(), walk(Order.LAST_WRITE_DESCENDING, Position.END));
     assertEquals(names.subList(0, 4).reversed(), walk(Order.OLDEST_MESSAGE, Position.START));
     assertEquals(List.of("empty"), walk(Order.LAST_USE, Position.START));
+    assertEquals(names.subList(0, 2), walk(Order.LAST_DUE, Position.START));
   }
 
   private List<String> walk(Order order, Position from) throws SQLException {

@@ -287,6 +287,100 @@ class PagingTest {
     assertEquals(0, queue.view().pending());
   }
 
+  /** Schedules one job in each of some partitions, for an hour from now, and skips the jobs. */
+  private void skipScheduledJobs(int from, int to) {
+    var items =
+        IntStream.range(from, to)
+            .mapToObj(
+                n ->
+                    new PushItem(
+                        "orders", "order-" + n, null, null, Slice.utf8("" + n), null, 3_600, null));
+    simulation.engine().push(TENANT, items.toList());
+    simulation.seek(all("billing"), Long.MAX_VALUE);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"nothing", "unloading", "crash", "crash during the seek"})
+  void skippedJobsWaitForTheirDelayAgainAfterASeekBack(String interruption) {
+    queue.configure("'delivery':'shared'");
+    handle(0, BATCH);
+    skipScheduledJobs(-10, 0);
+    if (interruption.equals("unloading")) {
+      simulation.unload(TENANT);
+      assertFalse(simulation.isResident(TENANT));
+    } else if (interruption.equals("crash")) {
+      simulation.kill();
+    }
+    handle(BATCH, 2 * BATCH);
+    assertEquals(64, inMemory());
+
+    simulation.holdReads(true);
+    simulation.seek(all("billing"), 0);
+    if (interruption.equals("crash during the seek")) {
+      simulation.kill();
+    }
+    simulation.holdReads(false);
+    assertEquals(2 * BATCH + 10, queue.view().pending());
+    simulation.pass(Duration.ofSeconds(2));
+
+    assertEquals(2 * BATCH, queue.view().ready());
+    if (!interruption.equals("crash")) {
+      assertEquals(64 + 10 + 1, inMemory(), "only the jobs and the oldest backlog are paged in");
+    }
+    assertEquals(range(0, 2 * BATCH), drain("billing"));
+    simulation.pass(Duration.ofHours(1));
+    assertEquals(range(-10, 0), drain("billing"));
+  }
+
+  @Test
+  void theNextGroupInheritsAJobThatIsPagedOutBehindABacklog() {
+    simulation.restartPagingOutAtOnce(true);
+    queue.configure("'delivery':'shared'");
+    push(0, 5);
+    skipScheduledJobs(0, 5);
+    simulation.seek(all("billing"), 0);
+    simulation.pass(Duration.ofMinutes(1));
+    assertEquals(1, inMemory());
+    new GroupCalls(simulation.engine().calls()).delete(TENANT, "billing", "orders", true);
+
+    assertEquals(List.of(), pop("successor", true));
+    simulation.pass(Duration.ofHours(1));
+    assertEquals(range(0, 5), drain("successor"));
+  }
+
+  @Test
+  void skippedJobsTakeOnlyPartOfTheMemoryForAReplay() {
+    int jobs = 5_000;
+    simulation.skipInvariants();
+    simulation.restartWithLedger(32L << 20);
+    queue.configure("'delivery':'shared','dedupWindowSeconds':0");
+    handle(0, BATCH);
+    for (int first = -jobs; first < 0; first += 1_000) {
+      skipScheduledJobs(first, first + 1_000);
+      simulation.pass(Duration.ofMinutes(1));
+    }
+    admitOnFree();
+    simulation.seek(all("billing"), 0);
+    simulation.pass(Duration.ofSeconds(3));
+
+    assertTrue(inMemory() >= 4_000 && inMemory() <= 4_000 + 256, inMemory() + " are in memory");
+  }
+
+  @Test
+  void aFifoQueueCountsDelayedMessagesThatANativeGroupHasSkipped() {
+    simulation.restartPagingOutAtOnce(true);
+    var jobs = fifo("jobs.fifo", null).configure("'delayedProcessing':600");
+    jobs.push("m");
+    simulation.seek(new CursorKey(TENANT, "audit", jobs.name(), null), Long.MAX_VALUE);
+    simulation.pass(Duration.ofMinutes(1));
+
+    var sqs = new SqsCalls(simulation.engine().calls());
+    assertEquals(
+        1, sqs.count(Answers.await(sqs.find(TENANT, jobs.name())).orElseThrow()).delayed());
+    simulation.pass(Duration.ofMinutes(10));
+    assertEquals(0, inMemory());
+  }
+
   @Test
   void retentionWaitsForAReplayAndThenRemovesMessagesAndPartitions() {
     queue.configure(
@@ -481,14 +575,18 @@ class PagingTest {
     queue.configure("'leaseTime':3600,'dedupWindowSeconds':0");
     handle(0, orders);
 
-    var free =
-        Map.of(PlanHeaders.DEFAULT_RETENTION_SECONDS, "86400", PlanHeaders.PARTITIONS_MAX, "2000");
-    simulation.engine().calls().admit(TENANT, TenantLimits.of(free::get));
+    admitOnFree();
     int leased = leaseAll();
     assertTrue(leased >= 8_000 && leased < orders, leased + " partitions are leased");
 
     simulation.restartWithLedger(256L << 20);
     assertEquals(orders, leased + leaseAll());
+  }
+
+  private void admitOnFree() {
+    var free =
+        Map.of(PlanHeaders.DEFAULT_RETENTION_SECONDS, "86400", PlanHeaders.PARTITIONS_MAX, "2000");
+    simulation.engine().calls().admit(TENANT, TenantLimits.of(free::get));
   }
 
   private int leaseAll() {

@@ -329,6 +329,10 @@ public record Cursors(
   /** Places the cursors by the subscription's instant, once that has been read. */
   private void placeSince(Group group, Set<GroupCursor> own) {
     int seeding = begin(group);
+    if (group.inherits()) {
+      // A page-in writes the group's cursors, and a crash must not leave them without a backfill.
+      commit.rows().groups.add(group.toRow(false));
+    }
     var _ = addCursorsAtEnds(group);
     long sinceMicros = group.subscribedFromMicros;
     var ids = group.queue.partitionsById.keySet().stream().mapToLong(Long::longValue).toArray();
@@ -353,8 +357,14 @@ public record Cursors(
           if (group.seeding) {
             group.queue.filled.recount(group);
           }
-          backfillAndWrite(
-              group, seeding, group.seeding ? backfillTargets(group, own) : List.of(), placed);
+          group.queue.pagedOut.delays.pageIn(
+              group.inherits() ? sinceMicros : Long.MAX_VALUE,
+              () ->
+                  backfillAndWrite(
+                      group,
+                      seeding,
+                      group.seeding ? backfillTargets(group, own) : List.of(),
+                      placed));
         });
   }
 

@@ -50,6 +50,11 @@ final class LookAhead {
         : nextMicros;
   }
 
+  /** Whether the head is being read, or has yet to be looked at. */
+  boolean isPending() {
+    return reading || dueMicros() != Long.MAX_VALUE;
+  }
+
   private boolean isBlocked() {
     return cursor.gone || cursor.fetching || cursor.group.seeding;
   }

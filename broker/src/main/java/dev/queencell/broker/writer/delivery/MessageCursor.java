@@ -269,6 +269,11 @@ public final class MessageCursor extends GroupCursor {
     return lookAhead == null ? 0 : lookAhead.headDueMicros();
   }
 
+  /** Whether the look-ahead may be about to defer a delayed message. */
+  public boolean mayDeferHead() {
+    return lookAhead != null && partition.lastDueMicros > nowMicros() && lookAhead.isPending();
+  }
+
   public DeferredMessages deferred() {
     if (deferred == null) {
       deferred = new DeferredMessages(this, commit, reader);

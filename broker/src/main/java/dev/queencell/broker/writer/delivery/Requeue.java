@@ -89,7 +89,9 @@ public final class Requeue {
             && options.sqs() == null
             && options.delivery().equals(QueueOptions.DELIVERY_SHARED);
     return schedules
-            && (last.unread > 0 || last.cursors().stream().anyMatch(cursor -> cursor.pending() > 0))
+            && (last.unread > 0
+                || !last.queue.pagedOut.backlogAfter(last).isEnd()
+                || last.cursors().stream().anyMatch(cursor -> cursor.pending() > 0))
         ? nowMicros
         : 0;
   }

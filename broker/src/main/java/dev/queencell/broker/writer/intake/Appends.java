@@ -87,6 +87,7 @@ public record Appends(
     var queue = partition.queue;
     if (item.delaySeconds() > 0) {
       directory.delaysMessages(queue);
+      partition.noteDelay(commit.nowMicros(), item.delaySeconds());
     }
     if (partition.open == null) {
       partition.open = new OpenSegment(partition.nextOffset);

@@ -1,7 +1,9 @@
 package dev.queencell.broker.writer.paging;
 
+import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.writer.dedup.DedupBudget;
 import dev.queencell.broker.writer.delivery.EndedLeases;
+import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.SpanCursor;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.Group;
@@ -150,6 +152,7 @@ public record PageOut(
         || partition.sweepDue
         || partition.windowLoading
         || partition.windowPins > 0
+        || hasDelayedSqsMessages(partition)
         || retention.wakeMicros(partition) <= commit.nowMicros() + Walks.EXPIRY_LEAD_MICROS) {
       return false;
     }
@@ -160,11 +163,20 @@ public record PageOut(
           || cursor.suspension != null
           || cursor.openCount() > 0
           || (cursor instanceof SpanCursor span && span.lease != null)
+          || (cursor instanceof MessageCursor messages && messages.mayDeferHead())
           || needsEndedLease(cursor)) {
         return false;
       }
     }
     return partition.queue.groups.values().stream().noneMatch(group -> needs(group, partition));
+  }
+
+  /** SQS counts its delayed messages in memory, also those that a native group has skipped. */
+  private boolean hasDelayedSqsMessages(Partition partition) {
+    var queue = partition.queue;
+    return queue.isFifo()
+        && partition.newestAtMicros + Visibility.delayMicros(queue.options) > commit.nowMicros()
+        && !queue.idle.isOverfull();
   }
 
   /**

@@ -108,6 +108,7 @@ public record Pager(
         List.of(
             walks::list,
             one -> walks.replay(one, isLoaded),
+            one -> walks.delayed(one, isLoaded),
             one -> isLoaded && walks.recount(one),
             one -> isLoaded && walks.expire(one));
     int turn = queue.pagedOut.reads.turn++;

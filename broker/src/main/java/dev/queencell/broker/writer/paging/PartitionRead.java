@@ -129,6 +129,7 @@ final class PartitionRead {
     var partition =
         new Partition(queue, identity.id(), identity.name(), identity.createdAtMicros(), contents);
     partition.isPagedOut = true;
+    partition.lastDueMicros = isPurged ? 0 : row.dueMicros();
     partition.usedAtSeconds =
         (int)
             TimeUnit.MICROSECONDS.toSeconds(

@@ -7,6 +7,7 @@ import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.PagedDelays;
 import dev.queencell.broker.writer.state.PagedGroup;
 import dev.queencell.broker.writer.state.PagedOut.Expiry;
 import dev.queencell.broker.writer.state.PagedReads;
@@ -96,6 +97,28 @@ public record Walks(
       // A move can reorder times that lie around a step of the clock. The recount finds the rest.
       paged.beginRecount(true);
     }
+  }
+
+  /** Pages in the next partitions with delayed messages; see {@link PagedDelays}. */
+  boolean delayed(Queue queue, boolean isLoaded) {
+    var delays = queue.pagedOut.delays;
+    if (delays.isAwaited() && !queue.idle.admitsPage()) {
+      delays.advance(Position.END);
+    }
+    boolean isDue =
+        !delays.after().isEnd()
+            && (delays.isAwaited() || (isLoaded && queue.idle.admitsPageAhead()));
+    if (isDue) {
+      pageIn.read(
+          queue,
+          Order.LAST_DUE,
+          delays.after(),
+          (_, page) -> {
+            page.partitions().forEach(pageIn::take);
+            delays.advance(Objects.requireNonNullElse(page.next(), Position.END));
+          });
+    }
+    return isDue;
   }
 
   boolean recount(Queue queue) {

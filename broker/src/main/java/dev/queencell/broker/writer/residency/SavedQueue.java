@@ -26,7 +26,7 @@ import java.util.Map;
  */
 final class SavedQueue {
   /** Raise this with any change of the bytes, also of a cursor's. Other formats are ignored. */
-  private static final int FORMAT = 3;
+  private static final int FORMAT = 4;
 
   /** The entries that set no alarm, so that a load may restore them in steps. */
   private enum Entry {
@@ -65,10 +65,13 @@ final class SavedQueue {
     var detailed = new ArrayList<GroupCursor>();
     for (var partition : queue.partitions.values()) {
       queue.idle.storeIfReplayed(partition);
-      if (partition.usedAtSeconds != 0 || partition.waitsForGroup) {
+      if (partition.usedAtSeconds != 0
+          || partition.waitsForGroup
+          || queue.options.delaysMessages()) {
         begin(out, Entry.PARTITION)
             .number(partition.id)
             .number(partition.usedAtSeconds)
+            .number(partition.lastDueMicros)
             .flag(partition.waitsForGroup);
       }
       for (var cursor : partition.cursors()) {
@@ -120,6 +123,7 @@ final class SavedQueue {
       case PARTITION -> {
         var partition = partition(queue);
         partition.usedAtSeconds = in.integer();
+        partition.lastDueMicros = in.number();
         partition.waitsForGroup = in.flag();
       }
       case GROUP -> groups.get(in.number()).restore(in);

@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer.residency;
 
+import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.journal.StoredQueues;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.GroupRow;
@@ -148,6 +149,10 @@ public final class TenantLoader {
     }
     var partition =
         new Partition(queue, row.id(), row.name(), row.createdAtMicros(), stored.contents());
+    if (queue.options.delaysMessages()) {
+      // Only a saved queue has the due times, so after a crash any delay is possible.
+      partition.noteDelay(partition.newestAtMicros, Limits.DELAY_SECONDS_MAX);
+    }
     directory.add(partition);
     queue.idle.load(partition, stored.idleOffset());
     partitions.put(partition.id, partition);

@@ -199,8 +199,17 @@ public final class IdlePartitions {
 
   /** Whether more partitions may be paged in that no request names. */
   public boolean admitsPage() {
-    return Math.min(count(), recent.size()) < OVERFLOW_FACTOR * waitingMax()
-        || queue.charge.admitsReplay();
+    return isBelowReplayLimit(1);
+  }
+
+  /** Whether partitions may be paged in ahead of a replay, which keeps half its memory for pops. */
+  public boolean admitsPageAhead() {
+    return isBelowReplayLimit(0.5);
+  }
+
+  private boolean isBelowReplayLimit(double fraction) {
+    return Math.min(count(), recent.size()) < fraction * OVERFLOW_FACTOR * waitingMax()
+        || queue.charge.admitsReplay(fraction);
   }
 
   public void cancelAlarm() {

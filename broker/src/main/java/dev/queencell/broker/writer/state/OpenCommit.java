@@ -214,7 +214,8 @@ public final class OpenCommit {
             partition.id,
             partition.contents(),
             partition.queue.pagedOut.epoch,
-            partition.usedMicros()));
+            partition.usedMicros(),
+            partition.segmentCount == 0 ? 0 : partition.lastDueMicros));
   }
 
   /** Takes the partitions that were paged out off the next checkpoint. */

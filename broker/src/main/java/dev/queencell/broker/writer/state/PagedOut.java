@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer.state;
 
 import dev.queencell.broker.rule.RetentionPolicy;
+import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.QueueOptions;
@@ -53,6 +54,7 @@ public final class PagedOut {
 
   public final PagedSums sums = new PagedSums();
   public final PagedReads reads = new PagedReads();
+  public final PagedDelays delays;
   public final Map<Group, PagedGroup> groups = new LinkedHashMap<>();
 
   /** For each rule, the position up to which no partition needs it. */
@@ -98,6 +100,7 @@ public final class PagedOut {
   PagedOut(Queue queue, OpenCommit commit) {
     this.queue = queue;
     this.commit = commit;
+    this.delays = new PagedDelays(queue, commit);
     Stream.of(Expiry.values()).forEach(rule -> expiresAfter.put(rule, Position.END));
   }
 
@@ -171,6 +174,7 @@ public final class PagedOut {
     }
     lastName = isBeyondLast(partition.name) ? partition.name : lastName;
     newestMicros = Math.max(newestMicros, partition.newestAtMicros);
+    delays.lastDueMicros = Math.max(delays.lastDueMicros, partition.lastDueMicros);
     unscanned++;
   }
 
@@ -230,6 +234,9 @@ public final class PagedOut {
       sums.backlog = sums.stored.unread();
       sums.backlogByGroup.put(group, sums.backlog);
     }
+    if (!skipsAll) {
+      delays.pageIn(commit.nowMicros());
+    }
     readersChanged(readsAll || changesNoBacklog);
   }
 
@@ -284,6 +291,10 @@ public final class PagedOut {
       if ((before.dedupWindowSeconds() > 0) != (queue.options.dedupWindowSeconds() > 0)
           || RetentionPolicy.of(before).hashSeconds() != queue.retention.hashSeconds()) {
         beginRecount(true);
+      }
+      if (Visibility.delayMicros(queue.options) < Visibility.delayMicros(before)) {
+        // A cursor defers only the messages whose own delay is longer than the queue's.
+        delays.pageIn(commit.nowMicros());
       }
       touchLaggingGroups();
       changed();

@@ -15,7 +15,7 @@ import java.util.stream.LongStream;
  * stay readable.
  */
 final class PagingState {
-  private static final int FORMAT = 1;
+  private static final int FORMAT = 2;
 
   /** Stands for the end of time, which a move must not shift. */
   private static final long NEVER = -1;
@@ -32,6 +32,7 @@ final class PagingState {
     paged.sums.backlog.save(out);
     out.each(paged.groups.keySet(), group -> saveGroup(paged, group, out, times));
     out.optional(paged.recount, recount -> out.flag(recount.isWhole));
+    times.add(paged.delays.lastDueMicros).add(paged.delays.after.micros());
     return new PagingRow(
         queue.id,
         out.toBytes(),
@@ -61,7 +62,8 @@ final class PagingState {
   static void restore(Queue queue, PagingRow row) {
     var paged = queue.pagedOut;
     var in = new StateInput(row.state());
-    if (in.number() != FORMAT) {
+    long format = in.number();
+    if (format > FORMAT) {
       throw new IllegalStateException("paged_queues has an unknown format for queue " + queue.id);
     }
     LongSupplier times =
@@ -79,6 +81,10 @@ final class PagingState {
     paged.sums.backlog = Tally.restore(in);
     in.each(
         () -> restoreGroup(paged, Objects.requireNonNull(queue.groups.get(in.text())), in, times));
+    if (format > 1) {
+      paged.delays.lastDueMicros = times.getAsLong();
+      paged.delays.after = Position.before(times.getAsLong());
+    }
     if (in.flag()) {
       paged.beginRecount(in.flag());
     }

@@ -88,6 +88,9 @@ public final class Partition {
 
   public long newestAtMicros;
 
+  /** No message falls due by its own delay after this time; 0 without such messages. */
+  public long lastDueMicros;
+
   /** When retention next checks the partition, by the message clock; or null. */
   public Alarms.Alarm<Partition> due;
 
@@ -137,6 +140,11 @@ public final class Partition {
     segmentCount = Math.max(segmentCount, segmentCount + 1);
     retainedBytes += packedBytes;
     queue.filled.follow(this);
+  }
+
+  /** Notes a delayed message. An added second covers the time until its segment is sealed. */
+  public void noteDelay(long writtenMicros, int delaySeconds) {
+    lastDueMicros = Math.max(lastDueMicros, writtenMicros + (delaySeconds + 1) * 1_000_000L);
   }
 
   /** Gives up the messages below an offset. */
