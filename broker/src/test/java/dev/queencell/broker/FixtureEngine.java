@@ -218,6 +218,7 @@ public final class FixtureEngine implements Engine {
         1,
         1,
         1,
+        null,
         List.of(partition));
   }
 

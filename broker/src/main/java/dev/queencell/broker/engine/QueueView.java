@@ -4,6 +4,7 @@ import dev.queencell.broker.store.QueueOptions;
 import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.Future;
 
 /**
  * A queue as management routes show it, by watermark arithmetic.
@@ -15,6 +16,7 @@ import java.util.UUID;
  * @param deadLetters filed from its partitions
  * @param conflation whether it was read for a group that conflates
  * @param ready pending messages that are not leased, and wait for no retry or delay
+ * @param recountEnd null while the totals are exact; else completes when they are
  * @param partitions those in memory; filled by a detail read only
  */
 public record QueueView(
@@ -35,7 +37,16 @@ public record QueueView(
     long pendingPartitions,
     long readyPartitions,
     long ready,
+    Future<Void> recountEnd,
     List<PartitionView> partitions) {
+
+  /** Returns this view for a response that shows its totals; refuses while they are recounted. */
+  public QueueView requireExact() {
+    if (recountEnd != null) {
+      throw new RecountingException(recountEnd);
+    }
+    return this;
+  }
 
   /**
    * One partition of a detail read; {@code group} views count for that group alone.

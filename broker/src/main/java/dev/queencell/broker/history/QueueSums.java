@@ -28,6 +28,12 @@ final class QueueSums {
     leases += activity.leases();
   }
 
+  /** Returns these sums; refuses while a queue's totals are recounted. */
+  QueueSums requireExact() {
+    queues.forEach(QueueView::requireExact);
+    return this;
+  }
+
   long count() {
     return queues.size() + absent.queues();
   }

@@ -4,11 +4,13 @@ import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.store.Rows.RetryRow;
+import dev.queencell.broker.store.StoredSize;
 import dev.queencell.platform.sql.Tx;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /** Reads paged-out partitions, each call in one statement. */
@@ -40,6 +42,36 @@ record PostgresPagedRows(Tx tx) implements PagedRows {
         ? tx.list(statement, PostgresPagedRows::row, queueId, after.name(), rowsMax)
         : tx.list(
             statement, PostgresPagedRows::row, queueId, after.micros(), after.name(), rowsMax);
+  }
+
+  @Override
+  public PagedRows.Sum sum(PagedRows.Scan scan) throws SQLException {
+    Tx.Row<PagedRows.Sum> sum =
+        row ->
+            new PagedRows.Sum(
+                row.getInt("scanned"),
+                row.getLong("partitions"),
+                row.getLong("messages"),
+                row.getLong("bytes"),
+                Set.of((Long[]) row.getArray("other_ids").getArray()),
+                row.getInt("scanned") < scan.rowsMax()
+                    ? PagedRows.Position.END
+                    : new PagedRows.Position(
+                        row.getLong("last_micros"), row.getString("last_name")));
+    return tx.one(
+            "paging/sum",
+            sum,
+            scan.queueId(),
+            scan.after().micros(),
+            scan.after().name(),
+            scan.rowsMax(),
+            scan.summable().purgedEpoch(),
+            scan.summable().beforeEpoch(),
+            scan.summable().sinceMicros(),
+            StoredSize.ROW_BYTES,
+            StoredSize.KEY_BYTES,
+            scan.size().keyRetentionMicros())
+        .orElseThrow();
   }
 
   private static PagedRows.Row row(ResultSet row) throws SQLException {

@@ -37,7 +37,8 @@ record QueueDocuments(QueueView queue) {
         .putUnlessNull("delivery", delivery)
         .putUnlessNull("sqs", sqs())
         .putAll(storage())
-        .put("messages", messages);
+        .put("messages", messages)
+        .putUnlessNull("recounting", queue.recountEnd() == null ? null : true);
   }
 
   /** The redrive policy of an SQS queue; null for a native queue. */

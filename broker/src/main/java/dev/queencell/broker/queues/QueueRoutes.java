@@ -2,6 +2,7 @@ package dev.queencell.broker.queues;
 
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.PartitionFilter;
+import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.engine.QueueView.PartitionView;
 import dev.queencell.broker.engine.TenantTotals;
 import dev.queencell.broker.http.ApiRequest;
@@ -34,7 +35,7 @@ public record QueueRoutes(
   private static final int LIMIT_DEFAULT = 100;
 
   public void register(ApiRoutes routes) {
-    routes.get("/api/v1/resources/queues", request -> list(request.tenant()));
+    routes.get("/api/v1/resources/queues", this::list);
     routes.get(ONE, request -> withPartitions(request, null, QueueDocuments::detail));
     routes.get(ONE + "/depth", this::depth);
     routes.get(STATUS, request -> statuses(request.tenant(), request.query()));
@@ -42,8 +43,10 @@ public record QueueRoutes(
         STATUS + "/{queue}", request -> withPartitions(request, null, QueueDocuments::status));
   }
 
-  private Document list(UUID tenant) {
-    var queues = engine.queues(tenant);
+  private Document list(ApiRequest request) {
+    var tenant = request.tenant();
+    var queues =
+        engine.queues(tenant).stream().map(queue -> asAsked(queue, request.query())).toList();
     var sum = sums.apply(tenant);
     return new Document()
         .rows("queues", queues, queue -> new QueueDocuments(queue).listRow())
@@ -62,11 +65,20 @@ public record QueueRoutes(
         engine.queues(tenant).stream()
             .filter(queue -> scope.holds(tenant, queue.name(), queue.namespace(), queue.task()))
             .toList();
-    var shown = found.stream().skip(page.offset()).limit(page.limit()).toList();
+    var shown =
+        found.stream()
+            .skip(page.offset())
+            .limit(page.limit())
+            .map(queue -> asAsked(queue, query))
+            .toList();
     var pagination = Document.of("limit", page.limit()).put("offset", page.offset());
     return new Document()
         .rows("queues", shown, queue -> new QueueDocuments(queue).statusRow())
         .put("pagination", pagination.put("total", found.size()));
+  }
+
+  private static QueueView asAsked(QueueView queue, Query query) {
+    return query.acceptsCachedStats() ? queue : queue.requireExact();
   }
 
   private Object depth(ApiRequest request) {
@@ -80,7 +92,7 @@ public record QueueRoutes(
       String group,
       BiFunction<QueueDocuments, Stream<PartitionView>, Document> describe) {
     var filter = request.query().partitionFilter();
-    var queue = request.queue(group);
+    var queue = asAsked(request.queue(group), request.query());
     var documents = new QueueDocuments(queue);
     return filter.equals(PartitionFilter.ALL) && queue.partitions().size() >= queue.partitionCount()
         ? describe.apply(documents, queue.partitions().stream())

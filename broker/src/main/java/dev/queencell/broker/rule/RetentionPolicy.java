@@ -2,6 +2,7 @@ package dev.queencell.broker.rule;
 
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Ring;
+import dev.queencell.broker.store.StoredSize;
 
 /**
  * How long a queue keeps its messages, from its options. Zero means for ever.
@@ -39,6 +40,11 @@ public record RetentionPolicy(
   /** The age at which a segment may go at the earliest; 0 for never. */
   public int firstSeconds() {
     return smallestPositive(allSeconds(), completedSeconds);
+  }
+
+  /** How a queue with this policy and these options is charged for storage. */
+  public StoredSize storedSize(QueueOptions options) {
+    return new StoredSize(options.dedupWindowSeconds() > 0 ? hashSeconds * 1_000_000L : 0);
   }
 
   /** The ring of table slots for new segments; null for the slot that is never truncated. */

@@ -8,6 +8,7 @@ import dev.queencell.broker.store.Rows.RetryRow;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /** Reads the rows of paged-out partitions, always a bounded number by an index. Not thread-safe. */
@@ -83,6 +84,33 @@ public interface PagedRows {
       return new Position(micros, identity.name());
     }
   }
+
+  /**
+   * Selects the partitions that a {@link Scan} adds up.
+   *
+   * @param purgedEpoch the partitions of earlier epochs count as empty
+   * @param beforeEpoch a selected partition was paged out before this epoch
+   * @param sinceMicros a selected partition has no older message
+   */
+  record Summable(long purgedEpoch, long beforeEpoch, long sinceMicros) {}
+
+  /** A range of a queue's paged-out partitions, in the order of their last writes. */
+  record Scan(long queueId, Position after, int rowsMax, Summable summable, StoredSize size) {
+    public Scan limit(int rows) {
+      return new Scan(queueId, after, rows, summable, size);
+    }
+  }
+
+  /**
+   * The totals of the summable partitions in a {@link Scan}. Empty partitions are only scanned.
+   *
+   * @param otherIds the partitions that are not summable
+   * @param next the position after which the next scan begins, or the end
+   */
+  record Sum(
+      int scanned, long partitions, long messages, long bytes, Set<Long> otherIds, Position next) {}
+
+  Sum sum(Scan scan) throws SQLException;
 
   /** The partitions that exist of some pairs of a queue and a name. */
   List<Row> named(long[] queueIds, List<String> names) throws SQLException;

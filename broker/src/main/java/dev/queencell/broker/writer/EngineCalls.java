@@ -302,7 +302,7 @@ public abstract class EngineCalls implements Engine {
   @Override
   public List<QueueView> queues(UUID tenant) {
     var views =
-        calls.onSums(
+        calls.onWriter(
             tenant,
             writer ->
                 writer.directory.queuesOf(tenant).stream()
@@ -313,7 +313,7 @@ public abstract class EngineCalls implements Engine {
 
   @Override
   public Optional<QueueView> queue(UUID tenant, String queue, String group) {
-    return calls.onSums(
+    return calls.onWriter(
         tenant,
         writer ->
             Optional.ofNullable(writer.directory.find(tenant, queue))

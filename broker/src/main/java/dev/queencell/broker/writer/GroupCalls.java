@@ -8,6 +8,8 @@ import dev.queencell.broker.engine.GroupCommands.QueueBacklog;
 import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.engine.PartitionFilter;
 import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.engine.RecountingException;
+import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.TenantSummary;
@@ -18,15 +20,20 @@ import dev.queencell.broker.writer.delivery.DeadLetterFiling;
 import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Seek;
+import dev.queencell.platform.HttpProblem;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.Future;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
@@ -38,6 +45,9 @@ public record GroupCalls(WriterCalls calls) {
   /** A seek over more partitions, or over many open messages, is several commits. */
   private static final int PARTITIONS_PER_MOVE = 1_000;
 
+  /** A seek must not take effect after its client has timed out. */
+  private static final long SEARCH_NANOS_MAX = 20_000_000_000L;
+
   /**
    * A tenant's groups, once for each queue that they read, ordered by name and queue. Groups times
    * partitions can be millions of cursors, so the writer copies them in short steps, as the stream
@@ -46,8 +56,39 @@ public record GroupCalls(WriterCalls calls) {
    * @param name null for all
    */
   public Stream<List<GroupState>> list(UUID tenant, String name) {
-    return calls.onSums(tenant, writer -> writer.groupStates.steps(tenant, name)).stream()
+    return calls.onWriter(tenant, writer -> writer.groupStates.steps(tenant, name)).stream()
         .map(names -> copy(tenant, names));
+  }
+
+  /**
+   * Refuses while the backlog of a tenant's groups of one name, or for null of any, is recounted.
+   */
+  public void requireExact(UUID tenant, String name) {
+    var recountEnd =
+        calls.onWriter(
+            tenant,
+            writer ->
+                writer
+                    .directory
+                    .groupsOf(tenant, name)
+                    .map(group -> group.queue.pagedOut.recounts.end(group))
+                    .filter(Objects::nonNull)
+                    .findAny());
+    if (recountEnd.isPresent()) {
+      throw new RecountingException(recountEnd.get());
+    }
+  }
+
+  /** The recounts that a change of a group may have started: on a queue, or for null on any. */
+  public List<Future<Void>> recountEnds(UUID tenant, String queue) {
+    return calls.onWriter(
+        tenant,
+        writer ->
+            writer.directory.queuesOf(tenant).stream()
+                .filter(one -> queue == null || one.key.name().equals(queue))
+                .map(one -> one.pagedOut.recounts.end())
+                .filter(Objects::nonNull)
+                .toList());
   }
 
   /** A group once for each page of the partitions that a filter chooses, with its cursors there. */
@@ -193,12 +234,12 @@ public record GroupCalls(WriterCalls calls) {
   int seek(CursorKey key, long since, int groupsMax, Function<long[], Map<Long, Long>> offsets) {
     var tenant = key.tenant();
     var found = calls.onPartitions(tenant, partitionOf(key), writer -> survey(writer, key, since));
-    var starts = starts(found, since, offsets);
+    var starts = starts(found.ends, since, offsets);
     var seek =
         new Seek(
             since,
-            found.repeatsPagedOut
-                || found.ends.stream().anyMatch(end -> starts.get(end.partition) <= end.passed));
+            goesBack(found.ends, starts)
+                || (found.skipped != null && goesBackInPagedOut(key, since, found, offsets)));
     if (found.pagedOut == 0) {
       return move(key, found.queueId, starts, seek, groupsMax);
     }
@@ -213,15 +254,58 @@ public record GroupCalls(WriterCalls calls) {
     if (rest == null) {
       throw GroupCommands.tooManyGroups(groupsMax);
     }
-    return rest.pagedOut + move(key, rest.queueId, starts(rest, since, offsets), seek, groupsMax);
+    return rest.pagedOut
+        + move(key, rest.queueId, starts(rest.ends, since, offsets), seek, groupsMax);
+  }
+
+  private static boolean goesBack(List<Ends> ends, Map<Long, Long> starts) {
+    return ends.stream().anyMatch(end -> starts.get(end.partition) <= end.passed);
+  }
+
+  /**
+   * Searches the paged-out partitions for a message since a time that the group has passed. For a
+   * seek back, the first page usually has one.
+   */
+  private boolean goesBackInPagedOut(
+      CursorKey key, long since, Survey found, Function<long[], Map<Long, Long>> offsets) {
+    long deadlineNanos = calls.clock.nanoTime() + SEARCH_NANOS_MAX;
+    var seen =
+        found.ends.stream().map(Ends::partition).collect(Collectors.toCollection(HashSet::new));
+    PartitionLists.Copier<List<Ends>> withPagedIn =
+        (_, queue, page) -> {
+          // No page has a partition that was paged in during the search.
+          var pagedIn = queue.partitions.values().stream().filter(one -> !seen.contains(one.id));
+          var ends = endsOf(Stream.concat(page.stream(), pagedIn), key.group());
+          seen.clear();
+          seen.addAll(queue.partitionsById.keySet());
+          return ends;
+        };
+    var pages =
+        new PartitionLists(calls, key.tenant(), key.queue())
+            .pagesWithout(found.skipped, Position.before(since), withPagedIn)
+            .iterator();
+    while (pages.hasNext()) {
+      var ends = pages.next();
+      if (goesBack(ends, starts(ends, since, offsets))) {
+        return true;
+      }
+      if (calls.clock.nanoTime() - deadlineNanos >= 0) {
+        throw new HttpProblem(
+            409,
+            "the group is replaying too many partitions to tell whether this seek goes forward;"
+                + " nothing was done. To skip messages, seek to the end and then to the timestamp",
+            "seek_undecided");
+      }
+    }
+    return false;
   }
 
   private static Map<Long, Long> starts(
-      Survey found, long since, Function<long[], Map<Long, Long>> offsets) {
+      List<Ends> ends, long since, Function<long[], Map<Long, Long>> offsets) {
     var starts = new HashMap<Long, Long>();
-    found.ends.forEach(end -> starts.put(end.partition, end.next));
+    ends.forEach(end -> starts.put(end.partition, end.next));
     if (since != Long.MAX_VALUE) {
-      found.ends.stream()
+      ends.stream()
           .gather(Gatherers.windowFixed(PARTITIONS_PER_MOVE))
           .forEach(
               some ->
@@ -299,30 +383,42 @@ public record GroupCalls(WriterCalls calls) {
   /** A partition's next offset at one moment, and the last one that a group has had. */
   private record Ends(long partition, long next, long passed) {}
 
-  /** The partitions of a seek: those in memory, and the number of the others. */
-  private record Survey(long queueId, List<Ends> ends, int pagedOut, boolean repeatsPagedOut) {}
+  /**
+   * The partitions of a seek: those in memory, and the number of the others.
+   *
+   * @param skipped what a search for the seek's direction may skip; null if no search is needed
+   */
+  private record Survey(long queueId, List<Ends> ends, int pagedOut, PagedRows.Summable skipped) {}
 
   private static Survey survey(WriterParts writer, CursorKey key, long since) {
     var queue = writer.directory.find(key.tenant(), key.queue());
     if (queue == null) {
-      return new Survey(0, List.of(), 0, false);
+      return new Survey(0, List.of(), 0, null);
     }
     boolean isWhole = key.partition() == null;
     var partitions =
         isWhole
             ? queue.partitions.values().stream()
             : Stream.ofNullable(queue.partitions.get(key.partition()));
-    var ends =
-        partitions.map(
-            one -> {
-              var cursor = one.cursor(key.group());
-              return new Ends(one.id, one.nextOffset, cursor == null ? -1 : cursor.passedByPops());
-            });
+    var group = queue.groups.get(key.group());
+    // A cursor that leases spans goes to the seek's time in either direction.
+    boolean needsSearch =
+        isWhole && !queue.options.leasesSpans() && queue.pagedOut.mayHavePassed(group, since);
     return new Survey(
         queue.id,
-        ends.toList(),
+        endsOf(partitions, key.group()),
         isWhole ? queue.partitionCount() - queue.partitions.size() : 0,
-        isWhole && queue.pagedOut.isPast(queue.groups.get(key.group()), since));
+        needsSearch ? queue.pagedOut.notPassed(group, since) : null);
+  }
+
+  private static List<Ends> endsOf(Stream<Partition> partitions, String group) {
+    return partitions
+        .map(
+            one -> {
+              var cursor = one.cursor(group);
+              return new Ends(one.id, one.nextOffset, cursor == null ? -1 : cursor.passedByPops());
+            })
+        .toList();
   }
 
   /**

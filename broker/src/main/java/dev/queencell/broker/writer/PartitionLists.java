@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.PartitionFilter;
+import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.writer.state.Group;
@@ -14,6 +15,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
@@ -99,10 +101,13 @@ record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
             ranking == null
                 ? null
                 : read(
-                        Order.LAST_WRITE_DESCENDING,
-                        ranking.after,
-                        filter.limit(),
-                        true,
+                        then ->
+                            new PagedReads.Listing(
+                                Order.LAST_WRITE_DESCENDING,
+                                ranking.after,
+                                filter.limit(),
+                                true,
+                                then),
                         (writer, queue, page) -> {
                           var candidates =
                               ranking.candidates(
@@ -143,8 +148,24 @@ record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
 
   /** All pages after a position, with their cursors. */
   <T> Stream<T> pages(Order order, Position after, Copier<T> copier) {
+    return pagesFrom(after, from -> page(order, from, PAGE_MAX, true, copier));
+  }
+
+  /** The same by last write, without empty partitions and some others, which PostgreSQL skips. */
+  <T> Stream<T> pagesWithout(PagedRows.Summable skipped, Position after, Copier<T> copier) {
+    return pagesFrom(
+        after,
+        from ->
+            read(
+                then ->
+                    new PagedReads.Listing(Order.LAST_WRITE, from, PAGE_MAX, true, skipped, then),
+                copying(copier)));
+  }
+
+  private static <T> Stream<T> pagesFrom(
+      Position after, Function<Position, Optional<Copied<T>>> page) {
     Function<Position, Copied<T>> read =
-        from -> from == null ? null : page(order, from, PAGE_MAX, true, copier).orElse(null);
+        from -> from == null ? null : page.apply(from).orElse(null);
     return Stream.iterate(read.apply(after), Objects::nonNull, last -> read.apply(last.next))
         .map(Copied::value);
   }
@@ -153,16 +174,16 @@ record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
   <T> Optional<Copied<T>> page(
       Order order, Position after, int rowsMax, boolean withCursors, Copier<T> copier) {
     return read(
-        order,
-        after,
-        rowsMax,
-        withCursors,
-        (writer, queue, page) ->
-            new Copied<>(copier.copy(writer, queue, page.partitions()), page.next()));
+        then -> new PagedReads.Listing(order, after, rowsMax, withCursors, then), copying(copier));
+  }
+
+  private static <T> PageReader<Copied<T>> copying(Copier<T> copier) {
+    return (writer, queue, page) ->
+        new Copied<>(copier.copy(writer, queue, page.partitions()), page.next());
   }
 
   private <T> Optional<T> read(
-      Order order, Position after, int rowsMax, boolean withCursors, PageReader<T> reader) {
+      Function<Consumer<PagedReads.Page>, PagedReads.Listing> listing, PageReader<T> reader) {
     return calls.inSteps(
         tenant,
         (writer, work) -> {
@@ -172,12 +193,7 @@ record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
             return;
           }
           queue.pagedOut.list(
-              new PagedReads.Listing(
-                  order,
-                  after,
-                  rowsMax,
-                  withCursors,
-                  page -> work.finish(Optional.of(reader.read(writer, queue, page)))));
+              listing.apply(page -> work.finish(Optional.of(reader.read(writer, queue, page)))));
         });
   }
 }

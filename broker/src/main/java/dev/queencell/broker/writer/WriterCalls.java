@@ -230,23 +230,6 @@ public final class WriterCalls {
     return joined(submit(tenant, () -> WriterTask.of(tenant, body).using(used)));
   }
 
-  /** The same for a function that reads sums, after a short wait for their recount. */
-  <T> T onSums(UUID tenant, WriterTask.Body<T> body) {
-    return inSteps(
-        tenant,
-        (writer, work) -> {
-          var counting =
-              writer.directory.queuesOf(tenant).stream()
-                  .filter(queue -> queue.pagedOut.isRecountAwaited())
-                  .findAny();
-          if (counting.isPresent()) {
-            counting.get().pagedOut.afterRecount(work::resumeInTime);
-          } else {
-            work.finish(body.run(writer));
-          }
-        });
-  }
-
   /** The same without a value. */
   void tell(UUID tenant, Consumer<WriterParts> action) {
     joined(start(tenant, term -> term.tell(tenant, action)));

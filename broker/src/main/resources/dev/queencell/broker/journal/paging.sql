@@ -87,6 +87,25 @@ SELECT * FROM queen.partitions
 WHERE queue_id = ? AND paged_due_micros IS NOT NULL AND (paged_due_micros, name) > (?, ?::text)
 ORDER BY paged_due_micros, name LIMIT ?;
 
+-- name: sum
+-- A range of partitions_by_write. is_summed is null for an empty partition. The bytes follow StoredSize in the broker.
+SELECT count(*) AS scanned,
+  count(*) FILTER (WHERE is_summed) AS partitions,
+  sum(messages) FILTER (WHERE is_summed) AS messages,
+  sum(retained_bytes + row_bytes
+    + trunc((row_bytes + messages * ?9::bigint) * (?10::bigint::float8 / greatest(?10::bigint, span_micros, 1)))::bigint
+  ) FILTER (WHERE is_summed) AS bytes,
+  coalesce(array_agg(id) FILTER (WHERE NOT is_summed), '{}') AS other_ids,
+  max(paged_written_micros) AS last_micros,
+  (array_agg(name ORDER BY paged_written_micros, name))[count(*)] AS last_name
+FROM (
+  SELECT id, name, paged_written_micros, retained_bytes, next_offset - first_offset AS messages,
+    segment_count * ?8::bigint AS row_bytes, newest_at_micros - oldest_at_micros AS span_micros,
+    CASE WHEN first_offset < next_offset AND paged_epoch >= ?5 THEN paged_epoch < ?6 AND oldest_at_micros >= ?7 END AS is_summed
+  FROM queen.partitions
+  WHERE queue_id = ?1 AND paged_written_micros IS NOT NULL AND (paged_written_micros, name) > (?2, ?3::text)
+  ORDER BY paged_written_micros, name LIMIT ?4) page;
+
 -- name: dead_letters
 -- The sums by primary key, and the changes that are not folded in yet.
 SELECT partition_id, sum(letters)::bigint FROM (

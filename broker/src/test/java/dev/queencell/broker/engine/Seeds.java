@@ -12,8 +12,9 @@ import java.util.zip.CRC32C;
  * history of that seed, and {@code -Dqueencell.histories=N} runs another number of them, from that
  * seed on if both are set.
  */
-final class Seeds {
-  interface History {
+public final class Seeds {
+  /** One history. */
+  public interface History {
     /** Returns the answers that the clients got. */
     List<?> run(long seed) throws Exception;
   }
@@ -21,7 +22,7 @@ final class Seeds {
   private Seeds() {}
 
   /** Prints the seeds, the speed and a digest of all answers; a failure names its seed. */
-  static void run(String name, int histories, History history) {
+  public static void run(String name, int histories, History history) {
     Long only = Long.getLong("queencell.seed");
     long first = TestSeed.get();
     int count = Integer.getInteger("queencell.histories", only == null ? histories : 1);

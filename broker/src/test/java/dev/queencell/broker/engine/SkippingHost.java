@@ -6,8 +6,11 @@ import dev.queencell.broker.host.Host;
 import dev.queencell.platform.Waits;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -20,6 +23,7 @@ public final class SkippingHost implements Host, Clock {
   private final AtomicLong skippedNanos = new AtomicLong();
   private final AtomicLong steppedNanos = new AtomicLong();
   private final String bootId = UUID.randomUUID().toString();
+  private final List<ExecutorService> readers = new CopyOnWriteArrayList<>();
 
   /** Skips time, and returns once the engine's writer, if it runs, has rung the due alarms. */
   public void skip(Engine engine, Duration time) {
@@ -41,7 +45,16 @@ public final class SkippingHost implements Host, Clock {
 
   @Override
   public ExecutorService newReadExecutor() {
-    return system.newReadExecutor();
+    var reader = system.newReadExecutor();
+    readers.add(reader);
+    return reader;
+  }
+
+  /** Blocks the writer's cold reads until the returned task is run. */
+  public Runnable holdReads() {
+    var released = new CompletableFuture<Void>();
+    readers.forEach(reader -> reader.execute(released::join));
+    return () -> released.complete(null);
   }
 
   @Override

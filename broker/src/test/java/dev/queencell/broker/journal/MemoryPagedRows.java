@@ -6,6 +6,7 @@ import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.store.Rows.RetryRow;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -63,6 +64,36 @@ record MemoryPagedRows(MemoryTables tables) implements PagedRows {
         .sorted(Comparator.comparing(row -> row.positionIn(order), direction))
         .limit(rowsMax)
         .toList();
+  }
+
+  @Override
+  public PagedRows.Sum sum(PagedRows.Scan scan) {
+    var order = PagedRows.Order.LAST_WRITE;
+    var rows = page(scan.queueId(), order, scan.after(), scan.rowsMax());
+    var wanted = scan.summable();
+    var otherIds = new HashSet<Long>();
+    long partitions = 0;
+    long messages = 0;
+    long bytes = 0;
+    for (var row : rows) {
+      var contents = row.contents();
+      long stored = contents.nextOffset() - contents.firstOffset();
+      if (stored == 0 || row.epoch() < wanted.purgedEpoch()) {
+        continue;
+      }
+      if (row.epoch() < wanted.beforeEpoch() && contents.oldestAtMicros() >= wanted.sinceMicros()) {
+        long spanMicros = contents.newestAtMicros() - contents.oldestAtMicros();
+        partitions++;
+        messages += stored;
+        bytes +=
+            contents.bytes() + scan.size().overheadBytes(contents.segments(), stored, spanMicros);
+      } else {
+        otherIds.add(row.identity().id());
+      }
+    }
+    var next =
+        rows.size() < scan.rowsMax() ? PagedRows.Position.END : rows.getLast().positionIn(order);
+    return new PagedRows.Sum(rows.size(), partitions, messages, bytes, otherIds, next);
   }
 
   private static boolean isIn(PagedRows.Order order, PagedRows.Row row) {

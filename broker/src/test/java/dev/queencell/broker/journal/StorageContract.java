@@ -45,6 +45,7 @@ import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentCodec;
 import dev.queencell.broker.store.SegmentReader.Source;
 import dev.queencell.broker.store.StoredKeys.Mark;
+import dev.queencell.broker.store.StoredSize;
 import dev.queencell.broker.store.TenantSummary;
 import dev.queencell.broker.store.Timeline;
 import java.nio.ByteBuffer;
@@ -56,6 +57,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -673,6 +675,41 @@ abstract class StorageContract extends StorageFixture {
     assertEquals(names.subList(0, 4).reversed(), walk(Order.OLDEST_MESSAGE, Position.START));
     assertEquals(List.of("empty"), walk(Order.LAST_USE, Position.START));
     assertEquals(names.subList(0, 2), walk(Order.LAST_DUE, Position.START));
+  }
+
+  @Test
+  void aScanAddsUpTheSummablePartitionsAndNamesTheOthers() throws SQLException {
+    var summed = new Contents(2, 9, 3, 100, start, start + 7, false);
+    var rows =
+        List.of(
+            new PagedRow(id + 2, summed, 2, start, 0),
+            new PagedRow(id + 3, summed, 1, start, 0),
+            new PagedRow(id + 4, summed, 3, start, 0),
+            new PagedRow(
+                id + 5, new Contents(2, 9, 3, 100, start - 1, start + 7, false), 2, start, 0),
+            new PagedRow(id + 6, new Contents(9, 9, 0, 0, 0, start + 7, false), 2, start, 0),
+            new PagedRow(id + 7, summed, 2, start, 0));
+    var names = List.of("a", "b purged", "c later epoch", "d older", "e empty", "f");
+    for (var row : rows) {
+      var identity = new PartitionRow(row.partitionId(), id, names.get(rows.indexOf(row)), start);
+      write(commit -> commit.partitions.add(identity), commit -> commit.paging.pagedOut.add(row));
+    }
+    var summable = new PagedRows.Summable(2, 3, start);
+    var others = Set.of(id + 4, id + 5);
+
+    for (var size : List.of(new StoredSize(0), new StoredSize(3), new StoredSize(900))) {
+      var scan = new PagedRows.Scan(id, Position.START, 9, summable, size);
+      long bytes = 100 + size.overheadBytes(3, 7, 7);
+      assertEquals(
+          new PagedRows.Sum(6, 2, 14, 2 * bytes, others, Position.END), reader.paged().sum(scan));
+      assertEquals(
+          new PagedRows.Sum(5, 1, 7, bytes, others, new Position(start + 7, "e empty")),
+          reader.paged().sum(scan.limit(5)));
+    }
+    var behindAll =
+        new PagedRows.Scan(id, new Position(start + 7, "f"), 9, summable, new StoredSize(0));
+    assertEquals(
+        new PagedRows.Sum(0, 0, 0, 0, Set.of(), Position.END), reader.paged().sum(behindAll));
   }
 
   private List<String> walk(Order order, Position from) throws SQLException {

@@ -1,6 +1,8 @@
 package dev.queencell.broker.queues;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.BrokerDatabase;
@@ -19,6 +21,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -71,15 +75,16 @@ class PagedPartitionsIT {
     client.push("q", NAMES.getFirst(), NAMES.getFirst());
     first = client.pop("q", "batch=1").getFirst();
     client.ack(first, "dlq");
+    handle(NAMES.subList(1, ORDERS));
+  }
+
+  private void handle(List<String> names) {
     var push = Json.object();
     var items = push.putArray("items");
-    NAMES.stream()
-        .skip(1)
-        .forEach(
-            name ->
-                items.addObject().put("queue", "q").put("partition", name).put("payload", name));
+    names.forEach(
+        name -> items.addObject().put("queue", "q").put("partition", name).put("payload", name));
     client.post("/api/v1/push", push);
-    assertEquals(ORDERS - 1, drain("").size());
+    assertEquals(names.size(), drain("").size());
     Await.until(
         "partitions are paged out",
         () -> engine.queue(client.tenant(), "q", null).orElseThrow().partitions().size() <= 1_000);
@@ -162,6 +167,46 @@ class PagedPartitionsIT {
         ORDERS - 1,
         get(QUEUE + "/depth?group=audit&partitionLimit=1").get("partitionsPending").intValue());
     assertEquals(NAMES.subList(1, ORDERS), drain("&consumerGroup=audit"));
+  }
+
+  @Test
+  void totalsWaitForASlowRecountAndHoldUpNoOtherCall() {
+    var since = Instant.now();
+    handle(NAMES.stream().map(name -> "later-" + name).toList());
+    var totals =
+        List.of(
+            "resources/queues",
+            "resources/queues/q/depth?partitionLimit=1",
+            "status/queues",
+            "consumer-groups",
+            "resources/overview");
+    var releaseReads = HOST.holdReads();
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      var seek = Json.object().put("timestamp", since.toString());
+      assertEquals(200, client.post("/api/v1/consumer-groups/audit/queues/q/seek", seek).status());
+      var waiting =
+          totals.stream()
+              .map(
+                  path ->
+                      CompletableFuture.supplyAsync(() -> client.get("/api/v1/" + path), threads))
+              .toList();
+
+      client.push("other", "p", "m");
+      assertEquals(1, get("/api/v1/resources/queues/other/depth").get("pending").intValue());
+      assertEquals(200, client.delete("/api/v1/resources/queues/other").status());
+      assertTrue(
+          get("/api/v1/resources/queues?stats=cached").at("/queues/0/recounting").booleanValue());
+      assertEquals(2, get("/api/v1/consumer-groups?stats=cached").size());
+      assertEquals(200, client.get("/api/v1/metrics").status());
+      waiting.forEach(response -> assertNull(response.getNow(null)));
+      for (var response : waiting) {
+        assertEquals(503, response.join().status());
+        assertEquals("recounting", response.join().json().get("code").stringValue());
+      }
+    } finally {
+      releaseReads.run();
+    }
+    assertEquals(ORDERS, get(QUEUE + "/depth?partitionLimit=1").get("pending").intValue());
   }
 
   @Test

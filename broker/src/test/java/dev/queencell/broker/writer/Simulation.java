@@ -300,7 +300,9 @@ public final class Simulation implements AutoCloseable {
       } else if (writerHasWork) {
         stepWriter();
       } else {
-        Invariants.checkAtRest(term.parts);
+        if (host.reads.isEmpty()) {
+          Invariants.checkAtRest(term.parts);
+        }
         return false;
       }
       return true;

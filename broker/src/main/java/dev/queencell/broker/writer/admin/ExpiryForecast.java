@@ -79,7 +79,9 @@ public final class ExpiryForecast {
   public void start(Consumer<ExpiringMessages> then) {
     if (ageMicros > 0 || visibility.ttlMicros() > 0) {
       queue.partitions.values().forEach(this::plan);
-      pagedOutAfter = queue.pagedOut.sums.backlog().messages() > 0 ? Position.START : null;
+      boolean mayLag =
+          queue.pagedOut.recounts.current() != null || queue.pagedOut.sums.backlog().messages() > 0;
+      pagedOutAfter = mayLag ? Position.START : null;
     }
     step(then);
   }

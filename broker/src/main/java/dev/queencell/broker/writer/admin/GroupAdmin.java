@@ -18,6 +18,7 @@ import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.GrowthLimits;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.PagedGroup.Placement;
+import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.Seek;
 import java.time.Instant;
@@ -143,16 +144,18 @@ public record GroupAdmin(
     boolean admits = growth.admitsGroup(key.tenant(), queue, key.group(), groupsMax);
     if (admits && queue != null) {
       growth.requireRoom(key.tenant(), queue.charge.ofCursors(key.group(), 0));
-      var kind =
-          seek.back() && !queue.options.leasesSpans()
-              ? Placement.Kind.SEEK_BACK
-              : Placement.Kind.SEEK;
+      var kind = neverSkips(seek, queue) ? Placement.Kind.SEEK_BACK : Placement.Kind.SEEK;
       var group = directory.group(queue, key.group());
       queue.pagedOut.place(group, kind, seek.sinceMicros());
       errors.forgetPagedOut(group);
       queue.size.readersChanged();
     }
     return admits;
+  }
+
+  /** A seek back moves no cursor forward, except in a queue that leases spans. */
+  private static boolean neverSkips(Seek seek, Queue queue) {
+    return seek.back() && !queue.options.leasesSpans();
   }
 
   /** How many partitions a step of a seek has taken, and how many of them were there. */
@@ -187,8 +190,12 @@ public record GroupAdmin(
         var cursor = partition.cursor(group);
         long committed = start.getValue() - 1;
         ended += cursor == null ? 0 : cursor.openCount();
-        boolean isAtBeginning = cursor == null && group.subscribes() && !group.seeding;
-        if (!isAtBeginning || committed >= partition.firstOffset) {
+        boolean staysAtBeginning =
+            cursor == null
+                && group.subscribes()
+                && (neverSkips(seek, queue)
+                    || (committed < partition.firstOffset && !group.seeding));
+        if (!staysAtBeginning) {
           var placed = cursor == null ? cursors.add(group, partition, committed) : cursor;
           errors.forget(placed);
           if (key.partition() == null) {

@@ -69,6 +69,7 @@ public final class QueueViews {
         pendingPartitions,
         readyPartitions,
         ready,
+        groupName == null ? queue.pagedOut.recounts.end() : queue.pagedOut.recounts.end(group),
         partitions);
   }
 

@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer.paging;
 
+import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.writer.delivery.Cursors;
@@ -10,6 +11,7 @@ import dev.queencell.broker.writer.state.PagedReads;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.BiConsumer;
 
@@ -23,6 +25,9 @@ public record PageIn(
   private static final int PAGE_PARTITIONS_MAX = 256;
   private static final int PAGE_CURSORS_MAX = 2_048;
   private static final int TEST_PAGE_PARTITIONS = 2;
+
+  /** A scan that only adds up rows covers up to so many pages. */
+  private static final int SCAN_PAGES_MAX = 32;
 
   /** How many partitions one read brings with their cursors. */
   int pageSize(Queue queue) {
@@ -70,6 +75,28 @@ public record PageIn(
                     .filter(Objects::nonNull);
             var next = read.rows.size() < rowsMax ? null : read.rows.getLast().positionIn(order);
             then.accept(read, new PagedReads.Page(partitions.toList(), next));
+          }
+        });
+  }
+
+  /** Adds up a range of partitions, and reads at most a page of others with their cursors. */
+  void scan(
+      Queue queue,
+      Position after,
+      PagedRows.Summable summable,
+      BiConsumer<PagedRows.Sum, List<Partition>> then) {
+    int pageSize = pageSize(queue);
+    var reads = queue.pagedOut.reads;
+    int rows = Math.clamp(reads.scanRows, pageSize, SCAN_PAGES_MAX * pageSize);
+    var scan = new PagedRows.Scan(queue.id, after, rows, summable, queue.storedSize());
+    var read = new PartitionRead(queue, true);
+    reader.ask(
+        queue.key.tenant(),
+        stored -> read.sum(stored, scan, pageSize),
+        sum -> {
+          reads.scanRows = sum.scanned() * (2 * sum.otherIds().size() <= pageSize ? 2 : 1);
+          if (end(read)) {
+            then.accept(sum, read.rows.stream().map(row -> read.build(row, cursors)).toList());
           }
         });
   }

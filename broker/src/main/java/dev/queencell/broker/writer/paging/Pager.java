@@ -82,9 +82,6 @@ public record Pager(
               queue, lookups.namedBy(waitingWorks.apply(tenant), queue)::contains, rowsMax);
       walks.scanLoaded(queue);
     }
-    if (!isLoaded && queue.pagedOut.hasBegun()) {
-      queue.pagedOut.releaseWaiting();
-    }
     if (isLoaded && rows >= rowsMax && queue.idle.isOverfull()) {
       // One read may page in more than one commit pages out, so the next commit pages out first.
       commit.later(() -> commit.pagingDue.add(queue));
@@ -147,7 +144,6 @@ public record Pager(
       reads.listings.forEach(
           listing -> commit.later(() -> listing.then().accept(PagedReads.Page.EMPTY)));
       reads.listings.clear();
-      queue.pagedOut.releaseWaiting();
     }
   }
 }

@@ -64,6 +64,23 @@ final class PartitionRead {
         placedEpochs.keySet().stream().filter(since -> since > 0 && since < Long.MAX_VALUE).count();
   }
 
+  /**
+   * Adds up a range of partitions on the reader's thread, and reads the {@link #rows} that the sum
+   * leaves out. If those are more than a page, the range shrinks to one page.
+   */
+  PagedRows.Sum sum(Storage.Reader stored, PagedRows.Scan scan, int pageSize) throws SQLException {
+    var sum = stored.paged().sum(scan);
+    if (sum.otherIds().size() > pageSize) {
+      sum = stored.paged().sum(scan.limit(pageSize));
+    }
+    if (!sum.otherIds().isEmpty()) {
+      rows.addAll(
+          stored.paged().numbered(sum.otherIds().stream().mapToLong(Long::longValue).toArray()));
+      complete(stored);
+    }
+    return sum;
+  }
+
   /** Reads what belongs to the {@link #rows}, on the reader's thread. */
   PartitionRead complete(Storage.Reader stored) throws SQLException {
     var ids = pagedOutIds(_ -> true);
@@ -157,7 +174,7 @@ final class PartitionRead {
     var id = new CursorId(partition.id, group.id);
     var row = cursorRows.get(id);
     boolean isMoved = row != null && isPurged;
-    long next = row == null || isMoved ? partition.nextOffset : row.committed() + 1;
+    long next = row == null || isMoved ? partition.firstOffset : row.committed() + 1;
     for (var placement : placements) {
       if (placement.kind() != Placement.Kind.SUBSCRIPTION || (row == null && !isMoved)) {
         long start = startOf(partition, placement.sinceMicros());

@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer.paging;
 
+import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.writer.delivery.Cursors;
@@ -39,7 +40,17 @@ public record Walks(
   boolean list(Queue queue) {
     var listings = queue.pagedOut.reads.listings;
     var first = listings.peek();
-    if (first != null) {
+    if (first != null && first.skipped() != null) {
+      pageIn.scan(
+          queue,
+          first.after(),
+          first.skipped(),
+          (sum, others) ->
+              listings
+                  .remove()
+                  .then()
+                  .accept(new PagedReads.Page(others, sum.next().isEnd() ? null : sum.next())));
+    } else if (first != null) {
       int rowsMax =
           first.withCursors() ? Math.min(first.rowsMax(), pageIn.pageSize(queue)) : first.rowsMax();
       pageIn.read(
@@ -60,7 +71,7 @@ public record Walks(
     for (var entry : paged.groups.entrySet()) {
       var group = entry.getKey();
       var own = entry.getValue();
-      if (paged.recountAfter() == null && paged.sums.backlogOf(group).messages() == 0) {
+      if (!paged.recounts.isUnknown(group) && paged.sums.backlogOf(group).messages() == 0) {
         own.backlogAfter = Position.END;
       }
       if (own.wantsPage || (withSamples && group.lacksSample())) {
@@ -92,10 +103,10 @@ public record Walks(
     own.wantsPage = false;
     group.consumers.touch(null);
     if (own.backlogAfter.isEnd()
-        && paged.recountAfter() == null
+        && !paged.recounts.isUnknown(group)
         && paged.sums.backlogOf(group).messages() > 0) {
-      // A move can reorder times that lie around a step of the clock. The recount finds the rest.
-      paged.beginRecount(true);
+      // A move can reorder times that lie around a step of the clock.
+      paged.recounts.rescan(group);
     }
   }
 
@@ -122,11 +133,12 @@ public record Walks(
   }
 
   boolean recount(Queue queue) {
-    var after = queue.pagedOut.recountAfter();
-    if (after != null) {
-      pageIn.read(queue, Order.LAST_WRITE, after, (_, page) -> queue.pagedOut.recount(page));
+    var recount = queue.pagedOut.recounts.current();
+    if (recount == null) {
+      return false;
     }
-    return after != null;
+    pageIn.scan(queue, recount.after(), recount.summable(), queue.pagedOut.recounts::addStep);
+    return true;
   }
 
   /**

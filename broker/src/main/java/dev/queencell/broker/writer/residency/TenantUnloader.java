@@ -87,7 +87,8 @@ public record TenantUnloader(
   }
 
   /**
-   * When retention, a cursor or a move task next needs the tenant; the largest number for never.
+   * When retention, a cursor, a recount or a move task next needs the tenant; the largest number
+   * for never.
    */
   long wakeMicros(UUID tenant) {
     return wakeMicros(directory.queuesOf(tenant));
@@ -96,7 +97,8 @@ public record TenantUnloader(
   private long wakeMicros(Collection<Queue> queues) {
     long micros = Long.MAX_VALUE;
     for (var queue : queues) {
-      if (queue.options.sqs() != null && queue.options.sqs().runningMove() != null) {
+      if (queue.pagedOut.recounts.current() != null
+          || (queue.options.sqs() != null && queue.options.sqs().runningMove() != null)) {
         return 0;
       }
       micros = Math.min(micros, retention.pagedOutDueMicros(queue));

@@ -29,7 +29,7 @@ public final class PagedDelays {
   }
 
   /** Starts paging in the partitions with a message that falls due after a time; false for none. */
-  boolean pageIn(long dueAfterMicros) {
+  boolean start(long dueAfterMicros) {
     if (lastDueMicros <= dueAfterMicros
         || !QueueOptions.DELIVERY_SHARED.equals(queue.options.delivery())) {
       return false;
@@ -43,7 +43,7 @@ public final class PagedDelays {
 
   /** Pages in those partitions as far as the tenant's memory allows, and then runs a task. */
   public void pageIn(long dueAfterMicros, Runnable then) {
-    if (pageIn(dueAfterMicros)) {
+    if (start(dueAfterMicros)) {
       waiting.add(then);
     } else {
       then.run();

@@ -31,6 +31,9 @@ public final class PagedGroup {
   /** Up to here, in the order of their last writes, no partition has a backlog of the group. */
   public Position backlogAfter = Position.END;
 
+  /** The group has passed no message that was written at this time or later. */
+  long passedBeforeMicros;
+
   /** The group has completed a message that was delivered from one of the partitions. */
   public boolean hasConsumed;
 
@@ -50,6 +53,15 @@ public final class PagedGroup {
     }
     placements.add(new Placement(next.kind, next.epoch, sinceMicros));
     backlogAfter = backlogAfter.rewoundTo(sinceMicros);
+    passedBeforeMicros =
+        Math.max(sinceMicros, next.kind == Placement.Kind.SUBSCRIPTION ? passedBeforeMicros : 0);
     foundNothing = false;
+  }
+
+  /** The last placement if it was a seek, which leaves no cursor beyond its time; else null. */
+  Placement lastSeek() {
+    return placements.isEmpty() || placements.getLast().kind == Placement.Kind.SUBSCRIPTION
+        ? null
+        : placements.getLast();
   }
 }

@@ -2,6 +2,7 @@ package dev.queencell.broker.writer.state;
 
 import dev.queencell.broker.rule.RetentionPolicy;
 import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.QueueOptions;
@@ -9,7 +10,6 @@ import dev.queencell.broker.writer.state.PagedGroup.Placement;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -23,14 +23,11 @@ import java.util.stream.Stream;
  * <p>A subscription, a seek or a purge of the whole queue changes no row of a paged-out partition.
  * It begins a new <em>epoch</em> and is recorded here; a partition of an earlier epoch gets the
  * change when it is read. The sums follow at once where arithmetic can tell them. Otherwise, as
- * after a seek to a time, a <em>recount</em> reads the partitions concerned in steps.
+ * after a seek to a time, a {@link Recount} reads the partitions concerned in steps.
  */
 public final class PagedOut {
   /** Shared by the queues that have never paged out a partition, and never changed. */
   static final PagedOut NONE = new PagedOut(null, null);
-
-  /** The request that causes a recount waits so long for the new sums. */
-  private static final long RECOUNT_WAIT_MICROS = 3_000_000;
 
   /**
    * A pop waits for a page of the backlog while fewer partitions are ready than it takes, up to
@@ -55,6 +52,7 @@ public final class PagedOut {
   public final PagedSums sums = new PagedSums();
   public final PagedReads reads = new PagedReads();
   public final PagedDelays delays;
+  public final Recounts recounts;
   public final Map<Group, PagedGroup> groups = new LinkedHashMap<>();
 
   /** For each rule, the position up to which no partition needs it. */
@@ -80,27 +78,17 @@ public final class PagedOut {
   /** No name is longer, or as long and greater. So ascending ids as names need no lookup. */
   String lastName = "";
 
-  /** Null unless a recount is under way. */
-  Recount recount;
+  /** The longest {@link Partition#spanMicros} that was ever paged out. */
+  long spanMicrosMax;
 
   private final Queue queue;
   private final OpenCommit commit;
-  private final List<Runnable> awaitingRecount = new ArrayList<>(0);
-
-  /** The sums of the partitions up to a position, in the order of their last writes. */
-  static final class Recount {
-    final PagedSums sums = new PagedSums();
-    Position after;
-    long awaitedUntilMicros;
-
-    /** The stored bytes are counted too. */
-    boolean isWhole;
-  }
 
   PagedOut(Queue queue, OpenCommit commit) {
     this.queue = queue;
     this.commit = commit;
     this.delays = new PagedDelays(queue, commit);
+    this.recounts = new Recounts(queue, this);
     Stream.of(Expiry.values()).forEach(rule -> expiresAfter.put(rule, Position.END));
   }
 
@@ -163,7 +151,8 @@ public final class PagedOut {
 
   void add(Partition partition) {
     addToSums(partition, 1);
-    noteBacklogs(partition);
+    noteConsumed(partition);
+    notePositions(partition);
     if (partition.firstOffset == partition.nextOffset) {
       rewind(Expiry.DISUSE, partition.usedMicros());
     } else {
@@ -175,6 +164,7 @@ public final class PagedOut {
     lastName = isBeyondLast(partition.name) ? partition.name : lastName;
     newestMicros = Math.max(newestMicros, partition.newestAtMicros);
     delays.lastDueMicros = Math.max(delays.lastDueMicros, partition.lastDueMicros);
+    spanMicrosMax = Math.max(spanMicrosMax, partition.spanMicros());
     unscanned++;
   }
 
@@ -184,18 +174,23 @@ public final class PagedOut {
 
   private void addToSums(Partition partition, int sign) {
     sums.count(partition, sign);
-    if (recount != null
-        && new Position(partition.writtenMicros(), partition.name).compareTo(recount.after) <= 0) {
-      recount.sums.count(partition, sign);
-    }
+    recounts.follow(partition, sign);
     changed();
   }
 
-  private void noteBacklogs(Partition partition) {
+  void noteConsumed(Partition partition) {
+    for (var cursor : partition.cursors()) {
+      of(cursor.group).hasConsumed |= cursor.wasDelivered() && cursor.passed() >= 0;
+    }
+  }
+
+  private void notePositions(Partition partition) {
     for (var group : queue.groups.values()) {
       var paged = of(group);
       var cursor = partition.cursor(group);
-      paged.hasConsumed |= cursor != null && cursor.wasDelivered() && cursor.passed() >= 0;
+      if (cursor != null && cursor.passed() >= partition.firstOffset) {
+        paged.passedBeforeMicros = Math.max(paged.passedBeforeMicros, partition.newestAtMicros + 1);
+      }
       if (partition.pendingFor(group) > 0) {
         paged.backlogAfter = paged.backlogAfter.rewoundTo(partition.writtenMicros());
       }
@@ -210,64 +205,88 @@ public final class PagedOut {
 
   /** Places a group's cursors in front of the first messages written since a time. */
   public void place(Group group, Placement.Kind kind, long sinceMicros) {
-    if (count() == 0) {
+    long read = sums.readBy(group).partitions();
+    boolean skipsAll = sinceMicros > newestMicros;
+    boolean onlyAddsCursors =
+        kind == Placement.Kind.SUBSCRIPTION || (kind == Placement.Kind.SEEK_BACK && skipsAll);
+    if (count() == 0 || (onlyAddsCursors && read == count())) {
       return;
     }
     var paged = of(group);
-    boolean isNewReader = sums.readBy(group).partitions() == 0;
-    boolean movesAll = isNewReader || kind != Placement.Kind.SUBSCRIPTION;
-    boolean wasCaughtUp = paged.backlogAfter.isEnd();
-    boolean skipsAll = sinceMicros > newestMicros;
-    boolean changesNoBacklog = skipsAll && wasCaughtUp && sums.hasReaderOfAll();
-    paged.add(
-        new Placement(
-            movesAll && wasCaughtUp && kind == Placement.Kind.SEEK_BACK
-                ? Placement.Kind.SEEK
-                : kind,
-            ++epoch,
-            skipsAll ? Long.MAX_VALUE : sinceMicros));
+    // Without cursors, or with all at their ends, a placement moves every cursor like a seek.
+    boolean isPlainSeek =
+        read == 0 || (kind == Placement.Kind.SEEK_BACK && paged.backlogAfter.isEnd());
+    boolean changesNoBacklog = skipsAll && isCaughtUp(group) && sums.hasReaderOfAll();
+    long startMicros = skipsAll ? Long.MAX_VALUE : sinceMicros;
+    if (kind == Placement.Kind.SEEK_BACK && read < count()) {
+      // A seek back leaves a missing cursor at the beginning, which is right only for a subscriber.
+      paged.add(new Placement(Placement.Kind.SUBSCRIPTION, ++epoch, startMicros));
+    }
+    paged.add(new Placement(isPlainSeek ? Placement.Kind.SEEK : kind, ++epoch, startMicros));
     paged.hasConsumed |= skipsAll && !queue.options.leasesSpans();
     sums.readByGroup.put(group, sums.stored);
-    boolean readsAll =
-        movesAll && sinceMicros <= expiresAfter.get(Expiry.AGE).micros() && !skipsAll;
-    if (readsAll) {
-      sums.backlog = sums.stored.unread();
-      sums.backlogByGroup.put(group, sums.backlog);
-    }
     if (!skipsAll) {
-      delays.pageIn(commit.nowMicros());
+      delays.start(commit.nowMicros());
     }
-    readersChanged(readsAll || changesNoBacklog);
+    readersChanged();
+    if (!changesNoBacklog) {
+      updateBacklog(group, startMicros);
+    }
   }
 
-  /** Whether a seek to a time repeats a message that a group has completed. */
-  public boolean isPast(Group group, long sinceMicros) {
-    return sums.readBy(group).messages() > sums.backlogOf(group).messages()
-        && sinceMicros <= newestMicros
-        && sinceMicros < of(group).backlogAfter.micros();
+  /** Follows a placement: the group's backlog is now all messages, none, or has to be counted. */
+  private void updateBacklog(Group group, long startMicros) {
+    var paged = of(group);
+    boolean readsAll =
+        paged.lastSeek() != null
+            && startMicros != Long.MAX_VALUE
+            && startMicros <= expiresAfter.get(Expiry.AGE).micros();
+    boolean isKnown = readsAll || paged.backlogAfter.isEnd();
+    if (isKnown) {
+      sums.backlogByGroup.put(group, readsAll ? sums.stored.unread() : PagedSums.Tally.NONE);
+    }
+    recounts.backlogChanged(group, isKnown);
+  }
+
+  private boolean isCaughtUp(Group group) {
+    return backlogAfter(group).isEnd() && !recounts.isUnknown(group);
+  }
+
+  /** Whether a group may have passed a message that was written since a time. */
+  public boolean mayHavePassed(Group group, long sinceMicros) {
+    return groups.containsKey(group)
+        && sinceMicros < Math.min(of(group).passedBeforeMicros, newestMicros + 1);
+  }
+
+  /** Selects the partitions in which the group's last seek rules that out. */
+  public PagedRows.Summable notPassed(Group group, long sinceMicros) {
+    var seek = of(group).lastSeek();
+    return seek == null
+        ? new PagedRows.Summable(purgedEpoch, 0, 0)
+        : new PagedRows.Summable(
+            purgedEpoch, seek.epoch(), seek.sinceMicros() <= sinceMicros ? 0 : seek.sinceMicros());
   }
 
   void removeGroup(Group group) {
-    var paged = groups.remove(group);
-    if (paged == null) {
+    boolean wasCaughtUp = isCaughtUp(group);
+    if (groups.remove(group) == null) {
       return;
     }
-    sums.readByGroup.remove(group);
-    sums.backlogByGroup.remove(group);
-    boolean isUnread = sums.readByGroup.isEmpty();
-    if (isUnread) {
-      sums.backlog = sums.stored.unread();
+    sums.remove(group);
+    readersChanged();
+    if (!wasCaughtUp || !sums.hasReaderOfAll()) {
+      recounts.backlogChanged(group, true);
     }
-    readersChanged(isUnread || (paged.backlogAfter.isEnd() && sums.hasReaderOfAll()));
+    recounts.forget(group);
   }
 
-  private void readersChanged(boolean areSumsTrue) {
-    rewind(Expiry.COMPLETION, expiresAfter.get(Expiry.AGE).micros());
-    epoch++;
-    if (!areSumsTrue || recount != null) {
-      beginRecount(false);
+  /** Has retention look again for completed messages, and discards a read that is under way. */
+  public void readersChanged() {
+    if (hasBegun()) {
+      rewind(Expiry.COMPLETION, expiresAfter.get(Expiry.AGE).micros());
+      epoch++;
+      changed();
     }
-    changed();
   }
 
   /** Empties the partitions; returns the number of their messages. */
@@ -278,7 +297,7 @@ public final class PagedOut {
       purgedAtMicros = commit.nowMicros();
       sums.purge();
       groups.values().forEach(paged -> paged.backlogAfter = Position.END);
-      endRecount();
+      recounts.finish();
     }
     return messages;
   }
@@ -288,86 +307,14 @@ public final class PagedOut {
    */
   public void optionsChanged(QueueOptions before) {
     if (count() > 0) {
-      if ((before.dedupWindowSeconds() > 0) != (queue.options.dedupWindowSeconds() > 0)
-          || RetentionPolicy.of(before).hashSeconds() != queue.retention.hashSeconds()) {
-        beginRecount(true);
-      }
+      recounts.resize(RetentionPolicy.of(before).storedSize(before), queue.storedSize());
       if (Visibility.delayMicros(queue.options) < Visibility.delayMicros(before)) {
         // A cursor defers only the messages whose own delay is longer than the queue's.
-        delays.pageIn(commit.nowMicros());
+        delays.start(commit.nowMicros());
       }
       touchLaggingGroups();
       changed();
     }
-  }
-
-  // The recount.
-
-  /** Begins to count the backlogs anew; if {@code isWhole}, all sums and from all partitions. */
-  public void beginRecount(boolean isWhole) {
-    var next = new Recount();
-    next.isWhole = isWhole || (recount != null && recount.isWhole);
-    next.awaitedUntilMicros = commit.nowMicros() + RECOUNT_WAIT_MICROS;
-    next.after =
-        next.isWhole || !sums.hasReaderOfAll()
-            ? Position.START
-            : groups.values().stream()
-                .map(paged -> paged.backlogAfter)
-                .min(Comparator.naturalOrder())
-                .orElseThrow();
-    recount = next;
-    // A read that is under way belongs to the recount before.
-    epoch++;
-    if (next.after.isEnd()) {
-      recount(PagedReads.Page.EMPTY);
-    }
-    changed();
-  }
-
-  /** After which partition the recount goes on; null without a recount. */
-  public Position recountAfter() {
-    return recount == null ? null : recount.after;
-  }
-
-  public void recount(PagedReads.Page page) {
-    for (var partition : page.partitions()) {
-      recount.sums.count(partition, 1);
-      noteBacklogs(partition);
-    }
-    if (page.next() == null) {
-      sums.takeBacklogs(recount.sums);
-      sums.stored = recount.isWhole ? recount.sums.stored : sums.stored;
-      endRecount();
-    } else {
-      recount.after = page.next();
-      if (!isRecountAwaited()) {
-        releaseWaiting();
-      }
-    }
-  }
-
-  private void endRecount() {
-    recount = null;
-    releaseWaiting();
-    changed();
-  }
-
-  public boolean isRecountAwaited() {
-    return recount != null && commit.nowMicros() < recount.awaitedUntilMicros;
-  }
-
-  /** Runs a task once a recount that {@link #isRecountAwaited} is over, or has taken too long. */
-  public void afterRecount(Runnable task) {
-    awaitingRecount.add(task);
-  }
-
-  /** Lets the requests go on that wait for the recount. */
-  public void releaseWaiting() {
-    if (recount != null) {
-      recount.awaitedUntilMicros = 0;
-    }
-    awaitingRecount.forEach(commit::later);
-    awaitingRecount.clear();
   }
 
   // Pops.

@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer.state;
 
+import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import java.util.ArrayDeque;
@@ -20,9 +21,21 @@ public final class PagedReads {
    * Asks for partitions that are only looked at.
    *
    * @param withCursors also reads cursors and dead letters, which may shorten the page
+   * @param skipped null, or the partitions to leave out of the order of last writes, beside empty
+   *     ones
    */
   public record Listing(
-      Order order, Position after, int rowsMax, boolean withCursors, Consumer<Page> then) {}
+      Order order,
+      Position after,
+      int rowsMax,
+      boolean withCursors,
+      PagedRows.Summable skipped,
+      Consumer<Page> then) {
+    public Listing(
+        Order order, Position after, int rowsMax, boolean withCursors, Consumer<Page> then) {
+      this(order, after, rowsMax, withCursors, null, then);
+    }
+  }
 
   /**
    * The result of a {@link Listing}, true during the call that gets it.
@@ -36,6 +49,9 @@ public final class PagedReads {
   public final ArrayDeque<Lookup> lookups = new ArrayDeque<>(0);
   public final ArrayDeque<Listing> listings = new ArrayDeque<>(0);
   public boolean isUnderWay;
+
+  /** The length of the next scan. Scans grow while they leave few partitions to be read. */
+  public int scanRows;
 
   /** Counts reads, so that their kinds take turns. */
   public int turn;

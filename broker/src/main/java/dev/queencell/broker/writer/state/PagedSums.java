@@ -2,6 +2,7 @@ package dev.queencell.broker.writer.state;
 
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 
 /** The sums of some paged-out partitions: what they store, and what is still to be completed. */
 public final class PagedSums {
@@ -29,6 +30,10 @@ public final class PagedSums {
       return new Tally(filled, filled, messages, 0, bytes);
     }
 
+    Tally withBytes(long other) {
+      return new Tally(partitions, filled, messages, segments, other);
+    }
+
     void save(StateOutput out) {
       out.number(partitions).number(filled).number(messages).number(segments).number(bytes);
     }
@@ -43,8 +48,9 @@ public final class PagedSums {
   /** Of each partition's slowest group; all messages where no group reads. */
   Tally backlog = Tally.NONE;
 
-  // The bytes of these two are not kept true.
+  /** The bytes of these tallies are not kept up to date. */
   final Map<Group, Tally> readByGroup = new HashMap<>();
+
   final Map<Group, Tally> backlogByGroup = new HashMap<>();
 
   public Tally stored() {
@@ -76,34 +82,65 @@ public final class PagedSums {
         new Tally(
             1, Long.signum(messages), messages, partition.segmentCount, partition.storedBytes());
     stored = stored.plus(own, sign);
-    backlog =
-        backlog.plus(pending(partition.pending(), own.bytes - partition.completedBytes()), sign);
+    backlog = backlog.plus(pending(partition, partition.pending()), sign);
     for (var group : partition.queue.groups.values()) {
       if (group.subscribes() || partition.cursor(group) != null) {
         readByGroup.put(group, readBy(group).plus(own, sign));
         backlogByGroup.put(
-            group, backlogOf(group).plus(pending(partition.pendingFor(group), 0), sign));
+            group, backlogOf(group).plus(pending(partition, partition.pendingFor(group)), sign));
       }
     }
   }
 
-  private static Tally pending(long messages, long bytes) {
-    return messages == 0 ? Tally.NONE : new Tally(1, 1, messages, 0, bytes);
+  private static Tally pending(Partition partition, long messages) {
+    return messages == 0
+        ? Tally.NONE
+        : new Tally(
+            1, 1, messages, 0, partition.storedBytes() - partition.completedBytes(messages));
+  }
+
+  /**
+   * Adds partitions of which some groups have read nothing; without groups they have no backlog.
+   */
+  void addUnread(Tally partitions, Set<Group> groups) {
+    stored = stored.plus(partitions, 1);
+    backlog = groups.isEmpty() ? backlog : backlog.plus(partitions, 1);
+    groups.forEach(group -> backlogByGroup.put(group, backlogOf(group).plus(partitions, 1)));
+  }
+
+  /** Sets the queue's backlog from those of its groups; false if they don't determine it. */
+  boolean deriveBacklog(Set<Group> unknown) {
+    var lagging =
+        backlogByGroup.keySet().stream()
+            .filter(group -> !unknown.contains(group))
+            .map(this::backlogOf)
+            .filter(tally -> tally.messages > 0)
+            .toList();
+    if (readByGroup.values().stream().allMatch(read -> read.messages == 0)
+        || lagging.stream().anyMatch(tally -> tally.messages == stored.messages)) {
+      backlog = stored.unread();
+      return true;
+    }
+    if (unknown.isEmpty() && lagging.size() <= 1 && hasReaderOfAll()) {
+      backlog = lagging.isEmpty() ? Tally.NONE : lagging.getFirst();
+      return true;
+    }
+    return false;
+  }
+
+  void remove(Group group) {
+    readByGroup.remove(group);
+    backlogByGroup.remove(group);
   }
 
   boolean hasReaderOfAll() {
     return readByGroup.values().stream().anyMatch(read -> read.partitions == stored.partitions);
   }
 
-  void takeBacklogs(PagedSums counted) {
-    backlog = counted.backlog;
-    backlogByGroup.clear();
-    backlogByGroup.putAll(counted.backlogByGroup);
-  }
-
   void purge() {
     stored = new Tally(stored.partitions, 0, 0, 0, 0);
     readByGroup.replaceAll((_, read) -> new Tally(read.partitions, 0, 0, 0, 0));
-    takeBacklogs(new PagedSums());
+    backlog = Tally.NONE;
+    backlogByGroup.clear();
   }
 }

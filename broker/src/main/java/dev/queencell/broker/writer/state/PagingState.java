@@ -31,8 +31,10 @@ final class PagingState {
     paged.sums.stored.save(out);
     paged.sums.backlog.save(out);
     out.each(paged.groups.keySet(), group -> saveGroup(paged, group, out, times));
-    out.optional(paged.recount, recount -> out.flag(recount.isWhole));
+    out.number(paged.spanMicrosMax)
+        .optional(paged.recounts.current(), recount -> out.flag(recount.countsBytes));
     times.add(paged.delays.lastDueMicros).add(paged.delays.after.micros());
+    paged.groups.values().forEach(own -> times.add(own.passedBeforeMicros));
     return new PagingRow(
         queue.id,
         out.toBytes(),
@@ -85,8 +87,15 @@ final class PagingState {
       paged.delays.lastDueMicros = times.getAsLong();
       paged.delays.after = Position.before(times.getAsLong());
     }
-    if (in.flag()) {
-      paged.beginRecount(in.flag());
+    // Format 1 lacks these bounds, and the bytes of each group's backlog.
+    paged
+        .groups
+        .values()
+        .forEach(own -> own.passedBeforeMicros = format == 1 ? Long.MAX_VALUE : times.getAsLong());
+    paged.spanMicrosMax = format == 1 ? Long.MAX_VALUE : in.number();
+    boolean wasRecounting = in.flag();
+    if (wasRecounting || format == 1) {
+      paged.recounts.updateSums(paged.groups.keySet(), wasRecounting && in.flag());
     }
   }
 

@@ -1,7 +1,6 @@
 package dev.queencell.broker.writer.state;
 
 import dev.queencell.broker.engine.PartitionId;
-import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.rule.DedupWindow;
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Segment;
@@ -19,9 +18,6 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  */
 public final class Partition {
   private static final GroupCursor[] NO_CURSORS = {};
-
-  /** What PostgreSQL takes for a row of segments or of transaction keys, with its index entry. */
-  private static final int ROW_OVERHEAD_BYTES = 128;
 
   public final Queue queue;
   public final long id;
@@ -173,21 +169,15 @@ public final class Partition {
     queue.deadLetters.addAndGet(more);
   }
 
-  /**
-   * What the partition counts towards its tenant's storage: its segments with their rows, and their
-   * transaction keys. Nobody counts the stored keys, so every message of the keys' retention is
-   * assumed to have one, and the messages to have come at an even pace.
-   */
+  /** What the partition counts towards its tenant's storage. */
   public long storedBytes() {
-    long rowBytes = (long) segmentCount * ROW_OVERHEAD_BYTES;
-    if (segmentCount == 0 || queue.options.dedupWindowSeconds() <= 0) {
-      return retainedBytes + rowBytes;
-    }
-    long keyBytes = rowBytes + (sealedEnd() - firstOffset) * TransactionKey.BYTES;
-    double keptMicros = queue.retention.hashSeconds() * 1e6;
-    double keptShare =
-        keptMicros / Math.max(keptMicros, (double) (newestAtMicros - oldestAtMicros));
-    return retainedBytes + rowBytes + (long) (keyBytes * keptShare);
+    return retainedBytes
+        + queue.storedSize().overheadBytes(segmentCount, sealedEnd() - firstOffset, spanMicros());
+  }
+
+  /** The time between the oldest and the newest stored message. */
+  long spanMicros() {
+    return segmentCount == 0 ? 0 : newestAtMicros - oldestAtMicros;
   }
 
   /** The messages behind the slowest cursor; all stored ones where no group reads. */
@@ -238,8 +228,12 @@ public final class Partition {
 
   /** The part of {@link #storedBytes} that every group has completed, by the number of messages. */
   public long completedBytes() {
+    return completedBytes(pending());
+  }
+
+  /** The completed part of {@link #storedBytes} for a reader with so many pending messages. */
+  long completedBytes(long pending) {
     long stored = nextOffset - firstOffset;
-    long pending = pending();
     return pending >= stored ? 0 : Math.round(storedBytes() * (1 - (double) pending / stored));
   }
 

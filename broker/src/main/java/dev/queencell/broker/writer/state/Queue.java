@@ -9,6 +9,7 @@ import dev.queencell.broker.store.QueueCounts;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Ring;
 import dev.queencell.broker.store.Rows.QueueRow;
+import dev.queencell.broker.store.StoredSize;
 import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import java.util.HashMap;
 import java.util.Map;
@@ -173,6 +174,10 @@ public final class Queue {
 
   private static boolean matches(String wanted, String actual) {
     return wanted == null || wanted.isEmpty() || wanted.equals(actual);
+  }
+
+  public StoredSize storedSize() {
+    return retention.storedSize(options);
   }
 
   /** What the messages of all partitions count towards the tenant's storage. */

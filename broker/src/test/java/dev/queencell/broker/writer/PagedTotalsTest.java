@@ -1,0 +1,330 @@
+package dev.queencell.broker.writer;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.broker.engine.GroupCommands;
+import dev.queencell.broker.engine.PartitionFilter;
+import dev.queencell.broker.engine.PopRequests;
+import dev.queencell.broker.engine.QueueView.PartitionView;
+import dev.queencell.broker.engine.RecountingException;
+import dev.queencell.broker.engine.Seeds;
+import dev.queencell.broker.store.Rows.PagingRow;
+import dev.queencell.broker.writer.admin.Inventories;
+import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.state.Seek;
+import dev.queencell.broker.writer.state.StateOutput;
+import dev.queencell.platform.HttpProblem;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** A queue's totals equal the sum of its partitions, after any change of the whole queue. */
+class PagedTotalsTest {
+  private static final UUID TENANT = new UUID(1, 1);
+  private static final String QUEUE = "orders";
+  private static final List<String> GROUPS = List.of("billing", "audit", "search");
+  private static final int ORDERS = 40;
+  private static final int HISTORIES = 6;
+
+  private Simulation simulation;
+  private SimulatedQueue queue;
+
+  /** The time just before each push. */
+  private final List<Long> times = new ArrayList<>();
+
+  @AfterEach
+  void stop() {
+    simulation.close();
+  }
+
+  /** Starts a broker whose queue has only finished partitions, all paged out. */
+  private void start(long seed, String delivery) {
+    if (simulation != null) {
+      stop();
+    }
+    simulation = new Simulation(seed, 1 << 20, 1 << 20, config -> config);
+    simulation.restartPagingOutAtOnce(true);
+    queue =
+        new SimulatedQueue(simulation, TENANT, QUEUE).configure("'delivery':'" + delivery + "'");
+    times.clear();
+    IntStream.range(0, ORDERS).forEach(this::push);
+    pop("billing", null, ORDERS, false, null);
+    simulation.pass(Duration.ofSeconds(1));
+    assertEquals(ORDERS, simulation.pagedOutPartitions());
+  }
+
+  private void push(int order) {
+    times.add(simulation.engine().calls().term().nowMicros() + 1_000);
+    simulation.pass(Duration.ofMillis(10));
+    queue.pushTo("order-" + order, 0, "m".repeat(1 + order));
+  }
+
+  /** Starts a pop, which may wait for reads. */
+  private void pop(String group, String partition, int batch, boolean fromNew, Instant from) {
+    var _ =
+        simulation
+            .engine()
+            .pop(
+                PopRequests.plain(
+                    TENANT, QUEUE, partition, null, null, group, batch, batch, true, 0, 0, fromNew,
+                    from));
+  }
+
+  /** Runs the part of a seek that concerns paged-out partitions, which waits for no read. */
+  private void seek(String group, long sinceMicros, boolean isBack) {
+    simulation
+        .engine()
+        .calls()
+        .tell(
+            TENANT,
+            writer ->
+                writer.groupAdmin.movePagedOut(
+                    all(group), new Seek(sinceMicros, isBack), Integer.MAX_VALUE));
+  }
+
+  private static GroupCommands.CursorKey all(String group) {
+    return new GroupCommands.CursorKey(TENANT, group, QUEUE, null);
+  }
+
+  private GroupCalls groups() {
+    return new GroupCalls(simulation.engine().calls());
+  }
+
+  private void runOneRead() {
+    simulation.hold();
+    simulation.runReads();
+    simulation.release();
+  }
+
+  private long backlog() {
+    return queue.view().requireExact().pending();
+  }
+
+  private void checkAgainstPartitions() {
+    simulation.holdReads(false);
+    simulation.pass(Duration.ofSeconds(1));
+    var calls = simulation.engine().calls();
+    for (var group : Arrays.asList(null, "billing", "audit", "search")) {
+      var all =
+          new QueueCalls(calls).partitions(TENANT, QUEUE, group, PartitionFilter.ALL).toList();
+      var view = simulation.engine().queue(TENANT, QUEUE, group).orElseThrow().requireExact();
+      assertEquals(
+          List.of(
+              all.stream().mapToLong(PartitionView::pending).sum(),
+              all.stream().filter(one -> one.pending() > 0).count(),
+              all.stream().mapToLong(PartitionView::retainedBytes).sum()),
+          List.of(view.pending(), view.pendingPartitions(), view.retainedBytes()),
+          group);
+    }
+    var completedBytes =
+        new PartitionLists(calls, TENANT, QUEUE)
+            .of(
+                PartitionFilter.ALL,
+                null,
+                (_, _, page) -> page.stream().mapToLong(Partition::completedBytes).sum());
+    assertEquals(
+        completedBytes.mapToLong(Long::longValue).sum(),
+        calls.onQueue(TENANT, QUEUE, Inventories.Size::of).orElseThrow().completedBytes());
+  }
+
+  @Test
+  void mostChangesNeedNoReadOfAPartition() {
+    start(1, "ordered");
+    seek("audit", times.get(30), false);
+    seek("search", times.get(10), false);
+    checkAgainstPartitions();
+    simulation.holdReads(true);
+
+    pop("audit", null, 2, false, null);
+    assertEquals(30, backlog(), "a subscription after a seek");
+    queue.configure("'dedupWindowSeconds':7200");
+    assertEquals(30, backlog(), "a longer deduplication window");
+    groups().delete(TENANT, "search", QUEUE, true);
+    assertEquals(10, backlog(), "the deletion of a lagging group");
+    simulation.seek(all("billing"), 0);
+    assertEquals(ORDERS, backlog(), "a seek to the beginning");
+    simulation.seek(all("billing"), Long.MAX_VALUE);
+    assertEquals(10, backlog(), "a seek to the end");
+    groups().delete(TENANT, "audit", QUEUE, true);
+    queue.configure("'dedupWindowSeconds':0");
+    assertEquals(0, backlog(), "no deduplication");
+    checkAgainstPartitions();
+  }
+
+  @Test
+  void noOutdatedTotalIsShownHoweverLongARecountTakes() {
+    start(1, "ordered");
+    simulation.holdReads(true);
+    seek("audit", times.get(10), false);
+    simulation.pass(Duration.ofMinutes(1));
+    simulation.kill();
+    runOneRead();
+
+    var recount = assertThrows(RecountingException.class, this::backlog).recountEnd();
+    assertFalse(recount.isDone());
+    assertThrows(RecountingException.class, () -> groups().requireExact(TENANT, "audit"));
+    groups().requireExact(TENANT, "billing");
+    simulation.holdReads(false);
+    assertTrue(recount.isDone());
+    assertEquals(30, backlog());
+  }
+
+  @Test
+  void shortLivedGroupsDoNotStartARecountOver() {
+    start(1, "ordered");
+    simulation.holdReads(true);
+    seek("audit", times.get(1), false);
+    for (int round = 0; round < 12; round++) {
+      pop("tail", null, 1, round % 2 == 0, null);
+      groups().delete(TENANT, "tail", QUEUE, true);
+      runOneRead();
+      runOneRead();
+    }
+
+    assertEquals(ORDERS - 1, backlog());
+  }
+
+  @Test
+  void aSeekForwardDuringAReplaySkipsMessages() {
+    start(1, "shared");
+    for (int round = 0; round < 2; round++) {
+      IntStream.range(0, ORDERS).forEach(this::push);
+      pop("billing", null, ORDERS, false, null);
+    }
+    simulation.seek(all("billing"), times.get(10));
+    simulation.pass(Duration.ofSeconds(1));
+    simulation.seek(all("billing"), times.get(ORDERS + 10));
+
+    assertEquals(2 * ORDERS - 10, backlog());
+  }
+
+  @Test
+  void aSeekBackSkipsNothingWhenOnlyAPagedOutPartitionIsAhead() {
+    start(1, "shared");
+    simulation.seek(all("billing"), 0);
+    pop("billing", "order-30", 1, false, null);
+    simulation.pass(Duration.ofSeconds(1));
+    simulation.kill();
+    simulation.seek(all("billing"), times.get(20));
+
+    assertEquals(ORDERS, backlog());
+  }
+
+  @Test
+  void aSeekWhoseDirectionIsNotFoundInTimeChangesNothing() {
+    start(1, "shared");
+    simulation.seek(all("billing"), 0);
+    pop("billing", "order-30", 1, false, null);
+    simulation.pass(Duration.ofSeconds(1));
+    Function<long[], Map<Long, Long>> slowRead =
+        _ -> {
+          simulation.pass(Duration.ofSeconds(21));
+          return Map.of();
+        };
+
+    var refusal =
+        assertThrows(
+            HttpProblem.class,
+            () -> groups().seek(all("billing"), times.get(20), Integer.MAX_VALUE, slowRead));
+
+    assertEquals("seek_undecided", refusal.code());
+    assertEquals(ORDERS - 1, backlog());
+  }
+
+  @Test
+  void theFirstFormatOfThePagingStateStillOpens() {
+    start(1, "shared");
+    simulation.seek(all("billing"), times.get(10));
+    simulation.pass(Duration.ofSeconds(1));
+    // Format 1 ends before the longest span, which takes one byte here, and before three times.
+    simulation.storage.changePagingStates(
+        row -> {
+          var state = Arrays.copyOf(row.state(), row.state().length - 1);
+          state[0] = new StateOutput().number(1).toBytes()[0];
+          return new PagingRow(
+              row.queueId(), state, Arrays.copyOf(row.times(), row.times().length - 3));
+        });
+    simulation.kill();
+
+    checkAgainstPartitions();
+    assertEquals(30, backlog());
+  }
+
+  @Test
+  void maxSizeFollowsTheEndOfARecount() {
+    start(1, "ordered");
+    queue.configure("'maxSize':20");
+    simulation.holdReads(true);
+    seek("audit", times.get(10), false);
+    push(100);
+    simulation.holdReads(false);
+    push(101);
+
+    assertEquals(31, backlog());
+  }
+
+  @Test
+  void totalsStayExactWhenChangesAndPopsInterruptARecount() {
+    Seeds.run("TOTALS", HISTORIES, this::runHistory);
+  }
+
+  private List<Long> runHistory(long seed) {
+    var random = new SplittableRandom(seed);
+    start(seed, pick(random, List.of("span", "shared", "ordered")));
+    var backlogs = new ArrayList<Long>();
+    for (int round = 0; round < 10; round++) {
+      random.ints(random.nextInt(8), 0, ORDERS + 10).forEach(this::push);
+      switch (random.nextInt(12)) {
+        case 0 -> new QueueCalls(simulation.engine().calls()).purge(TENANT, QUEUE, null);
+        case 1, 2 -> simulation.pass(Duration.ofMinutes(20));
+        case 3, 4, 5, 6, 7 -> GROUPS.forEach(group -> simulation.seek(all(group), Long.MAX_VALUE));
+        default -> {}
+      }
+      simulation.pass(Duration.ofSeconds(1));
+      simulation.holdReads(true);
+      for (int changes = 1 + random.nextInt(8); changes > 0; changes--) {
+        change(random);
+        IntStream.range(0, random.nextInt(5)).forEach(_ -> runOneRead());
+        simulation.pass(Duration.ofMillis(250));
+      }
+      if (random.nextInt(5) == 0) {
+        simulation.kill();
+      }
+      checkAgainstPartitions();
+      backlogs.add(backlog());
+    }
+    return backlogs;
+  }
+
+  private void change(RandomGenerator random) {
+    var group = pick(random, GROUPS);
+    long time = pick(random, times);
+    switch (random.nextInt(10)) {
+      case 0, 1, 2 -> seek(group, time, random.nextBoolean());
+      case 3 -> seek(group, pick(random, List.of(0L, Long.MAX_VALUE)), false);
+      case 4 -> groups().delete(TENANT, group, QUEUE, random.nextBoolean());
+      case 5 ->
+          queue.configure("'dedupWindowSeconds':" + pick(random, List.of(0, 60, 1_000, 7_200)));
+      case 6 -> pop(group, "order-" + random.nextInt(ORDERS), 1, random.nextBoolean(), null);
+      case 7 -> pop(group, null, 3, false, simulation.engine().timeline().instant(time));
+      default -> pop(group, null, 1 + random.nextInt(5), random.nextBoolean(), null);
+    }
+  }
+
+  private static <T> T pick(RandomGenerator random, List<T> choices) {
+    return choices.get(random.nextInt(choices.size()));
+  }
+}
