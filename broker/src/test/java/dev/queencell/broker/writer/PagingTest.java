@@ -349,6 +349,20 @@ class PagingTest {
   }
 
   @Test
+  void retentionGoesOnOnceAGroupHasInherited() {
+    queue.configure("'delivery':'shared','retentionEnabled':true,'completedRetentionSeconds':600");
+    handle(0, 2 * BATCH);
+    IntStream.range(0, 10).forEach(n -> queue.pushTo("job-" + n, 3_600, "-1"));
+    new GroupCalls(simulation.engine().calls()).delete(TENANT, "billing", "orders", true);
+    simulation.pass(Duration.ofMinutes(11));
+
+    pop("successor", true);
+    runRetention();
+
+    assertEquals(10, queue.view().retained());
+  }
+
+  @Test
   void skippedJobsTakeOnlyPartOfTheMemoryForAReplay() {
     int jobs = 5_000;
     simulation.skipInvariants();
@@ -396,6 +410,22 @@ class PagingTest {
     simulation.pass(Duration.ofMinutes(50));
     runRetention();
     assertEquals(0, queue.view().partitionCount());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3, 4, 5})
+  void aFinishedPartitionExpiresWhereverARoundOfRetentionEnds(int oldSegments) {
+    queue.configure("'retentionEnabled':true,'completedRetentionSeconds':600");
+    IntStream.range(0, oldSegments).forEach(_ -> queue.push("1"));
+    simulation.pass(Duration.ofMinutes(5));
+    queue.push("2");
+    drain("billing");
+    simulation.pass(Duration.ofMinutes(6));
+    runRetention();
+    assertEquals(1, queue.view().retained());
+
+    simulation.pass(Duration.ofMinutes(5));
+    assertEquals(0, queue.view().retained());
   }
 
   private void runRetention() {

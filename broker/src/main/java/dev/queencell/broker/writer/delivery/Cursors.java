@@ -304,12 +304,23 @@ public record Cursors(
       group.queue.size.readersChanged();
       commit.rows().groups.add(group.toRow());
       group.cursors().forEach(Cursors::follow);
+      if (group.inherits()) {
+        resumeRetention(group);
+      }
       group.sortReady(Map.of());
       group.consumers.touchAll();
     } else {
       // The group's cursors were deleted meanwhile; a pop may still wait for the seeding to end.
       group.consumers.touch(null);
     }
+  }
+
+  /** Retention keeps all messages while a group inherits, and looks again when a cursor changes. */
+  private static void resumeRetention(Group group) {
+    group.queue.pagedOut.readersChanged();
+    group.cursors().stream()
+        .filter(cursor -> cursor.partition.waitsForGroup)
+        .forEach(Cursors::write);
   }
 
   private static void write(GroupCursor placed) {

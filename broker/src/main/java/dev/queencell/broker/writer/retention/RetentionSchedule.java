@@ -323,7 +323,8 @@ public final class RetentionSchedule {
         boolean moved = expire(partition, known, now);
         if (partition.sweepDue) {
           dead.add(new Dead(partition, start(partition)));
-        } else if (moved || partition.segmentCount == 0) {
+        } else if (moved || partition.segmentCount == 0 || dueMicros(partition) > now) {
+          // The oldest segment may be younger than the lower bound that made the partition due.
           leave(partition);
         } else if (known.isEmpty()) {
           // Its only segment is being committed.
