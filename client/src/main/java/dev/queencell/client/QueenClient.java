@@ -311,7 +311,8 @@ public final class QueenClient {
   }
 
   /**
-   * The messages that a group has still to complete.
+   * The messages that a group has still to complete. This lists every partition; {@link #queue}
+   * gives the totals of a large queue at once.
    *
    * @param group empty asks for the slowest group
    */

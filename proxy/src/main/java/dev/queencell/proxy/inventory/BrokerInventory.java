@@ -54,6 +54,10 @@ public final class BrokerInventory implements Inventory {
   private static final String QUEUES = "/api/v1/resources/queues?stats=cached";
 
   private static final String ONE = "/api/v1/resources/queues/";
+
+  /** A queue may have millions of partitions, and its totals may be waiting for a recount. */
+  private static final String ONLY_OPTIONS = "?partitionLimit=1&stats=cached";
+
   private static final String MANY = "/internal/api/inventory";
   private static final int ANSWER_BYTES_MAX = 64 * 1024 * 1024;
   private static final long TIMEOUT_MS = 5_000;
@@ -147,7 +151,8 @@ public final class BrokerInventory implements Inventory {
 
   @Override
   public Optional<JsonNode> options(ClusterView cluster, String queue) {
-    return get(cluster, ONE + inPath(queue)).map(document -> document.path("options"));
+    return get(cluster, ONE + inPath(queue) + ONLY_OPTIONS)
+        .map(document -> document.path("options"));
   }
 
   private static Set<String> texts(JsonNode list) {

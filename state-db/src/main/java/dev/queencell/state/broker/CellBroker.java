@@ -110,9 +110,9 @@ public final class CellBroker {
     return call(found, found.brokerUrls(), "POST", path, Json.bytes(body));
   }
 
-  /** The cluster's queues, as the broker lists them. */
+  /** The cluster's queues, as the broker lists them without waiting for a recount. */
   public Answer queues(Cluster cluster) {
-    return callIn(cluster, "GET", BrokerNamespace.QUEUES, null);
+    return callIn(cluster, "GET", BrokerNamespace.QUEUES + "?stats=cached", null);
   }
 
   /**
