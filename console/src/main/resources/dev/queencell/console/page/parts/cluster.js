@@ -3,12 +3,16 @@
 // from its cursors, so that polling them scans no messages.
 import { Empty, Field, curl, get, html, link, sum, useLoad, usePoll } from "../kit.js";
 import { keepsOrder } from "./delivery.js";
-import { severity, standingOf } from "./standing.js";
+import { RECOUNTING, severity, standingOf } from "./standing.js";
 
-export const loadQueues = async () => (await get("/api/v1/resources/queues")).queues;
+/** The query for totals that don't wait for a recount; such a queue is shown as recounting. */
+export const CACHED = { stats: "cached" };
 
-function standingOfQueue({ paused, messages }, [worst]) {
+export const loadQueues = async () => (await get("/api/v1/resources/queues", CACHED)).queues;
+
+function standingOfQueue({ paused, messages, recounting }, [worst]) {
   if (paused?.pops || paused?.pushes) return { tone: "warn", word: "Paused" };
+  if (recounting) return RECOUNTING;
   if (worst && severity(worst.standing) > 1) return worst.standing;
   if (messages.deadLetter > 0) return { tone: "warn", word: "Dead letters" };
   if (worst) return worst.standing;
@@ -22,7 +26,10 @@ function stuck({ messages, groups }) {
 }
 
 async function loadCluster() {
-  const [queues, groups] = await Promise.all([loadQueues(), get("/api/v1/consumer-groups")]);
+  const [queues, groups] = await Promise.all([
+    loadQueues(),
+    get("/api/v1/consumer-groups", CACHED),
+  ]);
   const worse = (a, b) => severity(b.standing) - severity(a.standing);
   const byName = new Map(queues.map((queue) => [queue.name, queue]));
   for (const group of groups) group.standing = standingOf(group, byName.get(group.queueName));

@@ -16,6 +16,7 @@ import {
   useLoad,
   useState,
 } from "../kit.js";
+import { CACHED } from "./cluster.js";
 import { DELIVERIES, isWorkQueue } from "./delivery.js";
 import { configure } from "./queue-actions.js";
 
@@ -149,7 +150,8 @@ function Options({ name: queue, options, enforced, hasGroups }) {
 }
 
 export function Settings({ queue }) {
-  const load = () => get(route`/api/v1/resources/queues/${queue.name}`, { partitionLimit: 1 });
+  const load = () =>
+    get(route`/api/v1/resources/queues/${queue.name}`, { partitionLimit: 1, ...CACHED });
   const detail = useLoad(load, [queue.name]);
   return html`<${Loaded} from=${detail}>${(data) => html`<${Options} ...${data} hasGroups=${queue.groups.length > 0} />`}<//>`;
 }
