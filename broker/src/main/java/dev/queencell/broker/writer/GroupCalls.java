@@ -1,29 +1,20 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.engine.GroupCommands;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.GroupCommands.ListedBacklogs;
 import dev.queencell.broker.engine.GroupCommands.Outcome;
 import dev.queencell.broker.engine.GroupCommands.QueueBacklog;
 import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.engine.PartitionFilter;
-import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.RecountingException;
-import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.TenantSummary;
-import dev.queencell.broker.writer.admin.DeferredSweep;
 import dev.queencell.broker.writer.admin.GroupStates;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.DeadLetterFiling;
 import dev.queencell.broker.writer.inbox.PartitionNames;
-import dev.queencell.broker.writer.state.Partition;
-import dev.queencell.broker.writer.state.Seek;
-import dev.queencell.platform.HttpProblem;
 import java.time.Instant;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -32,9 +23,6 @@ import java.util.UUID;
 import java.util.concurrent.Future;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
-import java.util.function.Function;
-import java.util.stream.Collectors;
-import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
@@ -42,12 +30,6 @@ import java.util.stream.Stream;
  * Another tenant's group or queue counts as missing. Thread-safe; throws like {@link Engine}.
  */
 public record GroupCalls(WriterCalls calls) {
-  /** A seek over more partitions, or over many open messages, is several commits. */
-  private static final int PARTITIONS_PER_MOVE = 1_000;
-
-  /** A seek must not take effect after its client has timed out. */
-  private static final long SEARCH_NANOS_MAX = 20_000_000_000L;
-
   /**
    * A tenant's groups, once for each queue that they read, ordered by name and queue. Groups times
    * partitions can be millions of cursors, so the writer copies them in short steps, as the stream
@@ -112,7 +94,7 @@ public record GroupCalls(WriterCalls calls) {
             .toList();
   }
 
-  private static Consumer<PartitionNames> partitionOf(CursorKey key) {
+  static Consumer<PartitionNames> partitionOf(CursorKey key) {
     return names -> names.add(key.queue(), key.partition());
   }
 
@@ -223,202 +205,12 @@ public record GroupCalls(WriterCalls calls) {
    */
   public int seek(CursorKey key, Instant from, int groupsMax) {
     long since = from == null ? Long.MAX_VALUE : Cursors.micros(from, calls.timeline());
-    return seek(
-        key,
-        since,
-        groupsMax,
-        ids -> calls.readSegments(reader -> reader.firstOffsetsSince(ids, since)));
-  }
-
-  /** The same with a function that reads the first offsets of partitions since that time. */
-  int seek(CursorKey key, long since, int groupsMax, Function<long[], Map<Long, Long>> offsets) {
-    var tenant = key.tenant();
-    var found = calls.onPartitions(tenant, partitionOf(key), writer -> survey(writer, key, since));
-    var starts = starts(found.ends, since, offsets);
-    var seek =
-        new Seek(
+    return new SeekCalls(calls)
+        .seek(
+            key,
             since,
-            goesBack(found.ends, starts)
-                || (found.skipped != null && goesBackInPagedOut(key, since, found, offsets)));
-    if (found.pagedOut == 0) {
-      return move(key, found.queueId, starts, seek, groupsMax);
-    }
-    // Partitions may have come or left since. Those in memory at this instant are moved one by one.
-    var rest =
-        calls.onWriter(
-            tenant,
-            writer ->
-                writer.groupAdmin.movePagedOut(key, seek, groupsMax)
-                    ? survey(writer, key, since)
-                    : null);
-    if (rest == null) {
-      throw GroupCommands.tooManyGroups(groupsMax);
-    }
-    return rest.pagedOut
-        + move(key, rest.queueId, starts(rest.ends, since, offsets), seek, groupsMax);
-  }
-
-  private static boolean goesBack(List<Ends> ends, Map<Long, Long> starts) {
-    return ends.stream().anyMatch(end -> starts.get(end.partition) <= end.passed);
-  }
-
-  /**
-   * Searches the paged-out partitions for a message since a time that the group has passed. For a
-   * seek back, the first page usually has one.
-   */
-  private boolean goesBackInPagedOut(
-      CursorKey key, long since, Survey found, Function<long[], Map<Long, Long>> offsets) {
-    long deadlineNanos = calls.clock.nanoTime() + SEARCH_NANOS_MAX;
-    var seen =
-        found.ends.stream().map(Ends::partition).collect(Collectors.toCollection(HashSet::new));
-    PartitionLists.Copier<List<Ends>> withPagedIn =
-        (_, queue, page) -> {
-          // No page has a partition that was paged in during the search.
-          var pagedIn = queue.partitions.values().stream().filter(one -> !seen.contains(one.id));
-          var ends = endsOf(Stream.concat(page.stream(), pagedIn), key.group());
-          seen.clear();
-          seen.addAll(queue.partitionsById.keySet());
-          return ends;
-        };
-    var pages =
-        new PartitionLists(calls, key.tenant(), key.queue())
-            .pagesWithout(found.skipped, Position.before(since), withPagedIn)
-            .iterator();
-    while (pages.hasNext()) {
-      var ends = pages.next();
-      if (goesBack(ends, starts(ends, since, offsets))) {
-        return true;
-      }
-      if (calls.clock.nanoTime() - deadlineNanos >= 0) {
-        throw new HttpProblem(
-            409,
-            "the group is replaying too many partitions to tell whether this seek goes forward;"
-                + " nothing was done. To skip messages, seek to the end and then to the timestamp",
-            "seek_undecided");
-      }
-    }
-    return false;
-  }
-
-  private static Map<Long, Long> starts(
-      List<Ends> ends, long since, Function<long[], Map<Long, Long>> offsets) {
-    var starts = new HashMap<Long, Long>();
-    ends.forEach(end -> starts.put(end.partition, end.next));
-    if (since != Long.MAX_VALUE) {
-      ends.stream()
-          .gather(Gatherers.windowFixed(PARTITIONS_PER_MOVE))
-          .forEach(
-              some ->
-                  starts.putAll(offsets.apply(some.stream().mapToLong(Ends::partition).toArray())));
-    }
-    return starts;
-  }
-
-  /** The steps of a seek, given the next offset to deliver for each partition's number. */
-  int move(CursorKey key, long queueId, Map<Long, Long> starts, Seek seek, int groupsMax) {
-    var tenant = key.tenant();
-    Function<Partition, Long> committed =
-        found -> starts.containsKey(found.id) ? starts.get(found.id) - 1 : null;
-    var _ = sweepDeferred(tenant, key.queue(), key.group(), committed, seek, Long.MAX_VALUE);
-    var all = List.copyOf(starts.entrySet());
-    int moved = 0;
-    // Some partitions at a time, so that others are served between.
-    for (int done = 0; done < all.size(); ) {
-      var some = all.subList(done, Math.min(all.size(), done + PARTITIONS_PER_MOVE));
-      var step =
-          calls.onPartitions(
-              tenant,
-              names -> some.forEach(start -> names.add(new PartitionId(queueId, start.getKey()))),
-              writer -> writer.groupAdmin.move(key, some, seek, groupsMax));
-      if (step == null) {
-        throw GroupCommands.tooManyGroups(groupsMax);
-      }
-      done += step.taken();
-      moved += step.found();
-    }
-    if (seek.isByTime()) {
-      // Messages that were shelved since the first sweep have escaped both it and the move.
-      var _ = sweepDeferred(tenant, key.queue(), key.group(), committed, seek, 0);
-      var _ =
-          calls.<Boolean>inSteps(
-              tenant,
-              (writer, work) ->
-                  writer.groupAdmin.backfill(key, seek.sinceMicros(), () -> work.finish(true)));
-    }
-    return moved;
-  }
-
-  /**
-   * Ends deferred messages before a seek or a purge, in one commit for each {@link DeferredSweep}.
-   *
-   * @param end sweeps the deferred messages below this offset
-   * @return the messages that are gone by this, since only their copies were stored
-   */
-  long sweepDeferred(
-      UUID tenant,
-      String queue,
-      String group,
-      Function<Partition, Long> committed,
-      Seek seek,
-      long end) {
-    var targets =
-        calls.onQueue(tenant, queue, found -> DeferredSweep.targets(found, group, committed));
-    var copies = new HashMap<Long, Long>();
-    for (var target : targets.orElse(List.of())) {
-      long ofCursor = 0;
-      long below = end;
-      do {
-        long from = below;
-        var step =
-            WriterCalls.joined(
-                calls.submit(tenant, () -> new DeferredSweep(tenant, target, seek, from)));
-        below = step.below();
-        ofCursor += step.copies();
-      } while (below > 0);
-      copies.merge(target.partitionId(), ofCursor, Math::max);
-    }
-    return copies.values().stream().mapToLong(Long::longValue).sum();
-  }
-
-  /** A partition's next offset at one moment, and the last one that a group has had. */
-  private record Ends(long partition, long next, long passed) {}
-
-  /**
-   * The partitions of a seek: those in memory, and the number of the others.
-   *
-   * @param skipped what a search for the seek's direction may skip; null if no search is needed
-   */
-  private record Survey(long queueId, List<Ends> ends, int pagedOut, PagedRows.Summable skipped) {}
-
-  private static Survey survey(WriterParts writer, CursorKey key, long since) {
-    var queue = writer.directory.find(key.tenant(), key.queue());
-    if (queue == null) {
-      return new Survey(0, List.of(), 0, null);
-    }
-    boolean isWhole = key.partition() == null;
-    var partitions =
-        isWhole
-            ? queue.partitions.values().stream()
-            : Stream.ofNullable(queue.partitions.get(key.partition()));
-    var group = queue.groups.get(key.group());
-    // A cursor that leases spans goes to the seek's time in either direction.
-    boolean needsSearch =
-        isWhole && !queue.options.leasesSpans() && queue.pagedOut.mayHavePassed(group, since);
-    return new Survey(
-        queue.id,
-        endsOf(partitions, key.group()),
-        isWhole ? queue.partitionCount() - queue.partitions.size() : 0,
-        needsSearch ? queue.pagedOut.notPassed(group, since) : null);
-  }
-
-  private static List<Ends> endsOf(Stream<Partition> partitions, String group) {
-    return partitions
-        .map(
-            one -> {
-              var cursor = one.cursor(group);
-              return new Ends(one.id, one.nextOffset, cursor == null ? -1 : cursor.passedByPops());
-            })
-        .toList();
+            groupsMax,
+            ids -> calls.readSegments(reader -> reader.firstOffsetsSince(ids, since)));
   }
 
   /**

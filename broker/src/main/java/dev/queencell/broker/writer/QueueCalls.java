@@ -85,7 +85,7 @@ public record QueueCalls(WriterCalls calls) {
     var names = begun.names;
     long deleted =
         begun.pagedOutMessages
-            + new GroupCalls(calls)
+            + new SeekCalls(calls)
                 .sweepDeferred(
                     tenant,
                     queue,

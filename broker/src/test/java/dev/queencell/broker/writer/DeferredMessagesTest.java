@@ -229,7 +229,7 @@ class DeferredMessagesTest {
     assertEquals(4_510, queue.cursor().open().waiting());
 
     var back = new Seek(0, true);
-    new GroupCalls(simulation.engine().calls())
+    new SeekCalls(simulation.engine().calls())
         .sweepDeferred(queue.tenant(), "q", null, _ -> 9L, back, Long.MAX_VALUE);
     assertEquals(10, queue.cursor().open().messages());
     pass(8);

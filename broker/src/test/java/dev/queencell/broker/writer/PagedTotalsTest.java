@@ -238,7 +238,9 @@ class PagedTotalsTest {
     var refusal =
         assertThrows(
             HttpProblem.class,
-            () -> groups().seek(all("billing"), times.get(20), Integer.MAX_VALUE, slowRead));
+            () ->
+                new SeekCalls(simulation.engine().calls())
+                    .seek(all("billing"), times.get(20), Integer.MAX_VALUE, slowRead));
 
     assertEquals("seek_undecided", refusal.code());
     assertEquals(ORDERS - 1, backlog());

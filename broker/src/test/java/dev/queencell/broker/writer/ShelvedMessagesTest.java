@@ -241,7 +241,7 @@ class ShelvedMessagesTest {
             queue.tenant(), writer -> writer.directory.find(queue.tenant(), "q", "p").id);
     assertEquals(
         1,
-        new GroupCalls(calls)
+        new SeekCalls(calls)
             .move(
                 place(),
                 new QueueCalls(calls).idOf(queue.tenant(), queue.name()).orElseThrow(),

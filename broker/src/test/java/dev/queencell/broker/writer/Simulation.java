@@ -154,7 +154,7 @@ public final class Simulation implements AutoCloseable {
   public int seek(CursorKey key, long sinceMicros) {
     seeks = true;
     try {
-      return new GroupCalls(engine().calls())
+      return new SeekCalls(engine().calls())
           .seek(
               key,
               sinceMicros,

@@ -135,7 +135,7 @@ class UncompletedJobsTest {
     assertEquals(DUE, sorted(take("early", null, false, now.minusSeconds(DAY))));
     assertEquals(List.of(), take("late", null, false, now));
 
-    new GroupCalls(simulation.engine().calls())
+    new SeekCalls(simulation.engine().calls())
         .move(
             new CursorKey(queue.tenant(), "late", "q", null),
             new QueueCalls(simulation.engine().calls()).idOf(queue.tenant(), "q").orElseThrow(),
