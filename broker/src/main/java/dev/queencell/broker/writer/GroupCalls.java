@@ -53,7 +53,7 @@ public record GroupCalls(WriterCalls calls) {
                 writer
                     .directory
                     .groupsOf(tenant, name)
-                    .map(group -> group.queue.pagedOut.recounts.end(group))
+                    .map(group -> group.queue.pagedOut.recountEnd(group))
                     .filter(Objects::nonNull)
                     .findAny());
     if (recountEnd.isPresent()) {
@@ -68,7 +68,7 @@ public record GroupCalls(WriterCalls calls) {
         writer ->
             writer.directory.queuesOf(tenant).stream()
                 .filter(one -> queue == null || one.key.name().equals(queue))
-                .map(one -> one.pagedOut.recounts.end())
+                .map(one -> one.pagedOut.recountEnd())
                 .filter(Objects::nonNull)
                 .toList());
   }

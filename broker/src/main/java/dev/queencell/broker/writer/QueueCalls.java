@@ -8,6 +8,7 @@ import dev.queencell.broker.engine.QueueView.PartitionView;
 import dev.queencell.broker.writer.admin.QueueAdmin;
 import dev.queencell.broker.writer.admin.QueueViews;
 import dev.queencell.broker.writer.inbox.PartitionNames;
+import dev.queencell.broker.writer.state.PagedChanges;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.Seek;
 import dev.queencell.platform.sql.Statements;
@@ -114,7 +115,8 @@ public record QueueCalls(WriterCalls calls) {
       return null;
     }
     return partition == null
-        ? new Purge(List.copyOf(queue.partitions.keySet()), queue.pagedOut.purge())
+        ? new Purge(
+            List.copyOf(queue.partitions.keySet()), new PagedChanges(queue.pagedOut).purge())
         : new Purge(List.of(partition), 0);
   }
 

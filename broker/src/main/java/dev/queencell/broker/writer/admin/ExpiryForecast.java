@@ -80,7 +80,7 @@ public final class ExpiryForecast {
     if (ageMicros > 0 || visibility.ttlMicros() > 0) {
       queue.partitions.values().forEach(this::plan);
       boolean mayLag =
-          queue.pagedOut.recounts.current() != null || queue.pagedOut.sums.backlog().messages() > 0;
+          queue.pagedOut.recount() != null || queue.pagedOut.sums.backlog().messages() > 0;
       pagedOutAfter = mayLag ? Position.START : null;
     }
     step(then);

@@ -17,6 +17,7 @@ import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.GrowthLimits;
 import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.PagedChanges;
 import dev.queencell.broker.writer.state.PagedGroup.Placement;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
@@ -146,7 +147,7 @@ public record GroupAdmin(
       growth.requireRoom(key.tenant(), queue.charge.ofCursors(key.group(), 0));
       var kind = neverSkips(seek, queue) ? Placement.Kind.SEEK_BACK : Placement.Kind.SEEK;
       var group = directory.group(queue, key.group());
-      queue.pagedOut.place(group, kind, seek.sinceMicros());
+      new PagedChanges(queue.pagedOut).place(group, kind, seek.sinceMicros());
       errors.forgetPagedOut(group);
       queue.size.readersChanged();
     }

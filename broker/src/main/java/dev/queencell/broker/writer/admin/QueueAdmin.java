@@ -11,6 +11,7 @@ import dev.queencell.broker.writer.pop.PopDiscovery;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.Encryption;
 import dev.queencell.broker.writer.state.GrowthLimits;
+import dev.queencell.broker.writer.state.PagedChanges;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueCharge;
 import dev.queencell.broker.writer.state.QueueDirectory;
@@ -71,7 +72,7 @@ public record QueueAdmin(
   public void change(Queue queue, String namespace, String task, QueueOptions options) {
     var before = queue.options;
     queue.change(namespace, task, options);
-    queue.pagedOut.optionsChanged(before);
+    new PagedChanges(queue.pagedOut).optionsChanged(before);
     directory.write(queue);
     // The new options may release messages that the old ones held back.
     for (var partition : queue.partitions.values()) {

@@ -69,7 +69,7 @@ public final class QueueViews {
         pendingPartitions,
         readyPartitions,
         ready,
-        groupName == null ? queue.pagedOut.recounts.end() : queue.pagedOut.recounts.end(group),
+        groupName == null ? queue.pagedOut.recountEnd() : queue.pagedOut.recountEnd(group),
         partitions);
   }
 

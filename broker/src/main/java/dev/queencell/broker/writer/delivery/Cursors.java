@@ -7,6 +7,7 @@ import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.PagedChanges;
 import dev.queencell.broker.writer.state.PagedGroup.Placement;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Seek;
@@ -178,10 +179,11 @@ public record Cursors(
     group.seeded = true;
     group.queue.size.readersChanged();
     group.queue.filled.subscribe(group);
-    group.queue.pagedOut.place(
-        group,
-        Placement.Kind.SUBSCRIPTION,
-        group.mode.equals(ALL) ? 0 : group.subscribedFromMicros);
+    new PagedChanges(group.queue.pagedOut)
+        .place(
+            group,
+            Placement.Kind.SUBSCRIPTION,
+            group.mode.equals(ALL) ? 0 : group.subscribedFromMicros);
     if (group.mode.equals(ALL)) {
       group.queue.partitions.values().forEach(partition -> addIfNeeded(group, partition));
       var targets = backfillTargets(group, own);
@@ -317,7 +319,7 @@ public record Cursors(
 
   /** Retention keeps all messages while a group inherits, and looks again when a cursor changes. */
   private static void resumeRetention(Group group) {
-    group.queue.pagedOut.readersChanged();
+    new PagedChanges(group.queue.pagedOut).readersChanged();
     group.cursors().stream()
         .filter(cursor -> cursor.partition.waitsForGroup)
         .forEach(Cursors::write);
@@ -368,14 +370,15 @@ public record Cursors(
           if (group.seeding) {
             group.queue.filled.recount(group);
           }
-          group.queue.pagedOut.delays.pageIn(
-              group.inherits() ? sinceMicros : Long.MAX_VALUE,
-              () ->
-                  backfillAndWrite(
-                      group,
-                      seeding,
-                      group.seeding ? backfillTargets(group, own) : List.of(),
-                      placed));
+          new PagedChanges(group.queue.pagedOut)
+              .pageInDelayed(
+                  group.inherits() ? sinceMicros : Long.MAX_VALUE,
+                  () ->
+                      backfillAndWrite(
+                          group,
+                          seeding,
+                          group.seeding ? backfillTargets(group, own) : List.of(),
+                          placed));
         });
   }
 

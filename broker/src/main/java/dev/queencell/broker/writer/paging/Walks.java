@@ -13,6 +13,7 @@ import dev.queencell.broker.writer.state.PagedGroup;
 import dev.queencell.broker.writer.state.PagedOut.Expiry;
 import dev.queencell.broker.writer.state.PagedReads;
 import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.Recounts;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -71,7 +72,7 @@ public record Walks(
     for (var entry : paged.groups.entrySet()) {
       var group = entry.getKey();
       var own = entry.getValue();
-      if (!paged.recounts.isUnknown(group) && paged.sums.backlogOf(group).messages() == 0) {
+      if (!paged.isRecounting(group) && paged.sums.backlogOf(group).messages() == 0) {
         own.backlogAfter = Position.END;
       }
       if (own.wantsPage || (withSamples && group.lacksSample())) {
@@ -103,10 +104,10 @@ public record Walks(
     own.wantsPage = false;
     group.consumers.touch(null);
     if (own.backlogAfter.isEnd()
-        && !paged.recounts.isUnknown(group)
+        && !paged.isRecounting(group)
         && paged.sums.backlogOf(group).messages() > 0) {
       // A move can reorder times that lie around a step of the clock.
-      paged.recounts.rescan(group);
+      new Recounts(paged).rescan(group);
     }
   }
 
@@ -114,30 +115,32 @@ public record Walks(
   boolean delayed(Queue queue, boolean isLoaded) {
     var delays = queue.pagedOut.delays;
     if (delays.isAwaited() && !queue.idle.admitsPage()) {
-      delays.advance(Position.END);
+      delays.advance(Position.END, commit::later);
+      queue.pagedOut.changed();
     }
     boolean isDue =
-        !delays.after().isEnd()
+        !delays.after(commit.nowMicros()).isEnd()
             && (delays.isAwaited() || (isLoaded && queue.idle.admitsPageAhead()));
     if (isDue) {
       pageIn.read(
           queue,
           Order.LAST_DUE,
-          delays.after(),
+          delays.after(commit.nowMicros()),
           (_, page) -> {
             page.partitions().forEach(pageIn::take);
-            delays.advance(Objects.requireNonNullElse(page.next(), Position.END));
+            delays.advance(Objects.requireNonNullElse(page.next(), Position.END), commit::later);
+            queue.pagedOut.changed();
           });
     }
     return isDue;
   }
 
   boolean recount(Queue queue) {
-    var recount = queue.pagedOut.recounts.current();
+    var recount = queue.pagedOut.recount();
     if (recount == null) {
       return false;
     }
-    pageIn.scan(queue, recount.after(), recount.summable(), queue.pagedOut.recounts::addStep);
+    pageIn.scan(queue, recount.after, recount.summable, new Recounts(queue.pagedOut)::addStep);
     return true;
   }
 

@@ -97,7 +97,7 @@ public record TenantUnloader(
   private long wakeMicros(Collection<Queue> queues) {
     long micros = Long.MAX_VALUE;
     for (var queue : queues) {
-      if (queue.pagedOut.recounts.current() != null
+      if (queue.pagedOut.recount() != null
           || (queue.options.sqs() != null && queue.options.sqs().runningMove() != null)) {
         return 0;
       }

@@ -1,12 +1,8 @@
 package dev.queencell.broker.writer.state;
 
-import dev.queencell.broker.rule.RetentionPolicy;
-import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
-import dev.queencell.broker.store.QueueOptions;
-import dev.queencell.broker.writer.state.PagedGroup.Placement;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -14,6 +10,9 @@ import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.stream.Stream;
 
 /**
@@ -22,8 +21,7 @@ import java.util.stream.Stream;
  *
  * <p>A subscription, a seek or a purge of the whole queue changes no row of a paged-out partition.
  * It begins a new <em>epoch</em> and is recorded here; a partition of an earlier epoch gets the
- * change when it is read. The sums follow at once where arithmetic can tell them. Otherwise, as
- * after a seek to a time, a {@link Recount} reads the partitions concerned in steps.
+ * change when it is read. See {@link PagedChanges}.
  */
 public final class PagedOut {
   /** Shared by the queues that have never paged out a partition, and never changed. */
@@ -51,8 +49,7 @@ public final class PagedOut {
 
   public final PagedSums sums = new PagedSums();
   public final PagedReads reads = new PagedReads();
-  public final PagedDelays delays;
-  public final Recounts recounts;
+  public final PagedDelays delays = new PagedDelays();
   public final Map<Group, PagedGroup> groups = new LinkedHashMap<>();
 
   /** For each rule, the position up to which no partition needs it. */
@@ -81,14 +78,39 @@ public final class PagedOut {
   /** The longest {@link Partition#spanMicros} that was ever paged out. */
   long spanMicrosMax;
 
-  private final Queue queue;
+  Recount recount;
+  CompletableFuture<Void> recountEnd;
+
+  final Queue queue;
   private final OpenCommit commit;
+
+  /** What a recount has to find, and how far it has come; see {@link Recounts}. */
+  public static final class Recount {
+    /** The position after which the next step begins. */
+    public Position after;
+
+    /** The partitions that PostgreSQL adds up. */
+    public PagedRows.Summable summable;
+
+    /** The groups that have read nothing of those partitions. */
+    Set<Group> replaying;
+
+    /** The groups whose backlog is unknown. */
+    Set<Group> groups;
+
+    boolean countsQueueBacklog;
+    boolean countsBytes;
+
+    /** Another group's backlog has changed since the start, so the queue's must be found anew. */
+    boolean isQueueBacklogOutdated;
+
+    /** The sums of the partitions up to {@link #after}. */
+    final PagedSums sums = new PagedSums();
+  }
 
   PagedOut(Queue queue, OpenCommit commit) {
     this.queue = queue;
     this.commit = commit;
-    this.delays = new PagedDelays(queue, commit);
-    this.recounts = new Recounts(queue, this);
     Stream.of(Expiry.values()).forEach(rule -> expiresAfter.put(rule, Position.END));
   }
 
@@ -138,6 +160,10 @@ public final class PagedOut {
     commit.pagingDue.add(queue);
   }
 
+  long nowMicros() {
+    return commit.nowMicros();
+  }
+
   PagedGroup of(Group group) {
     return groups.computeIfAbsent(group, _ -> new PagedGroup());
   }
@@ -145,6 +171,41 @@ public final class PagedOut {
   /** See {@link PagedGroup#backlogAfter}; the end for null. */
   public Position backlogAfter(Group group) {
     return groups.containsKey(group) ? of(group).backlogAfter : Position.END;
+  }
+
+  /** Whether a group may have passed a message that was written since a time. */
+  public boolean mayHavePassed(Group group, long sinceMicros) {
+    return groups.containsKey(group)
+        && sinceMicros < Math.min(of(group).passedBeforeMicros, newestMicros + 1);
+  }
+
+  /** Selects the partitions in which the group's last seek rules that out. */
+  public PagedRows.Summable notPassed(Group group, long sinceMicros) {
+    var seek = of(group).lastSeek();
+    return seek == null
+        ? new PagedRows.Summable(purgedEpoch, 0, 0)
+        : new PagedRows.Summable(
+            purgedEpoch, seek.epoch(), seek.sinceMicros() <= sinceMicros ? 0 : seek.sinceMicros());
+  }
+
+  /** The recount that is under way, or null. */
+  public Recount recount() {
+    return recount;
+  }
+
+  /** Completes when all sums are known again; null while they are. */
+  public Future<Void> recountEnd() {
+    return recountEnd;
+  }
+
+  /** The same future if a group's backlog is unknown; else null. */
+  public Future<Void> recountEnd(Group group) {
+    return isRecounting(group) ? recountEnd : null;
+  }
+
+  /** Whether a group's backlog is unknown until the recount ends. */
+  public boolean isRecounting(Group group) {
+    return recount != null && recount.groups.contains(group);
   }
 
   // Single partitions.
@@ -174,7 +235,10 @@ public final class PagedOut {
 
   private void addToSums(Partition partition, int sign) {
     sums.count(partition, sign);
-    recounts.follow(partition, sign);
+    if (recount != null
+        && new Position(partition.writtenMicros(), partition.name).compareTo(recount.after) <= 0) {
+      recount.sums.count(partition, sign);
+    }
     changed();
   }
 
@@ -197,124 +261,8 @@ public final class PagedOut {
     }
   }
 
-  private void rewind(Expiry rule, long micros) {
+  void rewind(Expiry rule, long micros) {
     expiresAfter.put(rule, expiresAfter.get(rule).rewoundTo(micros));
-  }
-
-  // Changes of the whole queue.
-
-  /** Places a group's cursors in front of the first messages written since a time. */
-  public void place(Group group, Placement.Kind kind, long sinceMicros) {
-    long read = sums.readBy(group).partitions();
-    boolean skipsAll = sinceMicros > newestMicros;
-    boolean onlyAddsCursors =
-        kind == Placement.Kind.SUBSCRIPTION || (kind == Placement.Kind.SEEK_BACK && skipsAll);
-    if (count() == 0 || (onlyAddsCursors && read == count())) {
-      return;
-    }
-    var paged = of(group);
-    // Without cursors, or with all at their ends, a placement moves every cursor like a seek.
-    boolean isPlainSeek =
-        read == 0 || (kind == Placement.Kind.SEEK_BACK && paged.backlogAfter.isEnd());
-    boolean changesNoBacklog = skipsAll && isCaughtUp(group) && sums.hasReaderOfAll();
-    long startMicros = skipsAll ? Long.MAX_VALUE : sinceMicros;
-    if (kind == Placement.Kind.SEEK_BACK && read < count()) {
-      // A seek back leaves a missing cursor at the beginning, which is right only for a subscriber.
-      paged.add(new Placement(Placement.Kind.SUBSCRIPTION, ++epoch, startMicros));
-    }
-    paged.add(new Placement(isPlainSeek ? Placement.Kind.SEEK : kind, ++epoch, startMicros));
-    paged.hasConsumed |= skipsAll && !queue.options.leasesSpans();
-    sums.readByGroup.put(group, sums.stored);
-    if (!skipsAll) {
-      delays.start(commit.nowMicros());
-    }
-    readersChanged();
-    if (!changesNoBacklog) {
-      updateBacklog(group, startMicros);
-    }
-  }
-
-  /** Follows a placement: the group's backlog is now all messages, none, or has to be counted. */
-  private void updateBacklog(Group group, long startMicros) {
-    var paged = of(group);
-    boolean readsAll =
-        paged.lastSeek() != null
-            && startMicros != Long.MAX_VALUE
-            && startMicros <= expiresAfter.get(Expiry.AGE).micros();
-    boolean isKnown = readsAll || paged.backlogAfter.isEnd();
-    if (isKnown) {
-      sums.backlogByGroup.put(group, readsAll ? sums.stored.unread() : PagedSums.Tally.NONE);
-    }
-    recounts.backlogChanged(group, isKnown);
-  }
-
-  private boolean isCaughtUp(Group group) {
-    return backlogAfter(group).isEnd() && !recounts.isUnknown(group);
-  }
-
-  /** Whether a group may have passed a message that was written since a time. */
-  public boolean mayHavePassed(Group group, long sinceMicros) {
-    return groups.containsKey(group)
-        && sinceMicros < Math.min(of(group).passedBeforeMicros, newestMicros + 1);
-  }
-
-  /** Selects the partitions in which the group's last seek rules that out. */
-  public PagedRows.Summable notPassed(Group group, long sinceMicros) {
-    var seek = of(group).lastSeek();
-    return seek == null
-        ? new PagedRows.Summable(purgedEpoch, 0, 0)
-        : new PagedRows.Summable(
-            purgedEpoch, seek.epoch(), seek.sinceMicros() <= sinceMicros ? 0 : seek.sinceMicros());
-  }
-
-  void removeGroup(Group group) {
-    boolean wasCaughtUp = isCaughtUp(group);
-    if (groups.remove(group) == null) {
-      return;
-    }
-    sums.remove(group);
-    readersChanged();
-    if (!wasCaughtUp || !sums.hasReaderOfAll()) {
-      recounts.backlogChanged(group, true);
-    }
-    recounts.forget(group);
-  }
-
-  /** Has retention look again for completed messages, and discards a read that is under way. */
-  public void readersChanged() {
-    if (hasBegun()) {
-      rewind(Expiry.COMPLETION, expiresAfter.get(Expiry.AGE).micros());
-      epoch++;
-      changed();
-    }
-  }
-
-  /** Empties the partitions; returns the number of their messages. */
-  public long purge() {
-    long messages = sums.stored.messages();
-    if (messages > 0) {
-      purgedEpoch = ++epoch;
-      purgedAtMicros = commit.nowMicros();
-      sums.purge();
-      groups.values().forEach(paged -> paged.backlogAfter = Position.END);
-      recounts.finish();
-    }
-    return messages;
-  }
-
-  /**
-   * Follows the queue's new options: retention may be due, and transaction keys count otherwise.
-   */
-  public void optionsChanged(QueueOptions before) {
-    if (count() > 0) {
-      recounts.resize(RetentionPolicy.of(before).storedSize(before), queue.storedSize());
-      if (Visibility.delayMicros(queue.options) < Visibility.delayMicros(before)) {
-        // A cursor defers only the messages whose own delay is longer than the queue's.
-        delays.start(commit.nowMicros());
-      }
-      touchLaggingGroups();
-      changed();
-    }
   }
 
   // Pops.

@@ -32,7 +32,7 @@ final class PagingState {
     paged.sums.backlog.save(out);
     out.each(paged.groups.keySet(), group -> saveGroup(paged, group, out, times));
     out.number(paged.spanMicrosMax)
-        .optional(paged.recounts.current(), recount -> out.flag(recount.countsBytes));
+        .optional(paged.recount(), recount -> out.flag(recount.countsBytes));
     times.add(paged.delays.lastDueMicros).add(paged.delays.after.micros());
     paged.groups.values().forEach(own -> times.add(own.passedBeforeMicros));
     return new PagingRow(
@@ -95,7 +95,7 @@ final class PagingState {
     paged.spanMicrosMax = format == 1 ? Long.MAX_VALUE : in.number();
     boolean wasRecounting = in.flag();
     if (wasRecounting || format == 1) {
-      paged.recounts.updateSums(paged.groups.keySet(), wasRecounting && in.flag());
+      new Recounts(paged).updateSums(paged.groups.keySet(), wasRecounting && in.flag());
     }
   }
 

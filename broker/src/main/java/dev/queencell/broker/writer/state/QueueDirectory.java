@@ -472,7 +472,7 @@ public final class QueueDirectory {
   /** Deletes a group that has no cursors. */
   public void remove(Group group) {
     group.queue.groups.remove(group.name);
-    group.queue.pagedOut.removeGroup(group);
+    new PagedChanges(group.queue.pagedOut).removeGroup(group);
     group.queue.charge.count(group, -1);
     if (group.subscribes()) {
       group.queue.filled.unsubscribe(group);

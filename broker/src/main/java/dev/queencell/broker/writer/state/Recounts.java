@@ -3,54 +3,28 @@ package dev.queencell.broker.writer.state;
 import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.StoredSize;
+import dev.queencell.broker.writer.state.PagedOut.Recount;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
 import java.util.stream.Collectors;
 
 /**
- * Knows which of a queue's {@link PagedSums} are unknown after changes of the whole queue. It
- * derives those that follow from the others, and keeps one {@link Recount} for the rest.
+ * Finds the {@link PagedSums} that a change of the whole queue has left unknown. Some follow from
+ * the others. A <em>recount</em> gets the rest, in steps along the order of last writes: PostgreSQL
+ * adds up the partitions whose backlog follows from their own row, and only the other partitions
+ * are read with their cursors.
  */
-public final class Recounts {
-  private final Queue queue;
-  private final PagedOut paged;
-  private Recount recount;
-  private CompletableFuture<Void> recountEnd;
-
-  Recounts(Queue queue, PagedOut paged) {
-    this.queue = queue;
-    this.paged = paged;
-  }
-
-  /** The recount that is under way, or null. */
-  public Recount current() {
-    return recount;
-  }
-
-  /** Completes when all sums are known again; null while they are. */
-  public Future<Void> end() {
-    return recountEnd;
-  }
-
-  /** The same future if a group's backlog is unknown; else null. */
-  public Future<Void> end(Group group) {
-    return isUnknown(group) ? recountEnd : null;
-  }
-
-  /** Whether a group's backlog is unknown until the recount ends. */
-  public boolean isUnknown(Group group) {
-    return recount != null && recount.groups.contains(group);
-  }
+public record Recounts(PagedOut paged) {
 
   private Set<Group> unknownGroups() {
-    return recount == null ? new HashSet<>() : new HashSet<>(recount.groups);
+    return paged.recount == null ? new HashSet<>() : new HashSet<>(paged.recount.groups);
   }
 
   /** The groups that may have a paged-out backlog. */
-  Set<Group> laggingGroups() {
+  private Set<Group> laggingGroups() {
     return paged.groups.keySet().stream()
         .filter(group -> !paged.backlogAfter(group).isEnd())
         .collect(Collectors.toSet());
@@ -67,8 +41,8 @@ public final class Recounts {
     var unknown = unknownGroups();
     if (!isKnown) {
       unknown.add(group);
-    } else if (!unknown.remove(group) && !unknown.isEmpty() && !recount.countsBytes) {
-      recount.isQueueBacklogOutdated = true;
+    } else if (!unknown.remove(group) && !unknown.isEmpty() && !paged.recount.countsBytes) {
+      paged.recount.isQueueBacklogOutdated = true;
       return;
     }
     updateSums(unknown, false);
@@ -76,7 +50,7 @@ public final class Recounts {
 
   /** Derives the sums that follow from the known ones, and starts a recount for the others. */
   void updateSums(Set<Group> unknownBacklogs, boolean areBytesUnknown) {
-    boolean countsBytes = areBytesUnknown || (recount != null && recount.countsBytes);
+    boolean countsBytes = areBytesUnknown || (paged.recount != null && paged.recount.countsBytes);
     var counted = new HashSet<Group>();
     for (var group : countsBytes ? paged.groups.keySet() : unknownBacklogs) {
       if (paged.backlogAfter(group).isEnd()) {
@@ -89,36 +63,82 @@ public final class Recounts {
     // The new epoch discards a read for the former recount.
     paged.epoch++;
     if (countsQueueBacklog || !counted.isEmpty()) {
-      recount = new Recount(paged, counted, countsQueueBacklog, countsBytes);
-      recountEnd = recountEnd == null ? new CompletableFuture<>() : recountEnd;
+      paged.recount = begin(counted, countsQueueBacklog, countsBytes);
+      paged.recountEnd = paged.recountEnd == null ? new CompletableFuture<>() : paged.recountEnd;
       paged.changed();
     } else {
       finish();
     }
   }
 
+  private Recount begin(Set<Group> groups, boolean countsQueueBacklog, boolean countsBytes) {
+    var recount = new Recount();
+    recount.groups = groups;
+    recount.countsQueueBacklog = countsQueueBacklog;
+    recount.countsBytes = countsBytes;
+    recount.replaying = groups.isEmpty() ? laggingGroups() : groups;
+    recount.summable = summable(recount.replaying);
+    var concerned = countsQueueBacklog ? laggingGroups() : groups;
+    recount.after =
+        countsBytes || (countsQueueBacklog && !paged.sums.hasReaderOfAll())
+            ? Position.START
+            : concerned.stream()
+                .map(paged::backlogAfter)
+                .min(Comparator.naturalOrder())
+                .orElse(Position.END);
+    return recount;
+  }
+
+  /**
+   * Selects the partitions that the last seek of each replaying group has rewound to their
+   * beginning. Without such groups, no partition that is read has a backlog.
+   */
+  private PagedRows.Summable summable(Set<Group> replaying) {
+    long beforeEpoch = replaying.isEmpty() && !paged.sums.hasReaderOfAll() ? 0 : paged.epoch;
+    long sinceMicros = 0;
+    for (var group : replaying) {
+      var seek = paged.of(group).lastSeek();
+      beforeEpoch = Math.min(beforeEpoch, seek == null ? 0 : seek.epoch());
+      sinceMicros = Math.max(sinceMicros, seek == null ? 0 : seek.sinceMicros());
+    }
+    return new PagedRows.Summable(paged.purgedEpoch, beforeEpoch, sinceMicros);
+  }
+
   /** Adds one step of the recount: a sum, and the partitions that the sum has left out. */
   public void addStep(PagedRows.Sum sum, List<Partition> others) {
+    var recount = paged.recount;
     others.forEach(partition -> recount.sums.count(partition, 1));
     others.forEach(paged::noteConsumed);
-    recount.advance(sum);
+    var tally =
+        new PagedSums.Tally(sum.partitions(), sum.partitions(), sum.messages(), 0, sum.bytes());
+    recount.sums.addUnread(tally, recount.replaying);
+    recount.after = sum.next();
     if (sum.next().isEnd()) {
-      recount.publish(paged.sums);
-      if (recount.isQueueBacklogOutdated) {
-        updateSums(Set.of(), false);
-      } else {
-        finish();
-      }
+      publish(recount);
+    }
+  }
+
+  private void publish(Recount recount) {
+    var sums = paged.sums;
+    recount.groups.forEach(group -> sums.backlogByGroup.put(group, recount.sums.backlogOf(group)));
+    if (recount.countsBytes) {
+      sums.stored = sums.stored.withBytes(recount.sums.stored.bytes());
+    }
+    if (recount.isQueueBacklogOutdated) {
+      updateSums(Set.of(), false);
+    } else {
+      sums.backlog = recount.countsQueueBacklog ? recount.sums.backlog : sums.backlog;
+      finish();
     }
   }
 
   void finish() {
-    if (recountEnd != null) {
-      recountEnd.complete(null);
+    if (paged.recountEnd != null) {
+      paged.recountEnd.complete(null);
     }
-    recountEnd = null;
-    recount = null;
-    queue.size.readersChanged();
+    paged.recountEnd = null;
+    paged.recount = null;
+    paged.queue.size.readersChanged();
     paged.changed();
   }
 
@@ -143,17 +163,10 @@ public final class Recounts {
     }
   }
 
-  /** Follows a partition that is paged out (1) or in (-1). */
-  void follow(Partition partition, int sign) {
-    if (recount != null) {
-      recount.follow(partition, sign);
-    }
-  }
-
   /** Forgets a deleted group. */
   void forget(Group group) {
-    if (recount != null) {
-      recount.sums.remove(group);
+    if (paged.recount != null) {
+      paged.recount.sums.remove(group);
     }
   }
 }
