@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Gives one queue millions of finished partitions; prints the broker's live heap and the time of a first push.
+"""Gives one queue millions of finished partitions; prints the broker's live heap, and times a first push and a seek.
 
 Usage: tests/bench/entities.py [COUNT]    default 5000000; the cell is that of QUEENCELL_HOME. Needs jcmd.
 
@@ -17,6 +17,7 @@ from typing import Any
 CELL = Path(__file__).resolve().parents[2] / "vm-cell.sh"
 BATCH = 1000
 RESTARTS = 3
+SEEKS = 3
 
 
 def run(*command: str | Path) -> str:
@@ -53,6 +54,15 @@ class Broker:
                 popped = self.call(f"pop/queue/orders?batch={BATCH}&partitions={BATCH}&autoAck=true")
                 left -= len(popped.get("messages", []))
 
+    def seek_back(self, order: int) -> None:
+        """Prints how long the totals take after a new group's seek to the time of an order."""
+        since = self.call(f"resources/queues/orders?partitionName=order-{order}")["partitions"][0]["createdAt"]
+        began = time.monotonic()
+        self.call("consumer-groups/audit/queues/orders/seek", {"timestamp": since})
+        while (queue := self.call("resources/queues?stats=cached")["queues"][0]).get("recounting"):
+            time.sleep(0.1)
+        print(f"seek back over {queue['messages']['pending']} messages: {time.monotonic() - began:.1f} s", flush=True)
+
     def live_heap_mb(self) -> float:
         return int(run("jcmd", str(self.process["pid"]), "GC.class_histogram").split()[-1]) / 1e6
 
@@ -77,6 +87,8 @@ def main(count: int) -> None:
             f"first push after a restart, to a finished partition: {(time.monotonic() - began) * 1000:.0f} ms",
             flush=True,
         )
+    for _ in range(SEEKS):
+        broker.seek_back(count * 4 // 5)
 
 
 if __name__ == "__main__":
