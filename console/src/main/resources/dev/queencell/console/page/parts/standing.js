@@ -168,7 +168,7 @@ const atAlarm = (row) => ({ ...row, ...row.alarmAt });
 /** { tone, word, why, advice } for a row of /consumer-groups, and its queue if that exists. */
 export function standingOf(row, queue) {
   if (!queue) return WITHOUT_QUEUE;
-  if (queue.recounting && !row.alarm) return RECOUNTING;
+  if (queue.recounting) return RECOUNTING;
   const group = atAlarm(row);
   const byReason = BY_REASON[group.reason] ?? consuming;
   const isJob = isWorkQueue(group) && ["leased", "retrying", "delayed"].includes(group.reason);
