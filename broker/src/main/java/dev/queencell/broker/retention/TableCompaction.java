@@ -25,6 +25,14 @@ final class TableCompaction {
   private static final long SLACK_BYTES = 8L << 20;
 
   /**
+   * VACUUM extrapolates the live values of the pages that it skips, and after moves that estimate
+   * hides gaps. So it skips no page of a table up to this size.
+   */
+  private static final long FULL_SCAN_BYTES_MAX = 256L << 20;
+
+  private static final int PAGE_BYTES = 8_192;
+
+  /**
    * A table of tenants' data.
    *
    * @param content the column that may be large
@@ -36,6 +44,10 @@ final class TableCompaction {
   private record Shape(long pages, long toastBytes, long toastLiveBytes, long toastDeadBytes) {
     long toastGapBytes() {
       return toastBytes - toastLiveBytes - toastDeadBytes;
+    }
+
+    boolean isWorthFullScan() {
+      return toastBytes > SLACK_BYTES && pages * PAGE_BYTES + toastBytes <= FULL_SCAN_BYTES_MAX;
     }
 
     boolean hasToastGaps() {
@@ -121,17 +133,22 @@ final class TableCompaction {
 
   private void vacuum(Connection session) throws SQLException {
     var tx = new Tx(session, SQL);
+    boolean scansAll = readShape(tx).isWorthFullScan();
     tx.change("compaction/patient");
     tx.allowSilence(VACUUM_SECONDS_MAX);
     try {
-      tx.onTables(table.name()).change("compaction/vacuum");
+      tx.onTables(table.name(), scansAll).change("compaction/vacuum");
     } finally {
       if (!session.isClosed()) {
         tx.allowSilence(Database.SOCKET_TIMEOUT_SECONDS);
         Database.withSettings(session, Retention.SESSION_SETTINGS);
       }
     }
-    shape = tx.one("compaction/shape", Shape.class, table.name()).orElseThrow();
+    shape = readShape(tx);
     toastBytesSinceVacuum = 0;
+  }
+
+  private Shape readShape(Tx tx) throws SQLException {
+    return tx.one("compaction/shape", Shape.class, table.name()).orElseThrow();
   }
 }

@@ -18,7 +18,7 @@ ORDER BY pg_table_size(c.oid) DESC;
 SELECT set_config('statement_timeout', '0', false), set_config('lock_timeout', '3s', false), pg_stat_force_next_flush();
 
 -- name: vacuum
-VACUUM (TRUNCATE true, INDEX_CLEANUP on) queen.%s;
+VACUUM (TRUNCATE true, INDEX_CLEANUP on, DISABLE_PAGE_SKIPPING %2$s) queen.%1$s;
 
 -- name: shape
 -- A page of a TOAST table holds four chunks.
