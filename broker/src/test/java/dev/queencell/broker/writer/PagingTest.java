@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.Answers;
@@ -18,115 +17,24 @@ import dev.queencell.broker.engine.PopRequests;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
-import dev.queencell.broker.engine.SqsCommands;
-import dev.queencell.broker.engine.TenantLimits;
-import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.store.SqsOptions;
 import dev.queencell.platform.Json;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Finished partitions leave memory, and what spans their queue never brings them all back. */
-class PagingTest {
-  private static final UUID TENANT = new UUID(1, 1);
-  private static final int ORDERS = 1_600;
-  private static final int BATCH = 200;
-
-  /** The idle partitions that may wait in memory, and a page. */
-  private static final int IN_MEMORY_MAX = 1_000 + 256 + BATCH;
-
-  private final Simulation simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config);
-  private final SimulatedQueue queue = new SimulatedQueue(simulation, TENANT, "orders");
-
-  @AfterEach
-  void stop() {
-    simulation.close();
-  }
-
-  private List<PushOutcome> push(int from, int to) {
-    var items =
-        IntStream.range(from, to)
-            .mapToObj(
-                n ->
-                    new PushItem(
-                        "orders", "order-" + n, Slice.utf8("paid-" + n), null, Slice.utf8("" + n)));
-    return simulation.engine().push(TENANT, items.toList());
-  }
-
-  private List<String> pop(String group, boolean fromNew) {
-    var request =
-        new PopRequest(
-            TENANT,
-            "orders",
-            null,
-            null,
-            null,
-            group,
-            BATCH,
-            BATCH,
-            true,
-            0,
-            0,
-            fromNew,
-            null,
-            PopRequest.Width.SENT,
-            false,
-            null,
-            PlanHeaders.NO_LIMIT,
-            Caller.UNKNOWN,
-            SimulatedQueue.ORDINARY);
-    var result = simulation.engine().pop(request).result();
-    assertTrue(result.isDone());
-    assertTrue(inMemory() <= IN_MEMORY_MAX, inMemory() + " partitions are in memory");
-    return SimulatedQueue.texts(SimulatedQueue.messages(result.join()));
-  }
-
-  private List<Integer> drain(String group) {
-    return Stream.generate(() -> pop(group, false))
-        .takeWhile(some -> !some.isEmpty())
-        .flatMap(List::stream)
-        .map(Integer::valueOf)
-        .sorted()
-        .toList();
-  }
-
-  private static List<Integer> range(int from, int to) {
-    return IntStream.range(from, to).boxed().toList();
-  }
-
-  private void handle(int from, int to) {
-    for (int first = from; first < to; first += BATCH) {
-      push(first, first + BATCH);
-      assertEquals(range(first, first + BATCH), drain("billing"));
-    }
-    simulation.pass(Duration.ofMinutes(1));
-  }
-
-  private long inMemory() {
-    return simulation.engine().calls().term().partitionCount();
-  }
-
-  private long lag(String group) {
-    return simulation.engine().queue(TENANT, "orders", group).orElseThrow().pending();
-  }
-
-  private static CursorKey all(String group) {
-    return new CursorKey(TENANT, group, "orders", null);
-  }
-
+class PagingTest extends PagingFixture {
   @Test
   void finishedPartitionsAreNotLoadedAndStillKnowTheirDuplicates() {
     var first = push(-1, 0).getFirst();
@@ -287,171 +195,6 @@ class PagingTest {
     assertEquals(0, queue.view().pending());
   }
 
-  /** Schedules one job in each of some partitions, for an hour from now, and skips the jobs. */
-  private void skipScheduledJobs(int from, int to) {
-    var items =
-        IntStream.range(from, to)
-            .mapToObj(
-                n ->
-                    new PushItem(
-                        "orders", "order-" + n, null, null, Slice.utf8("" + n), null, 3_600, null));
-    simulation.engine().push(TENANT, items.toList());
-    simulation.seek(all("billing"), Long.MAX_VALUE);
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"nothing", "unloading", "crash", "crash during the seek"})
-  void skippedJobsWaitForTheirDelayAgainAfterASeekBack(String interruption) {
-    queue.configure("'delivery':'shared'");
-    handle(0, BATCH);
-    skipScheduledJobs(-10, 0);
-    if (interruption.equals("unloading")) {
-      simulation.unload(TENANT);
-      assertFalse(simulation.isResident(TENANT));
-    } else if (interruption.equals("crash")) {
-      simulation.kill();
-    }
-    handle(BATCH, 2 * BATCH);
-    assertEquals(64, inMemory());
-
-    simulation.holdReads(true);
-    simulation.seek(all("billing"), 0);
-    if (interruption.equals("crash during the seek")) {
-      simulation.kill();
-    }
-    simulation.holdReads(false);
-    assertEquals(2 * BATCH + 10, queue.view().pending());
-    simulation.pass(Duration.ofSeconds(2));
-
-    assertEquals(2 * BATCH, queue.view().ready());
-    if (!interruption.equals("crash")) {
-      assertEquals(64 + 10 + 1, inMemory(), "only the jobs and the oldest backlog are paged in");
-    }
-    assertEquals(range(0, 2 * BATCH), drain("billing"));
-    simulation.pass(Duration.ofHours(1));
-    assertEquals(range(-10, 0), drain("billing"));
-  }
-
-  @Test
-  void theNextGroupInheritsAJobThatIsPagedOutBehindABacklog() {
-    simulation.restartPagingOutAtOnce(true);
-    queue.configure("'delivery':'shared'");
-    push(0, 5);
-    skipScheduledJobs(0, 5);
-    simulation.seek(all("billing"), 0);
-    simulation.pass(Duration.ofMinutes(1));
-    assertEquals(1, inMemory());
-    new GroupCalls(simulation.engine().calls()).delete(TENANT, "billing", "orders", true);
-
-    assertEquals(List.of(), pop("successor", true));
-    simulation.pass(Duration.ofHours(1));
-    assertEquals(range(0, 5), drain("successor"));
-  }
-
-  @Test
-  void retentionGoesOnOnceAGroupHasInherited() {
-    queue.configure("'delivery':'shared','retentionEnabled':true,'completedRetentionSeconds':600");
-    handle(0, 2 * BATCH);
-    IntStream.range(0, 10).forEach(n -> queue.pushTo("job-" + n, 3_600, "-1"));
-    new GroupCalls(simulation.engine().calls()).delete(TENANT, "billing", "orders", true);
-    simulation.pass(Duration.ofMinutes(11));
-
-    pop("successor", true);
-    runRetention();
-
-    assertEquals(10, queue.view().retained());
-  }
-
-  @Test
-  void skippedJobsTakeOnlyPartOfTheMemoryForAReplay() {
-    int jobs = 5_000;
-    simulation.skipInvariants();
-    simulation.restartWithLedger(32L << 20);
-    queue.configure("'delivery':'shared','dedupWindowSeconds':0");
-    handle(0, BATCH);
-    for (int first = -jobs; first < 0; first += 1_000) {
-      skipScheduledJobs(first, first + 1_000);
-      simulation.pass(Duration.ofMinutes(1));
-    }
-    admitOnFree();
-    simulation.seek(all("billing"), 0);
-    simulation.pass(Duration.ofSeconds(3));
-
-    assertTrue(inMemory() >= 4_000 && inMemory() <= 4_000 + 256, inMemory() + " are in memory");
-  }
-
-  @Test
-  void aFifoQueueCountsDelayedMessagesThatANativeGroupHasSkipped() {
-    simulation.restartPagingOutAtOnce(true);
-    var jobs = fifo("jobs.fifo", null).configure("'delayedProcessing':600");
-    jobs.push("m");
-    simulation.seek(new CursorKey(TENANT, "audit", jobs.name(), null), Long.MAX_VALUE);
-    simulation.pass(Duration.ofMinutes(1));
-
-    var sqs = new SqsCalls(simulation.engine().calls());
-    assertEquals(
-        1, sqs.count(Answers.await(sqs.find(TENANT, jobs.name())).orElseThrow()).delayed());
-    simulation.pass(Duration.ofMinutes(10));
-    assertEquals(0, inMemory());
-  }
-
-  @Test
-  void retentionWaitsForAReplayAndThenRemovesMessagesAndPartitions() {
-    queue.configure(
-        "'retentionEnabled':true,'completedRetentionSeconds':600,'emptyPartitionSeconds':3600");
-    handle(0, 3 * BATCH);
-    simulation.seek(all("audit"), 0);
-    simulation.pass(Duration.ofMinutes(11));
-    assertEquals(3 * BATCH, queue.view().retained());
-
-    new GroupCalls(simulation.engine().calls()).delete(TENANT, "audit", "orders", true);
-    runRetention();
-    assertEquals(List.of(0L, 0L), List.of(queue.view().retained(), queue.view().retainedBytes()));
-    simulation.pass(Duration.ofMinutes(50));
-    runRetention();
-    assertEquals(0, queue.view().partitionCount());
-  }
-
-  @ParameterizedTest
-  @ValueSource(ints = {1, 2, 3, 4, 5})
-  void aFinishedPartitionExpiresWhereverARoundOfRetentionEnds(int oldSegments) {
-    queue.configure("'retentionEnabled':true,'completedRetentionSeconds':600");
-    IntStream.range(0, oldSegments).forEach(_ -> queue.push("1"));
-    simulation.pass(Duration.ofMinutes(5));
-    queue.push("2");
-    drain("billing");
-    simulation.pass(Duration.ofMinutes(6));
-    runRetention();
-    assertEquals(1, queue.view().retained());
-
-    simulation.pass(Duration.ofMinutes(5));
-    assertEquals(0, queue.view().retained());
-  }
-
-  private void runRetention() {
-    for (int round = 0; round < 3; round++) {
-      simulation.pass(Duration.ofSeconds(1));
-    }
-  }
-
-  @Test
-  void aPurgeEmptiesPagedOutPartitionsAtOnceAndDeletesTheirRowsLater() {
-    handle(0, 4 * BATCH);
-    assertEquals(
-        4 * BATCH,
-        new QueueCalls(simulation.engine().calls()).purge(TENANT, "orders", null).orElseThrow());
-    simulation.kill();
-
-    assertEquals(0, queue.view().retained());
-    assertEquals(List.of(), drain("audit"));
-    runRetention();
-    assertEquals(
-        0,
-        LongStream.rangeClosed(1, 4 * BATCH)
-            .map(id -> simulation.storage.segmentsOf(id).size())
-            .sum());
-  }
-
   @Test
   void aPartitionIdUnderAnotherTenantsQueueFindsNothing() {
     handle(0, BATCH);
@@ -507,24 +250,6 @@ class PagingTest {
   }
 
   @Test
-  void emptyPartitionsThatDeadLettersKeepAreNotPagedInOverAndOver() {
-    simulation.skipInvariants();
-    queue.configure("'emptyPartitionSeconds':60,'dedupWindowSeconds':0");
-    for (int first = 0; first < 4 * BATCH; first += BATCH) {
-      push(first, first + BATCH);
-      queue.ack(queue.pop(BATCH), AckStatus.DLQ);
-    }
-    new QueueCalls(simulation.engine().calls()).purge(TENANT, "orders", null);
-    runRetention();
-    simulation.pass(Duration.ofMinutes(1));
-    runRetention();
-    simulation.pass(Duration.ofMinutes(2));
-
-    assertEquals(4 * BATCH, queue.view().partitionCount());
-    assertEquals(64, inMemory());
-  }
-
-  @Test
   void aNativeConsumersFailuresAreRedrivenToPagedOutAndNewMessageGroups() {
     simulation.restartPagingOutAtOnce(true);
     var target = fifo("dead.fifo", null);
@@ -543,18 +268,6 @@ class PagingTest {
 
     assertEquals(0, source.view().deadLetters());
     assertEquals(3, target.view().pending());
-  }
-
-  private SimulatedQueue fifo(String name, SqsOptions.Redrive redrive) {
-    var options =
-        Json.object()
-            .put("delivery", "ordered")
-            .put("retryLimit", 0)
-            .put("retryLimitCounts", "deliveries");
-    var sqs = SqsOptions.NONE.withAttributes(Map.of(), redrive, 0);
-    new SqsCalls(simulation.engine().calls())
-        .create(TENANT, name, new SqsCommands.Change(options, sqs), PlanHeaders.NO_LIMIT);
-    return new SimulatedQueue(simulation, TENANT, name);
   }
 
   @ParameterizedTest
@@ -582,22 +295,6 @@ class PagingTest {
   }
 
   @Test
-  void aCursorBehindExpiredMessagesCountsThemAlsoWhenPagedOut() {
-    simulation.restartPagingOutAtOnce(true);
-    queue.configure("'retentionEnabled':true,'retentionSeconds':60").push("a", "b", "c");
-    queue.ack(queue.pop(1), AckStatus.COMPLETED);
-    simulation.pass(Duration.ofMinutes(2));
-    runRetention();
-    queue.pop(1);
-
-    assertEquals(0, inMemory());
-    var pages =
-        new GroupCalls(simulation.engine().calls())
-            .pages(TENANT, PopRequest.QUEUE_MODE, "orders", PartitionFilter.ALL);
-    assertEquals(3, pages.toList().getFirst().getFirst().cursors().getFirst().completed());
-  }
-
-  @Test
   void leasesStallAReplayOnlyOnceTheyTakeTheTenantsShareOfMemory() {
     int orders = 9_000;
     simulation.skipInvariants();
@@ -611,12 +308,6 @@ class PagingTest {
 
     simulation.restartWithLedger(256L << 20);
     assertEquals(orders, leased + leaseAll());
-  }
-
-  private void admitOnFree() {
-    var free =
-        Map.of(PlanHeaders.DEFAULT_RETENTION_SECONDS, "86400", PlanHeaders.PARTITIONS_MAX, "2000");
-    simulation.engine().calls().admit(TENANT, TenantLimits.of(free::get));
   }
 
   private int leaseAll() {

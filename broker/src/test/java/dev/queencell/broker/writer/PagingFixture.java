@@ -1,0 +1,136 @@
+package dev.queencell.broker.writer;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.api.plan.PlanHeaders;
+import dev.queencell.broker.engine.GroupCommands.CursorKey;
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.PushOutcome;
+import dev.queencell.broker.engine.SqsCommands;
+import dev.queencell.broker.engine.TenantLimits;
+import dev.queencell.broker.store.Caller;
+import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.store.SqsOptions;
+import dev.queencell.platform.Json;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+
+/** A simulated queue with a partition for each order, which the group "billing" consumes. */
+abstract class PagingFixture {
+  static final UUID TENANT = new UUID(1, 1);
+  static final int ORDERS = 1_600;
+  static final int BATCH = 200;
+
+  /** The idle partitions that may wait in memory, and a page. */
+  static final int IN_MEMORY_MAX = 1_000 + 256 + BATCH;
+
+  final Simulation simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config);
+  final SimulatedQueue queue = new SimulatedQueue(simulation, TENANT, "orders");
+
+  @AfterEach
+  void stop() {
+    simulation.close();
+  }
+
+  List<PushOutcome> push(int from, int to) {
+    var items =
+        IntStream.range(from, to)
+            .mapToObj(
+                n ->
+                    new PushItem(
+                        "orders", "order-" + n, Slice.utf8("paid-" + n), null, Slice.utf8("" + n)));
+    return simulation.engine().push(TENANT, items.toList());
+  }
+
+  List<String> pop(String group, boolean fromNew) {
+    var request =
+        new PopRequest(
+            TENANT,
+            "orders",
+            null,
+            null,
+            null,
+            group,
+            BATCH,
+            BATCH,
+            true,
+            0,
+            0,
+            fromNew,
+            null,
+            PopRequest.Width.SENT,
+            false,
+            null,
+            PlanHeaders.NO_LIMIT,
+            Caller.UNKNOWN,
+            SimulatedQueue.ORDINARY);
+    var result = simulation.engine().pop(request).result();
+    assertTrue(result.isDone());
+    assertTrue(inMemory() <= IN_MEMORY_MAX, inMemory() + " partitions are in memory");
+    return SimulatedQueue.texts(SimulatedQueue.messages(result.join()));
+  }
+
+  List<Integer> drain(String group) {
+    return Stream.generate(() -> pop(group, false))
+        .takeWhile(some -> !some.isEmpty())
+        .flatMap(List::stream)
+        .map(Integer::valueOf)
+        .sorted()
+        .toList();
+  }
+
+  static List<Integer> range(int from, int to) {
+    return IntStream.range(from, to).boxed().toList();
+  }
+
+  void handle(int from, int to) {
+    for (int first = from; first < to; first += BATCH) {
+      push(first, first + BATCH);
+      assertEquals(range(first, first + BATCH), drain("billing"));
+    }
+    simulation.pass(Duration.ofMinutes(1));
+  }
+
+  long inMemory() {
+    return simulation.engine().calls().term().partitionCount();
+  }
+
+  long lag(String group) {
+    return simulation.engine().queue(TENANT, "orders", group).orElseThrow().pending();
+  }
+
+  static CursorKey all(String group) {
+    return new CursorKey(TENANT, group, "orders", null);
+  }
+
+  void runRetention() {
+    for (int round = 0; round < 3; round++) {
+      simulation.pass(Duration.ofSeconds(1));
+    }
+  }
+
+  SimulatedQueue fifo(String name, SqsOptions.Redrive redrive) {
+    var options =
+        Json.object()
+            .put("delivery", "ordered")
+            .put("retryLimit", 0)
+            .put("retryLimitCounts", "deliveries");
+    var sqs = SqsOptions.NONE.withAttributes(Map.of(), redrive, 0);
+    new SqsCalls(simulation.engine().calls())
+        .create(TENANT, name, new SqsCommands.Change(options, sqs), PlanHeaders.NO_LIMIT);
+    return new SimulatedQueue(simulation, TENANT, name);
+  }
+
+  void admitOnFree() {
+    var free =
+        Map.of(PlanHeaders.DEFAULT_RETENTION_SECONDS, "86400", PlanHeaders.PARTITIONS_MAX, "2000");
+    simulation.engine().calls().admit(TENANT, TenantLimits.of(free::get));
+  }
+}
