@@ -10,12 +10,7 @@ public final class RecountingException extends RuntimeException {
   private final transient Future<Void> recountEnd;
 
   public RecountingException(Future<Void> recountEnd) {
-    super(
-        "a queue's totals are being recounted after a change of its consumer groups or options;"
-            + " pushes, pops and acknowledgements still work",
-        null,
-        false,
-        false);
+    super("a queue's totals are being recounted", null, false, false);
     this.recountEnd = recountEnd;
   }
 

@@ -42,20 +42,20 @@ public record GroupRoutes(Groups groups, GroupCalls commands, Maintenance mainte
   }
 
   private StoredPage list(ApiRequest request) {
-    requireExactUnlessCached(request, null);
+    requireExactIfWaiting(request, null);
     var found = groups.list(request.tenant(), null);
     return StoredPage.array(found.map(group -> group.document(maintenance.popPaused())));
   }
 
   private List<Document> lagging(ApiRequest request) {
-    requireExactUnlessCached(request, null);
+    requireExactIfWaiting(request, null);
     var tenant = request.tenant();
     int seconds = request.query().integer("minLagSeconds", MIN_LAG_SECONDS);
     return groups.lagging(tenant, seconds).stream().map(CursorView::laggingRow).toList();
   }
 
   private StoredPage detail(ApiRequest request) {
-    requireExactUnlessCached(request, request.path("group"));
+    requireExactIfWaiting(request, request.path("group"));
     var filter = request.query().partitionFilter();
     return StoredPage.object(
         groups
@@ -68,8 +68,8 @@ public record GroupRoutes(Groups groups, GroupCalls commands, Maintenance mainte
                         group.detail(groups.cursors(request.tenant(), group, filter)))));
   }
 
-  private void requireExactUnlessCached(ApiRequest request, String group) {
-    if (!request.query().acceptsCachedStats()) {
+  private void requireExactIfWaiting(ApiRequest request, String group) {
+    if (request.waitsForRecount()) {
       commands.requireExact(request.tenant(), group);
     }
   }

@@ -28,10 +28,9 @@ final class QueueSums {
     leases += activity.leases();
   }
 
-  /** Returns these sums; refuses while a queue's totals are recounted. */
-  QueueSums requireExact() {
+  /** Throws while a queue's totals are recounted. */
+  void requireExact() {
     queues.forEach(QueueView::requireExact);
-    return this;
   }
 
   long count() {

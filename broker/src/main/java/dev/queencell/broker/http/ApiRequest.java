@@ -41,6 +41,7 @@ public final class ApiRequest {
   private UUID tenant;
   private Query query;
   private byte[] heldBody;
+  boolean isRecountWaitOver;
   private Fields fields;
 
   ApiRequest(Context ctx, ApiRoutes api) {
@@ -89,6 +90,11 @@ public final class ApiRequest {
         .filter(name -> Names.textProblemOf(name) == null)
         .flatMap(name -> api.engine().queue(tenant(), name, group))
         .orElseThrow(() -> Refusals.notFound("Queue"));
+  }
+
+  /** Whether a response with a queue's totals is to wait for their recount. */
+  public boolean waitsForRecount() {
+    return !isRecountWaitOver && !"cached".equals(query().text("stats"));
   }
 
   /** Keeps a share of a budget until the answer is sent. */

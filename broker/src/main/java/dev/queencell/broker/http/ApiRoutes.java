@@ -114,13 +114,16 @@ public record ApiRoutes(
     Written written;
     if (!request.isListing()) {
       Supplier<Written> paid = () -> Payer.as(request.payer, work);
-      written = request.ctx.method().equals(HandlerType.GET) ? RecountWait.read(paid) : paid.get();
+      written =
+          request.ctx.method().equals(HandlerType.GET)
+              ? RecountWait.read(request, paid)
+              : paid.get();
     } else if (request.ctx.method().equals(HandlerType.POST)) {
       // A slow sender must hold no turn. The handler reserves the page that the body asks for.
       var _ = request.body();
       written = list(request, work);
     } else {
-      written = RecountWait.read(() -> list(request, () -> withPage(request, work)));
+      written = RecountWait.read(request, () -> list(request, () -> withPage(request, work)));
     }
     written = withIgnored(request, written);
     request.exchange.nameExceededCap();

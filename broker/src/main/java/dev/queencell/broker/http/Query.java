@@ -176,9 +176,4 @@ public final class Query {
         text("partitionName"),
         Math.clamp(integer("partitionLimit", 0), 0, PartitionFilter.LIMIT_MAX));
   }
-
-  /** Whether the caller takes outdated totals rather than wait for a recount. */
-  public boolean acceptsCachedStats() {
-    return "cached".equals(text("stats"));
-  }
 }

@@ -2,7 +2,6 @@ package dev.queencell.broker.http;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.RecountingException;
-import dev.queencell.platform.HttpProblem;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -26,20 +25,17 @@ public final class RecountWait {
 
   private RecountWait() {}
 
-  /**
-   * Returns the result of a read of totals, or throws its refusal if the recount takes too long.
-   */
-  static <T> T read(Supplier<T> read) {
-    for (int retries = 0; ; retries++) {
+  /** Returns the result of a read of totals, which is inexact if the recount takes too long. */
+  static <T> T read(ApiRequest request, Supplier<T> read) {
+    for (int retries = 0; retries < RETRIES_MAX; retries++) {
       try {
         return read.get();
       } catch (RecountingException e) {
-        if (retries == RETRIES_MAX) {
-          throw new HttpProblem(503, e.getMessage(), "recounting", 1);
-        }
         await(e.recountEnd(), RETRY_MS);
       }
     }
+    request.isRecountWaitOver = true;
+    return read.get();
   }
 
   /** Briefly delays the response to a change, so that {@code maxSize} meets the new backlog. */

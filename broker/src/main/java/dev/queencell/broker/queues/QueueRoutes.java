@@ -9,7 +9,6 @@ import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Page;
-import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.StoredPage;
 import dev.queencell.broker.http.Window;
 import dev.queencell.broker.writer.QueueCalls;
@@ -38,7 +37,7 @@ public record QueueRoutes(
     routes.get("/api/v1/resources/queues", this::list);
     routes.get(ONE, request -> withPartitions(request, null, QueueDocuments::detail));
     routes.get(ONE + "/depth", this::depth);
-    routes.get(STATUS, request -> statuses(request.tenant(), request.query()));
+    routes.get(STATUS, this::statuses);
     routes.get(
         STATUS + "/{queue}", request -> withPartitions(request, null, QueueDocuments::status));
   }
@@ -46,7 +45,7 @@ public record QueueRoutes(
   private Document list(ApiRequest request) {
     var tenant = request.tenant();
     var queues =
-        engine.queues(tenant).stream().map(queue -> asAsked(queue, request.query())).toList();
+        engine.queues(tenant).stream().map(queue -> exactIfWaiting(queue, request)).toList();
     var sum = sums.apply(tenant);
     return new Document()
         .rows("queues", queues, queue -> new QueueDocuments(queue).listRow())
@@ -56,7 +55,9 @@ public record QueueRoutes(
         .put("groups", sum.groups());
   }
 
-  private Document statuses(UUID tenant, Query query) {
+  private Document statuses(ApiRequest request) {
+    var tenant = request.tenant();
+    var query = request.query();
     var page = Page.of(query, LIMIT_DEFAULT);
     // The time window is validated but not applied: queues are listed as they are now.
     Window.of(query);
@@ -69,7 +70,7 @@ public record QueueRoutes(
         found.stream()
             .skip(page.offset())
             .limit(page.limit())
-            .map(queue -> asAsked(queue, query))
+            .map(queue -> exactIfWaiting(queue, request))
             .toList();
     var pagination = Document.of("limit", page.limit()).put("offset", page.offset());
     return new Document()
@@ -77,8 +78,8 @@ public record QueueRoutes(
         .put("pagination", pagination.put("total", found.size()));
   }
 
-  private static QueueView asAsked(QueueView queue, Query query) {
-    return query.acceptsCachedStats() ? queue : queue.requireExact();
+  private static QueueView exactIfWaiting(QueueView queue, ApiRequest request) {
+    return request.waitsForRecount() ? queue.requireExact() : queue;
   }
 
   private Object depth(ApiRequest request) {
@@ -92,7 +93,7 @@ public record QueueRoutes(
       String group,
       BiFunction<QueueDocuments, Stream<PartitionView>, Document> describe) {
     var filter = request.query().partitionFilter();
-    var queue = asAsked(request.queue(group), request.query());
+    var queue = exactIfWaiting(request.queue(group), request);
     var documents = new QueueDocuments(queue);
     return filter.equals(PartitionFilter.ALL) && queue.partitions().size() >= queue.partitionCount()
         ? describe.apply(documents, queue.partitions().stream())

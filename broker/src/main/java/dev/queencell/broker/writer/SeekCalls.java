@@ -8,7 +8,6 @@ import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.writer.admin.DeferredSweep;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Seek;
-import dev.queencell.platform.HttpProblem;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -26,9 +25,6 @@ import java.util.stream.Stream;
 record SeekCalls(WriterCalls calls) {
   /** A seek over more partitions, or over many open messages, is several commits. */
   private static final int PARTITIONS_PER_MOVE = 1_000;
-
-  /** A seek must not take effect after its client has timed out. */
-  private static final long SEARCH_NANOS_MAX = 20_000_000_000L;
 
   /** Seeks to a time; {@code offsets} reads the first offsets of partitions since then. */
   int seek(CursorKey key, long since, int groupsMax, Function<long[], Map<Long, Long>> offsets) {
@@ -70,7 +66,6 @@ record SeekCalls(WriterCalls calls) {
    */
   private boolean goesBackInPagedOut(
       CursorKey key, long since, Survey found, Function<long[], Map<Long, Long>> offsets) {
-    long deadlineNanos = calls.clock.nanoTime() + SEARCH_NANOS_MAX;
     var seen =
         found.ends.stream().map(Ends::partition).collect(Collectors.toCollection(HashSet::new));
     PartitionLists.Copier<List<Ends>> withPagedIn =
@@ -82,24 +77,9 @@ record SeekCalls(WriterCalls calls) {
           seen.addAll(queue.partitionsById.keySet());
           return ends;
         };
-    var pages =
-        new PartitionLists(calls, key.tenant(), key.queue())
-            .pagesWithout(found.skipped, Position.before(since), withPagedIn)
-            .iterator();
-    while (pages.hasNext()) {
-      var ends = pages.next();
-      if (goesBack(ends, starts(ends, since, offsets))) {
-        return true;
-      }
-      if (calls.clock.nanoTime() - deadlineNanos >= 0) {
-        throw new HttpProblem(
-            409,
-            "the group is replaying too many partitions to tell whether this seek goes forward;"
-                + " nothing was done. To skip messages, seek to the end and then to the timestamp",
-            "seek_undecided");
-      }
-    }
-    return false;
+    return new PartitionLists(calls, key.tenant(), key.queue())
+        .pagesWithout(found.skipped, Position.before(since), withPagedIn)
+        .anyMatch(ends -> goesBack(ends, starts(ends, since, offsets)));
   }
 
   private static Map<Long, Long> starts(

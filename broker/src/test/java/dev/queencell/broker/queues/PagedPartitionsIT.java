@@ -176,7 +176,7 @@ class PagedPartitionsIT {
     var totals =
         List.of(
             "resources/queues",
-            "resources/queues/q/depth?partitionLimit=1",
+            "resources/namespaces",
             "status/queues",
             "consumer-groups",
             "resources/overview");
@@ -200,9 +200,9 @@ class PagedPartitionsIT {
       assertEquals(200, client.get("/api/v1/metrics").status());
       waiting.forEach(response -> assertNull(response.getNow(null)));
       for (var response : waiting) {
-        assertEquals(503, response.join().status());
-        assertEquals("recounting", response.join().json().get("code").stringValue());
+        assertEquals(200, response.join().status());
       }
+      assertTrue(waiting.getFirst().join().json().at("/queues/0/recounting").booleanValue());
     } finally {
       releaseReads.run();
     }

@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -16,7 +17,6 @@ import dev.queencell.broker.writer.admin.Inventories;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Seek;
 import dev.queencell.broker.writer.state.StateOutput;
-import dev.queencell.platform.HttpProblem;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -224,26 +224,22 @@ class PagedTotalsTest {
   }
 
   @Test
-  void aSeekWhoseDirectionIsNotFoundInTimeChangesNothing() {
+  void aSeekFindsItsDirectionHoweverSlowItsReadsAre() {
     start(1, "shared");
     simulation.seek(all("billing"), 0);
     pop("billing", "order-30", 1, false, null);
     simulation.pass(Duration.ofSeconds(1));
     Function<long[], Map<Long, Long>> slowRead =
-        _ -> {
+        ids -> {
           simulation.pass(Duration.ofSeconds(21));
-          return Map.of();
+          return assertDoesNotThrow(
+              () -> simulation.storage.segments().firstOffsetsSince(ids, times.get(20)));
         };
 
-    var refusal =
-        assertThrows(
-            HttpProblem.class,
-            () ->
-                new SeekCalls(simulation.engine().calls())
-                    .seek(all("billing"), times.get(20), Integer.MAX_VALUE, slowRead));
+    new SeekCalls(simulation.engine().calls())
+        .seek(all("billing"), times.get(20), Integer.MAX_VALUE, slowRead);
 
-    assertEquals("seek_undecided", refusal.code());
-    assertEquals(ORDERS - 1, backlog());
+    assertEquals(ORDERS, backlog());
   }
 
   @Test
