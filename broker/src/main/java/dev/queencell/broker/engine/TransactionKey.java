@@ -4,6 +4,7 @@ import com.dynatrace.hash4j.hashing.HashValue128;
 import com.dynatrace.hash4j.hashing.Hashing;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.store.StoredSize;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
@@ -12,7 +13,7 @@ import java.util.stream.IntStream;
  * (which every minted one is) other than zero, else its xxh3-128.
  */
 public record TransactionKey(long high, long low) {
-  public static final int BYTES = 16;
+  public static final int BYTES = StoredSize.KEY_BYTES;
 
   /** A table, since no processor predicts whether the next random digit is a letter. */
   private static final int[] DIGITS =

@@ -38,7 +38,10 @@ public final class RecountWait {
     return read.get();
   }
 
-  /** Briefly delays the response to a change, so that {@code maxSize} meets the new backlog. */
+  /**
+   * Waits briefly for a change's recounts, so that the next push checks {@code maxSize} against the
+   * new backlog.
+   */
   public static void afterChange(Supplier<List<Future<Void>>> recountEnds) {
     try {
       var ends = recountEnds.get();

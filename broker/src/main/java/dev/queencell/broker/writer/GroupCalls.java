@@ -43,7 +43,9 @@ public record GroupCalls(WriterCalls calls) {
   }
 
   /**
-   * Refuses while the backlog of a tenant's groups of one name, or for null of any, is recounted.
+   * Throws {@link RecountingException} while a group's backlog is being recounted.
+   *
+   * @param name null for all of the tenant's groups
    */
   public void requireExact(UUID tenant, String name) {
     var recountEnd =

@@ -151,7 +151,7 @@ record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
     return pagesFrom(after, from -> page(order, from, PAGE_MAX, true, copier));
   }
 
-  /** The same by last write, without empty partitions and some others, which PostgreSQL skips. */
+  /** All pages after a position by last write, without empty and {@code skipped} partitions. */
   <T> Stream<T> pagesWithout(PagedRows.Summable skipped, Position after, Copier<T> copier) {
     return pagesFrom(
         after,

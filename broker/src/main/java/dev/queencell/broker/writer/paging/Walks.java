@@ -118,14 +118,14 @@ public record Walks(
       delays.advance(Position.END, commit::later);
       queue.pagedOut.changed();
     }
+    var after = delays.after(commit.nowMicros());
     boolean isDue =
-        !delays.after(commit.nowMicros()).isEnd()
-            && (delays.isAwaited() || (isLoaded && queue.idle.admitsPageAhead()));
+        !after.isEnd() && (delays.isAwaited() || (isLoaded && queue.idle.admitsPageAhead()));
     if (isDue) {
       pageIn.read(
           queue,
           Order.LAST_DUE,
-          delays.after(commit.nowMicros()),
+          after,
           (_, page) -> {
             page.partitions().forEach(pageIn::take);
             delays.advance(Objects.requireNonNullElse(page.next(), Position.END), commit::later);

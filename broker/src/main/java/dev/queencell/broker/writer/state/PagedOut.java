@@ -179,7 +179,7 @@ public final class PagedOut {
         && sinceMicros < Math.min(of(group).passedBeforeMicros, newestMicros + 1);
   }
 
-  /** Selects the partitions in which the group's last seek rules that out. */
+  /** Selects the partitions where the group's last seek left every message since a time unread. */
   public PagedRows.Summable notPassed(Group group, long sinceMicros) {
     var seek = of(group).lastSeek();
     return seek == null

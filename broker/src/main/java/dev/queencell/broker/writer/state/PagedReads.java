@@ -21,8 +21,8 @@ public final class PagedReads {
    * Asks for partitions that are only looked at.
    *
    * @param withCursors also reads cursors and dead letters, which may shorten the page
-   * @param skipped null, or the partitions to leave out of the order of last writes, beside empty
-   *     ones
+   * @param skipped null to list all; otherwise the list goes by last write, with cursors and a page
+   *     size of its own, and leaves out these and the empty partitions
    */
   public record Listing(
       Order order,

@@ -100,7 +100,8 @@ public final class PagedSums {
   }
 
   /**
-   * Adds partitions of which some groups have read nothing; without groups they have no backlog.
+   * Adds partitions to the stored totals and to each given group's backlog. The queue's backlog
+   * grows only if a group is given.
    */
   void addUnread(Tally partitions, Set<Group> groups) {
     stored = stored.plus(partitions, 1);
