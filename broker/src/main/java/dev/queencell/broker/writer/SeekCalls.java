@@ -107,11 +107,18 @@ record SeekCalls(WriterCalls calls) {
     // Some partitions at a time, so that others are served between.
     for (int done = 0; done < all.size(); ) {
       var some = all.subList(done, Math.min(all.size(), done + PARTITIONS_PER_MOVE));
+      int left = all.size() - done;
       var step =
           calls.onPartitions(
               tenant,
               names -> some.forEach(start -> names.add(new PartitionId(queueId, start.getKey()))),
-              writer -> writer.groupAdmin.move(key, some, seek, groupsMax));
+              writer -> {
+                var result = writer.groupAdmin.move(key, some, seek, groupsMax);
+                if (result != null && result.taken() == left && key.partition() == null) {
+                  writer.groupAdmin.restartReplay(key);
+                }
+                return result;
+              });
       if (step == null) {
         throw GroupCommands.tooManyGroups(groupsMax);
       }

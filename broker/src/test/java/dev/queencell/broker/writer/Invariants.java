@@ -139,6 +139,13 @@ final class Invariants {
     require(bytes == writer.accounting.use().used(), "the ledger adds up", bytes);
   }
 
+  /** Whether a replay waits for memory, or for delayed messages that memory had no room for. */
+  private static boolean isReplayLimited(Group group) {
+    var paged = group.queue.pagedOut;
+    return !group.queue.idle.admitsPage()
+        || (paged.replayAfter(group).isEnd() && !paged.backlogAfter(group).isEnd());
+  }
+
   /** Checks a writer that has no work, no read under way and no alarm that is due. */
   static void checkAtRest(WriterParts writer) {
     for (var pop : writer.parkedPops()) {
@@ -152,6 +159,7 @@ final class Invariants {
               || pop.group.queue.options.paused().pops()
               || pop.group.queue.pagedOut.reads.isUnderWay
               || pop.group.seeding
+              || isReplayLimited(pop.group)
               || pop.group.queue.pagedOut.sums.backlogOf(pop.group).messages() == 0,
           "no pop waits beside a paged-out backlog",
           pop.group.name);
@@ -276,7 +284,10 @@ final class Invariants {
         Collections.frequency(cursor.group.ready, cursor) == (cursor.inReady ? 1 : 0),
         "a partition is listed as ready at most once",
         partition);
-    require(cursor.inReady || !isReady(cursor), "a ready partition is listed as ready", partition);
+    require(
+        cursor.inReady || cursor.awaitsReplay() || !isReady(cursor),
+        "a ready partition is listed as ready",
+        partition);
     require(!cursor.dirty, "no change of a cursor waits for a later commit", row);
     var stored = storedCursors.get(List.of(partition.id, cursor.group.id));
     require(row.revision() == (stored == null ? 0 : stored.revision()), "revisions agree", row);

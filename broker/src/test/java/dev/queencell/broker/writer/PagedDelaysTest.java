@@ -2,7 +2,6 @@ package dev.queencell.broker.writer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
@@ -13,6 +12,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A delayed message keeps its delay when its partition is paged out. */
@@ -78,22 +78,33 @@ class PagedDelaysTest extends PagingFixture {
     assertEquals(range(0, 5), drain("successor"));
   }
 
-  @Test
-  void skippedJobsTakeOnlyPartOfTheMemoryForAReplay() {
-    int jobs = 5_000;
+  @ParameterizedTest
+  @CsvSource({"shared, billing", "ordered, billing", "span, billing", "shared, successor"})
+  void moreSkippedJobsThanMemoryHoldsNeitherStallAReplayNorGetLost(String delivery, String group) {
+    int jobs = 3_000;
     simulation.skipInvariants();
-    simulation.restartWithLedger(32L << 20);
-    queue.configure("'delivery':'shared','dedupWindowSeconds':0");
-    handle(0, BATCH);
+    simulation.restartWithLedger(2L << 20);
+    queue.configure("'delivery':'%s','dedupWindowSeconds':0".formatted(delivery));
     for (int first = -jobs; first < 0; first += 1_000) {
       skipScheduledJobs(first, first + 1_000);
       simulation.pass(Duration.ofMinutes(1));
     }
+    handle(0, BATCH);
     admitOnFree();
+    inMemoryMax = 2_700;
     simulation.seek(all("billing"), 0);
-    simulation.pass(Duration.ofSeconds(3));
+    boolean inherits = group.equals("successor");
+    if (inherits) {
+      new GroupCalls(simulation.engine().calls()).delete(TENANT, "billing", "orders", true);
+    }
 
-    assertTrue(inMemory() >= 4_000 && inMemory() <= 4_000 + 256, inMemory() + " are in memory");
+    assertEquals(inherits ? List.of() : range(0, BATCH), drainByLongPolls(group));
+    assertEquals(jobs, lag(group));
+    if (delivery.equals("ordered")) {
+      simulation.kill();
+    }
+    simulation.pass(Duration.ofHours(1));
+    assertEquals(range(-jobs, 0), drainByLongPolls(group));
   }
 
   @Test

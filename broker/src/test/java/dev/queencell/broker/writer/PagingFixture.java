@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -33,6 +34,7 @@ abstract class PagingFixture {
 
   final Simulation simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config);
   final SimulatedQueue queue = new SimulatedQueue(simulation, TENANT, "orders");
+  int inMemoryMax = IN_MEMORY_MAX;
 
   @AfterEach
   void stop() {
@@ -50,6 +52,10 @@ abstract class PagingFixture {
   }
 
   List<String> pop(String group, boolean fromNew) {
+    return pop(group, fromNew, 0);
+  }
+
+  private List<String> pop(String group, boolean fromNew, int waitMs) {
     var request =
         new PopRequest(
             TENANT,
@@ -61,7 +67,7 @@ abstract class PagingFixture {
             BATCH,
             BATCH,
             true,
-            0,
+            waitMs,
             0,
             fromNew,
             null,
@@ -72,13 +78,25 @@ abstract class PagingFixture {
             Caller.UNKNOWN,
             SimulatedQueue.ORDINARY);
     var result = simulation.engine().pop(request).result();
+    if (waitMs > 0 && !result.isDone()) {
+      simulation.pass(Duration.ofMillis(waitMs));
+    }
     assertTrue(result.isDone());
-    assertTrue(inMemory() <= IN_MEMORY_MAX, inMemory() + " partitions are in memory");
+    assertTrue(inMemory() <= inMemoryMax, inMemory() + " partitions are in memory");
     return SimulatedQueue.texts(SimulatedQueue.messages(result.join()));
   }
 
   List<Integer> drain(String group) {
-    return Stream.generate(() -> pop(group, false))
+    return drain(() -> pop(group, false));
+  }
+
+  /** A new group subscribes to new messages only. */
+  List<Integer> drainByLongPolls(String group) {
+    return drain(() -> pop(group, true, 20_000));
+  }
+
+  private static List<Integer> drain(Supplier<List<String>> pop) {
+    return Stream.generate(pop)
         .takeWhile(some -> !some.isEmpty())
         .flatMap(List::stream)
         .map(Integer::valueOf)

@@ -9,6 +9,7 @@ import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.DeadLetterFiling;
 import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.MessageTimeouts;
+import dev.queencell.broker.writer.delivery.ReplayOrder;
 import dev.queencell.broker.writer.delivery.Requeue;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.pop.ParkedPops;
@@ -157,6 +158,12 @@ public record GroupAdmin(
   /** A seek back moves no cursor forward, except in a queue that leases spans. */
   private static boolean neverSkips(Seek seek, Queue queue) {
     return seek.back() && !queue.options.leasesSpans();
+  }
+
+  /** Ends a seek of a whole queue, whose replay begins with the oldest partitions. */
+  public void restartReplay(CursorKey key) {
+    named(key.tenant(), key.group(), key.queue())
+        .forEach(group -> new ReplayOrder(cursors, group).restart());
   }
 
   /** How many partitions a step of a seek has taken, and how many of them were there. */

@@ -234,11 +234,16 @@ public record Cursors(
   private void place(Group group, List<GroupCursor> placed) {
     if (placed.size() <= CURSORS_PER_COMMIT) {
       placed.forEach(Cursors::write);
-      group.sortReady(Map.of());
+      sortReady(group);
       commit.rows().groups.add(group.toRow());
     } else {
       writeSome(group, begin(group), placed.iterator());
     }
+  }
+
+  private void sortReady(Group group) {
+    group.sortReady(Map.of());
+    new ReplayOrder(this, group).restart();
   }
 
   /** The cursors of a subscribing group that need a {@link Backfill}, except for some. */
@@ -309,7 +314,7 @@ public record Cursors(
       if (group.inherits()) {
         resumeRetention(group);
       }
-      group.sortReady(Map.of());
+      sortReady(group);
       group.consumers.touchAll();
     } else {
       // The group's cursors were deleted meanwhile; a pop may still wait for the seeding to end.
@@ -371,8 +376,8 @@ public record Cursors(
             group.queue.filled.recount(group);
           }
           new PagedChanges(group.queue.pagedOut)
-              .pageInDelayed(
-                  group.inherits() ? sinceMicros : Long.MAX_VALUE,
+              .pageInInherited(
+                  group,
                   () ->
                       backfillAndWrite(
                           group,

@@ -119,7 +119,9 @@ final class LookAhead {
       long delayMicros = frame.delaySeconds() * MessageCursor.MICROS;
       long due =
           cursor.ageFrom(segment.createdAtMicros()) + Math.max(delayMicros, queueDelayMicros);
-      if (delayMicros <= queueDelayMicros || due <= now + DeferredMessages.WAIT_MICROS_MIN) {
+      if (delayMicros <= queueDelayMicros
+          || due <= now + DeferredMessages.WAIT_MICROS_MIN
+          || !cursor.maySetAside()) {
         stopAt(next, due);
         return;
       }

@@ -269,6 +269,16 @@ public final class MessageCursor extends GroupCursor {
     return lookAhead == null ? 0 : lookAhead.headDueMicros();
   }
 
+  @Override
+  public long delayedUntilMicros() {
+    return Math.max(headDueMicros, firstNewDueMicros());
+  }
+
+  /** Whether a delayed message may be set aside, which keeps its partition in memory. */
+  public boolean maySetAside() {
+    return partition.hasWork || openCount() > 0 || partition.queue.idle.admitsDelayed();
+  }
+
   /** Whether the look-ahead may be about to defer a delayed message. */
   public boolean mayDeferHead() {
     return lookAhead != null && partition.lastDueMicros > nowMicros() && lookAhead.isPending();
@@ -872,7 +882,7 @@ public final class MessageCursor extends GroupCursor {
   /** Whether the bound of open messages holds messages back, also between two tries. */
   private boolean lacksRoom() {
     return starved
-        || (headDueMicros != 0 && defers() && budget.isFull(group))
+        || (headDueMicros != 0 && defers() && (budget.isFull(group) || !maySetAside()))
         || (group.terms != null
             && undelivered() + dueDeferredCount() > 0
             && budget.room(group, group.terms) == 0);

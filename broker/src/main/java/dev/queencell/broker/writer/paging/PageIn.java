@@ -4,6 +4,7 @@ import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.writer.delivery.Cursors;
+import dev.queencell.broker.writer.delivery.ReplayOrder;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.OpenCommit;
@@ -112,13 +113,12 @@ public record PageIn(
 
   /** Pages in a partition that a read has built. */
   void take(Partition partition) {
-
+    partition.queue.groups.values().forEach(group -> new ReplayOrder(cursors, group).update());
     directory.pageIn(partition);
     if (partition.sweepDue) {
       commit.contentsChanged(partition);
     }
     for (var cursor : partition.cursors()) {
-
       if (cursor.dirty) {
         cursor.dirty = false;
         partition.withoutUse(cursor::markDirty);
@@ -129,6 +129,7 @@ public record PageIn(
     for (var group : partition.queue.groups.values()) {
       if (partition.cursor(group) == null && partition.pendingFor(group) > 0) {
         cursors.addIfNeeded(group, partition);
+        new ReplayOrder(cursors, group).holdIfAhead(partition);
         group.consumers.touch(partition.name);
       }
     }

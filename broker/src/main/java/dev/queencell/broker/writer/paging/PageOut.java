@@ -38,6 +38,9 @@ public record PageOut(
   /** So many partitions leave beyond the excess, so that few commits have to page out. */
   private static final int EXCESS_MARGIN = 128;
 
+  /** A longer ready list keeps none of its partitions in memory. */
+  private static final int READY_KEPT_MAX = 1_000;
+
   private static final int STEP_VISITS_MAX = 2_000;
   private static final long BACKOFF_MICROS = 200_000;
 
@@ -160,7 +163,7 @@ public record PageOut(
       if (cursor.dirty
           || cursor.fetching
           || !cursor.fetched.isEmpty()
-          || cursor.suspension != null
+          || (cursor.suspension != null && !isDelayed(cursor))
           || cursor.openCount() > 0
           || (cursor instanceof SpanCursor span && span.lease != null)
           || (cursor instanceof MessageCursor messages && messages.mayDeferHead())
@@ -196,10 +199,32 @@ public record PageOut(
     if (partition.pendingFor(group) == 0) {
       return false;
     }
+    var cursor = partition.cursor(group);
+    if (cursor != null && cursor == group.lastPagedIn) {
+      return true;
+    }
+    if (cursor != null && isDelayed(cursor)) {
+      return group.queue.idle.admitsDelayed();
+    }
+    if (cursor != null && cursor.inReady && isConsuming(group)) {
+      return true;
+    }
     var paged = group.queue.pagedOut.groups.get(group);
-    return group.consumers.awaitsAny()
-        || (paged != null
-            && (paged.wantsPage
-                || (group.lastPagedIn != null && group.lastPagedIn.partition == partition)));
+    return !group.isAheadOfReplay(partition)
+        && (group.consumers.awaitsAny() || (paged != null && paged.wantsPage));
+  }
+
+  /**
+   * Whether a group will soon take its ready partitions. Paging one out would rewind its replay.
+   */
+  private boolean isConsuming(Group group) {
+    return commit.idlePartitionsKept > 0
+        && group.lastPopMicros > commit.nowMicros() - REVIEW_MICROS
+        && group.ready.size() <= READY_KEPT_MAX
+        && group.queue.idle.admitsPage();
+  }
+
+  private boolean isDelayed(GroupCursor cursor) {
+    return cursor.delayedUntilMicros() > commit.nowMicros();
   }
 }

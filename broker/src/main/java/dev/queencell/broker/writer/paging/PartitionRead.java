@@ -176,7 +176,12 @@ final class PartitionRead {
     boolean isMoved = row != null && isPurged;
     long next = row == null || isMoved ? partition.firstOffset : row.committed() + 1;
     for (var placement : placements) {
-      if (placement.kind() != Placement.Kind.SUBSCRIPTION || (row == null && !isMoved)) {
+      if (placement.kind() == Placement.Kind.INHERITANCE) {
+        if (partition.lastDueMicros > placement.sinceMicros()) {
+          next = partition.firstOffset;
+          isMoved = true;
+        }
+      } else if (placement.kind() != Placement.Kind.SUBSCRIPTION || (row == null && !isMoved)) {
         long start = startOf(partition, placement.sinceMicros());
         next = placement.kind() == Placement.Kind.SEEK_BACK ? Math.min(next, start) : start;
         isMoved = true;

@@ -4,6 +4,7 @@ import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.writer.delivery.Cursors;
+import dev.queencell.broker.writer.delivery.ReplayOrder;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.Group;
@@ -73,13 +74,14 @@ public record Walks(
       var group = entry.getKey();
       var own = entry.getValue();
       if (!paged.isRecounting(group) && paged.sums.backlogOf(group).messages() == 0) {
-        own.backlogAfter = Position.END;
+        own.clearBacklog();
+        new ReplayOrder(cursors, group).update();
       }
       if (own.wantsPage || (withSamples && group.lacksSample())) {
         // The groups take turns.
         paged.groups.put(group, paged.groups.remove(group));
         pageIn.read(
-            queue, Order.LAST_WRITE, own.backlogAfter, (_, page) -> takeBacklog(group, own, page));
+            queue, Order.LAST_WRITE, own.replayAfter, (_, page) -> takeBacklog(group, own, page));
         return true;
       }
     }
@@ -88,7 +90,7 @@ public record Walks(
 
   private void takeBacklog(Group group, PagedGroup own, PagedReads.Page page) {
     var paged = group.queue.pagedOut;
-    own.backlogAfter = Objects.requireNonNullElse(page.next(), Position.END);
+    var reached = Objects.requireNonNullElse(page.next(), Position.END);
     own.foundNothing = true;
     for (var partition : page.partitions()) {
       if (partition.pendingFor(group) > 0) {
@@ -96,14 +98,16 @@ public record Walks(
         group.lastPagedIn = cursors.need(partition, group.name);
         own.foundNothing = false;
         if (!own.wantsPage) {
-          own.backlogAfter = new Position(partition.writtenMicros(), partition.name);
+          reached = partition.position();
           break;
         }
       }
     }
     own.wantsPage = false;
+    own.replayAfter = reached;
+    new ReplayOrder(cursors, group).update();
     group.consumers.touch(null);
-    if (own.backlogAfter.isEnd()
+    if (own.backlogAfter().isEnd()
         && !paged.isRecounting(group)
         && paged.sums.backlogOf(group).messages() > 0) {
       // A move can reorder times that lie around a step of the clock.
@@ -114,13 +118,12 @@ public record Walks(
   /** Pages in the next partitions with delayed messages; see {@link PagedDelays}. */
   boolean delayed(Queue queue, boolean isLoaded) {
     var delays = queue.pagedOut.delays;
-    if (delays.isAwaited() && !queue.idle.admitsPage()) {
-      delays.advance(Position.END, commit::later);
-      queue.pagedOut.changed();
+    if (!(delays.isAwaited() ? queue.idle.admitsDelayed() : queue.idle.admitsPageAhead())) {
+      delays.endWaits(commit::later);
+      return false;
     }
     var after = delays.after(commit.nowMicros());
-    boolean isDue =
-        !after.isEnd() && (delays.isAwaited() || (isLoaded && queue.idle.admitsPageAhead()));
+    boolean isDue = !after.isEnd() && (delays.isAwaited() || isLoaded);
     if (isDue) {
       pageIn.read(
           queue,

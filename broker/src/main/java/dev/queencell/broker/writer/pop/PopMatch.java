@@ -6,6 +6,7 @@ import dev.queencell.broker.engine.GroupCommands;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.rule.DeliveryOptions;
 import dev.queencell.broker.writer.delivery.Cursors;
+import dev.queencell.broker.writer.delivery.ReplayOrder;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.GrowthLimits;
@@ -198,8 +199,11 @@ public final class PopMatch {
 
   private void matchParked(GroupPops pops, long nanoTime) {
     var group = pops.group;
-    if (pops.parked.isEmpty()
-        || awaitPageIfNeeded(pops.parked.getFirst(), group, widthMax(pops.parked.getFirst()))) {
+    if (pops.parked.isEmpty()) {
+      return;
+    }
+    new ReplayOrder(cursors, group).update();
+    if (awaitPageIfNeeded(pops.parked.getFirst(), group, widthMax(pops.parked.getFirst()))) {
       return;
     }
     boolean held = false;
@@ -287,6 +291,7 @@ public final class PopMatch {
         cursors.register(group, pop.request);
         group.popped();
         pop.asks(group);
+        new ReplayOrder(cursors, group).update();
         fetching |= group.queue.pagedOut.pagesInFor(group, 1) || group.fetching > 0;
         // A group that becomes ready during the reads stays skipped, as it would be without reads.
         if (group.seeding || (pop.reads.mayGoOn() && pop.reads.skipped.contains(group))) {

@@ -2,6 +2,7 @@ package dev.queencell.broker.writer.state;
 
 import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.Rows.GroupRow;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -71,6 +72,9 @@ public final class Group {
    * lags, so that the lag has an age. The next page is due once it has had its turn.
    */
   public GroupCursor lastPagedIn;
+
+  /** Idle partitions after this position stay out of the ready list; see {@code ReplayOrder}. */
+  public Position replayedUpTo = Position.END;
 
   /** Cursors whose next segments are being read. */
   public int fetching;
@@ -221,9 +225,14 @@ public final class Group {
     return since == 0 ? nextMicros.getOrDefault(partition.id, partition.oldestAtMicros) : since;
   }
 
+  /** Whether a partition is idle, and the group's replay has older ones to deliver first. */
+  public boolean isAheadOfReplay(Partition partition) {
+    return !partition.hasWork && partition.isAfter(replayedUpTo);
+  }
+
   /** Whether the group has a paged-out backlog of which no partition is in memory. */
   public boolean lacksSample() {
-    return !queue.pagedOut.backlogAfter(this).isEnd()
+    return !queue.pagedOut.replayAfter(this).isEnd()
         && (lastPagedIn == null || lastPagedIn.gone || !lastPagedIn.hasPending());
   }
 

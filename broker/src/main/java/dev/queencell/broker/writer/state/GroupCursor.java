@@ -129,9 +129,26 @@ public abstract class GroupCursor {
   /** Puts the cursor into its group's ready list, if it has anything to deliver. */
   public void markReady() {
     if (!isHeld() && (deliverable() > 0 || isBehindGap())) {
-      lineUp(false);
+      if (!awaitsReplay()) {
+        lineUp(false);
+      }
       group.consumers.touch(partition.name);
     }
+  }
+
+  /**
+   * Whether the group's replay has yet to reach the cursor. An open message that is due never
+   * waits.
+   */
+  public boolean awaitsReplay() {
+    return group.isAheadOfReplay(partition) && openCount() <= waitingCount() + processing();
+  }
+
+  /** When the delay of the next new message ends; 0 if no delay is known. */
+  public long delayedUntilMicros() {
+    return suspension != null && suspension.why() == Suspension.Why.DELAY
+        ? suspendedUntilMicros()
+        : 0;
   }
 
   /** Suspends delivery until an alarm, which calls {@link #resume}. */

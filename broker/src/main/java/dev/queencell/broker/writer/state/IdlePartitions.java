@@ -2,6 +2,9 @@ package dev.queencell.broker.writer.state;
 
 import java.util.ArrayDeque;
 import java.util.Iterator;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Counts the partitions of a queue that have work, and lists the other partitions in memory, which
@@ -145,8 +148,7 @@ public final class IdlePartitions {
   /** Takes a partition as idle, whatever its backlog. */
   void add(Partition partition) {
     endWork(partition);
-    // A standard queue of SQS has a few partitions, and chooses among them by their number.
-    if (!partition.isListedIdle && (queue.options.sqs() == null || queue.isFifo())) {
+    if (!partition.isListedIdle && isPageable()) {
       partition.isListedIdle = true;
       recent.add(partition);
     }
@@ -155,6 +157,23 @@ public final class IdlePartitions {
         || queue.pagedOut.sums.backlog.messages() > 0) {
       commit.pagingDue.add(queue);
     }
+  }
+
+  /** A standard queue of SQS has a few partitions, and chooses among them by their number. */
+  private boolean isPageable() {
+    return queue.options.sqs() == null || queue.isFifo();
+  }
+
+  /** Whether the queue has more partitions than always stay in memory. */
+  public boolean mayPageOut() {
+    return isPageable() && queue.partitionCount() > commit.idlePartitionsKept;
+  }
+
+  /** The listed partitions that still exist and pass a test; a copy. */
+  public List<Partition> matching(Predicate<Partition> test) {
+    return Stream.concat(recent.stream(), recurring.stream())
+        .filter(one -> test.test(one) && queue.partitionsById.get(one.id) == one)
+        .toList();
   }
 
   private void endWork(Partition partition) {
@@ -205,6 +224,11 @@ public final class IdlePartitions {
   /** Whether partitions may be paged in ahead of a replay, which keeps half its memory for pops. */
   public boolean admitsPageAhead() {
     return isBelowReplayLimit(0.5);
+  }
+
+  /** Whether one more idle partition may wait in memory for a delayed message. */
+  public boolean admitsDelayed() {
+    return isBelowReplayLimit(0.75);
   }
 
   private boolean isBelowReplayLimit(double fraction) {

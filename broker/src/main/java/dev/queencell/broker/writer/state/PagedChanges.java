@@ -2,7 +2,6 @@ package dev.queencell.broker.writer.state;
 
 import dev.queencell.broker.rule.RetentionPolicy;
 import dev.queencell.broker.rule.Visibility;
-import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.writer.state.PagedGroup.Placement;
 import dev.queencell.broker.writer.state.PagedOut.Expiry;
@@ -25,7 +24,7 @@ public record PagedChanges(PagedOut paged) {
     var own = paged.of(group);
     // Without cursors, or with all at their ends, a placement moves every cursor like a seek.
     boolean isPlainSeek =
-        read == 0 || (kind == Placement.Kind.SEEK_BACK && own.backlogAfter.isEnd());
+        read == 0 || (kind == Placement.Kind.SEEK_BACK && own.backlogAfter().isEnd());
     boolean changesNoBacklog = skipsAll && isCaughtUp(group) && paged.sums.hasReaderOfAll();
     long startMicros = skipsAll ? Long.MAX_VALUE : sinceMicros;
     if (kind == Placement.Kind.SEEK_BACK && read < paged.count()) {
@@ -51,7 +50,7 @@ public record PagedChanges(PagedOut paged) {
         own.lastSeek() != null
             && startMicros != Long.MAX_VALUE
             && startMicros <= paged.expiresAfter.get(Expiry.AGE).micros();
-    boolean isKnown = readsAll || own.backlogAfter.isEnd();
+    boolean isKnown = readsAll || own.backlogAfter().isEnd();
     if (isKnown) {
       paged.sums.backlogByGroup.put(
           group, readsAll ? paged.sums.stored.unread() : PagedSums.Tally.NONE);
@@ -92,7 +91,7 @@ public record PagedChanges(PagedOut paged) {
       paged.purgedEpoch = ++paged.epoch;
       paged.purgedAtMicros = paged.nowMicros();
       paged.sums.purge();
-      paged.groups.values().forEach(own -> own.backlogAfter = Position.END);
+      paged.groups.values().forEach(PagedGroup::clearBacklog);
       new Recounts(paged).finish();
     }
     return messages;
@@ -109,21 +108,33 @@ public record PagedChanges(PagedOut paged) {
         // A cursor defers only the messages whose own delay is longer than the queue's.
         startPagingInDelayed(paged.nowMicros());
       }
+      paged.groups.values().forEach(PagedGroup::forgetDueTimes);
       paged.touchLaggingGroups();
       paged.changed();
     }
   }
 
   /**
-   * Pages in the partitions with a message that falls due after a time, as far as the tenant's
-   * memory allows, and then runs a task.
+   * Pages in the partitions with the jobs that a group inherits, and then runs a task. The group
+   * replays the partitions that don't fit in memory from their beginning, so that no job is lost.
    */
-  public void pageInDelayed(long dueAfterMicros, Runnable then) {
-    if (startPagingInDelayed(dueAfterMicros)) {
-      paged.delays.waiting.add(then);
-    } else {
+  public void pageInInherited(Group group, Runnable then) {
+    if (!group.inherits() || !startPagingInDelayed(group.subscribedFromMicros)) {
       then.run();
+      return;
     }
+    paged.delays.waiting.add(
+        isComplete -> {
+          if (group.isInheriting() && !isComplete) {
+            paged
+                .of(group)
+                .add(
+                    new Placement(
+                        Placement.Kind.INHERITANCE, ++paged.epoch, group.subscribedFromMicros));
+            new Recounts(paged).backlogChanged(group, false);
+          }
+          then.run();
+        });
   }
 
   /** Returns false if no partition is concerned. */

@@ -4,6 +4,7 @@ import dev.queencell.broker.store.PagedRows.Position;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 
 /**
  * Tracks which of a queue's paged-out partitions must be paged in for their delayed messages.
@@ -19,8 +20,10 @@ public final class PagedDelays {
   /** The partitions after this position have yet to be paged in. */
   Position after = Position.END;
 
-  /** The tasks that run once those partitions are in memory. */
-  final List<Runnable> waiting = new ArrayList<>(0);
+  /**
+   * The tasks that wait for those partitions. Each is told whether all of them fitted in memory.
+   */
+  final List<Consumer<Boolean>> waiting = new ArrayList<>(0);
 
   public boolean isAwaited() {
     return !waiting.isEmpty();
@@ -35,8 +38,14 @@ public final class PagedDelays {
   public void advance(Position reached, Executor later) {
     after = reached;
     if (reached.isEnd()) {
-      waiting.forEach(later::execute);
-      waiting.clear();
+      endWaits(later);
     }
+  }
+
+  /** Lets the waiting tasks go on with the partitions that have been paged in. */
+  public void endWaits(Executor later) {
+    boolean isComplete = after.isEnd();
+    waiting.forEach(task -> later.execute(() -> task.accept(isComplete)));
+    waiting.clear();
   }
 }

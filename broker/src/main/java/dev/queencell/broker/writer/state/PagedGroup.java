@@ -9,6 +9,9 @@ public final class PagedGroup {
   /** Beyond so many, the two newest seeks back are merged, which may repeat more messages. */
   private static final int PLACEMENTS_MAX = 16;
 
+  /** A round pages in all its partitions again, so rounds are at least this far apart. */
+  private static final long ROUND_PAUSE_MICROS = 60_000_000;
+
   /**
    * A subscription or seek that the partitions of earlier epochs have yet to see.
    *
@@ -21,15 +24,26 @@ public final class PagedGroup {
       SUBSCRIPTION,
       SEEK,
       /** Moves no cursor forward. */
-      SEEK_BACK
+      SEEK_BACK,
+      /** Rewinds the partitions with a message that falls due after the placement's time. */
+      INHERITANCE
+    }
+
+    boolean isSeek() {
+      return kind == Kind.SEEK || kind == Kind.SEEK_BACK;
     }
   }
 
   /** Oldest first. */
   public final List<Placement> placements = new ArrayList<>(0);
 
-  /** Up to here, in the order of their last writes, no partition has a backlog of the group. */
-  public Position backlogAfter = Position.END;
+  /** The replay reads its next page after this position, in the order of last writes. */
+  public Position replayAfter = Position.END;
+
+  /** The same for the replay's next round, over partitions whose next message was not due. */
+  private Position delayedAfter = Position.END;
+
+  private long nextRoundMicros = Long.MAX_VALUE;
 
   /** The group has passed no message that was written at this time or later. */
   long passedBeforeMicros;
@@ -43,25 +57,60 @@ public final class PagedGroup {
   /** The last page had no backlog, so the search may take long, and pops take what is ready. */
   public boolean foundNothing;
 
+  /** Up to here, in the order of their last writes, no partition has a backlog of the group. */
+  public Position backlogAfter() {
+    return replayAfter.compareTo(delayedAfter) <= 0 ? replayAfter : delayedAfter;
+  }
+
+  /** Notes that no paged-out partition has a backlog. */
+  public void clearBacklog() {
+    replayAfter = Position.END;
+    delayedAfter = Position.END;
+    nextRoundMicros = Long.MAX_VALUE;
+  }
+
+  /** Notes a partition that is paged out with a backlog, and when its next message is due. */
+  void addBacklog(long writtenMicros, long dueMicros, long nowMicros) {
+    if (dueMicros <= nowMicros) {
+      replayAfter = replayAfter.rewoundTo(writtenMicros);
+    } else {
+      delayedAfter = delayedAfter.rewoundTo(writtenMicros);
+      nextRoundMicros =
+          Math.min(nextRoundMicros, Math.max(dueMicros, nowMicros + ROUND_PAUSE_MICROS));
+    }
+  }
+
+  /** Has the next round follow the current one at once, since due times may have changed. */
+  void forgetDueTimes() {
+    nextRoundMicros = delayedAfter.isEnd() ? Long.MAX_VALUE : 0;
+  }
+
+  /** Begins the next round if the current one has ended and a delayed message is due. */
+  void beginRoundIfDue(long nowMicros) {
+    if (replayAfter.isEnd() && nextRoundMicros <= nowMicros) {
+      var after = delayedAfter;
+      clearBacklog();
+      replayAfter = after;
+    }
+  }
+
   void add(Placement next) {
     long sinceMicros = next.sinceMicros;
     if (next.kind == Placement.Kind.SEEK) {
       placements.clear();
-      backlogAfter = Position.END;
+      clearBacklog();
     } else if (placements.size() >= PLACEMENTS_MAX && placements.getLast().kind == next.kind) {
       sinceMicros = Math.min(sinceMicros, placements.removeLast().sinceMicros);
     }
     placements.add(new Placement(next.kind, next.epoch, sinceMicros));
-    backlogAfter = backlogAfter.rewoundTo(sinceMicros);
-    passedBeforeMicros =
-        Math.max(sinceMicros, next.kind == Placement.Kind.SUBSCRIPTION ? passedBeforeMicros : 0);
+    replayAfter = replayAfter.rewoundTo(next.kind == Placement.Kind.INHERITANCE ? 0 : sinceMicros);
+    forgetDueTimes();
+    passedBeforeMicros = Math.max(sinceMicros, next.isSeek() ? 0 : passedBeforeMicros);
     foundNothing = false;
   }
 
   /** The last placement if it was a seek, which leaves no cursor beyond its time; else null. */
   Placement lastSeek() {
-    return placements.isEmpty() || placements.getLast().kind == Placement.Kind.SUBSCRIPTION
-        ? null
-        : placements.getLast();
+    return placements.isEmpty() || !placements.getLast().isSeek() ? null : placements.getLast();
   }
 }

@@ -170,7 +170,13 @@ public final class PagedOut {
 
   /** See {@link PagedGroup#backlogAfter}; the end for null. */
   public Position backlogAfter(Group group) {
-    return groups.containsKey(group) ? of(group).backlogAfter : Position.END;
+    return groups.containsKey(group) ? of(group).backlogAfter() : Position.END;
+  }
+
+  /** See {@link PagedGroup#replayAfter}. */
+  public Position replayAfter(Group group) {
+    var own = groups.get(group);
+    return own == null ? Position.END : own.replayAfter;
   }
 
   /** Whether a group may have passed a message that was written since a time. */
@@ -235,8 +241,7 @@ public final class PagedOut {
 
   private void addToSums(Partition partition, int sign) {
     sums.count(partition, sign);
-    if (recount != null
-        && new Position(partition.writtenMicros(), partition.name).compareTo(recount.after) <= 0) {
+    if (recount != null && !partition.isAfter(recount.after)) {
       recount.sums.count(partition, sign);
     }
     changed();
@@ -256,7 +261,10 @@ public final class PagedOut {
         paged.passedBeforeMicros = Math.max(paged.passedBeforeMicros, partition.newestAtMicros + 1);
       }
       if (partition.pendingFor(group) > 0) {
-        paged.backlogAfter = paged.backlogAfter.rewoundTo(partition.writtenMicros());
+        paged.addBacklog(
+            partition.writtenMicros(),
+            cursor == null ? 0 : cursor.delayedUntilMicros(),
+            nowMicros());
       }
     }
   }
@@ -276,10 +284,11 @@ public final class PagedOut {
     if (paged == null || paged.wantsPage) {
       return paged != null;
     }
+    paged.beginRoundIfDue(nowMicros());
     boolean isDue =
         lacksReady(group, partitions) || group.lastPagedIn == null || !group.lastPagedIn.inReady;
     if (isDue
-        && !paged.backlogAfter.isEnd()
+        && !paged.replayAfter.isEnd()
         && !group.seeding
         && !queue.options.paused().pops()
         && queue.idle.admitsPage()) {
@@ -304,7 +313,7 @@ public final class PagedOut {
   public void touchLaggingGroups() {
     groups.forEach(
         (group, paged) -> {
-          if (!paged.backlogAfter.isEnd()) {
+          if (!paged.backlogAfter().isEnd()) {
             group.consumers.touch(null);
           }
         });

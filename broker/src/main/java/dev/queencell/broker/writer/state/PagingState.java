@@ -49,7 +49,7 @@ final class PagingState {
     out.text(group.name);
     paged.sums.readBy(group).save(out);
     paged.sums.backlogOf(group).save(out);
-    times.accept(own.backlogAfter.micros());
+    times.accept(own.backlogAfter().micros());
     out.flag(own.hasConsumed)
         .each(
             own.placements,
@@ -103,7 +103,7 @@ final class PagingState {
     var own = paged.of(group);
     paged.sums.readByGroup.put(group, Tally.restore(in));
     paged.sums.backlogByGroup.put(group, Tally.restore(in));
-    own.backlogAfter = Position.before(times.getAsLong());
+    own.replayAfter = Position.before(times.getAsLong());
     own.hasConsumed = in.flag();
     in.each(
         () ->

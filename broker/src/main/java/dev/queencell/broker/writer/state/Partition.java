@@ -2,6 +2,7 @@ package dev.queencell.broker.writer.state;
 
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.rule.DedupWindow;
+import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader.Source;
@@ -209,6 +210,15 @@ public final class Partition {
   /** The time of the last message, or else of the partition's creation. */
   public long writtenMicros() {
     return Math.max(createdAtMicros, newestAtMicros);
+  }
+
+  /** Where the partition stands in the order of last writes. */
+  public Position position() {
+    return new Position(writtenMicros(), name);
+  }
+
+  public boolean isAfter(Position other) {
+    return writtenMicros() >= other.micros() && position().compareTo(other) > 0;
   }
 
   /**

@@ -404,6 +404,7 @@ public final class QueueDirectory {
     for (var cursor : partition.cursors()) {
       cursor.group.pagedOutInReady += cursor.inReady ? 1 : 0;
       cursor.inReady = false;
+      cursor.endSuspension();
     }
     queue.filled.follow(partition);
     remove(partition);

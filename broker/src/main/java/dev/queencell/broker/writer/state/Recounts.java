@@ -32,7 +32,7 @@ public record Recounts(PagedOut paged) {
 
   /** Searches all partitions for a group's backlog, and counts that backlog again. */
   public void rescan(Group group) {
-    paged.of(group).backlogAfter = Position.START;
+    paged.of(group).replayAfter = Position.START;
     backlogChanged(group, false);
   }
 

@@ -1,0 +1,108 @@
+package dev.queencell.broker.writer;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.broker.engine.AckStatus;
+import dev.queencell.broker.engine.PopRequest;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A replay begins finished partitions in the order of their last writes, paged out or not. */
+class ReplayOrderTest extends PagingFixture {
+  private static final int SOME_ORDERS = 400;
+
+  /** The time just before each order. */
+  private final List<Long> times = new ArrayList<>();
+
+  private void handleOneByOne(String delivery) {
+    simulation.skipInvariants();
+    queue.configure("'delivery':'%s'".formatted(delivery));
+    for (int order = 0; order < SOME_ORDERS; order++) {
+      times.add(simulation.engine().calls().term().nowMicros() + 1_000);
+      simulation.pass(Duration.ofMillis(5));
+      push(order, order + 1);
+    }
+    drain("billing");
+  }
+
+  private void pageOutIf(boolean condition) {
+    if (condition) {
+      simulation.pass(Duration.ofMinutes(1));
+      assertTrue(simulation.pagedOutPartitions() > SOME_ORDERS / 2);
+    }
+  }
+
+  private List<Integer> complete(int batch) {
+    var messages = queue.pop(batch);
+    queue.ack(messages, AckStatus.COMPLETED);
+    return SimulatedQueue.texts(messages).stream().map(Integer::valueOf).toList();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "ordered, seek, never",
+    "ordered, seek, before",
+    "shared, seek, during",
+    "span, seek, before unloading",
+    "span, subscription, never",
+    "ordered, subscription, before",
+    "span, subscription, during",
+    "shared, subscription, before unloading"
+  })
+  void popsGetTheOldestPartitionsAndASeekSkipsAhead(String delivery, String start, String paging) {
+    handleOneByOne(delivery);
+    pageOutIf(paging.startsWith("before"));
+    if (start.equals("seek")) {
+      simulation.seek(all(PopRequest.QUEUE_MODE), 0);
+    }
+    assertEquals(range(0, 5), complete(5));
+    pageOutIf(paging.equals("during"));
+    if (paging.endsWith("unloading")) {
+      simulation.unload(TENANT);
+    }
+    assertEquals(range(5, 10), complete(5));
+
+    simulation.seek(all(PopRequest.QUEUE_MODE), times.get(20));
+
+    assertEquals(SOME_ORDERS - 20, queue.view().pending());
+    for (int first = 20; first < SOME_ORDERS; first += 20) {
+      assertEquals(range(first, first + 20), complete(20));
+    }
+  }
+
+  @Test
+  void aPushAndAPopByNameDoNotWaitForTheReplay() {
+    handleOneByOne("ordered");
+    pageOutIf(true);
+    simulation.seek(all(PopRequest.QUEUE_MODE), 0);
+    queue.pushTo("order-399", 0, "-1");
+
+    assertEquals(List.of(-1, 0, 399), complete(3).stream().sorted().toList());
+    assertEquals(List.of("398"), SimulatedQueue.texts(queue.startOn("order-398", 0).getNow(null)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 3_600})
+  void aLongOrDelayedPartitionDoesNotSendTheReplayBackOverFinishedPages(int delaySeconds) {
+    simulation.skipInvariants();
+    queue.configure("'delivery':'ordered'");
+    IntStream.range(0, BATCH).forEach(_ -> queue.pushTo("slow", delaySeconds, "-1"));
+    simulation.seek(all("billing"), Long.MAX_VALUE);
+    handle(0, ORDERS);
+    simulation.seek(all(PopRequest.QUEUE_MODE), 0);
+
+    var calls = simulation.engine().calls();
+    var slow = calls.onQueue(TENANT, "orders", found -> found.partitions.get("slow")).orElseThrow();
+    for (int orders = 0; orders < ORDERS; ) {
+      orders += (int) complete(4).stream().filter(order -> order >= 0).count();
+      assertTrue(!slow.isPagedOut || slow.isFinished(), "paged out after " + orders + " orders");
+    }
+  }
+}
