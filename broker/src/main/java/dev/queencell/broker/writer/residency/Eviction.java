@@ -130,7 +130,7 @@ public final class Eviction {
     if (now < reviewAtMicros && !isUrgent) {
       return false;
     }
-    var use = residency.demand();
+    var use = residency.admission().demand();
     if (lacked) {
       use = new BudgetUse(use.used() + accounting.lackingPotentialBytes(), use.capacity());
     }
@@ -211,7 +211,7 @@ public final class Eviction {
   }
 
   private Tenant largestInTheWay(long now) {
-    long bytesMin = accounting.isExceeded() ? 0 : residency.givesWayFromBytes();
+    long bytesMin = accounting.isExceeded() ? 0 : residency.admission().givesWayFromBytes();
     if (bytesMin == Long.MAX_VALUE || (tenants.loaded().size() == 1 && !residency.isAwaited())) {
       return null;
     }

@@ -34,7 +34,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Loads absent tenants: those whose works wait in the inbox, and in the background those that have
- * something due or no summary. {@link Eviction} unloads them.
+ * something due or no summary. {@link LoadAdmission} decides whether they fit in memory, and {@link
+ * Eviction} unloads them.
  *
  * <p>A load reads on a thread and a session of its own, and then builds in steps of the writer. The
  * tenants that come meanwhile share the next load, which takes the same few statements for any
@@ -53,9 +54,6 @@ public final class Residency {
   private static final int BATCH_TENANTS_MAX = 64;
 
   private static final long BATCH_BYTES_MAX = 2L << 20;
-
-  /** A tenant of up to so much heap is <em>small</em>, and so is one without a summary. */
-  private static final long SMALL_BYTES_MAX = 256L << 10;
 
   /** A tenant that takes more heap is <em>large</em>. */
   private static final long LARGE_BYTES = 8L << 20;
@@ -91,18 +89,11 @@ public final class Residency {
   /** Works that wait for room in a full ledger are refused after this. */
   private static final long ROOM_WAIT_MICROS_MAX = 5 * SECOND_MICROS;
 
-  /**
-   * A load may overdraw the ledger by so much of it, so that a tenant that once fitted can be
-   * loaded again. The second half is reserved for the requests of small tenants.
-   */
-  private static final double OVERDRAFT = 0.1;
-
   private final WriterClock clock;
   private final OpenCommit commit;
   private final Inbox inbox;
   private final Tenants tenants;
-
-  private final Supplier<BudgetUse> accounting;
+  private final LoadAdmission admission;
   private final Function<TenantRows, TenantLoader> newLoader;
   private final TenantUnloader unloader;
   private final BacklogSamples samples;
@@ -118,10 +109,6 @@ public final class Residency {
   /** The large tenants that are wanted or due; oldest first. */
   private final Set<UUID> large = new LinkedHashSet<>();
 
-  /** The heap of the largest tenant that waits for room in the ledger; else 0. */
-  private long lackingBytes;
-
-  private long givesWayFromBytes = Long.MAX_VALUE;
   private boolean news;
 
   /** Loads that follow each other. */
@@ -163,8 +150,7 @@ public final class Residency {
     this.commit = commit;
     this.inbox = inbox;
     this.tenants = tenants;
-
-    this.accounting = accounting;
+    this.admission = new LoadAdmission(tenants, accounting);
     this.newLoader = newLoader;
     this.unloader = unloader;
     this.samples = samples;
@@ -249,7 +235,7 @@ public final class Residency {
    * tenant is loaded or refused, or as soon as it is known not to be small or to wait for room.
    */
   public CompletableFuture<Void> loadIfQuick(UUID id) {
-    if (request(id) || isLarge(id) || !isSmall(id)) {
+    if (request(id) || isLarge(id) || !admission.isSmall(id)) {
       return CompletableFuture.completedFuture(null);
     }
     var tenant = tenants.find(id);
@@ -324,10 +310,8 @@ public final class Residency {
     return wanted.contains(tenant) || tenants.state(tenant) == State.DRAINING;
   }
 
-  /** The ledger's use, as if the largest tenant that waits for room were in memory. */
-  BudgetUse demand() {
-    var use = accounting.get();
-    return new BudgetUse(use.used() + lackingBytes, use.capacity());
+  LoadAdmission admission() {
+    return admission;
   }
 
   /** Whether {@link #build} or {@link #loadNext} has something to do now. */
@@ -348,12 +332,11 @@ public final class Residency {
 
   private void askNext() {
     news = false;
-    lackingBytes = 0;
-    givesWayFromBytes = Long.MAX_VALUE;
+    admission.beginRound();
     if (wanted.isEmpty() && due.isEmpty()) {
       return;
     }
-    var use = accounting.get();
+    var use = admission.use();
     long now = commit.nowMicros();
 
     if (sharedLane.batch.isEmpty()) {
@@ -361,13 +344,13 @@ public final class Residency {
       boolean rests = now < sharedLane.smallOnlyUntilMicros;
       List<UUID> ids = rests ? List.of() : batch(wanted, BATCH_TENANTS_MAX, use);
       if (ids.isEmpty()) {
-        ids = batch(wanted.stream().filter(this::isSmall).toList(), BATCH_TENANTS_MAX, use);
+        ids = batch(wanted.stream().filter(admission::isSmall).toList(), BATCH_TENANTS_MAX, use);
       }
       boolean isSlow = ids.isEmpty() && Eviction.isShort(use);
       if (ids.isEmpty() && !rests && now >= sharedLane.backgroundAtMicros) {
         ids = batch(due, BACKGROUND_TENANTS_MAX, use);
       }
-      long bytesMax = Math.min(LARGE_BYTES, roomBytes(use));
+      long bytesMax = Math.min(LARGE_BYTES, LoadAdmission.roomBytes(use));
       load(sharedLane, ids, bytesMax, isSlow ? SECOND_MICROS / 2 : 0);
     }
     if (largeLane.batch.isEmpty() && !large.isEmpty()) {
@@ -380,14 +363,10 @@ public final class Residency {
     waiting.sort(Comparator.comparing(tenant -> !wanted.contains(tenant)));
     for (var tenant : waiting) {
       if ((ofBackgroundToo || wanted.contains(tenant)) && checkRoom(tenant, use)) {
-        load(largeLane, List.of(tenant), roomBytes(use), 0);
+        load(largeLane, List.of(tenant), LoadAdmission.roomBytes(use), 0);
         return;
       }
     }
-  }
-
-  private static long roomBytes(BudgetUse use) {
-    return (long) (use.capacity() * (1 + OVERDRAFT)) - use.used();
   }
 
   /**
@@ -402,32 +381,11 @@ public final class Residency {
       forget(tenant);
       return false;
     }
-    long bytes = heapBytes(tenant);
-    boolean isWanted = wanted.contains(tenant);
-    boolean mayUseReserve = (isWanted && isSmall(tenant)) || bytes > use.capacity();
-    long room = roomBytes(use) - (mayUseReserve ? 0 : (long) (use.capacity() * OVERDRAFT / 2));
-    if (bytes < room || bytes >= roomBytes(use) + use.used()) {
+    if (admission.admit(tenant, wanted.contains(tenant), use)) {
       return true;
-    }
-    lackingBytes = Math.max(lackingBytes, bytes);
-    if (isWanted) {
-      givesWayFromBytes = Math.min(givesWayFromBytes, isSmall(tenant) ? 0 : 2 * bytes);
     }
     refuseIfOverdue(tenant);
     return false;
-  }
-
-  private long heapBytes(UUID tenant) {
-    return Math.max(tenants.summary(tenant).heapBytes(), tenants.find(tenant).neededBytes);
-  }
-
-  /**
-   * From which size a busy tenant has to make room for a load that requests wait for. Any tenant
-   * does so for a small one; else only one of twice the size, so that two don't keep displacing
-   * each other.
-   */
-  long givesWayFromBytes() {
-    return givesWayFromBytes;
   }
 
   /** Serves a tenant again that could not be drained. */
@@ -465,16 +423,12 @@ public final class Residency {
       }
       long heapBytes = tenants.summary(tenant).heapBytes();
       bytes += tenants.find(tenant).loadsAlone ? BATCH_BYTES_MAX + 1 : heapBytes;
-      if (!batch.isEmpty() && bytes > Math.min(BATCH_BYTES_MAX, roomBytes(use))) {
+      if (!batch.isEmpty() && bytes > Math.min(BATCH_BYTES_MAX, LoadAdmission.roomBytes(use))) {
         break;
       }
       batch.add(tenant);
     }
     return batch;
-  }
-
-  private boolean isSmall(UUID tenant) {
-    return heapBytes(tenant) <= SMALL_BYTES_MAX;
   }
 
   private boolean isLarge(UUID tenant) {
@@ -581,16 +535,14 @@ public final class Residency {
   private void failed(Lane lane, Exception cause) {
     lane.batch.keySet().forEach(id -> tenants.become(id, State.UNLOADED, tenants.summary(id)));
     var tenant = lane.batch.keySet().iterator().next();
-    long mostBytes = (long) (accounting.get().capacity() * (1 - OVERDRAFT));
     if (lane.batch.size() > 1) {
       lane.batch.keySet().forEach(id -> tenants.find(id).loadsAlone = true);
     } else if (lane == sharedLane && cause instanceof TenantRows.TooLargeException) {
       large.add(tenant);
       endQuickLoad(tenant);
     } else if (cause instanceof TenantRows.TooLargeException
-        && lane.bytesMax < mostBytes
-        && heapBytes(tenant) < mostBytes) {
-      tenants.find(tenant).neededBytes = Math.min(mostBytes, 2 * lane.bytesMax + 1);
+        && admission.mayFitLater(tenant, lane.bytesMax)) {
+      admission.raiseEstimate(tenant, lane.bytesMax);
     } else {
       LOG.error(
           "tenant {} can't be loaded, and its requests are refused: {}", tenant, cause.toString());
@@ -610,7 +562,8 @@ public final class Residency {
   /** Frees a lane and begins its rests; the pass that ends a rest starts the next load. */
   private void end(Lane lane) {
     long tookMicros = clock.now() - lane.beginMicros;
-    if (lane.batch.values().stream().anyMatch(one -> one.heapBytes() > SMALL_BYTES_MAX)) {
+    if (lane.batch.values().stream()
+        .anyMatch(one -> one.heapBytes() > LoadAdmission.SMALL_BYTES_MAX)) {
       lane.smallOnlyUntilMicros =
           commit.nowMicros() + Math.min(SECOND_MICROS, REST_FACTOR * tookMicros);
       clock.atMicros(lane.smallOnlyUntilMicros, () -> {});

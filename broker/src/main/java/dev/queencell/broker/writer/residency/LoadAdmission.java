@@ -1,0 +1,107 @@
+package dev.queencell.broker.writer.residency;
+
+import dev.queencell.broker.writer.tenant.Tenants;
+import dev.queencell.platform.process.BudgetUse;
+import java.util.UUID;
+import java.util.function.Supplier;
+
+/**
+ * Decides whether the load of a tenant fits in memory. It remembers the tenants that did not fit in
+ * the last round of loads, so that {@link Eviction} frees memory for them.
+ */
+final class LoadAdmission {
+  /** A tenant of up to so much heap is <em>small</em>, and so is one without a summary. */
+  static final long SMALL_BYTES_MAX = 256L << 10;
+
+  /**
+   * A load may overdraw the ledger by so much of it, so that a tenant that once fitted can be
+   * loaded again. The second half is reserved for the requests of small tenants.
+   */
+  private static final double OVERDRAFT = 0.1;
+
+  private final Tenants tenants;
+  private final Supplier<BudgetUse> accounting;
+
+  /** The heap of the largest tenant that waits for room in the ledger; else 0. */
+  private long lackingBytes;
+
+  private long givesWayFromBytes = Long.MAX_VALUE;
+
+  LoadAdmission(Tenants tenants, Supplier<BudgetUse> accounting) {
+    this.tenants = tenants;
+    this.accounting = accounting;
+  }
+
+  BudgetUse use() {
+    return accounting.get();
+  }
+
+  /** Forgets the tenants that did not fit; those that still wait ask again. */
+  void beginRound() {
+    lackingBytes = 0;
+    givesWayFromBytes = Long.MAX_VALUE;
+  }
+
+  /**
+   * Admits a tenant's load, or else notes the memory that it lacks. A tenant that can never fit is
+   * admitted too, since waiting would not help it.
+   *
+   * @param isWanted requests wait for the tenant
+   */
+  boolean admit(UUID tenant, boolean isWanted, BudgetUse use) {
+    long bytes = heapBytes(tenant);
+    boolean mayUseReserve = (isWanted && isSmall(tenant)) || bytes > use.capacity();
+    long room = roomBytes(use) - (mayUseReserve ? 0 : (long) (use.capacity() * OVERDRAFT / 2));
+    if (bytes < room || bytes >= roomBytes(use) + use.used()) {
+      return true;
+    }
+    lackingBytes = Math.max(lackingBytes, bytes);
+    if (isWanted) {
+      givesWayFromBytes = Math.min(givesWayFromBytes, isSmall(tenant) ? 0 : 2 * bytes);
+    }
+    return false;
+  }
+
+  /** The most heap that a load may take. */
+  static long roomBytes(BudgetUse use) {
+    return (long) (use.capacity() * (1 + OVERDRAFT)) - use.used();
+  }
+
+  /** Whether a tenant that has outgrown the bound of its load may fit once others have left. */
+  boolean mayFitLater(UUID tenant, long triedBytes) {
+    long mostBytes = neededBytesMax();
+    return triedBytes < mostBytes && heapBytes(tenant) < mostBytes;
+  }
+
+  /** Has a tenant's next load wait for twice the memory that was too little. */
+  void raiseEstimate(UUID tenant, long triedBytes) {
+    tenants.find(tenant).neededBytes = Math.min(neededBytesMax(), 2 * triedBytes + 1);
+  }
+
+  private long neededBytesMax() {
+    return (long) (use().capacity() * (1 - OVERDRAFT));
+  }
+
+  boolean isSmall(UUID tenant) {
+    return heapBytes(tenant) <= SMALL_BYTES_MAX;
+  }
+
+  private long heapBytes(UUID tenant) {
+    return Math.max(tenants.summary(tenant).heapBytes(), tenants.find(tenant).neededBytes);
+  }
+
+  /** The ledger's use, as if the largest tenant that waits for room were in memory. */
+  BudgetUse demand() {
+    var use = use();
+    return new BudgetUse(use.used() + lackingBytes, use.capacity());
+  }
+
+  /**
+   * From which size a busy tenant has to make room for a load that requests wait for. Any tenant
+   * does so for a small one; else only one of twice the size, so that two don't keep displacing
+   * each other.
+   */
+  long givesWayFromBytes() {
+    return givesWayFromBytes;
+  }
+}
