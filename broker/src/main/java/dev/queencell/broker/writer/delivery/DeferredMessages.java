@@ -334,7 +334,7 @@ public final class DeferredMessages {
   private void load(OpenRow row) {
 
     remove(row);
-    cursor.keep(row, commit.nowMicros());
+    new StoredCursor(cursor).keep(row, commit.nowMicros());
   }
 
   /** Reads the rows of those offsets that are still deferred when the read ends. */

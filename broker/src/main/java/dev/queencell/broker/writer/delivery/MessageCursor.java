@@ -1,11 +1,9 @@
 package dev.queencell.broker.writer.delivery;
 
-import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.ReadPosition;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.rule.Visibility;
-import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Rows.CopyRow;
 import dev.queencell.broker.store.Rows.CursorRow;
@@ -25,7 +23,6 @@ import dev.queencell.broker.writer.state.Seek;
 import dev.queencell.broker.writer.state.StateInput;
 import dev.queencell.broker.writer.state.StateOutput;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.UUID;
@@ -43,13 +40,12 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * while an earlier one is leased or waits.
  *
  * <p>Whoever changes open messages calls {@link #settle} after the last change. The cursor has one
- * alarm, at the earliest instant at which something changes by itself.
+ * alarm, at the earliest instant at which something changes by itself; {@link CursorSchedule}
+ * decides on that. {@link CursorSeek} says what a seek does to the open messages, and {@link
+ * StoredCursor} writes and loads them.
  */
 public final class MessageCursor extends GroupCursor {
   public static final long MICROS = 1_000_000;
-
-  /** The wait between two steps of shelving, and for the end of a read. */
-  private static final long SHELVING_PAUSE_MICROS = 20_000;
 
   public OpenMessages open = OpenMessages.NONE;
 
@@ -72,16 +68,16 @@ public final class MessageCursor extends GroupCursor {
   long defersFromMicros;
 
   /** Null while no message is deferred. */
-  private DeferredMessages deferred;
+  DeferredMessages deferred;
 
   /** Null while no message is shelved. */
-  private PagedOutMessages shelved;
+  PagedOutMessages shelved;
 
   /** When the visible messages are shelved; the largest number while there are none. */
-  private long shelvesAtMicros = Long.MAX_VALUE;
+  long shelvesAtMicros = Long.MAX_VALUE;
 
   /** Null until the queue has had a message with a delay. */
-  private LookAhead lookAhead;
+  LookAhead lookAhead;
 
   /** Where the cursor stood before its {@link LookAhead} moved it; else the largest number. */
   private long beforeLookAhead = Long.MAX_VALUE;
@@ -495,7 +491,7 @@ public final class MessageCursor extends GroupCursor {
 
   /** Shelves some of the visible messages that a commit has taken, unless a read is under way. */
   void shelveReturned() {
-    shelvesAtMicros = nowMicros() + SHELVING_PAUSE_MICROS;
+    new CursorSchedule(this).pauseShelving();
     if (gone || fetching || shelved().isReading()) {
       return;
     }
@@ -508,7 +504,8 @@ public final class MessageCursor extends GroupCursor {
     budget.unstarve(this);
   }
 
-  private void keep(OpenMessage message) {
+  /** Takes a message into memory, without a change of its row. */
+  void keep(OpenMessage message) {
     if (open.size() == 0) {
       open = new OpenMessages();
     }
@@ -617,12 +614,7 @@ public final class MessageCursor extends GroupCursor {
     }
     advance();
     charge();
-    var nextDue = overdue ? null : open.nextDue();
-    long at =
-        Math.min(nextDue == null ? Long.MAX_VALUE : nextDue.dueMicros, MessageTimeouts.due(this));
-    at = headDueMicros == 0 ? at : Math.min(at, headDueMicros);
-    at = defers() ? Math.min(at, deferralDueMicros()) : at;
-    at = Math.min(at, shelvingDueMicros());
+    long at = new CursorSchedule(this).planNext();
     if (at != Long.MAX_VALUE && (alarm == null || at < alarmMicros)) {
       cancelAlarm();
       alarmMicros = at;
@@ -657,30 +649,6 @@ public final class MessageCursor extends GroupCursor {
     chargedBytes = bytes;
   }
 
-  /** When messages are next to be deferred, or the deferred ones reviewed. */
-  private long deferralDueMicros() {
-    long now = nowMicros();
-    deferred = deferred == null || deferred.isIdle() ? null : deferred;
-    long at = deferred == null ? Long.MAX_VALUE : deferred.dueMicros(now);
-    if (!awaitsRead && !open.waiting().isEmpty() && waitsLong(open.waiting().last(), now)) {
-      at = Math.min(at, defersFromMicros);
-    }
-    if (lookAhead == null && options().delaysMessages()) {
-      lookAhead = new LookAhead(this);
-    }
-    return lookAhead == null ? at : Math.min(at, lookAhead.dueMicros());
-  }
-
-  /** When visible messages are next to be shelved, or the shelved ones reviewed. */
-  private long shelvingDueMicros() {
-    shelvesAtMicros =
-        open.visible().isEmpty()
-            ? Long.MAX_VALUE
-            : Math.min(shelvesAtMicros, nowMicros() + DeferredMessages.WAIT_MICROS_MIN);
-    shelved = shelvedCount() > 0 || (shelved != null && shelved.isReading()) ? shelved : null;
-    return shelved == null ? shelvesAtMicros : Math.min(shelvesAtMicros, shelved.dueMicros());
-  }
-
   public static boolean waitsLong(OpenMessage message, long nowMicros) {
     return message.dueMicros > nowMicros + DeferredMessages.WAIT_MICROS_MIN;
   }
@@ -702,20 +670,7 @@ public final class MessageCursor extends GroupCursor {
 
   private void ring() {
     alarm = null;
-    headDueMicros = headDueMicros <= nowMicros() ? 0 : headDueMicros;
-    timeouts.begin(this);
-    if (deferred != null) {
-      deferred.review(nowMicros());
-    }
-    if (shelvesAtMicros <= nowMicros()) {
-      shelveReturned();
-    }
-    if (shelved != null) {
-      shelved.review(nowMicros());
-    }
-    if (lookAhead != null) {
-      lookAhead.look(reader);
-    }
+    new CursorSchedule(this).runDue(timeouts, reader);
     settle();
   }
 
@@ -790,18 +745,14 @@ public final class MessageCursor extends GroupCursor {
 
   @Override
   public void reset(long newCommitted, Seek seek) {
-    long passed = nextWanted() - 1;
-    long place = Math.max(newCommitted, partition.firstOffset - 1);
-    handedOut = seek.back() ? Math.min(place, passed) : place;
-    List.copyOf(open.all()).forEach(message -> seek(message, seek, place > passed));
+    var move = CursorSeek.of(this, newCommitted, seek);
+    handedOut = move.handedOut();
+    List.copyOf(open.all()).forEach(message -> apply(move, message));
     if (shelved != null) {
-      // Of a seek by time, a DeferredSweep decides on the messages whose segments are gone.
-      long from = seek.isByTime() ? partition.firstOffset : 0;
-      shelved.closeBetween(seek.back() ? handedOut + 1 : from, Long.MAX_VALUE);
+      shelved.closeBetween(move.closesShelvedFrom(), Long.MAX_VALUE);
     }
     if (deferred != null) {
-      boolean keepsNone = !seek.keeps(seek.isByTime(), place > passed);
-      deferred.closeAbove(keepsNone ? -1 : handedOut, offset -> !closeUnwritten(offset));
+      deferred.closeAbove(move.closesDeferredAbove(), offset -> !closeUnwritten(offset));
     }
     committed = Math.min(committed, handedOut);
     beforeLookAhead = Long.MAX_VALUE;
@@ -810,12 +761,14 @@ public final class MessageCursor extends GroupCursor {
 
   /** Applies a seek to a message in memory; see {@link Seek#keeps} for {@code skips}. */
   void seek(OpenMessage message, Seek seek, boolean skips) {
-    boolean scheduled = message.isScheduledAfter(seek.sinceMicros());
-    boolean isCopy = message.offset < partition.firstOffset;
-    if (isCopy && !scheduled && message.createdAtMicros >= seek.sinceMicros()) {
+    apply(new CursorSeek(seek, handedOut, partition.firstOffset, skips), message);
+  }
+
+  private void apply(CursorSeek move, OpenMessage message) {
+    if (move.repeats(message)) {
       message.forgetDeliveries();
       place(message, State.VISIBLE, null, 0);
-    } else if (message.offset > handedOut || !seek.keeps(scheduled, skips)) {
+    } else if (move.closes(message)) {
       close(message);
     }
   }
@@ -903,15 +856,7 @@ public final class MessageCursor extends GroupCursor {
 
   @Override
   public void written(Commit rows) {
-    for (var message : unwritten) {
-      message.dirty = false;
-      if (message.state() != State.CLOSED) {
-        (message.stored ? rows.open.changed : rows.open.opened).add(message.toRow(this));
-        message.stored = true;
-      } else if (message.stored) {
-        rows.open.closed.add(new OpenKey(partition.id, group.id, message.offset));
-      }
-    }
+    new StoredCursor(this).write(unwritten, rows);
     unwritten = List.of();
     if (rate.isUnwritten()) {
       rate = rate.written();
@@ -925,35 +870,7 @@ public final class MessageCursor extends GroupCursor {
   }
 
   public void load(OpenRow row, long nowMicros) {
-    if (row.deferred()) {
-      deferred().add(row);
-    } else if (isVisible(row, nowMicros)) {
-      shelved().add(row);
-    } else {
-      keep(row, nowMicros);
-    }
-  }
-
-  /** An unleased row that still has a lease id was written when that lease expired. */
-  private static boolean isVisible(OpenRow row, long nowMicros) {
-    boolean hasLease = row.leaseHigh() != 0 || row.leaseLow() != 0;
-    return !row.leased() && (row.dueAtMicros() <= nowMicros || hasLease);
-  }
-
-  /** Takes a row into memory; its deadline is capped, in case the wall clock has gone back. */
-  OpenMessage keep(OpenRow row, long nowMicros) {
-    var message = new OpenMessage(row);
-    if (message.state() == State.LEASED) {
-      long latest = nowMicros + Limits.LEASE_SECONDS_MAX * MICROS;
-      message.dueMicros = Math.min(message.dueMicros, latest);
-    } else if (isVisible(row, nowMicros)) {
-      message.become(State.VISIBLE);
-    } else if (row.deferred()) {
-      // A transaction needs all of its messages in memory at once.
-      defersFromMicros = nowMicros + DeferredMessages.WAIT_MICROS_MIN;
-    }
-    keep(message);
-    return message;
+    new StoredCursor(this).load(row, nowMicros);
   }
 
   /** Restores the recent deliveries; the next {@link #settle} charges their memory. */
@@ -963,57 +880,20 @@ public final class MessageCursor extends GroupCursor {
 
   @Override
   public boolean hasStateToSave() {
-    return super.hasStateToSave()
-        || openCount() > 0
-        || headDueMicros != 0
-        || (lookAhead != null && wasDelivered())
-        || firstNewDueMicros() != 0;
+    return super.hasStateToSave() || new StoredCursor(this).hasStateToSave();
   }
 
   @Override
   public void save(StateOutput out) {
     super.save(out);
-    out.each(
-        open.all(),
-        message ->
-            out.optional(message.holder, out::caller)
-                .row(message.toRow(this))
-                .number(message.popNumber)
-                .flag(message.state() == State.VISIBLE));
-    out.optional(deferred, _ -> deferred.save(out))
-        .optional(shelved, _ -> shelved.save(out))
-        .optional(lookAhead, _ -> lookAhead.save(out));
-    out.number(headDueMicros)
-        .number(defersFromMicros)
-        .number(shelvesAtMicros)
-        .number(beforeLookAhead);
+    new StoredCursor(this).save(out);
+    out.number(beforeLookAhead);
   }
 
   @Override
   public void restore(StateInput in) {
     super.restore(in);
-    var holders = new HashMap<Caller, Caller>();
-    in.each(
-        () -> {
-          var holder = in.optional(() -> holders.computeIfAbsent(in.caller(), same -> same));
-          var message = new OpenMessage(in.row());
-          message.holder = holder;
-          message.popNumber = in.number();
-          if (in.flag()) {
-            message.become(State.VISIBLE);
-          }
-          keep(message);
-        });
-    if (in.flag()) {
-      deferred().restore(in);
-    }
-    if (in.flag()) {
-      shelved().restore(in);
-    }
-    lookAhead = in.optional(() -> new LookAhead(this).restore(in));
-    headDueMicros = in.number();
-    defersFromMicros = in.number();
-    shelvesAtMicros = in.number();
+    new StoredCursor(this).restore(in);
     beforeLookAhead = in.number();
     // One step of a load sets the alarms of all cursors, so that they ring in their usual order.
     settle();

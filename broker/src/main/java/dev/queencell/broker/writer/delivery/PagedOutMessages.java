@@ -211,7 +211,7 @@ public final class PagedOutMessages {
 
   private OpenMessage load(OpenRow row) {
     take(row.offset());
-    var message = cursor.keep(row, commit.nowMicros());
+    var message = new StoredCursor(cursor).keep(row, commit.nowMicros());
     charge(-1, -row.copyBytes());
 
     return message;

@@ -1,0 +1,83 @@
+package dev.queencell.broker.writer.delivery;
+
+import dev.queencell.broker.writer.state.ColdReader;
+
+/**
+ * When the alarm of a {@link MessageCursor} rings, and what happens then: deadlines pass, messages
+ * are deferred or shelved, those outside memory are reviewed, and the {@link LookAhead} looks. It
+ * is made on demand, so that it costs a cursor no heap.
+ */
+record CursorSchedule(MessageCursor cursor) {
+  /** The wait between two steps of shelving, and for the end of a read. */
+  private static final long SHELVING_PAUSE_MICROS = 20_000;
+
+  /**
+   * Returns the earliest time at which something changes by itself; {@link Long#MAX_VALUE} for
+   * never. Also drops the cursor's empty sets of deferred and shelved messages, and starts its
+   * look-ahead.
+   */
+  long planNext() {
+    var nextDue = cursor.overdue ? null : cursor.open.nextDue();
+    long at =
+        Math.min(nextDue == null ? Long.MAX_VALUE : nextDue.dueMicros, MessageTimeouts.due(cursor));
+    at = cursor.headDueMicros == 0 ? at : Math.min(at, cursor.headDueMicros);
+    at = cursor.defers() ? Math.min(at, deferralDueMicros()) : at;
+    return Math.min(at, shelvingDueMicros());
+  }
+
+  /** When messages are next to be deferred, or the deferred ones reviewed. */
+  private long deferralDueMicros() {
+    long now = cursor.nowMicros();
+    if (cursor.deferred != null && cursor.deferred.isIdle()) {
+      cursor.deferred = null;
+    }
+    long at = cursor.deferred == null ? Long.MAX_VALUE : cursor.deferred.dueMicros(now);
+    if (!cursor.awaitsRead
+        && !cursor.open.waiting().isEmpty()
+        && MessageCursor.waitsLong(cursor.open.waiting().last(), now)) {
+      at = Math.min(at, cursor.defersFromMicros);
+    }
+    if (cursor.lookAhead == null && cursor.options().delaysMessages()) {
+      cursor.lookAhead = new LookAhead(cursor);
+    }
+    return cursor.lookAhead == null ? at : Math.min(at, cursor.lookAhead.dueMicros());
+  }
+
+  /** When visible messages are next to be shelved, or the shelved ones reviewed. */
+  private long shelvingDueMicros() {
+    cursor.shelvesAtMicros =
+        cursor.open.visible().isEmpty()
+            ? Long.MAX_VALUE
+            : Math.min(
+                cursor.shelvesAtMicros, cursor.nowMicros() + DeferredMessages.WAIT_MICROS_MIN);
+    if (cursor.shelved != null && cursor.shelved.count() == 0 && !cursor.shelved.isReading()) {
+      cursor.shelved = null;
+    }
+    return cursor.shelved == null
+        ? cursor.shelvesAtMicros
+        : Math.min(cursor.shelvesAtMicros, cursor.shelved.dueMicros());
+  }
+
+  /** Does all that is due; the caller settles the cursor. */
+  void runDue(MessageTimeouts timeouts, ColdReader reader) {
+    cursor.headDueMicros = cursor.headDueMicros <= cursor.nowMicros() ? 0 : cursor.headDueMicros;
+    timeouts.begin(cursor);
+    if (cursor.deferred != null) {
+      cursor.deferred.review(cursor.nowMicros());
+    }
+    if (cursor.shelvesAtMicros <= cursor.nowMicros()) {
+      cursor.shelveReturned();
+    }
+    if (cursor.shelved != null) {
+      cursor.shelved.review(cursor.nowMicros());
+    }
+    if (cursor.lookAhead != null) {
+      cursor.lookAhead.look(reader);
+    }
+  }
+
+  /** Puts the next step of shelving off, after one has been tried. */
+  void pauseShelving() {
+    cursor.shelvesAtMicros = cursor.nowMicros() + SHELVING_PAUSE_MICROS;
+  }
+}

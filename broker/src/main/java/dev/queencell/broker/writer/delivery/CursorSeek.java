@@ -1,0 +1,45 @@
+package dev.queencell.broker.writer.delivery;
+
+import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.state.Seek;
+
+/**
+ * Decides where a seek puts a {@link MessageCursor}, and which of its open messages come again or
+ * are completed. Changes nothing.
+ *
+ * @param handedOut the highest offset that counts as handed out after the seek
+ * @param firstOffset the partition's first offset; open messages below it are copies
+ * @param skips the seek passes messages that were never handed out
+ */
+record CursorSeek(Seek seek, long handedOut, long firstOffset, boolean skips) {
+  static CursorSeek of(GroupCursor cursor, long newCommitted, Seek seek) {
+    long firstOffset = cursor.partition.firstOffset;
+    long passed = cursor.nextWanted() - 1;
+    long place = Math.max(newCommitted, firstOffset - 1);
+    long handedOut = seek.back() ? Math.min(place, passed) : place;
+    return new CursorSeek(seek, handedOut, firstOffset, place > passed);
+  }
+
+  /** Whether a message comes again from its copy, as if it had never been delivered. */
+  boolean repeats(OpenMessage message) {
+    return message.offset < firstOffset
+        && !message.isScheduledAfter(seek.sinceMicros())
+        && message.createdAtMicros >= seek.sinceMicros();
+  }
+
+  /** Whether a message that is not {@linkplain #repeats repeated} is closed. */
+  boolean closes(OpenMessage message) {
+    return message.offset > handedOut
+        || !seek.keeps(message.isScheduledAfter(seek.sinceMicros()), skips);
+  }
+
+  long closesShelvedFrom() {
+    // Of a seek by time, a DeferredSweep decides on the messages whose segments are gone.
+    long from = seek.isByTime() ? firstOffset : 0;
+    return seek.back() ? handedOut + 1 : from;
+  }
+
+  long closesDeferredAbove() {
+    return seek.keeps(seek.isByTime(), skips) ? handedOut : -1;
+  }
+}
