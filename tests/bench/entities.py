@@ -59,7 +59,7 @@ class Broker:
         since = self.call(f"resources/queues/orders?partitionName=order-{order}")["partitions"][0]["createdAt"]
         began = time.monotonic()
         self.call("consumer-groups/audit/queues/orders/seek", {"timestamp": since})
-        while (queue := self.call("resources/queues?stats=cached")["queues"][0]).get("recounting"):
+        while (queue := self.call("resources/queues")["queues"][0]).get("recounting"):
             time.sleep(0.1)
         print(f"seek back over {queue['messages']['pending']} messages: {time.monotonic() - began:.1f} s", flush=True)
 

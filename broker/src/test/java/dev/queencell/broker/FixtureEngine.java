@@ -35,6 +35,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import tools.jackson.databind.node.ObjectNode;
@@ -218,7 +219,7 @@ public final class FixtureEngine implements Engine {
         1,
         1,
         1,
-        null,
+        false,
         List.of(partition));
   }
 
@@ -226,6 +227,11 @@ public final class FixtureEngine implements Engine {
   public List<QueueView> queues(UUID tenant) {
     ask(tenant, "queues", "");
     return List.of(view("a"), view("b"));
+  }
+
+  @Override
+  public Optional<Future<Void>> recountEnd(UUID tenant, String queue) {
+    return Optional.empty();
   }
 
   @Override

@@ -174,9 +174,7 @@ class PlanLimitIT extends EdgeFixture {
             RecordingBroker.json(
                 ctx,
                 200,
-                seen.pathAndQuery().endsWith("/queues/old?partitionLimit=1&stats=cached")
-                    ? stored
-                    : "{}"));
+                seen.pathAndQuery().endsWith("/queues/old?partitionLimit=1") ? stored : "{}"));
     assertEquals(200, configure(tenant, stored).status());
     assertEquals(200, configure(tenant, body.formatted("old", option, 800_000)).status());
     assertEquals(403, configure(tenant, body.formatted("old", option, 900_001)).status());

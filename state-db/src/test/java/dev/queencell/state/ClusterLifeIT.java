@@ -87,7 +87,7 @@ class ClusterLifeIT {
     assertEquals(200, listed.status());
     assertEquals("orders", listed.body().at("/queues/0/name").stringValue());
     assertEquals(
-        List.of("GET /api/v1/resources/queues?stats=cached " + namespace + " Bearer s3cret "),
+        List.of("GET /api/v1/resources/queues " + namespace + " Bearer s3cret "),
         List.copyOf(seen));
     assertEquals("cluster_unknown", client.get("/api/cp/clusters/other/queues").code());
     assertEquals(404, client.get("/api/cp/clusters/" + UUID.randomUUID() + "/queues").status());

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -135,6 +136,9 @@ public interface Engine extends AutoCloseable {
 
   /** A tenant's queues by name, without their partitions. */
   List<QueueView> queues(UUID tenant);
+
+  /** The end of a recount that is under way: in one of a tenant's queues, or for null in any. */
+  Optional<Future<Void>> recountEnd(UUID tenant, String queue);
 
   /**
    * One queue with those of its partitions that are in memory.

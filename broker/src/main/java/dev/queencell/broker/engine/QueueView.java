@@ -4,7 +4,6 @@ import dev.queencell.broker.store.QueueOptions;
 import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.Future;
 
 /**
  * A queue as management routes show it, by watermark arithmetic.
@@ -16,7 +15,7 @@ import java.util.concurrent.Future;
  * @param deadLetters filed from its partitions
  * @param conflation whether it was read for a group that conflates
  * @param ready pending messages that are not leased, and wait for no retry or delay
- * @param recountEnd null while the totals are exact; else completes when they are
+ * @param recounting a change of the whole queue is under way, and the totals lack part of it
  * @param partitions those in memory; filled by a detail read only
  */
 public record QueueView(
@@ -37,16 +36,8 @@ public record QueueView(
     long pendingPartitions,
     long readyPartitions,
     long ready,
-    Future<Void> recountEnd,
+    boolean recounting,
     List<PartitionView> partitions) {
-
-  /** Returns this view for a response that shows its totals; refuses while they are recounted. */
-  public QueueView requireExact() {
-    if (recountEnd != null) {
-      throw new RecountingException(recountEnd);
-    }
-    return this;
-  }
 
   /**
    * One partition of a detail read; {@code group} views count for that group alone.

@@ -6,7 +6,6 @@ import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Names;
-import dev.queencell.broker.http.RecountWait;
 import dev.queencell.broker.http.StoredPage;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.json.BodyScan;
@@ -42,20 +41,17 @@ public record GroupRoutes(Groups groups, GroupCalls commands, Maintenance mainte
   }
 
   private StoredPage list(ApiRequest request) {
-    requireExactIfWaiting(request, null);
     var found = groups.list(request.tenant(), null);
     return StoredPage.array(found.map(group -> group.document(maintenance.popPaused())));
   }
 
   private List<Document> lagging(ApiRequest request) {
-    requireExactIfWaiting(request, null);
     var tenant = request.tenant();
     int seconds = request.query().integer("minLagSeconds", MIN_LAG_SECONDS);
     return groups.lagging(tenant, seconds).stream().map(CursorView::laggingRow).toList();
   }
 
   private StoredPage detail(ApiRequest request) {
-    requireExactIfWaiting(request, request.path("group"));
     var filter = request.query().partitionFilter();
     return StoredPage.object(
         groups
@@ -66,12 +62,6 @@ public record GroupRoutes(Groups groups, GroupCalls commands, Maintenance mainte
                     Document.of(
                         group.queue,
                         group.detail(groups.cursors(request.tenant(), group, filter)))));
-  }
-
-  private void requireExactIfWaiting(ApiRequest request, String group) {
-    if (request.waitsForRecount()) {
-      commands.requireExact(request.tenant(), group);
-    }
   }
 
   private Document resubscribe(ApiRequest request) {
@@ -100,9 +90,6 @@ public record GroupRoutes(Groups groups, GroupCalls commands, Maintenance mainte
     int groupsMax = PlanHeaders.limit(request.ctx::header, PlanHeaders.GROUPS_MAX);
     var cursor = new GroupCommands.CursorKey(tenant, group, queue, partition);
     int moved = commands.seek(cursor, from, groupsMax);
-    if (partition == null) {
-      RecountWait.afterChange(() -> commands.recountEnds(tenant, queue));
-    }
 
     var names = Document.of("consumerGroup", group).put("queueName", queue);
     var target = Document.of("seekToEnd", from == null).put("targetTimestamp", time);
@@ -118,7 +105,7 @@ public record GroupRoutes(Groups groups, GroupCalls commands, Maintenance mainte
                 .put("error", "Queue not found or has no partitions")
                 .putAll(names)
             : Document.success().putAll(names).putAll(target);
-    return answer.put("partitionsUpdated", moved);
+    return request.afterRecount(queue, answer.put("partitionsUpdated", moved));
   }
 
   /**
@@ -150,12 +137,12 @@ public record GroupRoutes(Groups groups, GroupCalls commands, Maintenance mainte
     var group = request.path("group");
     boolean metadata = deletesMetadata(request.query().narrowing("deleteMetadata"));
     int cursors = commands.delete(tenant, group, queue, metadata);
-    RecountWait.afterChange(() -> commands.recountEnds(tenant, queue));
     var answer = Document.success().put("consumerGroup", group);
     if (queue != null) {
       answer.put("queueName", queue);
     }
-    return answer.put("deletedPartitions", cursors).put("metadataDeleted", metadata);
+    answer.put("deletedPartitions", cursors).put("metadataDeleted", metadata);
+    return request.afterRecount(queue, answer);
   }
 
   private static boolean deletesMetadata(String value) {

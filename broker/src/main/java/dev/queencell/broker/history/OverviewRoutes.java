@@ -50,20 +50,12 @@ public record OverviewRoutes(Engine engine, Analytics analytics) {
     var word = groupBy.word();
     BiFunction<String, QueueSums, Document> row =
         (key, sums) -> Document.of(word, key).putAll(sums.sizes()).put("messages", sums.backlog());
-    var now = analytics.now(Scope.of(request.tenant()), groupBy);
-    if (request.waitsForRecount()) {
-      now.values().forEach(QueueSums::requireExact);
-    }
-    return new Document().rows(word + "s", now, row);
+    return new Document().rows(word + "s", analytics.now(Scope.of(request.tenant()), groupBy), row);
   }
 
   private Document overview(ApiRequest request) {
     var scope = Scope.of(request.cellWide());
     var now = analytics.now(scope);
-    // No tenant's recount may hold up the operator's view of the cell.
-    if (scope.tenant() != null && request.waitsForRecount()) {
-      now.requireExact();
-    }
     var time = Instant.now();
     var window = new Window(time.minus(Duration.ofMinutes(RATE_MINUTES - 1)), time, RATE_MINUTES);
     var recent =

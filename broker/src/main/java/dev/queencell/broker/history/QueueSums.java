@@ -28,11 +28,6 @@ final class QueueSums {
     leases += activity.leases();
   }
 
-  /** Throws while a queue's totals are recounted. */
-  void requireExact() {
-    queues.forEach(QueueView::requireExact);
-  }
-
   long count() {
     return queues.size() + absent.queues();
   }

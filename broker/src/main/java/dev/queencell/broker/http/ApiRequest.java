@@ -2,12 +2,14 @@ package dev.queencell.broker.http;
 
 import dev.queencell.api.route.Feature;
 import dev.queencell.api.route.RouteClass;
+import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.share.TenantShares.Share;
+import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import io.javalin.http.Context;
 import java.util.ArrayList;
@@ -41,7 +43,6 @@ public final class ApiRequest {
   private UUID tenant;
   private Query query;
   private byte[] heldBody;
-  boolean isRecountWaitOver;
   private Fields fields;
 
   ApiRequest(Context ctx, ApiRoutes api) {
@@ -92,9 +93,22 @@ public final class ApiRequest {
         .orElseThrow(() -> Refusals.notFound("Queue"));
   }
 
-  /** Whether a response with a queue's totals is to wait for their recount. */
-  public boolean waitsForRecount() {
-    return !isRecountWaitOver && !"cached".equals(query().text("stats"));
+  /**
+   * Returns the response to a change once the totals are exact, or marks it {@code recounting}.
+   *
+   * @param queue null for all of the tenant's queues
+   */
+  public Document afterRecount(String queue, Document response) {
+    var engine = api.engine();
+    boolean isExact;
+    try {
+      isExact =
+          engine.shares().recountWaits.await(tenant(), () -> engine.recountEnd(tenant(), queue));
+    } catch (EngineUnavailableException | HttpProblem _) {
+      // The change is durable, so it succeeds also when the tenant has become unavailable since.
+      isExact = false;
+    }
+    return isExact ? response : response.put("recounting", true);
   }
 
   /** Keeps a share of a budget until the answer is sent. */

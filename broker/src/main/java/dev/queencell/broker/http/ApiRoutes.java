@@ -2,7 +2,6 @@ package dev.queencell.broker.http;
 
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineUnavailableException;
-import dev.queencell.broker.engine.RecountingException;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.share.Payer;
 import dev.queencell.broker.share.TenantShares;
@@ -113,17 +112,19 @@ public record ApiRoutes(
     Supplier<Written> work = () -> write(request, handler.apply(request), share);
     Written written;
     if (!request.isListing()) {
-      Supplier<Written> paid = () -> Payer.as(request.payer, work);
-      written =
-          request.ctx.method().equals(HandlerType.GET)
-              ? RecountWait.read(request, paid)
-              : paid.get();
+      written = Payer.as(request.payer, work);
     } else if (request.ctx.method().equals(HandlerType.POST)) {
       // A slow sender must hold no turn. The handler reserves the page that the body asks for.
       var _ = request.body();
       written = list(request, work);
     } else {
-      written = RecountWait.read(request, () -> list(request, () -> withPage(request, work)));
+      written =
+          list(
+              request,
+              () -> {
+                request.reservePage();
+                return work.get();
+              });
     }
     written = withIgnored(request, written);
     request.exchange.nameExceededCap();
@@ -133,17 +134,6 @@ public record ApiRoutes(
       Answer.inPieces(request.ctx).write(written.body, 0, written.length);
     }
     return written.rest;
-  }
-
-  /** Runs a handler with a page reserved, which a refused attempt gives back. */
-  private static Written withPage(ApiRequest request, Supplier<Written> work) {
-    request.reservePage();
-    try {
-      return work.get();
-    } catch (RecountingException e) {
-      request.releaseReserved();
-      throw e;
-    }
   }
 
   /**

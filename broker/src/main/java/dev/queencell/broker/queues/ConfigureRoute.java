@@ -5,7 +5,6 @@ import dev.queencell.broker.engine.ExpiringMessages;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
-import dev.queencell.broker.http.Exchange;
 import dev.queencell.broker.http.IgnoredFields;
 import dev.queencell.broker.http.MissingFeatures;
 import dev.queencell.broker.http.Names;
@@ -33,11 +32,10 @@ public record ConfigureRoute(Engine engine) {
 
   public void register(ApiRoutes routes) {
     routes.post(
-        "/api/v1/configure",
-        request -> configure(request.tenant(), request.exchange, request.utf8Json()));
+        "/api/v1/configure", request -> configure(request, request.tenant(), request.utf8Json()));
   }
 
-  private Document configure(UUID tenant, Exchange exchange, ObjectNode request) {
+  private Document configure(ApiRequest call, UUID tenant, ObjectNode request) {
     var queue = queueName(request);
     boolean replace = replaces(request.get("mode"));
     var options = options(request);
@@ -51,15 +49,16 @@ public record ConfigureRoute(Engine engine) {
     var task = label(request, options, "task");
     var ignored = ignoredOptions(request, options);
     if (options.has("paused")) {
-      ObjectNode pauser = Json.mapper().valueToTree(exchange.caller().shown());
+      ObjectNode pauser = Json.mapper().valueToTree(call.exchange.caller().shown());
       options.set("pauser", pauser.put("at", Times.text(Times.micros(Instant.now()))));
     }
     try {
       var expiring = engine.expiringUnder(tenant, queue, options, replace);
       var view =
-          engine.configure(tenant, queue, namespace, task, options, replace, exchange.caps());
+          engine.configure(tenant, queue, namespace, task, options, replace, call.exchange.caps());
+      var response = withWarning(new QueueDocuments(view).configured(), expiring);
       return IgnoredFields.addOptions(
-          withWarning(new QueueDocuments(view).configured(), expiring), ignored.stream());
+          view.recounting() ? call.afterRecount(queue, response) : response, ignored.stream());
     } catch (IllegalArgumentException e) {
       throw HttpProblem.badRequest(e.getMessage());
     }

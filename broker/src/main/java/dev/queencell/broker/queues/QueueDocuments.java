@@ -38,7 +38,7 @@ record QueueDocuments(QueueView queue) {
         .putUnlessNull("sqs", sqs())
         .putAll(storage())
         .put("messages", messages)
-        .putUnlessNull("recounting", queue.recountEnd() == null ? null : true);
+        .putUnlessNull("recounting", queue.recounting() ? true : null);
   }
 
   /** The redrive policy of an SQS queue; null for a native queue. */

@@ -2,13 +2,13 @@ package dev.queencell.broker.queues;
 
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.PartitionFilter;
-import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.engine.QueueView.PartitionView;
 import dev.queencell.broker.engine.TenantTotals;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Page;
+import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.StoredPage;
 import dev.queencell.broker.http.Window;
 import dev.queencell.broker.writer.QueueCalls;
@@ -34,18 +34,16 @@ public record QueueRoutes(
   private static final int LIMIT_DEFAULT = 100;
 
   public void register(ApiRoutes routes) {
-    routes.get("/api/v1/resources/queues", this::list);
+    routes.get("/api/v1/resources/queues", request -> list(request.tenant()));
     routes.get(ONE, request -> withPartitions(request, null, QueueDocuments::detail));
     routes.get(ONE + "/depth", this::depth);
-    routes.get(STATUS, this::statuses);
+    routes.get(STATUS, request -> statuses(request.tenant(), request.query()));
     routes.get(
         STATUS + "/{queue}", request -> withPartitions(request, null, QueueDocuments::status));
   }
 
-  private Document list(ApiRequest request) {
-    var tenant = request.tenant();
-    var queues =
-        engine.queues(tenant).stream().map(queue -> exactIfWaiting(queue, request)).toList();
+  private Document list(UUID tenant) {
+    var queues = engine.queues(tenant);
     var sum = sums.apply(tenant);
     return new Document()
         .rows("queues", queues, queue -> new QueueDocuments(queue).listRow())
@@ -55,9 +53,7 @@ public record QueueRoutes(
         .put("groups", sum.groups());
   }
 
-  private Document statuses(ApiRequest request) {
-    var tenant = request.tenant();
-    var query = request.query();
+  private Document statuses(UUID tenant, Query query) {
     var page = Page.of(query, LIMIT_DEFAULT);
     // The time window is validated but not applied: queues are listed as they are now.
     Window.of(query);
@@ -66,20 +62,11 @@ public record QueueRoutes(
         engine.queues(tenant).stream()
             .filter(queue -> scope.holds(tenant, queue.name(), queue.namespace(), queue.task()))
             .toList();
-    var shown =
-        found.stream()
-            .skip(page.offset())
-            .limit(page.limit())
-            .map(queue -> exactIfWaiting(queue, request))
-            .toList();
+    var shown = found.stream().skip(page.offset()).limit(page.limit()).toList();
     var pagination = Document.of("limit", page.limit()).put("offset", page.offset());
     return new Document()
         .rows("queues", shown, queue -> new QueueDocuments(queue).statusRow())
         .put("pagination", pagination.put("total", found.size()));
-  }
-
-  private static QueueView exactIfWaiting(QueueView queue, ApiRequest request) {
-    return request.waitsForRecount() ? queue.requireExact() : queue;
   }
 
   private Object depth(ApiRequest request) {
@@ -93,7 +80,7 @@ public record QueueRoutes(
       String group,
       BiFunction<QueueDocuments, Stream<PartitionView>, Document> describe) {
     var filter = request.query().partitionFilter();
-    var queue = exactIfWaiting(request.queue(group), request);
+    var queue = request.queue(group);
     var documents = new QueueDocuments(queue);
     return filter.equals(PartitionFilter.ALL) && queue.partitions().size() >= queue.partitionCount()
         ? describe.apply(documents, queue.partitions().stream())

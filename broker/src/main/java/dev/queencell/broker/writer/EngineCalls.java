@@ -39,6 +39,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -297,6 +298,18 @@ public abstract class EngineCalls implements Engine {
             new ExpiryForecast(writer.commit, writer.reader, found, changed).start(work::finish);
           }
         });
+  }
+
+  @Override
+  public Optional<Future<Void>> recountEnd(UUID tenant, String queue) {
+    return calls.onWriter(
+        tenant,
+        writer ->
+            writer.directory.queuesOf(tenant).stream()
+                .filter(one -> queue == null || one.key.name().equals(queue))
+                .map(one -> one.pagedOut.recountEnd())
+                .filter(Objects::nonNull)
+                .findAny());
   }
 
   @Override

@@ -6,7 +6,6 @@ import dev.queencell.broker.engine.GroupCommands.Outcome;
 import dev.queencell.broker.engine.GroupCommands.QueueBacklog;
 import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.engine.PartitionFilter;
-import dev.queencell.broker.engine.RecountingException;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.TenantSummary;
@@ -17,10 +16,8 @@ import dev.queencell.broker.writer.inbox.PartitionNames;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.Future;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -40,39 +37,6 @@ public record GroupCalls(WriterCalls calls) {
   public Stream<List<GroupState>> list(UUID tenant, String name) {
     return calls.onWriter(tenant, writer -> writer.groupStates.steps(tenant, name)).stream()
         .map(names -> copy(tenant, names));
-  }
-
-  /**
-   * Throws {@link RecountingException} while a group's backlog is being recounted.
-   *
-   * @param name null for all of the tenant's groups
-   */
-  public void requireExact(UUID tenant, String name) {
-    var recountEnd =
-        calls.onWriter(
-            tenant,
-            writer ->
-                writer
-                    .directory
-                    .groupsOf(tenant, name)
-                    .map(group -> group.queue.pagedOut.recountEnd(group))
-                    .filter(Objects::nonNull)
-                    .findAny());
-    if (recountEnd.isPresent()) {
-      throw new RecountingException(recountEnd.get());
-    }
-  }
-
-  /** The recounts that a change of a group may have started: on a queue, or for null on any. */
-  public List<Future<Void>> recountEnds(UUID tenant, String queue) {
-    return calls.onWriter(
-        tenant,
-        writer ->
-            writer.directory.queuesOf(tenant).stream()
-                .filter(one -> queue == null || one.key.name().equals(queue))
-                .map(one -> one.pagedOut.recountEnd())
-                .filter(Objects::nonNull)
-                .toList());
   }
 
   /** A group once for each page of the partitions that a filter chooses, with its cursors there. */

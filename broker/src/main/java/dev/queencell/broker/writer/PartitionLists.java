@@ -154,12 +154,7 @@ record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
   /** All pages after a position by last write, without empty and {@code skipped} partitions. */
   <T> Stream<T> pagesWithout(PagedRows.Summable skipped, Position after, Copier<T> copier) {
     return pagesFrom(
-        after,
-        from ->
-            read(
-                then ->
-                    new PagedReads.Listing(Order.LAST_WRITE, from, PAGE_MAX, true, skipped, then),
-                copying(copier)));
+        after, from -> read(then -> new PagedReads.Search(from, skipped, then), copying(copier)));
   }
 
   private static <T> Stream<T> pagesFrom(
@@ -183,7 +178,7 @@ record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
   }
 
   private <T> Optional<T> read(
-      Function<Consumer<PagedReads.Page>, PagedReads.Listing> listing, PageReader<T> reader) {
+      Function<Consumer<PagedReads.Page>, PagedReads.Request> listing, PageReader<T> reader) {
     return calls.inSteps(
         tenant,
         (writer, work) -> {

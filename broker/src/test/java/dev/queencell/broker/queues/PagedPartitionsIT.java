@@ -1,8 +1,6 @@
 package dev.queencell.broker.queues;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.BrokerDatabase;
@@ -23,6 +21,8 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -170,43 +170,35 @@ class PagedPartitionsIT {
   }
 
   @Test
-  void totalsWaitForASlowRecountAndHoldUpNoOtherCall() {
+  void fourChangesWaitForASlowRecountAndNoReadDoes() {
     var since = Instant.now();
     handle(NAMES.stream().map(name -> "later-" + name).toList());
-    var totals =
-        List.of(
-            "resources/queues",
-            "resources/namespaces",
-            "status/queues",
-            "consumer-groups",
-            "resources/overview");
+    var seek = Json.object().put("timestamp", since.toString());
+    Supplier<JsonNode> seeking =
+        () -> client.post("/api/v1/consumer-groups/audit/queues/q/seek", seek).json();
+    Supplier<JsonNode> deleting =
+        () -> client.delete("/api/v1/consumer-groups/other/queues/q").json();
+    Supplier<JsonNode> configuring =
+        () -> client.post("/api/v1/configure", Json.object().put("queue", "q")).json();
     var releaseReads = HOST.holdReads();
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      var seek = Json.object().put("timestamp", since.toString());
-      assertEquals(200, client.post("/api/v1/consumer-groups/audit/queues/q/seek", seek).status());
-      var waiting =
-          totals.stream()
-              .map(
-                  path ->
-                      CompletableFuture.supplyAsync(() -> client.get("/api/v1/" + path), threads))
-              .toList();
-
-      client.push("other", "p", "m");
-      assertEquals(1, get("/api/v1/resources/queues/other/depth").get("pending").intValue());
-      assertEquals(200, client.delete("/api/v1/resources/queues/other").status());
-      assertTrue(
-          get("/api/v1/resources/queues?stats=cached").at("/queues/0/recounting").booleanValue());
-      assertEquals(2, get("/api/v1/consumer-groups?stats=cached").size());
-      assertEquals(200, client.get("/api/v1/metrics").status());
-      waiting.forEach(response -> assertNull(response.getNow(null)));
-      for (var response : waiting) {
-        assertEquals(200, response.join().status());
+      var changes = new ArrayList<>(List.of(CompletableFuture.supplyAsync(seeking, threads)));
+      try {
+        Await.until(
+            "the recount begins",
+            () -> get("/api/v1/resources/queues").at("/queues/0").has("recounting"));
+        Stream.of(deleting, deleting, configuring, configuring)
+            .forEach(change -> changes.add(CompletableFuture.supplyAsync(change, threads)));
+        Await.until("one change does not wait", () -> changes.stream().anyMatch(Future::isDone));
+        assertEquals(200, client.get("/api/v1/resources/overview").status());
+        assertEquals(1, changes.stream().filter(Future::isDone).count());
+      } finally {
+        releaseReads.run();
       }
-      assertTrue(waiting.getFirst().join().json().at("/queues/0/recounting").booleanValue());
-    } finally {
-      releaseReads.run();
+
+      assertEquals(1, changes.stream().filter(change -> change.join().has("recounting")).count());
+      assertEquals(ORDERS, get(QUEUE + "/depth?partitionLimit=1").get("pending").intValue());
     }
-    assertEquals(ORDERS, get(QUEUE + "/depth?partitionLimit=1").get("pending").intValue());
   }
 
   @Test

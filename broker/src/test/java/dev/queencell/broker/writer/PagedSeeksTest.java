@@ -66,7 +66,7 @@ class PagedSeeksTest {
       simulation.seek(
           new GroupCommands.CursorKey(TENANT, PopRequest.QUEUE_MODE, QUEUE, null), sinceMicros);
 
-      assertEquals(4, queue.view().requireExact().pending());
+      assertEquals(4, queue.view().pending());
     }
   }
 
@@ -175,7 +175,7 @@ class PagedSeeksTest {
     }
 
     String backlog(String group) {
-      var totals = simulation.engine().queue(TENANT, QUEUE, group).orElseThrow().requireExact();
+      var totals = simulation.engine().queue(TENANT, QUEUE, group).orElseThrow();
       var partitions =
           new QueueCalls(simulation.engine().calls())
               .partitions(TENANT, QUEUE, group, new PartitionFilter(null, PARTITIONS));

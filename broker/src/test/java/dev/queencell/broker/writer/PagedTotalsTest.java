@@ -3,20 +3,20 @@ package dev.queencell.broker.writer;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.GroupCommands;
 import dev.queencell.broker.engine.PartitionFilter;
 import dev.queencell.broker.engine.PopRequests;
+import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.QueueView.PartitionView;
-import dev.queencell.broker.engine.RecountingException;
 import dev.queencell.broker.engine.Seeds;
 import dev.queencell.broker.store.Rows.PagingRow;
 import dev.queencell.broker.writer.admin.Inventories;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Seek;
 import dev.queencell.broker.writer.state.StateOutput;
+import dev.queencell.platform.Json;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -25,11 +25,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.UUID;
+import java.util.concurrent.Future;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A queue's totals equal the sum of its partitions, after any change of the whole queue. */
 class PagedTotalsTest {
@@ -110,7 +113,8 @@ class PagedTotalsTest {
   }
 
   private long backlog() {
-    return queue.view().requireExact().pending();
+    assertFalse(queue.view().recounting());
+    return queue.view().pending();
   }
 
   private void checkAgainstPartitions() {
@@ -120,7 +124,7 @@ class PagedTotalsTest {
     for (var group : Arrays.asList(null, "billing", "audit", "search")) {
       var all =
           new QueueCalls(calls).partitions(TENANT, QUEUE, group, PartitionFilter.ALL).toList();
-      var view = simulation.engine().queue(TENANT, QUEUE, group).orElseThrow().requireExact();
+      var view = simulation.engine().queue(TENANT, QUEUE, group).orElseThrow();
       assertEquals(
           List.of(
               all.stream().mapToLong(PartitionView::pending).sum(),
@@ -165,7 +169,7 @@ class PagedTotalsTest {
   }
 
   @Test
-  void noOutdatedTotalIsShownHoweverLongARecountTakes() {
+  void aRecountGoesOnAfterACrash() {
     start(1, "ordered");
     simulation.holdReads(true);
     seek("audit", times.get(10), false);
@@ -173,13 +177,57 @@ class PagedTotalsTest {
     simulation.kill();
     runOneRead();
 
-    var recount = assertThrows(RecountingException.class, this::backlog).recountEnd();
+    var recount = simulation.engine().recountEnd(TENANT, QUEUE).orElseThrow();
     assertFalse(recount.isDone());
-    assertThrows(RecountingException.class, () -> groups().requireExact(TENANT, "audit"));
-    groups().requireExact(TENANT, "billing");
+    assertTrue(queue.view().recounting());
     simulation.holdReads(false);
     assertTrue(recount.isDone());
     assertEquals(30, backlog());
+  }
+
+  private Future<PopResult> subscribeSinceSecondOrder(boolean byNamespace, int waitMs) {
+    var since = simulation.engine().timeline().instant(times.get(1));
+    return simulation
+        .engine()
+        .pop(
+            PopRequests.plain(
+                TENANT,
+                byNamespace ? null : QUEUE,
+                null,
+                byNamespace ? "shop" : null,
+                null,
+                "audit",
+                1,
+                1,
+                true,
+                waitMs,
+                0,
+                false,
+                since))
+        .result();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, 0, 0", "true, 0, 0", "false, 5000, 0", "false, 0, 21", "true, 0, 21"})
+  void theSubscribingPopWaitsALimitedTimeForExactTotals(
+      boolean byNamespace, int waitMs, int stallSeconds) {
+    start(1, "ordered");
+    simulation.skipInvariants();
+    IntStream.range(ORDERS, 10 * ORDERS).forEach(this::push);
+    pop("billing", null, 10 * ORDERS, false, null);
+    simulation.engine().configure(TENANT, QUEUE, "shop", null, Json.object(), false);
+    simulation.pass(Duration.ofSeconds(1));
+    simulation.holdReads(true);
+    var first = subscribeSinceSecondOrder(byNamespace, waitMs);
+    simulation.pass(Duration.ofSeconds(stallSeconds));
+    for (int reads = 0; reads < 100 && !first.isDone(); reads++) {
+      runOneRead();
+    }
+
+    assertEquals(1, SimulatedQueue.messages(first.resultNow()).size());
+    assertEquals(stallSeconds > 0, queue.view().recounting());
+    simulation.holdReads(false);
+    assertEquals(10 * ORDERS - 2, backlog());
   }
 
   @Test

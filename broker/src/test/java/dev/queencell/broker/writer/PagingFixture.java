@@ -78,8 +78,9 @@ abstract class PagingFixture {
             Caller.UNKNOWN,
             SimulatedQueue.ORDINARY);
     var result = simulation.engine().pop(request).result();
-    if (waitMs > 0 && !result.isDone()) {
-      simulation.pass(Duration.ofMillis(waitMs));
+    if (waitMs > 0) {
+      // The pager backs off for some time when no partition can leave memory.
+      simulation.pass(Duration.ofMillis(result.isDone() ? 250 : waitMs));
     }
     assertTrue(result.isDone());
     assertTrue(inMemory() <= inMemoryMax, inMemory() + " partitions are in memory");
@@ -92,7 +93,7 @@ abstract class PagingFixture {
 
   /** A new group subscribes to new messages only. */
   List<Integer> drainByLongPolls(String group) {
-    return drain(() -> pop(group, true, 20_000));
+    return drain(() -> pop(group, true, 10_000));
   }
 
   private static List<Integer> drain(Supplier<List<String>> pop) {

@@ -363,12 +363,7 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
 
   /** A mistyped name must neither look like an empty queue nor create one. */
   void requireQueue() throws InterruptedException {
-    get(
-        "resources/queues/" + encode(options.name) + "/depth",
-        "partitionLimit",
-        "1",
-        "stats",
-        "cached");
+    get("resources/queues/" + encode(options.name) + "/depth", "partitionLimit", "1");
   }
 
   private String rows() {

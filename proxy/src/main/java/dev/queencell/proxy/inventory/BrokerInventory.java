@@ -55,8 +55,8 @@ public final class BrokerInventory implements Inventory {
 
   private static final String ONE = "/api/v1/resources/queues/";
 
-  /** A queue may have millions of partitions, and its totals may be waiting for a recount. */
-  private static final String ONLY_OPTIONS = "?partitionLimit=1&stats=cached";
+  /** A queue may have millions of partitions. */
+  private static final String ONLY_OPTIONS = "?partitionLimit=1";
 
   private static final String MANY = "/internal/api/inventory";
   private static final int ANSWER_BYTES_MAX = 64 * 1024 * 1024;

@@ -110,9 +110,9 @@ public final class CellBroker {
     return call(found, found.brokerUrls(), "POST", path, Json.bytes(body));
   }
 
-  /** The cluster's queues, as the broker lists them without waiting for a recount. */
+  /** The cluster's queues, as the broker lists them. */
   public Answer queues(Cluster cluster) {
-    return callIn(cluster, "GET", BrokerNamespace.QUEUES + "?stats=cached", null);
+    return callIn(cluster, "GET", BrokerNamespace.QUEUES, null);
   }
 
   /**

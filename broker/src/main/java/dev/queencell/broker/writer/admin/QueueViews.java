@@ -69,7 +69,7 @@ public final class QueueViews {
         pendingPartitions,
         readyPartitions,
         ready,
-        groupName == null ? queue.pagedOut.recountEnd() : queue.pagedOut.recountEnd(group),
+        queue.pagedOut.recount() != null,
         partitions);
   }
 

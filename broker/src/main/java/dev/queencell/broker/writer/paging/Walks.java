@@ -19,6 +19,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 
 /**
  * Goes through a queue's paged-out partitions, a page at a time. Each method starts one read if
@@ -41,28 +42,28 @@ public record Walks(
 
   boolean list(Queue queue) {
     var listings = queue.pagedOut.reads.listings;
-    var first = listings.peek();
-    if (first != null && first.skipped() != null) {
-      pageIn.scan(
-          queue,
-          first.after(),
-          first.skipped(),
-          (sum, others) ->
-              listings
-                  .remove()
-                  .then()
-                  .accept(new PagedReads.Page(others, sum.next().isEnd() ? null : sum.next())));
-    } else if (first != null) {
-      int rowsMax =
-          first.withCursors() ? Math.min(first.rowsMax(), pageIn.pageSize(queue)) : first.rowsMax();
-      pageIn.read(
-          new PartitionRead(queue, first.withCursors()),
-          first.order(),
-          first.after(),
-          rowsMax,
-          (_, page) -> listings.remove().then().accept(page));
+    if (listings.isEmpty()) {
+      return false;
     }
-    return first != null;
+    Consumer<PagedReads.Page> finish = page -> listings.remove().then().accept(page);
+    switch (listings.element()) {
+      case PagedReads.Search search ->
+          pageIn.scan(
+              queue,
+              search.after(),
+              search.skipped(),
+              (sum, others) ->
+                  finish.accept(
+                      new PagedReads.Page(others, sum.next().isEnd() ? null : sum.next())));
+      case PagedReads.Listing(var order, var after, int rowsMax, boolean withCursors, _) ->
+          pageIn.read(
+              new PartitionRead(queue, withCursors),
+              order,
+              after,
+              withCursors ? Math.min(rowsMax, pageIn.pageSize(queue)) : rowsMax,
+              (_, page) -> finish.accept(page));
+    }
+    return true;
   }
 
   /**

@@ -96,11 +96,20 @@ public final class PopMatch {
     var group = directory.group(queue, request.group());
     // Conflation is stored with the subscription, so a pinned pop that asks for it subscribes.
     if (request.partition() == null || request.conflation()) {
-      cursors.register(group, request);
+      register(group, pop);
     } else {
       cursors.seedPinned(group, request);
     }
     parked.park(pop, group);
+  }
+
+  private void register(Group group, PopCommand pop) {
+    if (!group.subscribes()) {
+      cursors.register(group, pop.request);
+      if (group.queue.pagedOut.holdsSubscriber(group)) {
+        pop.reads.addSubscribed(group);
+      }
+    }
   }
 
   private static boolean admitsLeases(Queue queue, PopRequest request) {
@@ -220,7 +229,7 @@ public final class PopMatch {
       if (held && group.readyCount() > 0) {
         serveParked(pops, pop, nanoTime);
       }
-      boolean reads = pagesIn || group.fetching > 0;
+      boolean reads = pagesIn || group.fetching > 0 || pop.reads.awaitsRecount(group);
       boolean foundNothing = !pop.isOver() && !reads && !parked.awaitsRoom(pop);
       if (foundNothing && pops.polls.holds(nanoTime, pollHoldNanos) && pop.mayHold()) {
         pops.impatient.remove(pop);
@@ -248,7 +257,7 @@ public final class PopMatch {
   }
 
   private void serveParked(GroupPops pops, PopCommand pop, long nanoTime) {
-    if (pop.reads.areUnderWay()) {
+    if (pop.reads.areUnderWay() || pop.reads.awaitsRecount(pops.group)) {
       moveBack(pops, pop);
     } else if (pop.take()) {
       var claims = server.claims(pop, nanoTime);
@@ -288,7 +297,7 @@ public final class PopMatch {
           && growth.admitsGroup(pop.tenant, queue, pop.request.group(), pop.request.groupsMax())
           && growth.hasRoom(pop.tenant, queue.charge.ofRegistering(pop.request.group()))) {
         var group = directory.group(queue, pop.request.group());
-        cursors.register(group, pop.request);
+        register(group, pop);
         group.popped();
         pop.asks(group);
         new ReplayOrder(cursors, group).update();
@@ -307,8 +316,9 @@ public final class PopMatch {
     var serving = new ArrayList<Queue>();
     boolean mayRetry = skipped.stream().anyMatch(group -> !group.seeding);
     for (var group : candidates) {
-      // Queues of lower rank wait while this backlog is paged in.
-      if (awaitPageIfNeeded(pop, group, pop.reads.haveBegun() ? 1 : widthMax(pop))) {
+      // Queues of lower rank wait while this backlog is counted or paged in.
+      if (pop.reads.awaitsRecount(group)
+          || awaitPageIfNeeded(pop, group, pop.reads.haveBegun() ? 1 : widthMax(pop))) {
         fetching = true;
         break;
       }

@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * The cold reads that a pop waits for, so that it does not get a small batch while more is stored.
@@ -37,6 +38,9 @@ final class PopReads {
   /** The pop waits for a page of paged-out partitions. */
   boolean awaitsPage;
 
+  /** The groups that the pop has subscribed, and whose backlog had to be counted. */
+  private List<Group> subscribed = List.of();
+
   private int rounds;
   private boolean over;
 
@@ -48,9 +52,18 @@ final class PopReads {
     return rounds > 0;
   }
 
-  /** Whether the pop has begun reads of segments, or waits for a page. */
+  /** Whether the pop has begun reads of segments, or waits for a page or a recount. */
   boolean areAwaited() {
-    return haveBegun() || awaitsPage;
+    return haveBegun() || awaitsPage || !subscribed.isEmpty();
+  }
+
+  void addSubscribed(Group group) {
+    subscribed = Stream.concat(subscribed.stream(), Stream.of(group)).toList();
+  }
+
+  /** Whether the pop waits until a group that it has subscribed has exact totals. */
+  boolean awaitsRecount(Group group) {
+    return subscribed.contains(group) && !over && group.queue.pagedOut.holdsSubscriber(group);
   }
 
   boolean areUnderWay() {
@@ -94,6 +107,7 @@ final class PopReads {
    * Forgets all rounds, and releases the segments that were read; they may stay in the tail cache.
    */
   void end(ColdReader reader) {
+    subscribed = List.of();
     if (haveBegun()) {
       cursors.stream().filter(each -> !each.fetching).forEach(reader::drop);
       cursors = null;

@@ -2,9 +2,11 @@ package dev.queencell.broker.writer.state;
 
 import dev.queencell.broker.rule.RetentionPolicy;
 import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.share.RecountWaits;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.writer.state.PagedGroup.Placement;
 import dev.queencell.broker.writer.state.PagedOut.Expiry;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Applies a change of a whole queue to its {@link PagedOut} partitions, without writing their rows.
@@ -22,6 +24,10 @@ public record PagedChanges(PagedOut paged) {
       return;
     }
     var own = paged.of(group);
+    if (kind == Placement.Kind.SUBSCRIPTION) {
+      own.subscriberWaitsUntilMicros =
+          paged.nowMicros() + TimeUnit.SECONDS.toMicros(RecountWaits.WAIT_SECONDS_MAX);
+    }
     // Without cursors, or with all at their ends, a placement moves every cursor like a seek.
     boolean isPlainSeek =
         read == 0 || (kind == Placement.Kind.SEEK_BACK && own.backlogAfter().isEnd());

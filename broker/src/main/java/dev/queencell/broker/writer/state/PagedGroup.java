@@ -51,6 +51,9 @@ public final class PagedGroup {
   /** The group has completed a message that was delivered from one of the partitions. */
   public boolean hasConsumed;
 
+  /** See {@link PagedOut#holdsSubscriber}; 0 once that pop has been woken. */
+  long subscriberWaitsUntilMicros;
+
   /** A pop has asked for the next page of the backlog. */
   public boolean wantsPage;
 

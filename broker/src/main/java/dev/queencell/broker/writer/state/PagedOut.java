@@ -145,7 +145,7 @@ public final class PagedOut {
     commit.pagingDue.add(queue);
   }
 
-  public void list(PagedReads.Listing listing) {
+  public void list(PagedReads.Request listing) {
     if (!hasBegun()) {
       listing.then().accept(PagedReads.Page.EMPTY);
     } else {
@@ -204,9 +204,11 @@ public final class PagedOut {
     return recountEnd;
   }
 
-  /** The same future if a group's backlog is unknown; else null. */
-  public Future<Void> recountEnd(Group group) {
-    return isRecounting(group) ? recountEnd : null;
+  /**
+   * Whether the pop that has subscribed a group still waits for the count of the group's backlog.
+   */
+  public boolean holdsSubscriber(Group group) {
+    return isRecounting(group) && nowMicros() < of(group).subscriberWaitsUntilMicros;
   }
 
   /** Whether a group's backlog is unknown until the recount ends. */

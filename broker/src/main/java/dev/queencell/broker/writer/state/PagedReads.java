@@ -17,28 +17,26 @@ public final class PagedReads {
   /** Has partitions paged in, as far as they exist. The pager takes the names and numbers out. */
   public record Lookup(ArrayDeque<String> names, ArrayDeque<Long> ids, Runnable then) {}
 
-  /**
-   * Asks for partitions that are only looked at.
-   *
-   * @param withCursors also reads cursors and dead letters, which may shorten the page
-   * @param skipped null to list all; otherwise the list goes by last write, with cursors and a page
-   *     size of its own, and leaves out these and the empty partitions
-   */
-  public record Listing(
-      Order order,
-      Position after,
-      int rowsMax,
-      boolean withCursors,
-      PagedRows.Summable skipped,
-      Consumer<Page> then) {
-    public Listing(
-        Order order, Position after, int rowsMax, boolean withCursors, Consumer<Page> then) {
-      this(order, after, rowsMax, withCursors, null, then);
-    }
+  /** Asks for a page of partitions that are only looked at. */
+  public sealed interface Request {
+    Consumer<Page> then();
   }
 
   /**
-   * The result of a {@link Listing}, true during the call that gets it.
+   * A page of all partitions.
+   *
+   * @param withCursors also reads cursors and dead letters, which may shorten the page
+   */
+  public record Listing(
+      Order order, Position after, int rowsMax, boolean withCursors, Consumer<Page> then)
+      implements Request {}
+
+  /** A page by last write, with cursors, that leaves out empty and {@code skipped} partitions. */
+  public record Search(Position after, PagedRows.Summable skipped, Consumer<Page> then)
+      implements Request {}
+
+  /**
+   * The result of a {@link Request}, true during the call that gets it.
    *
    * @param next after which the next page begins; null at the end
    */
@@ -47,7 +45,7 @@ public final class PagedReads {
   }
 
   public final ArrayDeque<Lookup> lookups = new ArrayDeque<>(0);
-  public final ArrayDeque<Listing> listings = new ArrayDeque<>(0);
+  public final ArrayDeque<Request> listings = new ArrayDeque<>(0);
   public boolean isUnderWay;
 
   /** The length of the next scan. Scans grow while they leave few partitions to be read. */

@@ -116,6 +116,17 @@ public record Recounts(PagedOut paged) {
     if (sum.next().isEnd()) {
       publish(recount);
     }
+    wakeSubscribers();
+  }
+
+  private void wakeSubscribers() {
+    for (var entry : paged.groups.entrySet()) {
+      if (entry.getValue().subscriberWaitsUntilMicros != 0
+          && !paged.holdsSubscriber(entry.getKey())) {
+        entry.getValue().subscriberWaitsUntilMicros = 0;
+        entry.getKey().consumers.touch(null);
+      }
+    }
   }
 
   private void publish(Recount recount) {
@@ -138,6 +149,7 @@ public record Recounts(PagedOut paged) {
     }
     paged.recountEnd = null;
     paged.recount = null;
+    wakeSubscribers();
     paged.queue.size.readersChanged();
     paged.changed();
   }

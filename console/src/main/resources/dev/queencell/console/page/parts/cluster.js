@@ -5,10 +5,7 @@ import { Empty, Field, curl, get, html, link, sum, useLoad, usePoll } from "../k
 import { keepsOrder } from "./delivery.js";
 import { RECOUNTING, severity, standingOf } from "./standing.js";
 
-/** The query for totals that don't wait for a recount; such a queue is shown as recounting. */
-export const CACHED = { stats: "cached" };
-
-export const loadQueues = async () => (await get("/api/v1/resources/queues", CACHED)).queues;
+export const loadQueues = async () => (await get("/api/v1/resources/queues")).queues;
 
 function standingOfQueue({ paused, messages, recounting }, [worst]) {
   if (paused?.pops || paused?.pushes) return { tone: "warn", word: "Paused" };
@@ -26,10 +23,7 @@ function stuck({ messages, groups }) {
 }
 
 async function loadCluster() {
-  const [queues, groups] = await Promise.all([
-    loadQueues(),
-    get("/api/v1/consumer-groups", CACHED),
-  ]);
+  const [queues, groups] = await Promise.all([loadQueues(), get("/api/v1/consumer-groups")]);
   const worse = (a, b) => severity(b.standing) - severity(a.standing);
   const byName = new Map(queues.map((queue) => [queue.name, queue]));
   for (const group of groups) group.standing = standingOf(group, byName.get(group.queueName));

@@ -9,7 +9,7 @@ const OPEN_DEPTH = 2;
 
 /** A function that tells by its name whether a queue is an SQS queue. */
 export function useIsSqs() {
-  const { data } = useLoad(() => get("/api/v1/resources/queues", { stats: "cached" }));
+  const { data } = useLoad(() => get("/api/v1/resources/queues"));
   return (queue) => data?.queues.some(({ name, sqs }) => sqs && name === queue);
 }
 

@@ -16,7 +16,6 @@ import {
   useLoad,
   useState,
 } from "../kit.js";
-import { CACHED } from "./cluster.js";
 import { DELIVERIES, isWorkQueue } from "./delivery.js";
 import { configure } from "./queue-actions.js";
 
@@ -150,8 +149,7 @@ function Options({ name: queue, options, enforced, hasGroups }) {
 }
 
 export function Settings({ queue }) {
-  const load = () =>
-    get(route`/api/v1/resources/queues/${queue.name}`, { partitionLimit: 1, ...CACHED });
+  const load = () => get(route`/api/v1/resources/queues/${queue.name}`, { partitionLimit: 1 });
   const detail = useLoad(load, [queue.name]);
   return html`<${Loaded} from=${detail}>${(data) => html`<${Options} ...${data} hasGroups=${queue.groups.length > 0} />`}<//>`;
 }

@@ -30,7 +30,7 @@ import {
   useLoad,
   useState,
 } from "../kit.js";
-import { CACHED, PARTITIONS_LISTED, QueueLink, useCluster } from "../parts/cluster.js";
+import { PARTITIONS_LISTED, QueueLink, useCluster } from "../parts/cluster.js";
 import { BacklogTiles, isWorkQueue } from "../parts/delivery.js";
 import { Interventions, callerText } from "../parts/interventions.js";
 import { Standing, groupName } from "../parts/standing.js";
@@ -81,7 +81,7 @@ function Delete({ group }) {
 
 function Partitions({ group, named }) {
   const filter = named ? { partitionName: named } : { partitionLimit: PARTITIONS_LISTED };
-  const load = () => get(route`/api/v1/consumer-groups/${group.name}`, { ...filter, ...CACHED });
+  const load = () => get(route`/api/v1/consumer-groups/${group.name}`, filter);
   const detail = useLoad(load, [group.name, named]);
   const name = ({ partition }) =>
     html`<a href=${link("messages", { queue: group.queueName, partition })}>${partition}</a>`;

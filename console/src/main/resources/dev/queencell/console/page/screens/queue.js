@@ -20,7 +20,7 @@ import {
   some,
   useLoad,
 } from "../kit.js";
-import { CACHED, PARTITIONS_LISTED, matches, useCluster } from "../parts/cluster.js";
+import { PARTITIONS_LISTED, matches, useCluster } from "../parts/cluster.js";
 import { isWorkQueue } from "../parts/delivery.js";
 import { PushButton } from "../parts/push.js";
 import { Delete, Pause, Purge, Resume } from "../parts/queue-actions.js";
@@ -50,7 +50,7 @@ function Now({ queue }) {
 /** All partitions of a small queue. Of a large one, the first ones and the one with the searched name. */
 async function loadPartitions(queue, isLarge, search) {
   const list = async (filter) =>
-    (await get(route`/api/v1/resources/queues/${queue}`, { ...filter, ...CACHED })).partitions;
+    (await get(route`/api/v1/resources/queues/${queue}`, filter)).partitions;
   if (!isLarge) return list();
   const first = await list({ partitionLimit: PARTITIONS_LISTED });
   if (!search || first.some((row) => row.name === search)) return first;

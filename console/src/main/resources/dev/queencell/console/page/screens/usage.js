@@ -17,7 +17,6 @@ import {
   sum,
   useLoad,
 } from "../kit.js";
-import { CACHED } from "../parts/cluster.js";
 import { LIMITS, MonthFilter, MonthUsage, termText, termTitle, thisMonth } from "../parts/plan.js";
 
 const NEAR = 0.8;
@@ -75,7 +74,7 @@ async function load(month) {
     get("/api/console/usage", { month }),
     get("/api/console/usage", { hours: 1 }),
     // Without the broker only the numbers of queues are unknown.
-    get("/api/v1/resources/queues", CACHED).catch(() => ({})),
+    get("/api/v1/resources/queues").catch(() => ({})),
   ]);
   const used = {
     monthly_msgs_quota: overview.usage.msgs,
