@@ -35,30 +35,31 @@ public record ConfigureRoute(Engine engine) {
         "/api/v1/configure", request -> configure(request, request.tenant(), request.utf8Json()));
   }
 
-  private Document configure(ApiRequest call, UUID tenant, ObjectNode request) {
-    var queue = queueName(request);
-    boolean replace = replaces(request.get("mode"));
-    var options = options(request);
-    MissingFeatures.refuse(request);
+  private Document configure(ApiRequest request, UUID tenant, ObjectNode body) {
+    var queue = queueName(body);
+    boolean replace = replaces(body.get("mode"));
+    var options = options(body);
+    MissingFeatures.refuse(body);
     MissingFeatures.refuse(options);
     var refusal = sinkHoldRefusal(options);
     if (refusal != null) {
       return refusal;
     }
-    var namespace = label(request, options, "namespace");
-    var task = label(request, options, "task");
-    var ignored = ignoredOptions(request, options);
+    var namespace = label(body, options, "namespace");
+    var task = label(body, options, "task");
+    var ignored = ignoredOptions(body, options);
     if (options.has("paused")) {
-      ObjectNode pauser = Json.mapper().valueToTree(call.exchange.caller().shown());
+      ObjectNode pauser = Json.mapper().valueToTree(request.exchange.caller().shown());
       options.set("pauser", pauser.put("at", Times.text(Times.micros(Instant.now()))));
     }
     try {
       var expiring = engine.expiringUnder(tenant, queue, options, replace);
       var view =
-          engine.configure(tenant, queue, namespace, task, options, replace, call.exchange.caps());
+          engine.configure(
+              tenant, queue, namespace, task, options, replace, request.exchange.caps());
       var response = withWarning(new QueueDocuments(view).configured(), expiring);
       return IgnoredFields.addOptions(
-          view.recounting() ? call.afterRecount(queue, response) : response, ignored.stream());
+          view.recounting() ? request.afterRecount(queue, response) : response, ignored.stream());
     } catch (IllegalArgumentException e) {
       throw HttpProblem.badRequest(e.getMessage());
     }

@@ -1,5 +1,6 @@
 package dev.queencell.broker.share;
 
+import dev.queencell.platform.process.BudgetUse;
 import dev.queencell.platform.share.Budget;
 import java.util.Optional;
 import java.util.UUID;
@@ -15,11 +16,11 @@ import java.util.function.Supplier;
  * a few of a tenant's requests wait at once. Thread-safe.
  */
 public final class RecountWaits {
-  /** Ends before the timeouts of the proxy and of published clients. */
-  public static final int WAIT_SECONDS_MAX = 20;
+  /** Ends before the timeouts of the control plane, the proxy and published clients. */
+  public static final int WAIT_SECONDS_MAX = 15;
 
-  private static final int WAITS_MAX = 64;
-  private static final int WAITS_OF_TENANT_MAX = 4;
+  private static final int WAITS_MAX = 16;
+  private static final int WAITS_OF_TENANT_MAX = 2;
 
   private final Budget<UUID> waits = new Budget<>(WAITS_MAX);
 
@@ -46,6 +47,10 @@ public final class RecountWaits {
       leave(tenant);
     }
     return end.isEmpty();
+  }
+
+  public BudgetUse use() {
+    return waits.use();
   }
 
   private static void awaitBriefly(Future<Void> end) throws InterruptedException {

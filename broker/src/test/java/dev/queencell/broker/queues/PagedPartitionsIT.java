@@ -170,7 +170,7 @@ class PagedPartitionsIT {
   }
 
   @Test
-  void fourChangesWaitForASlowRecountAndNoReadDoes() {
+  void twoChangesWaitForASlowRecountAndNoReadDoes() {
     var since = Instant.now();
     handle(NAMES.stream().map(name -> "later-" + name).toList());
     var seek = Json.object().put("timestamp", since.toString());
@@ -187,7 +187,7 @@ class PagedPartitionsIT {
         Await.until(
             "the recount begins",
             () -> get("/api/v1/resources/queues").at("/queues/0").has("recounting"));
-        Stream.of(deleting, deleting, configuring, configuring)
+        Stream.of(deleting, configuring)
             .forEach(change -> changes.add(CompletableFuture.supplyAsync(change, threads)));
         Await.until("one change does not wait", () -> changes.stream().anyMatch(Future::isDone));
         assertEquals(200, client.get("/api/v1/resources/overview").status());

@@ -140,10 +140,12 @@ final class Invariants {
   }
 
   /** Whether a replay waits for memory, or for delayed messages that memory had no room for. */
-  private static boolean isReplayLimited(Group group) {
+  private static boolean isReplayLimited(Group group, long nowMicros) {
     var paged = group.queue.pagedOut;
     return !group.queue.idle.admitsPage()
-        || (paged.replayAfter(group).isEnd() && !paged.backlogAfter(group).isEnd());
+        || (paged.replayAfter(group).isEnd()
+            && paged.hasDelayedBacklog(group)
+            && paged.revisitMicros() >= nowMicros);
   }
 
   /** Checks a writer that has no work, no read under way and no alarm that is due. */
@@ -159,7 +161,7 @@ final class Invariants {
               || pop.group.queue.options.paused().pops()
               || pop.group.queue.pagedOut.reads.isUnderWay
               || pop.group.seeding
-              || isReplayLimited(pop.group)
+              || isReplayLimited(pop.group, writer.clock.now())
               || pop.group.queue.pagedOut.sums.backlogOf(pop.group).messages() == 0,
           "no pop waits beside a paged-out backlog",
           pop.group.name);

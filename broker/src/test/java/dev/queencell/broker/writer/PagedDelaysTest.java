@@ -17,14 +17,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A delayed message keeps its delay when its partition is paged out. */
 class PagedDelaysTest extends PagingFixture {
-  /** Schedules one job in each of some partitions, for an hour from now, and skips the jobs. */
+  /** Schedules one job in each of some partitions, for six minutes from now, and skips the jobs. */
   private void skipScheduledJobs(int from, int to) {
     var items =
         IntStream.range(from, to)
             .mapToObj(
                 n ->
                     new PushItem(
-                        "orders", "order-" + n, null, null, Slice.utf8("" + n), null, 3_600, null));
+                        "orders", "order-" + n, null, null, Slice.utf8("" + n), null, 360, null));
     simulation.engine().push(TENANT, items.toList());
     simulation.seek(all("billing"), Long.MAX_VALUE);
   }
@@ -58,7 +58,7 @@ class PagedDelaysTest extends PagingFixture {
       assertEquals(64 + 10 + 1, inMemory(), "only the jobs and the oldest backlog are paged in");
     }
     assertEquals(range(0, 2 * BATCH), drain("billing"));
-    simulation.pass(Duration.ofHours(1));
+    simulation.pass(Duration.ofMinutes(6));
     assertEquals(range(-10, 0), drain("billing"));
   }
 
@@ -74,7 +74,7 @@ class PagedDelaysTest extends PagingFixture {
     new GroupCalls(simulation.engine().calls()).delete(TENANT, "billing", "orders", true);
 
     assertEquals(List.of(), pop("successor", true));
-    simulation.pass(Duration.ofHours(1));
+    simulation.pass(Duration.ofMinutes(6));
     assertEquals(range(0, 5), drain("successor"));
   }
 
@@ -103,7 +103,7 @@ class PagedDelaysTest extends PagingFixture {
     if (delivery.equals("ordered")) {
       simulation.kill();
     }
-    simulation.pass(Duration.ofHours(1));
+    simulation.pass(Duration.ofMinutes(6));
     assertEquals(range(-jobs, 0), drainByLongPolls(group));
   }
 

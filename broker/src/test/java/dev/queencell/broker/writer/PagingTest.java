@@ -73,6 +73,40 @@ class PagingTest extends PagingFixture {
     assertEquals(ORDERS, texts.indexOf("mail"));
   }
 
+  @Test
+  void aDiscoveryPollSearchesPastPagesWithoutABacklog() {
+    simulation.restartPagingOutAtOnce(true);
+    var engine = simulation.engine();
+    engine.configure(TENANT, "orders", "shop", null, Json.object(), false);
+    push(0, 10);
+    drain("billing");
+    simulation.seek(all(PopRequest.QUEUE_MODE), 0);
+    for (int order = 1; order < 9; order++) {
+      queue.ack(queue.startOn("order-" + order, 0).getNow(null), AckStatus.COMPLETED);
+    }
+    assertEquals(1, queue.startOn("order-0", 0).getNow(null).size());
+    simulation.pass(Duration.ofSeconds(1));
+
+    var request =
+        PopRequests.plain(
+            TENANT,
+            null,
+            null,
+            "shop",
+            null,
+            PopRequest.QUEUE_MODE,
+            1,
+            1,
+            true,
+            5_000,
+            0,
+            false,
+            null);
+    assertEquals(
+        List.of("9"),
+        SimulatedQueue.texts(SimulatedQueue.messages(engine.pop(request).result().resultNow())));
+  }
+
   /** Returns discovery long polls that wait for a page of "orders", while a mail is ready. */
   private List<CompletableFuture<PopResult>> pollsThatWaitForAPage(int polls) {
     simulation.restartPagingOutAtOnce(true);

@@ -35,7 +35,7 @@ public record ReplayOrder(Cursors cursors, Group group) {
   }
 
   /** Gives an unread partition a cursor if the replay has not reached it, so that pops skip it. */
-  public void holdIfAhead(Partition partition) {
+  public void addCursorIfAhead(Partition partition) {
     if (group.isAheadOfReplay(partition) && group.queue.charge.admitsSpareCursors()) {
       var _ = cursors.need(partition, group.name);
     }
@@ -59,7 +59,7 @@ public record ReplayOrder(Cursors cursors, Group group) {
     var passed = new ArrayList<GroupCursor>();
     for (var partition : group.queue.idle.matching(group::isAheadOfReplay)) {
       if (partition.pendingFor(group) > 0) {
-        holdIfAhead(partition);
+        addCursorIfAhead(partition);
         if (!partition.isAfter(reached) && partition.cursor(group) != null) {
           passed.add(partition.cursor(group));
         }

@@ -70,6 +70,11 @@ public final class SpanCursor extends GroupCursor {
   }
 
   @Override
+  public boolean awaitsReplay() {
+    return super.awaitsReplay() && attempts == 0;
+  }
+
+  @Override
   public boolean wasDelivered() {
     return attemptBase >= 0;
   }

@@ -129,7 +129,7 @@ public record PageIn(
     for (var group : partition.queue.groups.values()) {
       if (partition.cursor(group) == null && partition.pendingFor(group) > 0) {
         cursors.addIfNeeded(group, partition);
-        new ReplayOrder(cursors, group).holdIfAhead(partition);
+        new ReplayOrder(cursors, group).addCursorIfAhead(partition);
         group.consumers.touch(partition.name);
       }
     }

@@ -92,7 +92,11 @@ public record PageOut(
         commit.later(queue.pagedOut::touchLaggingGroups);
       }
     }
-    idle.backoffUntilMicros = left > 0 ? 0 : commit.nowMicros() + BACKOFF_MICROS;
+    // A step that finds only a few partitions among many that must stay is not worth every commit.
+    boolean foundFew =
+        left < commit.idlePartitionsKept && idle.count() > floor && idle.excess() > 0;
+    idle.backoffUntilMicros =
+        left == 0 || foundFew ? commit.nowMicros() + BACKOFF_MICROS / (1 + left) : 0;
     return left * rowsEach;
   }
 

@@ -91,7 +91,7 @@ public record Pager(
           Math.min(
               Math.max(pageOut.dueMicros(queue), now + STEP_PAUSE_MICROS),
               expiry > now ? expiry : now + RETRY_MICROS);
-      wakeAt(queue, isLoaded ? due : now + RETRY_MICROS);
+      wakeAt(queue, isLoaded ? Math.min(due, queue.pagedOut.revisitMicros()) : now + RETRY_MICROS);
     }
     return rows;
   }

@@ -74,9 +74,15 @@ public record Walks(
     for (var entry : paged.groups.entrySet()) {
       var group = entry.getKey();
       var own = entry.getValue();
+      var before = own.replayAfter;
       if (!paged.isRecounting(group) && paged.sums.backlogOf(group).messages() == 0) {
         own.clearBacklog();
+      } else if (own.revisitMicros() <= commit.nowMicros()) {
+        own.beginRevisit();
+      }
+      if (!own.replayAfter.equals(before)) {
         new ReplayOrder(cursors, group).update();
+        commit.later(() -> group.consumers.touch(null));
       }
       if (own.wantsPage || (withSamples && group.lacksSample())) {
         // The groups take turns.

@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer.pop;
 
+import dev.queencell.broker.share.RecountWaits;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.writer.state.ColdReader;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
@@ -31,6 +33,9 @@ public final class ParkedPops {
 
   private static final long ROOM_CHECK_NANOS = 5_000_000;
   private static final long ROOM_WAIT_NANOS_MAX = 10_000_000_000L;
+
+  private static final long SCAN_WAIT_NANOS_MAX =
+      TimeUnit.SECONDS.toNanos(RecountWaits.WAIT_SECONDS_MAX);
 
   private final WriterClock clock;
   private final OpenCommit commit;
@@ -87,7 +92,36 @@ public final class ParkedPops {
     counters.parked.increment();
   }
 
+  /**
+   * Has a pop wait for the recount of a group that it has subscribed. A long poll keeps half of its
+   * timeout for the delivery.
+   */
+  void waitForRecount(PopCommand pop, Group group) {
+    long waitNanos =
+        pop.waits
+            ? Math.min((pop.deadlineNanos - pop.cameNanos) / 2, SCAN_WAIT_NANOS_MAX)
+            : SCAN_WAIT_NANOS_MAX;
+    Runnable end =
+        () -> {
+          pop.reads.endRecountWait();
+          markForMatch(pop);
+        };
+    pop.reads.addSubscribed(group, clock.at(pop.cameNanos + waitNanos, end));
+  }
+
+  /**
+   * Gives a pop a timeout if it has none, since the pages that it waits for may have nothing due.
+   */
+  void limitPageWait(PopCommand pop) {
+    if (pop.alarm == null) {
+      endAt(pop, pop.cameNanos + SCAN_WAIT_NANOS_MAX);
+    }
+  }
+
   void endAt(PopCommand pop, long nanoTime) {
+    if (pop.alarm != null) {
+      pop.alarm.cancel();
+    }
     pop.alarm = clock.at(nanoTime, () -> timedOut(pop));
   }
 

@@ -51,7 +51,9 @@ public final class PopDiscovery {
       }
       // A read that it waited for may be of a queue that has been moved elsewhere since.
       boolean waitsForReads = !pop.waits || pop.reads.areAwaited();
-      return waitsForReads || (group.readyCount() > 0 && group.queue.matches(pop.request));
+      boolean hasBacklog =
+          group.readyCount() > 0 || !group.queue.pagedOut.replayAfter(group).isEnd();
+      return waitsForReads || (hasBacklog && group.queue.matches(pop.request));
     }
 
     private static boolean isNewTo(Queue queue, PopCommand pop) {

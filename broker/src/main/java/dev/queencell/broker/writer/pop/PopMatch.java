@@ -106,8 +106,8 @@ public final class PopMatch {
   private void register(Group group, PopCommand pop) {
     if (!group.subscribes()) {
       cursors.register(group, pop.request);
-      if (group.queue.pagedOut.holdsSubscriber(group)) {
-        pop.reads.addSubscribed(group);
+      if (group.queue.pagedOut.isRecounting(group) || group.isInheriting()) {
+        parked.waitForRecount(pop, group);
       }
     }
   }
@@ -244,7 +244,10 @@ public final class PopMatch {
    * Asks for a page of a group's backlog if a pop needs one, and notes whether the pop waits for
    * it.
    */
-  private static boolean awaitPageIfNeeded(PopCommand pop, Group group, int partitions) {
+  private boolean awaitPageIfNeeded(PopCommand pop, Group group, int partitions) {
+    if (group.queue.pagedOut.hasDelayedBacklog(group)) {
+      parked.limitPageWait(pop);
+    }
     pop.reads.awaitsPage = group.queue.pagedOut.holdsPop(group, partitions) && pop.reads.mayGoOn();
     return pop.reads.awaitsPage;
   }

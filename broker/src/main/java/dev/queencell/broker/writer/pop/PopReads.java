@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer.pop;
 
+import dev.queencell.broker.writer.state.Alarms;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
@@ -8,7 +9,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /**
  * The cold reads that a pop waits for, so that it does not get a small batch while more is stored.
@@ -38,8 +38,10 @@ final class PopReads {
   /** The pop waits for a page of paged-out partitions. */
   boolean awaitsPage;
 
-  /** The groups that the pop has subscribed, and whose backlog had to be counted. */
-  private List<Group> subscribed = List.of();
+  /**
+   * The groups that the pop has subscribed, each with the alarm that ends the wait for its recount.
+   */
+  private Map<Group, Alarms.Alarm<Runnable>> subscribed = Map.of();
 
   private int rounds;
   private boolean over;
@@ -57,13 +59,21 @@ final class PopReads {
     return haveBegun() || awaitsPage || !subscribed.isEmpty();
   }
 
-  void addSubscribed(Group group) {
-    subscribed = Stream.concat(subscribed.stream(), Stream.of(group)).toList();
+  void endRecountWait() {
+    if (!subscribed.isEmpty()) {
+      subscribed.values().forEach(Alarms.Alarm::cancel);
+      subscribed = Map.of();
+    }
+  }
+
+  void addSubscribed(Group group, Alarms.Alarm<Runnable> timeout) {
+    subscribed = new HashMap<>(subscribed);
+    subscribed.put(group, timeout);
   }
 
   /** Whether the pop waits until a group that it has subscribed has exact totals. */
   boolean awaitsRecount(Group group) {
-    return subscribed.contains(group) && !over && group.queue.pagedOut.holdsSubscriber(group);
+    return subscribed.containsKey(group) && !over && group.queue.pagedOut.isRecounting(group);
   }
 
   boolean areUnderWay() {
@@ -107,7 +117,7 @@ final class PopReads {
    * Forgets all rounds, and releases the segments that were read; they may stay in the tail cache.
    */
   void end(ColdReader reader) {
-    subscribed = List.of();
+    endRecountWait();
     if (haveBegun()) {
       cursors.stream().filter(each -> !each.fetching).forEach(reader::drop);
       cursors = null;

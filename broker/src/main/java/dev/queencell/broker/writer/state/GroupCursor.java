@@ -136,10 +136,7 @@ public abstract class GroupCursor {
     }
   }
 
-  /**
-   * Whether the group's replay has yet to reach the cursor. An open message that is due never
-   * waits.
-   */
+  /** Whether the group's replay has yet to reach the cursor. A redelivery never waits. */
   public boolean awaitsReplay() {
     return group.isAheadOfReplay(partition) && openCount() <= waitingCount() + processing();
   }

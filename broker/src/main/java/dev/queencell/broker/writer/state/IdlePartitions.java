@@ -24,6 +24,10 @@ public final class IdlePartitions {
   /** A replay may keep so many times as many partitions in memory, whatever its tenant holds. */
   private static final int OVERFLOW_FACTOR = 8;
 
+  // The shares of a replay's memory up to which it reads ahead, and waits for delayed messages.
+  private static final double PAGE_AHEAD_SHARE = 0.5;
+  private static final double DELAYED_SHARE = 0.75;
+
   private static final int STORED_PER_COMMIT = 1_000;
 
   /** Longest idle first. A listed partition may have work again, or be deleted. */
@@ -223,12 +227,12 @@ public final class IdlePartitions {
 
   /** Whether partitions may be paged in ahead of a replay, which keeps half its memory for pops. */
   public boolean admitsPageAhead() {
-    return isBelowReplayLimit(0.5);
+    return isBelowReplayLimit(PAGE_AHEAD_SHARE);
   }
 
   /** Whether one more idle partition may wait in memory for a delayed message. */
   public boolean admitsDelayed() {
-    return isBelowReplayLimit(0.75);
+    return isBelowReplayLimit(DELAYED_SHARE);
   }
 
   private boolean isBelowReplayLimit(double fraction) {

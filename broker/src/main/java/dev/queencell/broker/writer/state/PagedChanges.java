@@ -2,11 +2,9 @@ package dev.queencell.broker.writer.state;
 
 import dev.queencell.broker.rule.RetentionPolicy;
 import dev.queencell.broker.rule.Visibility;
-import dev.queencell.broker.share.RecountWaits;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.writer.state.PagedGroup.Placement;
 import dev.queencell.broker.writer.state.PagedOut.Expiry;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Applies a change of a whole queue to its {@link PagedOut} partitions, without writing their rows.
@@ -24,10 +22,6 @@ public record PagedChanges(PagedOut paged) {
       return;
     }
     var own = paged.of(group);
-    if (kind == Placement.Kind.SUBSCRIPTION) {
-      own.subscriberWaitsUntilMicros =
-          paged.nowMicros() + TimeUnit.SECONDS.toMicros(RecountWaits.WAIT_SECONDS_MAX);
-    }
     // Without cursors, or with all at their ends, a placement moves every cursor like a seek.
     boolean isPlainSeek =
         read == 0 || (kind == Placement.Kind.SEEK_BACK && own.backlogAfter().isEnd());
@@ -111,10 +105,10 @@ public record PagedChanges(PagedOut paged) {
       new Recounts(paged)
           .resize(RetentionPolicy.of(before).storedSize(before), paged.queue.storedSize());
       if (Visibility.delayMicros(paged.queue.options) < Visibility.delayMicros(before)) {
+        paged.groups.values().forEach(PagedGroup::forgetDueTimes);
         // A cursor defers only the messages whose own delay is longer than the queue's.
         startPagingInDelayed(paged.nowMicros());
       }
-      paged.groups.values().forEach(PagedGroup::forgetDueTimes);
       paged.touchLaggingGroups();
       paged.changed();
     }

@@ -9,8 +9,13 @@ public final class PagedGroup {
   /** Beyond so many, the two newest seeks back are merged, which may repeat more messages. */
   private static final int PLACEMENTS_MAX = 16;
 
-  /** A round pages in all its partitions again, so rounds are at least this far apart. */
-  private static final long ROUND_PAUSE_MICROS = 60_000_000;
+  /**
+   * A revisit pages in all its partitions again, so it waits a minute, and longer for each
+   * partition.
+   */
+  private static final long REVISIT_PAUSE_MICROS = 60_000_000;
+
+  private static final long REVISIT_PAUSE_MICROS_EACH = 5_000;
 
   /**
    * A subscription or seek that the partitions of earlier epochs have yet to see.
@@ -40,19 +45,19 @@ public final class PagedGroup {
   /** The replay reads its next page after this position, in the order of last writes. */
   public Position replayAfter = Position.END;
 
-  /** The same for the replay's next round, over partitions whose next message was not due. */
+  /** Where the replay will revisit the partitions whose next message was not due. */
   private Position delayedAfter = Position.END;
 
-  private long nextRoundMicros = Long.MAX_VALUE;
+  /** When the first of those messages is due. */
+  private long firstDueMicros;
+
+  private long revisitPauseEndMicros;
 
   /** The group has passed no message that was written at this time or later. */
   long passedBeforeMicros;
 
   /** The group has completed a message that was delivered from one of the partitions. */
   public boolean hasConsumed;
-
-  /** See {@link PagedOut#holdsSubscriber}; 0 once that pop has been woken. */
-  long subscriberWaitsUntilMicros;
 
   /** A pop has asked for the next page of the backlog. */
   public boolean wantsPage;
@@ -69,32 +74,44 @@ public final class PagedGroup {
   public void clearBacklog() {
     replayAfter = Position.END;
     delayedAfter = Position.END;
-    nextRoundMicros = Long.MAX_VALUE;
   }
 
   /** Notes a partition that is paged out with a backlog, and when its next message is due. */
   void addBacklog(long writtenMicros, long dueMicros, long nowMicros) {
     if (dueMicros <= nowMicros) {
       replayAfter = replayAfter.rewoundTo(writtenMicros);
-    } else {
-      delayedAfter = delayedAfter.rewoundTo(writtenMicros);
-      nextRoundMicros =
-          Math.min(nextRoundMicros, Math.max(dueMicros, nowMicros + ROUND_PAUSE_MICROS));
+      return;
     }
+    if (!hasDelayedBacklog()) {
+      firstDueMicros = dueMicros;
+      revisitPauseEndMicros = nowMicros + REVISIT_PAUSE_MICROS;
+    }
+    delayedAfter = delayedAfter.rewoundTo(writtenMicros);
+    firstDueMicros = Math.min(firstDueMicros, dueMicros);
+    revisitPauseEndMicros += REVISIT_PAUSE_MICROS_EACH;
   }
 
-  /** Has the next round follow the current one at once, since due times may have changed. */
+  boolean hasDelayedBacklog() {
+    return !delayedAfter.isEnd();
+  }
+
+  /** Takes the delayed messages as due, after the queue's delay was shortened. */
   void forgetDueTimes() {
-    nextRoundMicros = delayedAfter.isEnd() ? Long.MAX_VALUE : 0;
+    firstDueMicros = 0;
   }
 
-  /** Begins the next round if the current one has ended and a delayed message is due. */
-  void beginRoundIfDue(long nowMicros) {
-    if (replayAfter.isEnd() && nextRoundMicros <= nowMicros) {
-      var after = delayedAfter;
-      clearBacklog();
-      replayAfter = after;
-    }
+  /**
+   * When a replay that has ended goes back to its delayed partitions; the largest number for never.
+   */
+  public long revisitMicros() {
+    return replayAfter.isEnd() && hasDelayedBacklog()
+        ? Math.max(firstDueMicros, revisitPauseEndMicros)
+        : Long.MAX_VALUE;
+  }
+
+  public void beginRevisit() {
+    replayAfter = delayedAfter;
+    delayedAfter = Position.END;
   }
 
   void add(Placement next) {
@@ -107,7 +124,6 @@ public final class PagedGroup {
     }
     placements.add(new Placement(next.kind, next.epoch, sinceMicros));
     replayAfter = replayAfter.rewoundTo(next.kind == Placement.Kind.INHERITANCE ? 0 : sinceMicros);
-    forgetDueTimes();
     passedBeforeMicros = Math.max(sinceMicros, next.isSeek() ? 0 : passedBeforeMicros);
     foundNothing = false;
   }

@@ -204,13 +204,6 @@ public final class PagedOut {
     return recountEnd;
   }
 
-  /**
-   * Whether the pop that has subscribed a group still waits for the count of the group's backlog.
-   */
-  public boolean holdsSubscriber(Group group) {
-    return isRecounting(group) && nowMicros() < of(group).subscriberWaitsUntilMicros;
-  }
-
   /** Whether a group's backlog is unknown until the recount ends. */
   public boolean isRecounting(Group group) {
     return recount != null && recount.groups.contains(group);
@@ -286,7 +279,6 @@ public final class PagedOut {
     if (paged == null || paged.wantsPage) {
       return paged != null;
     }
-    paged.beginRoundIfDue(nowMicros());
     boolean isDue =
         lacksReady(group, partitions) || group.lastPagedIn == null || !group.lastPagedIn.inReady;
     if (isDue
@@ -309,6 +301,23 @@ public final class PagedOut {
 
   private static boolean lacksReady(Group group, int partitions) {
     return group.readyCount() < Math.min(partitions, READY_WANTED_MAX);
+  }
+
+  /** Whether a group's replay has paged out partitions whose next message was not due. */
+  public boolean hasDelayedBacklog(Group group) {
+    return groups.containsKey(group) && of(group).hasDelayedBacklog();
+  }
+
+  /**
+   * When the first {@linkplain PagedGroup#revisitMicros revisit} is due; the largest number for
+   * never.
+   */
+  public long revisitMicros() {
+    long micros = Long.MAX_VALUE;
+    for (var group : groups.values()) {
+      micros = Math.min(micros, group.revisitMicros());
+    }
+    return micros;
   }
 
   /** Marks the groups with a paged-out backlog for the next match. */

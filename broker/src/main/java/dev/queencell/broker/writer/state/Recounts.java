@@ -63,6 +63,7 @@ public record Recounts(PagedOut paged) {
     // The new epoch discards a read for the former recount.
     paged.epoch++;
     if (countsQueueBacklog || !counted.isEmpty()) {
+      wakeSubscribers();
       paged.recount = begin(counted, countsQueueBacklog, countsBytes);
       paged.recountEnd = paged.recountEnd == null ? new CompletableFuture<>() : paged.recountEnd;
       paged.changed();
@@ -116,17 +117,11 @@ public record Recounts(PagedOut paged) {
     if (sum.next().isEnd()) {
       publish(recount);
     }
-    wakeSubscribers();
   }
 
+  /** Wakes the pops that wait for a recount which is about to end or be replaced. */
   private void wakeSubscribers() {
-    for (var entry : paged.groups.entrySet()) {
-      if (entry.getValue().subscriberWaitsUntilMicros != 0
-          && !paged.holdsSubscriber(entry.getKey())) {
-        entry.getValue().subscriberWaitsUntilMicros = 0;
-        entry.getKey().consumers.touch(null);
-      }
-    }
+    unknownGroups().forEach(group -> group.consumers.touch(null));
   }
 
   private void publish(Recount recount) {
@@ -148,8 +143,8 @@ public record Recounts(PagedOut paged) {
       paged.recountEnd.complete(null);
     }
     paged.recountEnd = null;
-    paged.recount = null;
     wakeSubscribers();
+    paged.recount = null;
     paged.queue.size.readersChanged();
     paged.changed();
   }
