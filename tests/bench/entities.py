@@ -16,8 +16,10 @@ from typing import Any
 
 CELL = Path(__file__).resolve().parents[2] / "vm-cell.sh"
 BATCH = 1000
+PAGE_OUT_SECONDS = 160
 RESTARTS = 3
 SEEKS = 3
+REVISITED = 100_000
 
 
 def run(*command: str | Path) -> str:
@@ -30,9 +32,9 @@ class Broker:
         self.process = next(one for one in status["processes"] if one["name"] == "broker")
         self.connection = http.client.HTTPConnection("127.0.0.1", status["ports"]["broker"])
 
-    def call(self, path: str, body: object = None) -> Any:
+    def call(self, path: str, body: object = None, method: str = "GET") -> Any:
         self.connection.request(
-            "POST" if body else "GET", "/api/v1/" + path, json.dumps(body).encode() if body else None
+            "POST" if body else method, "/api/v1/" + path, json.dumps(body).encode() if body else None
         )
         response = self.connection.getresponse()
         text = response.read()
@@ -45,18 +47,18 @@ class Broker:
         if any(outcome["status"] != "queued" for outcome in self.call("push", {"items": items})):
             sys.exit("a message was not queued; the queue 'orders' must be new")
 
-    def handle(self, start: int, end: int) -> None:
+    def handle(self, start: int, end: int, event: str = "paid") -> None:
         for first in range(start, end, BATCH):
             numbers = range(first, min(end, first + BATCH))
-            self.push(numbers, "paid")
+            self.push(numbers, event)
             left = len(numbers)
             while left > 0:
                 popped = self.call(f"pop/queue/orders?batch={BATCH}&partitions={BATCH}&autoAck=true")
                 left -= len(popped.get("messages", []))
 
     def seek_back(self, order: int) -> None:
-        """Prints how long the totals take after a new group's seek to the time of an order."""
-        since = self.call(f"resources/queues/orders?partitionName=order-{order}")["partitions"][0]["createdAt"]
+        """Prints how long the totals take after a new group's seek to the last write of an order."""
+        since = self.call(f"resources/queues/orders?partitionName=order-{order}")["partitions"][0]["newestMessage"]
         began = time.monotonic()
         self.call("consumer-groups/audit/queues/orders/seek", {"timestamp": since})
         while (queue := self.call("resources/queues")["queues"][0]).get("recounting"):
@@ -89,6 +91,12 @@ def main(count: int) -> None:
         )
     for _ in range(SEEKS):
         broker.seek_back(count * 4 // 5)
+    broker.call("consumer-groups/audit", method="DELETE")
+    print("with a second message in some partitions:", flush=True)
+    broker.handle(0, min(count, REVISITED), "delivered")
+    time.sleep(PAGE_OUT_SECONDS)
+    for _ in range(SEEKS):
+        broker.seek_back(0)
 
 
 if __name__ == "__main__":

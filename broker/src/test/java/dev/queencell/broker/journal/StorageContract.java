@@ -476,6 +476,25 @@ abstract class StorageContract extends StorageFixture {
     assertEquals(Map.of(id, 4L), segments.firstOffsetsSince(new long[] {id}, 0));
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3, 40})
+  void aLongPartitionIsSearchedByTimeAlsoWhenPagedOut(int size) throws SQLException {
+    int count = 40;
+    var rows = IntStream.range(0, count).mapToObj(i -> segment((long) size * i, size, i)).toList();
+    write(commit -> rows.forEach(commit::segment));
+    var contents = new Contents(0, (long) size * count, count, 1, start, start + count - 1, false);
+    for (boolean isPagedOut : List.of(false, true)) {
+      if (isPagedOut) {
+        write(commit -> commit.paging.pagedOut.add(new PagedRow(id, contents, 1, start, 0)));
+      }
+      for (long age = 0; age <= count; age++) {
+        assertEquals(
+            age == count ? Map.of() : Map.of(id, age * size),
+            reader.segments().firstOffsetsSince(new long[] {id}, start + age));
+      }
+    }
+  }
+
   @Test
   void aPackedSegmentIsReadUnpacked() throws SQLException {
     var frames = "frames ".repeat(1_000).getBytes(UTF_8);
