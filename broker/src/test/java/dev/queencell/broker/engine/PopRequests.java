@@ -47,7 +47,7 @@ public final class PopRequests {
   }
 
   /** The same pop of a tenant whose plan bounds its open messages. */
-  static PopRequest withOpenMax(PopRequest pop, int openMax) {
+  public static PopRequest withOpenMax(PopRequest pop, int openMax) {
     return new PopRequest(
         pop.tenant(),
         pop.queue(),

@@ -1,10 +1,13 @@
 package dev.queencell.broker.writer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.PopRequests;
+import dev.queencell.platform.Json;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -86,6 +89,35 @@ class ReplayOrderTest extends PagingFixture {
 
     assertEquals(List.of(-1, 0, 399), complete(3).stream().sorted().toList());
     assertEquals(List.of("398"), SimulatedQueue.texts(queue.startOn("order-398", 0).getNow(null)));
+  }
+
+  @Test
+  void aPollAtTheLimitOfOpenMessagesDoesNotPageItsBacklogInAndOut() {
+    simulation.skipInvariants();
+    var engine = simulation.engine();
+    engine.configure(
+        TENANT, "orders", "shop", null, Json.object().put("delivery", "shared"), false);
+    handle(0, ORDERS);
+    var request =
+        PopRequests.withOpenMax(
+            PopRequests.plain(
+                TENANT, null, null, "shop", null, "audit", 1, 1, false, 5_000, 0, false, null),
+            1);
+    assertTrue(engine.pop(request).result().isDone());
+    simulation.holdReads(true);
+    var poll = engine.pop(request).result();
+    var counters = engine.calls().term().counters;
+    long before = counters.coldReads.sum();
+    for (int step = 0; step < 40; step++) {
+      simulation.hold();
+      simulation.runReads();
+      simulation.release();
+      simulation.pass(Duration.ofMillis(100));
+    }
+
+    assertFalse(poll.isDone());
+    long reads = counters.coldReads.sum() - before;
+    assertTrue(reads <= 2 * ORDERS / 256, reads + " reads");
   }
 
   @ParameterizedTest

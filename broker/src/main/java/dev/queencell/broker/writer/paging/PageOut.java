@@ -83,10 +83,10 @@ public record PageOut(
       trim(queue, floor, mayLeave);
     }
     review(idle, floor, mayLeave);
-    int left = before - idle.count();
-    if (left > 0) {
+    int removed = before - idle.count();
+    if (removed > 0) {
       commit.dropPagedOut();
-      cache.pagedOut(left);
+      cache.pagedOut(removed);
       queue.groups.values().forEach(Group::dropPagedOut);
       if (queue.pagedOut.sums.backlog().messages() > 0) {
         commit.later(queue.pagedOut::touchLaggingGroups);
@@ -94,10 +94,10 @@ public record PageOut(
     }
     // A step that finds only a few partitions among many that must stay is not worth every commit.
     boolean foundFew =
-        left < commit.idlePartitionsKept && idle.count() > floor && idle.excess() > 0;
+        removed < commit.idlePartitionsKept && idle.count() > floor && idle.excess() > 0;
     idle.backoffUntilMicros =
-        left == 0 || foundFew ? commit.nowMicros() + BACKOFF_MICROS / (1 + left) : 0;
-    return left * rowsEach;
+        removed == 0 || foundFew ? commit.nowMicros() + BACKOFF_MICROS / (1 + removed) : 0;
+    return removed * rowsEach;
   }
 
   private void trim(Queue queue, int floor, Predicate<Partition> mayLeave) {
@@ -204,7 +204,7 @@ public record PageOut(
       return false;
     }
     var cursor = partition.cursor(group);
-    if (cursor != null && cursor == group.lastPagedIn) {
+    if (cursor != null && cursor.equals(group.lastPagedIn)) {
       return true;
     }
     if (cursor != null && isDelayed(cursor)) {
@@ -214,8 +214,14 @@ public record PageOut(
       return true;
     }
     var paged = group.queue.pagedOut.groups.get(group);
+    // A pop by namespace that waits for room is not among the group's consumers.
+    boolean awaitsRoom = group.starvedCursors > 0 && hasPoppedLately(group);
     return !group.isAheadOfReplay(partition)
-        && (group.consumers.awaitsAny() || (paged != null && paged.wantsPage));
+        && (group.consumers.awaitsAny() || awaitsRoom || (paged != null && paged.wantsPage));
+  }
+
+  private boolean hasPoppedLately(Group group) {
+    return group.lastPopMicros > commit.nowMicros() - REVIEW_MICROS;
   }
 
   /**
@@ -223,7 +229,7 @@ public record PageOut(
    */
   private boolean isConsuming(Group group) {
     return commit.idlePartitionsKept > 0
-        && group.lastPopMicros > commit.nowMicros() - REVIEW_MICROS
+        && hasPoppedLately(group)
         && group.ready.size() <= READY_KEPT_MAX
         && group.queue.idle.admitsPage();
   }

@@ -34,7 +34,7 @@ public final class ParkedPops {
   private static final long ROOM_CHECK_NANOS = 5_000_000;
   private static final long ROOM_WAIT_NANOS_MAX = 10_000_000_000L;
 
-  private static final long SCAN_WAIT_NANOS_MAX =
+  private static final long RECOUNT_WAIT_NANOS_MAX =
       TimeUnit.SECONDS.toNanos(RecountWaits.WAIT_SECONDS_MAX);
 
   private final WriterClock clock;
@@ -99,8 +99,8 @@ public final class ParkedPops {
   void waitForRecount(PopCommand pop, Group group) {
     long waitNanos =
         pop.waits
-            ? Math.min((pop.deadlineNanos - pop.cameNanos) / 2, SCAN_WAIT_NANOS_MAX)
-            : SCAN_WAIT_NANOS_MAX;
+            ? Math.min((pop.deadlineNanos - pop.cameNanos) / 2, RECOUNT_WAIT_NANOS_MAX)
+            : RECOUNT_WAIT_NANOS_MAX;
     Runnable end =
         () -> {
           pop.reads.endRecountWait();
@@ -109,19 +109,7 @@ public final class ParkedPops {
     pop.reads.addSubscribed(group, clock.at(pop.cameNanos + waitNanos, end));
   }
 
-  /**
-   * Gives a pop a timeout if it has none, since the pages that it waits for may have nothing due.
-   */
-  void limitPageWait(PopCommand pop) {
-    if (pop.alarm == null) {
-      endAt(pop, pop.cameNanos + SCAN_WAIT_NANOS_MAX);
-    }
-  }
-
   void endAt(PopCommand pop, long nanoTime) {
-    if (pop.alarm != null) {
-      pop.alarm.cancel();
-    }
     pop.alarm = clock.at(nanoTime, () -> timedOut(pop));
   }
 

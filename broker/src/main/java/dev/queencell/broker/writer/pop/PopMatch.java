@@ -33,6 +33,9 @@ public final class PopMatch {
           .thenComparingLong(group -> group.queue.served)
           .thenComparingLong(group -> group.queue.id);
 
+  /** Ends after a pop's wait for a recount, and before the proxy's deadline. */
+  private static final long SEARCH_NANOS_MAX = 20_000_000_000L;
+
   /** The groups that got a pop or a ready partition since the last pass. */
   private final Set<GroupPops> touched;
 
@@ -235,7 +238,7 @@ public final class PopMatch {
         pops.impatient.remove(pop);
         parked.endAt(pop, nanoTime + pollHoldNanos);
       } else {
-        parked.endIfImpatient(pop, reads);
+        parked.endIfImpatient(pop, reads && !givesUpSearch(pop, group, nanoTime));
       }
     }
   }
@@ -244,12 +247,18 @@ public final class PopMatch {
    * Asks for a page of a group's backlog if a pop needs one, and notes whether the pop waits for
    * it.
    */
-  private boolean awaitPageIfNeeded(PopCommand pop, Group group, int partitions) {
-    if (group.queue.pagedOut.hasDelayedBacklog(group)) {
-      parked.limitPageWait(pop);
-    }
+  private static boolean awaitPageIfNeeded(PopCommand pop, Group group, int partitions) {
     pop.reads.awaitsPage = group.queue.pagedOut.holdsPop(group, partitions) && pop.reads.mayGoOn();
     return pop.reads.awaitsPage;
+  }
+
+  /**
+   * A replay may read any number of delayed partitions, so a pop that is no long poll stops
+   * waiting.
+   */
+  private static boolean givesUpSearch(PopCommand pop, Group group, long nanoTime) {
+    return nanoTime - pop.cameNanos > SEARCH_NANOS_MAX
+        && group.queue.pagedOut.hasDelayedBacklog(group);
   }
 
   /** The most partitions that a pop can take. */
@@ -341,6 +350,8 @@ public final class PopMatch {
       serveDiscovery(pop, nanoTime);
       return;
     }
-    parked.endIfImpatient(pop, fetching);
+    parked.endIfImpatient(
+        pop,
+        fetching && candidates.stream().noneMatch(group -> givesUpSearch(pop, group, nanoTime)));
   }
 }

@@ -43,7 +43,7 @@ public final class IdlePartitions {
   /** When the next review begins; the largest number while none is planned. */
   public long reviewAtMicros = Long.MAX_VALUE;
 
-  /** No partition could leave at the last try, so none is tried before this time. */
+  /** Hardly any partition could leave at the last try, so none is tried before this time. */
   public long backoffUntilMicros;
 
   /** Has the pager look at the queue at {@link #alarmMicros}; null for none. */
