@@ -346,6 +346,26 @@ class DiskFullIT {
   }
 
   @Test
+  void aCompactionBeforeTheFirstMarkIsRepeatedIfASnapshotKeptTheDeletedRows() throws SQLException {
+    large.post("configure", IN_RINGS);
+    push(large, 10, 400_000);
+    var vacuums =
+        "SELECT sum(pg_stat_get_vacuum_count(reltoastrelid)) FROM pg_class WHERE relname ~ '^segments_[1-9]'";
+    try (var session = DATABASE.connect();
+        var snapshot = session.createStatement()) {
+      snapshot.execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
+      large.post("purge", "{'queue':'q'}");
+      long before = DATABASE.number(vacuums);
+      leaveFree(50 * MIB);
+      Await.value(
+          "a round's two vacuums", () -> DATABASE.number(vacuums), now -> now >= before + 2);
+    }
+
+    assertEquals(0, engine.disk().marksPassed());
+    Await.value("the files shrink", () -> DATABASE.number(SEGMENT_BYTES), bytes -> bytes < 2 * MIB);
+  }
+
+  @Test
   void aDeletedTenantLeavesTheTableSlotsOrTheOperatorLearnsWhyNot() throws SQLException {
     for (var tenant : List.of(large, neighbour)) {
       tenant.post("configure", IN_RINGS);

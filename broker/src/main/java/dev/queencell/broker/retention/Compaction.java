@@ -24,8 +24,8 @@ import java.util.regex.Pattern;
  * the tables of tenants' data, and tells {@link DiskUsage}.
  *
  * <p>Beyond the first water mark, rounds follow each other. Before it, a round begins only when the
- * free space has fallen further, so a disk that stays at its level costs nothing. Used by
- * retention's thread.
+ * free space has fallen further or a snapshot has held the last round back, so a disk that stays at
+ * its level costs nothing. Used by retention's thread.
  */
 final class Compaction {
   private static final Statements SQL = Statements.beside(Compaction.class);
@@ -137,6 +137,10 @@ final class Compaction {
           boolean isHeldBack =
               tables.stream().anyMatch(TableCompaction::isHeldBack)
                   || new Tx(last, SQL).holds("slots/older_snapshot", firstXid);
+          if (tables.stream().anyMatch(TableCompaction::isWorthRepeating)) {
+            // The next round is due without a further fall of the free space.
+            freeBytesMax = Long.MAX_VALUE;
+          }
           disk.usage.compactionEnded(keyBytes, isComplete && !isHeldBack);
           return false;
         });

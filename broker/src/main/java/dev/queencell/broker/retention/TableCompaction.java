@@ -106,6 +106,11 @@ final class TableCompaction {
     return shape != null && shape.isHeldBack();
   }
 
+  /** Whether such values take much of the TOAST file, however small it is. */
+  boolean isWorthRepeating() {
+    return shape != null && shape.toastDeadBytes() > shape.toastBytes() / 4;
+  }
+
   private void move(Connection session) throws SQLException {
     var tx = new Tx(session, SQL).onTables(table.name(), table.content(), table.columns());
     long fromPage = Math.max(0, endPage - STEP_PAGES);
