@@ -31,7 +31,7 @@ class StateOutageIT {
   /** First questions that fail side by side, the unknown keys', and the rounds of other parts. */
   private static final int MORE_QUESTIONS = 50;
 
-  /** The grace that is left when the last restart of an outage begins. */
+  /** The grace that is left after the last restart, if that takes as long as the one before. */
   private static final int GRACE_LEFT_MS = 10_000;
 
   private static final Map<String, String> SETTINGS =
@@ -77,12 +77,15 @@ class StateOutageIT {
     long awayMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs);
     long allowed = awayMs / RETRY_MS + awayMs / FLUSH_MS + awayMs / FEED_RETRY_MS + MORE_QUESTIONS;
     assertTrue(questions <= allowed, "%d in %d ms".formatted(questions, awayMs));
+    long restartBeganNs = System.nanoTime();
     cell.restartProxy(SETTINGS);
+    long restartNs = System.nanoTime() - restartBeganNs;
     assertGoesOn(outage);
     cell.awaitPushes(load, FLOWING_MESSAGES);
     load.finish();
 
-    cell.restartProxy(withGraceMs((System.nanoTime() - beganNs) / 1_000_000 + GRACE_LEFT_MS));
+    cell.restartProxy(
+        withGraceMs((System.nanoTime() + restartNs - beganNs) / 1_000_000 + GRACE_LEFT_MS));
     outage.await("known", GATEWAY);
     Await.until("the proxy is not ready", DEADLINE, () -> outage.probe("/ready") == 503);
     assertEquals(200, outage.probe("/live"));
