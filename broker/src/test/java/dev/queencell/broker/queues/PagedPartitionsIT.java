@@ -1,6 +1,7 @@
 package dev.queencell.broker.queues;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.BrokerDatabase;
@@ -182,6 +183,7 @@ class PagedPartitionsIT {
         () -> client.post("/api/v1/configure", Json.object().put("queue", "q")).json();
     var releaseReads = HOST.holdReads();
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      assertTrue(seeking.get().has("recounting"), "a wait ends at its deadline");
       var changes = new ArrayList<>(List.of(CompletableFuture.supplyAsync(seeking, threads)));
       try {
         Await.until(
@@ -190,7 +192,16 @@ class PagedPartitionsIT {
         Stream.of(deleting, configuring)
             .forEach(change -> changes.add(CompletableFuture.supplyAsync(change, threads)));
         Await.until("one change does not wait", () -> changes.stream().anyMatch(Future::isDone));
-        assertEquals(200, client.get("/api/v1/resources/overview").status());
+        client.push("other", "p", "m");
+        assertEquals(1, get("/api/v1/resources/queues/other/depth").get("pending").intValue());
+        assertEquals(200, client.delete("/api/v1/resources/queues/other").status());
+        Stream.of(
+                "resources/overview",
+                "resources/namespaces",
+                "status/queues",
+                "consumer-groups",
+                "metrics")
+            .forEach(path -> assertEquals(200, client.get("/api/v1/" + path).status()));
         assertEquals(1, changes.stream().filter(Future::isDone).count());
       } finally {
         releaseReads.run();

@@ -2,6 +2,7 @@ package dev.queencell.broker.writer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
@@ -105,6 +106,24 @@ class PagedDelaysTest extends PagingFixture {
     }
     simulation.pass(Duration.ofMinutes(6));
     assertEquals(range(-jobs, 0), drainByLongPolls(group));
+  }
+
+  @Test
+  void skippedJobsTakeOnlyPartOfTheMemoryForAReplay() {
+    int jobs = 5_000;
+    simulation.skipInvariants();
+    simulation.restartWithLedger(32L << 20);
+    queue.configure("'delivery':'shared','dedupWindowSeconds':0");
+    handle(0, BATCH);
+    for (int first = -jobs; first < 0; first += 1_000) {
+      skipScheduledJobs(first, first + 1_000);
+      simulation.pass(Duration.ofMinutes(1));
+    }
+    admitOnFree();
+    simulation.seek(all("billing"), 0);
+    simulation.pass(Duration.ofSeconds(3));
+
+    assertTrue(inMemory() >= 4_000 && inMemory() <= 4_000 + 256, inMemory() + " are in memory");
   }
 
   @Test

@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.GroupCommands;
@@ -66,6 +67,7 @@ class PagedSeeksTest {
       simulation.seek(
           new GroupCommands.CursorKey(TENANT, PopRequest.QUEUE_MODE, QUEUE, null), sinceMicros);
 
+      assertFalse(queue.view().recounting());
       assertEquals(4, queue.view().pending());
     }
   }
@@ -176,6 +178,7 @@ class PagedSeeksTest {
 
     String backlog(String group) {
       var totals = simulation.engine().queue(TENANT, QUEUE, group).orElseThrow();
+      assertFalse(totals.recounting());
       var partitions =
           new QueueCalls(simulation.engine().calls())
               .partitions(TENANT, QUEUE, group, new PartitionFilter(null, PARTITIONS));

@@ -125,6 +125,7 @@ class PagedTotalsTest {
       var all =
           new QueueCalls(calls).partitions(TENANT, QUEUE, group, PartitionFilter.ALL).toList();
       var view = simulation.engine().queue(TENANT, QUEUE, group).orElseThrow();
+      assertFalse(view.recounting());
       assertEquals(
           List.of(
               all.stream().mapToLong(PartitionView::pending).sum(),

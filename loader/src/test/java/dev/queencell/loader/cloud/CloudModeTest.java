@@ -241,6 +241,12 @@ class CloudModeTest {
   }
 
   @Test
+  @RunsAlone
+  void everyInjectedSwapIsFound() throws Exception {
+    everyInjectedFaultIsFoundExactlyAsOftenAsItWasInjected("swap", 2, "orderViolations");
+  }
+
+  @Test
   void aTenantThatIsNotThereCanNotBeHit() {
     var refusal =
         assertThrows(BadOptionException.class, () -> run("-fault-tenant 2 -fault lose-msg=1"));
