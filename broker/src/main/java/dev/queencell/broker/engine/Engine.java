@@ -137,7 +137,7 @@ public interface Engine extends AutoCloseable {
   /** A tenant's queues by name, without their partitions. */
   List<QueueView> queues(UUID tenant);
 
-  /** The end of a recount that is under way: in one of a tenant's queues, or for null in any. */
+  /** Completes when a running recount ends; empty if none runs. A null queue means any queue. */
   Optional<Future<Void>> recountEnd(UUID tenant, String queue);
 
   /**

@@ -106,7 +106,7 @@ final class TableCompaction {
     return shape != null && shape.isHeldBack();
   }
 
-  /** Whether such values take much of the TOAST file, however small it is. */
+  /** Whether deleted values kept for a snapshot take over a quarter of the TOAST file. */
   boolean isWorthRepeating() {
     return shape != null && shape.toastDeadBytes() > shape.toastBytes() / 4;
   }

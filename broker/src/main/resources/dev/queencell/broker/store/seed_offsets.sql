@@ -27,7 +27,7 @@ WITH RECURSIVE search (partition_id, low, high, found) AS (
 SELECT partition_id, coalesce(s.base_offset, found) AS base_offset
 FROM search
 LEFT JOIN LATERAL (
-  -- The addition keeps the planner from the index of times.
+  -- Adding 0 stops the planner from using the index on created_at_micros.
   SELECT base_offset FROM queen.segments
   WHERE partition_id = search.partition_id AND base_offset BETWEEN low AND high AND created_at_micros + 0 >= ?2
   ORDER BY base_offset

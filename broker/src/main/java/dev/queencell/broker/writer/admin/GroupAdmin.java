@@ -160,7 +160,7 @@ public record GroupAdmin(
     return seek.back() && !queue.options.leasesSpans();
   }
 
-  /** Ends a seek of a whole queue, whose replay begins with the oldest partitions. */
+  /** Restarts a group's replay at the oldest partitions, after a seek of the whole queue. */
   public void restartReplay(CursorKey key) {
     named(key.tenant(), key.group(), key.queue())
         .forEach(group -> new ReplayOrder(cursors, group).restart());

@@ -80,7 +80,7 @@ public final class MessageCursor extends GroupCursor {
   LookAhead lookAhead;
 
   /** Where the cursor stood before its {@link LookAhead} moved it; else the largest number. */
-  private long beforeLookAhead = Long.MAX_VALUE;
+  long beforeLookAhead = Long.MAX_VALUE;
 
   private long handedOut = -1;
   private List<OpenMessage> unwritten = List.of();
@@ -887,14 +887,12 @@ public final class MessageCursor extends GroupCursor {
   public void save(StateOutput out) {
     super.save(out);
     new StoredCursor(this).save(out);
-    out.number(beforeLookAhead);
   }
 
   @Override
   public void restore(StateInput in) {
     super.restore(in);
     new StoredCursor(this).restore(in);
-    beforeLookAhead = in.number();
     // One step of a load sets the alarms of all cursors, so that they ring in their usual order.
     settle();
   }

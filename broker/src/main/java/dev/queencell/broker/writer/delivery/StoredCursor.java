@@ -81,7 +81,10 @@ record StoredCursor(MessageCursor cursor) {
     out.optional(cursor.deferred, _ -> cursor.deferred.save(out))
         .optional(cursor.shelved, _ -> cursor.shelved.save(out))
         .optional(cursor.lookAhead, _ -> cursor.lookAhead.save(out));
-    out.number(cursor.headDueMicros).number(cursor.defersFromMicros).number(cursor.shelvesAtMicros);
+    out.number(cursor.headDueMicros)
+        .number(cursor.defersFromMicros)
+        .number(cursor.shelvesAtMicros)
+        .number(cursor.beforeLookAhead);
   }
 
   void restore(StateInput in) {
@@ -107,5 +110,6 @@ record StoredCursor(MessageCursor cursor) {
     cursor.headDueMicros = in.number();
     cursor.defersFromMicros = in.number();
     cursor.shelvesAtMicros = in.number();
+    cursor.beforeLookAhead = in.number();
   }
 }

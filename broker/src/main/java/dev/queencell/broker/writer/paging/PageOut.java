@@ -38,7 +38,7 @@ public record PageOut(
   /** So many partitions leave beyond the excess, so that few commits have to page out. */
   private static final int EXCESS_MARGIN = 128;
 
-  /** A longer ready list keeps none of its partitions in memory. */
+  /** A consuming group keeps its ready partitions in memory only if it has at most this many. */
   private static final int READY_KEPT_MAX = 1_000;
 
   private static final int STEP_VISITS_MAX = 2_000;
@@ -92,7 +92,7 @@ public record PageOut(
         commit.later(queue.pagedOut::touchLaggingGroups);
       }
     }
-    // A step that finds only a few partitions among many that must stay is not worth every commit.
+    // Back off when few partitions could leave, so that not every commit scans the rest.
     boolean foundFew =
         removed < commit.idlePartitionsKept && idle.count() > floor && idle.excess() > 0;
     idle.backoffUntilMicros =

@@ -5,6 +5,7 @@ import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.GroupCommands;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.rule.DeliveryOptions;
+import dev.queencell.broker.share.RecountWaits;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.ReplayOrder;
 import dev.queencell.broker.writer.state.Group;
@@ -20,6 +21,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.SequencedSet;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
@@ -34,7 +36,8 @@ public final class PopMatch {
           .thenComparingLong(group -> group.queue.id);
 
   /** Ends after a pop's wait for a recount, and before the proxy's deadline. */
-  private static final long SEARCH_NANOS_MAX = 20_000_000_000L;
+  private static final long SEARCH_NANOS_MAX =
+      TimeUnit.SECONDS.toNanos(RecountWaits.WAIT_SECONDS_MAX + 5);
 
   /** The groups that got a pop or a ready partition since the last pass. */
   private final Set<GroupPops> touched;
