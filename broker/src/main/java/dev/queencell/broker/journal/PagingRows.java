@@ -20,13 +20,12 @@ public final class PagingRows {
   /** The next offsets of the partitions in memory whose backlog is only that of a replay. */
   public final Map<Long, Long> idleOffsets = new LinkedHashMap<>(0);
 
+  /** For the partitions that got a long delay, a time after which no message falls due. */
+  public final Map<Long, Long> lastDueMicros = new LinkedHashMap<>(0);
+
   void addTo(List<Part> parts) {
-    if (!idleOffsets.isEmpty()) {
-      var ids = List.copyOf(idleOffsets.keySet());
-      parts.add(
-          Part.of(
-              "paging/idle", Part.longs(ids, Long::longValue), Part.longs(ids, idleOffsets::get)));
-    }
+    addValues(parts, "paging/idle", idleOffsets);
+    addValues(parts, "paging/last_due", lastDueMicros);
     if (!pagedIn.isEmpty()) {
       parts.add(Part.of("paging/in", Part.longs(pagedIn, Long::longValue)));
     }
@@ -38,6 +37,7 @@ public final class PagingRows {
       columns.add(Part.longs(pagedOut, PagedRow::epoch));
       columns.add(Part.longs(pagedOut, PagedRow::usedMicros));
       columns.add(Part.longs(pagedOut, PagedRow::dueMicros));
+      columns.add(Part.longs(pagedOut, PagedRow::orphanedMicros));
       parts.add(new Part("paging/out", columns));
     }
     if (!states.isEmpty()) {
@@ -47,6 +47,14 @@ public final class PagingRows {
               Part.longs(states, PagingRow::queueId),
               states.stream().map(PagingRow::state).toArray(byte[][]::new),
               states.stream().map(PagingRows::timesLiteral).toArray(String[]::new)));
+    }
+  }
+
+  private static void addValues(List<Part> parts, String statement, Map<Long, Long> byPartition) {
+    if (!byPartition.isEmpty()) {
+      var ids = List.copyOf(byPartition.keySet());
+      parts.add(
+          Part.of(statement, Part.longs(ids, Long::longValue), Part.longs(ids, byPartition::get)));
     }
   }
 

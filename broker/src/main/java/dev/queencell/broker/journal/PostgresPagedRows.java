@@ -36,7 +36,8 @@ record PostgresPagedRows(Tx tx) implements PagedRows {
           case LAST_WRITE_DESCENDING -> "paging/by_write_back";
           case OLDEST_MESSAGE -> "paging/by_oldest";
           case LAST_USE -> "paging/by_use";
-          case LAST_DUE -> "paging/by_due";
+          case DUE -> "paging/by_due";
+          case ORPHANING -> "paging/by_orphaning";
         };
     return order == PagedRows.Order.NAME
         ? tx.list(statement, PostgresPagedRows::row, queueId, after.name(), rowsMax)
@@ -81,7 +82,8 @@ record PostgresPagedRows(Tx tx) implements PagedRows {
         stored.contents(),
         row.getLong("paged_epoch"),
         row.getLong("paged_used_micros"),
-        row.getLong("paged_due_micros"));
+        row.getLong("paged_due_micros"),
+        row.getLong("paged_orphaned_micros"));
   }
 
   @Override

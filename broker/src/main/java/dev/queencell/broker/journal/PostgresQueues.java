@@ -99,7 +99,8 @@ final class PostgresQueues implements StoredQueues {
             row.getString("name"),
             row.getLong("created_at_micros")),
         contents(row),
-        row.getLong("idle_offset"));
+        row.getLong("idle_offset"),
+        row.getObject("last_due_micros", Long.class));
   }
 
   static Contents contents(ResultSet row) throws SQLException {

@@ -23,8 +23,10 @@ public interface PagedRows {
     OLDEST_MESSAGE,
     /** Of the empty partitions. */
     LAST_USE,
-    /** Of the partitions with delayed messages. */
-    LAST_DUE
+    /** Of the partitions with a delayed backlog. */
+    DUE,
+    /** Of the partitions with jobs that a group can inherit. */
+    ORPHANING
   }
 
   /** A position in an {@link Order}. Names compare by their code points, as in the index. */
@@ -67,10 +69,16 @@ public interface PagedRows {
    * A partition's row.
    *
    * @param epoch 0 unless the partition is paged out
-   * @param dueMicros no message falls due later by its own delay; 0 without such messages
+   * @param dueMicros when a delayed backlog falls due; 0 without one
+   * @param orphanedMicros when the queue's last group left delayed jobs here; 0 without such jobs
    */
   record Row(
-      PartitionRow identity, Contents contents, long epoch, long usedMicros, long dueMicros) {
+      PartitionRow identity,
+      Contents contents,
+      long epoch,
+      long usedMicros,
+      long dueMicros,
+      long orphanedMicros) {
     public Position positionIn(Order order) {
       long micros =
           switch (order) {
@@ -79,7 +87,8 @@ public interface PagedRows {
                 Math.max(identity.createdAtMicros(), contents.newestAtMicros());
             case OLDEST_MESSAGE -> contents.oldestAtMicros();
             case LAST_USE -> usedMicros;
-            case LAST_DUE -> dueMicros;
+            case DUE -> dueMicros;
+            case ORPHANING -> orphanedMicros;
           };
       return new Position(micros, identity.name());
     }

@@ -39,9 +39,14 @@ public final class Rows {
   /** A new partition. */
   public record PartitionRow(long id, long queueId, String name, long createdAtMicros) {}
 
-  /** A partition that leaves memory, in an epoch of its queue. */
+  /** A partition that leaves memory, in an epoch of its queue; see {@link PagedRows.Row}. */
   public record PagedRow(
-      long partitionId, Contents contents, long epoch, long usedMicros, long dueMicros) {}
+      long partitionId,
+      Contents contents,
+      long epoch,
+      long usedMicros,
+      long dueMicros,
+      long orphanedMicros) {}
 
   /** What a queue knows of its paged-out partitions; only the writer reads state and times. */
   public record PagingRow(long queueId, byte[] state, long[] times) {}

@@ -19,7 +19,8 @@ WHERE queue_id = ANY (?::bigint[]);
 -- name: partitions
 -- A range of partitions_loaded for each queue.
 SELECT id, queue_id, name, created_at_micros, first_offset, next_offset, segment_count, retained_bytes,
-  CASE WHEN first_offset < next_offset THEN oldest_at_micros ELSE 0 END AS oldest_at_micros, newest_at_micros, sweep_due, idle_offset
+  CASE WHEN first_offset < next_offset THEN oldest_at_micros ELSE 0 END AS oldest_at_micros, newest_at_micros, sweep_due,
+  idle_offset, last_due_micros
 FROM queen.partitions
 WHERE queue_id = ANY (?::bigint[]) AND paged_epoch IS NULL;
 

@@ -16,8 +16,11 @@ record MemoryDeferredRows(MemoryTables tables, long partitionId, long groupId)
   private static final Comparator<OpenRow> BY_OFFSET = Comparator.comparingLong(OpenRow::offset);
 
   private Stream<OpenRow> ofCursor() {
-    return tables.openMessages.values().stream()
-        .filter(row -> row.partitionId() == partitionId && row.groupId() == groupId);
+    return tables
+        .openMessages
+        .subMap(new OpenKey(partitionId, groupId, 0), new OpenKey(partitionId, groupId + 1, 0))
+        .values()
+        .stream();
   }
 
   private Stream<OpenRow> all() {

@@ -25,7 +25,8 @@ record MemoryPagedRows(MemoryTables tables) implements PagedRows {
         tables.checkpoints.get(identity.id()),
         paged == null ? 0 : paged.epoch(),
         paged == null ? 0 : paged.usedMicros(),
-        paged == null ? 0 : paged.dueMicros());
+        paged == null ? 0 : paged.dueMicros(),
+        paged == null ? 0 : paged.orphanedMicros());
   }
 
   private Stream<PartitionRow> of(long queueId) {
@@ -103,7 +104,8 @@ record MemoryPagedRows(MemoryTables tables) implements PagedRows {
       case LAST_WRITE, LAST_WRITE_DESCENDING -> row.epoch() != 0;
       case OLDEST_MESSAGE -> row.epoch() != 0 && isFilled;
       case LAST_USE -> row.epoch() != 0 && !isFilled;
-      case LAST_DUE -> row.dueMicros() != 0;
+      case DUE -> row.dueMicros() != 0;
+      case ORPHANING -> row.orphanedMicros() != 0;
     };
   }
 

@@ -55,7 +55,8 @@ record MemoryQueues(MemoryTables tables) implements StoredQueues {
             new StoredPartition(
                 row,
                 tables.checkpoints.get(row.id()),
-                tables.idleOffsets.getOrDefault(row.id(), 0L)));
+                tables.idleOffsets.getOrDefault(row.id(), 0L),
+                tables.lastDueMicros.getOrDefault(row.id(), 0L)));
       }
     }
   }

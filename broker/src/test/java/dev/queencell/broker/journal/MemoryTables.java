@@ -23,6 +23,7 @@ import dev.queencell.broker.store.TenantSummary;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -48,10 +49,15 @@ final class MemoryTables {
   final Map<Long, Contents> checkpoints = new HashMap<>();
   final Map<Long, PagedRow> pagedOut = new HashMap<>();
   final Map<Long, Long> idleOffsets = new HashMap<>();
+  final Map<Long, Long> lastDueMicros = new HashMap<>();
   final Map<Long, PagingRow> pagingStates = new HashMap<>();
   final Map<CursorKey, CursorRow> cursors = new LinkedHashMap<>();
   final NavigableMap<Long, List<CursorRow>> cursorLog = new TreeMap<>();
-  final Map<OpenKey, OpenRow> openMessages = new LinkedHashMap<>();
+  final NavigableMap<OpenKey, OpenRow> openMessages =
+      new TreeMap<>(
+          Comparator.comparingLong(OpenKey::partitionId)
+              .thenComparingLong(OpenKey::groupId)
+              .thenComparingLong(OpenKey::offset));
   final Map<OpenKey, byte[]> copies = new HashMap<>();
   final Map<CursorKey, RateRow> rates = new LinkedHashMap<>();
   final Map<CursorKey, RetryRow> retries = new LinkedHashMap<>();
@@ -114,9 +120,11 @@ final class MemoryTables {
 
   private void writePaging(PagingRows rows) {
     rows.idleOffsets.forEach((id, offset) -> idleOffsets.merge(id, offset, Math::max));
+    lastDueMicros.putAll(rows.lastDueMicros);
     rows.pagedIn.forEach(pagedOut::remove);
     for (var row : rows.pagedOut) {
       pagedOut.put(row.partitionId(), row);
+      lastDueMicros.put(row.partitionId(), row.orphanedMicros());
       idleOffsets.put(row.partitionId(), row.contents().nextOffset());
       checkpoints.replace(row.partitionId(), row.contents());
     }

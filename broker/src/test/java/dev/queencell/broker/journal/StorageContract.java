@@ -123,14 +123,14 @@ abstract class StorageContract extends StorageFixture {
 
   @Test
   void aPartitionIsItsCheckpointRolledForwardByLaterSegments() throws SQLException {
-    assertEquals(new StoredPartition(partition(id), Contents.NONE, 0), partition());
+    assertEquals(new StoredPartition(partition(id), Contents.NONE, 0, 0L), partition());
     assertNull(rolledForward());
     writeThreeSegments();
     var all = new Contents(0, 6, 3, 3 * FRAME_BYTES, start + 10, start + 30, false);
     assertEquals(all, rolledForward());
     var kept = new Contents(2, 6, 2, 2 * FRAME_BYTES, start + 20, start + 30, true);
     write(commit -> commit.contents(id, kept), commit -> commit.checkpointMicros = start + 31);
-    assertEquals(new StoredPartition(partition(id), kept, 0), partition());
+    assertEquals(new StoredPartition(partition(id), kept, 0, 0L), partition());
     assertNull(rolledForward());
     write(commit -> commit.segment(segment(6, 4, 40)));
     var grown = new Contents(2, 10, 3, 3 * FRAME_BYTES, start + 20, start + 40, true);
@@ -485,7 +485,7 @@ abstract class StorageContract extends StorageFixture {
     var contents = new Contents(0, (long) size * count, count, 1, start, start + count - 1, false);
     for (boolean isPagedOut : List.of(false, true)) {
       if (isPagedOut) {
-        write(commit -> commit.paging.pagedOut.add(new PagedRow(id, contents, 1, start, 0)));
+        write(commit -> commit.paging.pagedOut.add(new PagedRow(id, contents, 1, start, 0, 0)));
       }
       for (long age = 0; age <= count; age++) {
         assertEquals(
@@ -647,11 +647,13 @@ abstract class StorageContract extends StorageFixture {
     for (long time : List.of(-1L, start)) {
       write(
           commit ->
-              commit.paging.pagedOut.add(new PagedRow(id, contents, 3, start + 9, start + 11)),
+              commit.paging.pagedOut.add(
+                  new PagedRow(id, contents, 3, start + 9, start + 11, start + 13)),
           commit ->
               commit.paging.states.add(new PagingRow(id, new byte[] {1}, new long[] {0, time})));
     }
-    var expected = List.of(new PagedRows.Row(partition(id), contents, 3, start + 9, start + 11));
+    var expected =
+        List.of(new PagedRows.Row(partition(id), contents, 3, start + 9, start + 11, start + 13));
     var states = new ArrayList<String>();
     try (var stored = reader.queues()) {
       stored.queues(List.of(tenant), (_, _) -> {}, row -> states.add(Arrays.toString(row.times())));
@@ -664,11 +666,14 @@ abstract class StorageContract extends StorageFixture {
     assertEquals(expected, reader.paged().numbered(new long[] {id, -1}));
 
     write(commit -> commit.paging.pagedIn.add(id));
-    assertEquals(new StoredPartition(partition(id), contents, 2), partition());
+    assertEquals(new StoredPartition(partition(id), contents, 2, start + 13), partition());
     write(commit -> commit.paging.idleOffsets.put(id, 5L));
     assertEquals(5, partition().idleOffset());
+    write(commit -> commit.paging.lastDueMicros.put(id, start + 20));
+    assertEquals(start + 20, partition().lastDueMicros());
+    assertEquals(List.of(), walk(Order.ORPHANING, Position.START));
     assertEquals(List.of(), reader.paged().page(id, Order.LAST_WRITE, Position.START, 9));
-    assertEquals(List.of(), walk(Order.LAST_DUE, Position.START));
+    assertEquals(List.of(), walk(Order.DUE, Position.START));
   }
 
   @Test
@@ -679,10 +684,12 @@ abstract class StorageContract extends StorageFixture {
       var contents =
           new Contents(0, i < 4 ? 1 : 0, 1, 8, start - i, i < 2 ? start : start + 1, false);
       long dueMicros = i < 2 ? start + i : 0;
+      long orphanedMicros = i == 2 ? start : 0;
       write(
           commit -> commit.partitions.add(row),
           commit ->
-              commit.paging.pagedOut.add(new PagedRow(row.id(), contents, 1, start, dueMicros)));
+              commit.paging.pagedOut.add(
+                  new PagedRow(row.id(), contents, 1, start, dueMicros, orphanedMicros)));
     }
     var byWrite = List.of(names.get(1), names.get(0), "B", "a", "empty");
 
@@ -693,7 +700,8 @@ abstract class StorageContract extends StorageFixture {
     assertEquals(byWrite.reversed(), walk(Order.LAST_WRITE_DESCENDING, Position.END));
     assertEquals(names.subList(0, 4).reversed(), walk(Order.OLDEST_MESSAGE, Position.START));
     assertEquals(List.of("empty"), walk(Order.LAST_USE, Position.START));
-    assertEquals(names.subList(0, 2), walk(Order.LAST_DUE, Position.START));
+    assertEquals(names.subList(0, 2), walk(Order.DUE, Position.START));
+    assertEquals(List.of("a"), walk(Order.ORPHANING, Position.START));
   }
 
   @Test
@@ -701,13 +709,13 @@ abstract class StorageContract extends StorageFixture {
     var summed = new Contents(2, 9, 3, 100, start, start + 7, false);
     var rows =
         List.of(
-            new PagedRow(id + 2, summed, 2, start, 0),
-            new PagedRow(id + 3, summed, 1, start, 0),
-            new PagedRow(id + 4, summed, 3, start, 0),
+            new PagedRow(id + 2, summed, 2, start, 0, 0),
+            new PagedRow(id + 3, summed, 1, start, 0, 0),
+            new PagedRow(id + 4, summed, 3, start, 0, 0),
             new PagedRow(
-                id + 5, new Contents(2, 9, 3, 100, start - 1, start + 7, false), 2, start, 0),
-            new PagedRow(id + 6, new Contents(9, 9, 0, 0, 0, start + 7, false), 2, start, 0),
-            new PagedRow(id + 7, summed, 2, start, 0));
+                id + 5, new Contents(2, 9, 3, 100, start - 1, start + 7, false), 2, start, 0, 0),
+            new PagedRow(id + 6, new Contents(9, 9, 0, 0, 0, start + 7, false), 2, start, 0, 0),
+            new PagedRow(id + 7, summed, 2, start, 0, 0));
     var names = List.of("a", "b purged", "c later epoch", "d older", "e empty", "f");
     for (var row : rows) {
       var identity = new PartitionRow(row.partitionId(), id, names.get(rows.indexOf(row)), start);

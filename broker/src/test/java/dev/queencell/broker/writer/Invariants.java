@@ -145,7 +145,7 @@ final class Invariants {
     return !group.queue.idle.admitsPage()
         || (paged.replayAfter(group).isEnd()
             && paged.hasDelayedBacklog(group)
-            && paged.revisitMicros() >= nowMicros);
+            && paged.dueMicros() >= nowMicros);
   }
 
   /** Checks a writer that has no work, no read under way and no alarm that is due. */

@@ -2,14 +2,15 @@ package dev.queencell.broker.writer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.store.Slice;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,15 +19,19 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A delayed message keeps its delay when its partition is paged out. */
 class PagedDelaysTest extends PagingFixture {
-  /** Schedules one job in each of some partitions, for six minutes from now, and skips the jobs. */
-  private void skipScheduledJobs(int from, int to) {
+  /** Schedules one job in each of some partitions, for six minutes from now. */
+  private List<PushOutcome> schedule(int from, int to) {
     var items =
         IntStream.range(from, to)
             .mapToObj(
                 n ->
                     new PushItem(
                         "orders", "order-" + n, null, null, Slice.utf8("" + n), null, 360, null));
-    simulation.engine().push(TENANT, items.toList());
+    return simulation.engine().push(TENANT, items.toList());
+  }
+
+  private void skipScheduledJobs(int from, int to) {
+    schedule(from, to);
     simulation.seek(all("billing"), Long.MAX_VALUE);
   }
 
@@ -43,7 +48,9 @@ class PagedDelaysTest extends PagingFixture {
       simulation.kill();
     }
     handle(BATCH, 2 * BATCH);
-    assertEquals(64, inMemory());
+    simulation.pass(Duration.ofMinutes(1));
+    assertEquals(
+        64 + 10, inMemory(), "the jobs stay in memory, and a crash keeps no other partition");
 
     simulation.holdReads(true);
     simulation.seek(all("billing"), 0);
@@ -55,48 +62,126 @@ class PagedDelaysTest extends PagingFixture {
     simulation.pass(Duration.ofSeconds(2));
 
     assertEquals(2 * BATCH, queue.view().ready());
-    if (!interruption.equals("crash")) {
-      assertEquals(64 + 10 + 1, inMemory(), "only the jobs and the oldest backlog are paged in");
-    }
+    assertEquals(64 + 10 + 1, inMemory(), "only the oldest backlog is paged in");
     assertEquals(range(0, 2 * BATCH), drain("billing"));
     simulation.pass(Duration.ofMinutes(6));
     assertEquals(range(-10, 0), drain("billing"));
   }
 
-  @Test
-  void theNextGroupInheritsAJobThatIsPagedOutBehindABacklog() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theNextGroupInheritsAJobThatIsPagedOutBehindABacklog(boolean crashes) {
     simulation.restartPagingOutAtOnce(true);
     queue.configure("'delivery':'shared'");
-    push(0, 5);
+    push(0, 9);
     skipScheduledJobs(0, 5);
     simulation.seek(all("billing"), 0);
-    simulation.pass(Duration.ofMinutes(1));
-    assertEquals(1, inMemory());
-    new GroupCalls(simulation.engine().calls()).delete(TENANT, "billing", "orders", true);
-
-    assertEquals(List.of(), pop("successor", true));
+    simulation.pass(Duration.ofMinutes(2));
+    deleteGroup("billing", true);
+    if (crashes) {
+      simulation.kill();
+    }
+    assertEquals(14, queue.view().pending());
     simulation.pass(Duration.ofMinutes(6));
-    assertEquals(range(0, 5), drain("successor"));
+    assertEquals(0, inMemory());
+
+    assertEquals(range(0, 5), drainByLongPolls("successor"));
+    assertEquals(0, inMemory());
+    deleteGroup("successor", false);
+    assertEquals(range(0, 5), drainByLongPolls("successor"), "the subscription starts anew");
+  }
+
+  /**
+   * Gives each order a plain message, a job for six minutes from now, and another plain message.
+   */
+  private void skipJobsBetweenMessages(int orders) {
+    for (int first = 0; first < orders; first += 1_000) {
+      push(first, first + 1_000);
+      schedule(first, first + 1_000);
+      push(first, first + 1_000);
+      simulation.seek(all("billing"), Long.MAX_VALUE);
+      simulation.pass(Duration.ofSeconds(1));
+    }
+  }
+
+  private void deleteGroup(String group, boolean withSubscription) {
+    new GroupCalls(simulation.engine().calls()).delete(TENANT, group, "orders", withSubscription);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"billing", "successor"})
+  void thousandsOfSkippedJobsBlockNoMessageAndAreInheritedAlone(String group) {
+    int orders = 7_000;
+    simulation.skipInvariants();
+    simulation.restartWithLedger(64L << 20);
+    queue.configure("'delivery':'shared','dedupWindowSeconds':0");
+    admitOnFree();
+    skipJobsBetweenMessages(orders);
+    inMemoryMax = orders;
+    simulation.seek(all("billing"), 0);
+    boolean inherits = group.equals("successor");
+    if (inherits) {
+      deleteGroup("billing", true);
+    }
+
+    assertEquals(inherits ? 0 : 2 * orders, drainByLongPolls(group).size());
+    assertEquals(orders, lag(group));
+    assertEquals(0, queue.view().ready());
+    simulation.pass(Duration.ofMinutes(6));
+    assertEquals(range(0, orders), drainByLongPolls(group));
+    simulation.pass(Duration.ofMinutes(3));
+    assertEquals(64, inMemory());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aReplayUnderTheQueuesDelayDeliversEachPartitionOnTime(boolean crashes) {
+    int orders = 3_000;
+    simulation.skipInvariants();
+    simulation.restartWithLedger(2L << 20);
+    queue.configure("'dedupWindowSeconds':0");
+    long startMicros = simulation.engine().calls().term().nowMicros();
+    for (int first = 0; first < orders; first += BATCH) {
+      push(first, first + BATCH);
+      drain("billing");
+      simulation.pass(Duration.ofSeconds(10));
+    }
+    admitOnFree();
+    queue.configure("'delayedProcessing':3600");
+    simulation.seek(all("billing"), 0);
+    assertEquals(List.of(), drainByLongPolls("billing"));
+    if (crashes) {
+      simulation.kill();
+      assertEquals(List.of(), drainByLongPolls("billing"));
+    }
+
+    // The batches were pushed 10 s apart.
+    for (int first = 0; first < orders; first += BATCH) {
+      long elapsedMicros = simulation.engine().calls().term().nowMicros() - startMicros;
+      simulation.pass(
+          Duration.ofSeconds(3_602 + 10 * first / BATCH).minusNanos(1_000 * elapsedMicros));
+      assertEquals(range(first, first + BATCH), drain("billing"));
+    }
   }
 
   @ParameterizedTest
   @CsvSource({"shared, billing", "ordered, billing", "span, billing", "shared, successor"})
-  void moreSkippedJobsThanMemoryHoldsNeitherStallAReplayNorGetLost(String delivery, String group) {
+  void moreSkippedJobsThanAReplayMayHoldNeitherStallItNorGetLost(String delivery, String group) {
     int jobs = 3_000;
     simulation.skipInvariants();
-    simulation.restartWithLedger(2L << 20);
+    simulation.restartWithLedger(delivery.equals("span") ? 2L << 20 : 3L << 20);
     queue.configure("'delivery':'%s','dedupWindowSeconds':0".formatted(delivery));
     for (int first = -jobs; first < 0; first += 1_000) {
       skipScheduledJobs(first, first + 1_000);
       simulation.pass(Duration.ofMinutes(1));
     }
+    inMemoryMax = jobs + BATCH;
     handle(0, BATCH);
     admitOnFree();
-    inMemoryMax = 2_700;
     simulation.seek(all("billing"), 0);
     boolean inherits = group.equals("successor");
     if (inherits) {
-      new GroupCalls(simulation.engine().calls()).delete(TENANT, "billing", "orders", true);
+      deleteGroup("billing", true);
     }
 
     assertEquals(inherits ? List.of() : range(0, BATCH), drainByLongPolls(group));
@@ -109,21 +194,24 @@ class PagedDelaysTest extends PagingFixture {
   }
 
   @Test
-  void skippedJobsTakeOnlyPartOfTheMemoryForAReplay() {
-    int jobs = 5_000;
+  void skippedJobsCountAgainstTheirTenantsMemoryUntilAPurge() {
     simulation.skipInvariants();
-    simulation.restartWithLedger(32L << 20);
+    simulation.restartWithLedger(4L << 20);
     queue.configure("'delivery':'shared','dedupWindowSeconds':0");
-    handle(0, BATCH);
-    for (int first = -jobs; first < 0; first += 1_000) {
-      skipScheduledJobs(first, first + 1_000);
-      simulation.pass(Duration.ofMinutes(1));
-    }
     admitOnFree();
-    simulation.seek(all("billing"), 0);
-    simulation.pass(Duration.ofSeconds(3));
+    IntStream.range(0, 3).forEach(step -> skipScheduledJobs(1_000 * step, 1_000 * (step + 1)));
+    var calls = simulation.engine().calls();
+    assertEquals(0, calls.onQueue(TENANT, "orders", found -> found.idle.withWork()).orElseThrow());
 
-    assertTrue(inMemory() >= 4_000 && inMemory() <= 4_000 + 256, inMemory() + " are in memory");
+    assertEquals(PushOutcome.MEMORY_FULL, schedule(3_000, 4_000).getLast().failure());
+    var neighbour = new SimulatedQueue(simulation, new UUID(2, 2), "orders");
+    neighbour.push("m");
+    assertEquals(1, neighbour.pop(1).size());
+
+    new QueueCalls(calls).purge(TENANT, "orders", null);
+    simulation.pass(Duration.ofMinutes(1));
+    schedule(3_000, 4_000);
+    assertEquals(1_000, queue.view().pending());
   }
 
   @Test

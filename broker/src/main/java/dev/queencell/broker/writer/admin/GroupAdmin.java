@@ -14,6 +14,7 @@ import dev.queencell.broker.writer.delivery.Requeue;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.pop.ParkedPops;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
+import dev.queencell.broker.writer.state.DueTimes;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.GrowthLimits;
@@ -225,6 +226,10 @@ public record GroupAdmin(
     if (atMicros != queue.options.orphanedAtMicros()) {
       queue.options = OptionsJson.orphaned(queue.options, atMicros);
       directory.write(queue);
+      queue
+          .partitions
+          .values()
+          .forEach(one -> new DueTimes(one).markOrphanedJobs(commit.timeline()));
     }
   }
 

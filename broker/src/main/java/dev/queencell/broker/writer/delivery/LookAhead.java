@@ -50,11 +50,6 @@ final class LookAhead {
         : nextMicros;
   }
 
-  /** Whether the head is being read, or has yet to be looked at. */
-  boolean isPending() {
-    return reading || dueMicros() != Long.MAX_VALUE;
-  }
-
   private boolean isBlocked() {
     return cursor.gone || cursor.fetching || cursor.group.seeding;
   }
@@ -119,9 +114,7 @@ final class LookAhead {
       long delayMicros = frame.delaySeconds() * MessageCursor.MICROS;
       long due =
           cursor.ageFrom(segment.createdAtMicros()) + Math.max(delayMicros, queueDelayMicros);
-      if (delayMicros <= queueDelayMicros
-          || due <= now + DeferredMessages.WAIT_MICROS_MIN
-          || !cursor.maySetAside()) {
+      if (delayMicros <= queueDelayMicros || due <= now + DeferredMessages.WAIT_MICROS_MIN) {
         stopAt(next, due);
         return;
       }

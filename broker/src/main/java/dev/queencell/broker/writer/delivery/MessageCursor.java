@@ -270,16 +270,6 @@ public final class MessageCursor extends GroupCursor {
     return Math.max(headDueMicros, firstNewDueMicros());
   }
 
-  /** Whether a delayed message may be set aside, which keeps its partition in memory. */
-  public boolean maySetAside() {
-    return partition.hasWork || openCount() > 0 || partition.queue.idle.admitsDelayed();
-  }
-
-  /** Whether the look-ahead may be about to defer a delayed message. */
-  public boolean mayDeferHead() {
-    return lookAhead != null && partition.lastDueMicros > nowMicros() && lookAhead.isPending();
-  }
-
   public DeferredMessages deferred() {
     if (deferred == null) {
       deferred = new DeferredMessages(this, commit, reader);
@@ -835,7 +825,7 @@ public final class MessageCursor extends GroupCursor {
   /** Whether the bound of open messages holds messages back, also between two tries. */
   private boolean lacksRoom() {
     return starved
-        || (headDueMicros != 0 && defers() && (budget.isFull(group) || !maySetAside()))
+        || (headDueMicros != 0 && defers() && budget.isFull(group))
         || (group.terms != null
             && undelivered() + dueDeferredCount() > 0
             && budget.room(group, group.terms) == 0);

@@ -57,8 +57,8 @@ public record ReplayOrder(Cursors cursors, Group group) {
 
   private void advance(Position reached) {
     var passed = new ArrayList<GroupCursor>();
-    for (var partition : group.queue.idle.matching(group::isAheadOfReplay)) {
-      if (partition.pendingFor(group) > 0) {
+    for (var partition : group.queue.partitions.values()) {
+      if (group.isAheadOfReplay(partition) && partition.pendingFor(group) > 0) {
         addCursorIfAhead(partition);
         if (!partition.isAfter(reached) && partition.cursor(group) != null) {
           passed.add(partition.cursor(group));

@@ -7,6 +7,7 @@ import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.writer.dedup.DedupWindows;
 import dev.queencell.broker.writer.inbox.WriterCommand;
+import dev.queencell.broker.writer.state.DueTimes;
 import dev.queencell.broker.writer.state.Encryption;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.OpenSegment;
@@ -87,7 +88,7 @@ public record Appends(
     var queue = partition.queue;
     if (item.delaySeconds() > 0) {
       directory.delaysMessages(queue);
-      partition.noteDelay(commit.nowMicros(), item.delaySeconds());
+      new DueTimes(partition).add(item.delaySeconds(), commit);
     }
     if (partition.open == null) {
       partition.open = new OpenSegment(partition.nextOffset);

@@ -3,7 +3,6 @@ package dev.queencell.broker.writer.paging;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.writer.dedup.DedupBudget;
 import dev.queencell.broker.writer.delivery.EndedLeases;
-import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.SpanCursor;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.Group;
@@ -55,9 +54,8 @@ public record PageOut(
     if (idle.recentToReview + idle.recurringToReview > 0) {
       return 0;
     }
-    return idle.excess() > 0
-        ? Math.min(idle.backoffUntilMicros, idle.reviewAtMicros)
-        : idle.reviewAtMicros;
+    long dueMicros = Math.min(idle.reviewAtMicros, idle.pinEndMicros());
+    return idle.excess() > 0 ? Math.min(idle.backoffUntilMicros, dueMicros) : dueMicros;
   }
 
   /**
@@ -68,6 +66,7 @@ public record PageOut(
    */
   int step(Queue queue, Predicate<Partition> isNamed, int rowsMax) {
     var idle = queue.idle;
+    idle.endPins(STEP_VISITS_MAX);
     if (idle.reviewAtMicros <= commit.nowMicros()) {
       idle.reviewAtMicros = Long.MAX_VALUE;
       idle.recentToReview = idle.recent.size();
@@ -141,7 +140,7 @@ public record PageOut(
   private void visit(Partition partition, Predicate<Partition> leaves) {
     var idle = partition.queue.idle;
     partition.isListedIdle = false;
-    if (partition.hasWork || !directory.isThere(partition)) {
+    if (partition.hasWork || !directory.isThere(partition) || idle.updatePin(partition)) {
       return;
     }
     if (leaves.test(partition)) {
@@ -170,7 +169,6 @@ public record PageOut(
           || (cursor.suspension != null && !isDelayed(cursor))
           || cursor.openCount() > 0
           || (cursor instanceof SpanCursor span && span.lease != null)
-          || (cursor instanceof MessageCursor messages && messages.mayDeferHead())
           || needsEndedLease(cursor)) {
         return false;
       }
@@ -208,7 +206,7 @@ public record PageOut(
       return true;
     }
     if (cursor != null && isDelayed(cursor)) {
-      return group.queue.idle.admitsDelayed();
+      return cursor.delayedUntilMicros() <= commit.nowMicros() + Walks.DUE_LEAD_MICROS;
     }
     if (cursor != null && cursor.inReady && isConsuming(group)) {
       return true;

@@ -42,7 +42,7 @@ public record Pager(
   private static final int ROWS_PER_SEGMENT = 2;
   private static final long STEP_PAUSE_MICROS = 10_000;
 
-  /** The wait for retention to catch up, or for a tenant to be served again. */
+  /** The wait for retention or consumers to catch up, or for a tenant to be served again. */
   private static final long RETRY_MICROS = 100_000;
 
   /** Whether the next pass has something to do here. */
@@ -86,12 +86,12 @@ public record Pager(
       // One read may page in more than one commit pages out, so the next commit pages out first.
       commit.later(() -> commit.pagingDue.add(queue));
     } else if (!startRead(queue, isLoaded)) {
-      long expiry = retention.pagedOutDueMicros(queue);
+      long read = Math.min(retention.pagedOutDueMicros(queue), queue.pagedOut.dueMicros());
       long due =
           Math.min(
               Math.max(pageOut.dueMicros(queue), now + STEP_PAUSE_MICROS),
-              expiry > now ? expiry : now + RETRY_MICROS);
-      wakeAt(queue, isLoaded ? Math.min(due, queue.pagedOut.revisitMicros()) : now + RETRY_MICROS);
+              read > now ? read : now + RETRY_MICROS);
+      wakeAt(queue, isLoaded ? due : now + RETRY_MICROS);
     }
     return rows;
   }
@@ -105,7 +105,8 @@ public record Pager(
         List.of(
             walks::list,
             one -> walks.replay(one, isLoaded),
-            one -> walks.delayed(one, isLoaded),
+            walks::inherit,
+            one -> isLoaded && walks.due(one),
             one -> isLoaded && walks.recount(one),
             one -> isLoaded && walks.expire(one));
     int turn = queue.pagedOut.reads.turn++;

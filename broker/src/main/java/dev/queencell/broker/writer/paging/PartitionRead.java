@@ -146,7 +146,8 @@ final class PartitionRead {
     var partition =
         new Partition(queue, identity.id(), identity.name(), identity.createdAtMicros(), contents);
     partition.isPagedOut = true;
-    partition.lastDueMicros = isPurged ? 0 : row.dueMicros();
+    partition.hasOrphanedJobs =
+        !isPurged && row.orphanedMicros() >= Math.max(1, queue.options.orphanedAtMicros());
     partition.usedAtSeconds =
         (int)
             TimeUnit.MICROSECONDS.toSeconds(
@@ -176,12 +177,7 @@ final class PartitionRead {
     boolean isMoved = row != null && isPurged;
     long next = row == null || isMoved ? partition.firstOffset : row.committed() + 1;
     for (var placement : placements) {
-      if (placement.kind() == Placement.Kind.INHERITANCE) {
-        if (partition.lastDueMicros > placement.sinceMicros()) {
-          next = partition.firstOffset;
-          isMoved = true;
-        }
-      } else if (placement.kind() != Placement.Kind.SUBSCRIPTION || (row == null && !isMoved)) {
+      if (placement.kind() != Placement.Kind.SUBSCRIPTION || (row == null && !isMoved)) {
         long start = startOf(partition, placement.sinceMicros());
         next = placement.kind() == Placement.Kind.SEEK_BACK ? Math.min(next, start) : start;
         isMoved = true;

@@ -9,7 +9,6 @@ import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.OpenCommit;
-import dev.queencell.broker.writer.state.PagedDelays;
 import dev.queencell.broker.writer.state.PagedGroup;
 import dev.queencell.broker.writer.state.PagedOut.Expiry;
 import dev.queencell.broker.writer.state.PagedReads;
@@ -33,6 +32,9 @@ public record Walks(
     PageIn pageIn) {
   /** Retention's partitions are paged in so much ahead, so that they share reads and commits. */
   static final long EXPIRY_LEAD_MICROS = 10_000_000;
+
+  /** The same for the partitions with a delayed backlog. */
+  static final long DUE_LEAD_MICROS = 1_000_000;
 
   /** No further page is read for retention while so many partitions wait for it. */
   private static final int EXPIRING_MAX = 512;
@@ -77,8 +79,6 @@ public record Walks(
       var before = own.replayAfter;
       if (!paged.isRecounting(group) && paged.sums.backlogOf(group).messages() == 0) {
         own.clearBacklog();
-      } else if (own.revisitMicros() <= commit.nowMicros()) {
-        own.beginRevisit();
       }
       if (!own.replayAfter.equals(before)) {
         new ReplayOrder(cursors, group).update();
@@ -122,27 +122,51 @@ public record Walks(
     }
   }
 
-  /** Pages in the next partitions with delayed messages; see {@link PagedDelays}. */
-  boolean delayed(Queue queue, boolean isLoaded) {
-    var delays = queue.pagedOut.delays;
-    if (!(delays.isAwaited() ? queue.idle.admitsDelayed() : queue.idle.admitsPageAhead())) {
-      delays.endWaits(commit::later);
+  /** Pages in the next partitions whose delayed backlog has fallen due. */
+  boolean due(Queue queue) {
+    var paged = queue.pagedOut;
+    if (paged.dueMicros() > commit.nowMicros() || !queue.idle.admitsPage()) {
       return false;
     }
-    var after = delays.after(commit.nowMicros());
-    boolean isDue = !after.isEnd() && (delays.isAwaited() || isLoaded);
-    if (isDue) {
-      pageIn.read(
-          queue,
-          Order.LAST_DUE,
-          after,
-          (_, page) -> {
-            page.partitions().forEach(pageIn::take);
-            delays.advance(Objects.requireNonNullElse(page.next(), Position.END), commit::later);
-            queue.pagedOut.changed();
-          });
+    pageIn.read(queue, Order.DUE, paged.dueAfter, this::takeDueBacklog);
+    return true;
+  }
+
+  private void takeDueBacklog(PartitionRead read, PagedReads.Page page) {
+    var paged = read.queue.pagedOut;
+    for (int i = 0; i < read.rows.size(); i++) {
+      long dueMicros = read.rows.get(i).dueMicros();
+      if (dueMicros > commit.nowMicros() + DUE_LEAD_MICROS) {
+        paged.dueAfter = Position.before(dueMicros);
+        return;
+      }
+      pageIn.take(page.partitions().get(i));
     }
-    return isDue;
+    paged.dueAfter = Objects.requireNonNullElse(page.next(), Position.END);
+    if (paged.dueAfter.isEnd()) {
+      paged.groups.values().forEach(PagedGroup::clearDelayedBacklog);
+    }
+  }
+
+  /** Pages in the next partitions with jobs that a group inherits. */
+  boolean inherit(Queue queue) {
+    var walk = queue.pagedOut.inheritance;
+    if (walk.after.isEnd()) {
+      return false;
+    }
+    pageIn.read(
+        queue,
+        Order.ORPHANING,
+        walk.after,
+        (_, page) -> {
+          page.partitions().forEach(pageIn::take);
+          walk.after = Objects.requireNonNullElse(page.next(), Position.END);
+          if (walk.after.isEnd()) {
+            walk.waiting.forEach(commit::later);
+            walk.waiting.clear();
+          }
+        });
+    return true;
   }
 
   boolean recount(Queue queue) {

@@ -382,10 +382,6 @@ public final class MessageOffer implements PopClaims.Offer {
       headDueMicros = delayed.dueMicros;
       return false;
     }
-    if (!cursor.maySetAside()) {
-      headDueMicros = Math.min(delayed.dueMicros, now + NO_ROOM_MICROS);
-      return false;
-    }
     boolean fitsMemory =
         setAside.size() < Limits.BATCH_MAX
             && places - 1 > budget.held(cursor.group) + claims.opening + setAside.size();

@@ -1,6 +1,5 @@
 package dev.queencell.broker.writer.residency;
 
-import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.journal.StoredQueues;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.GroupRow;
@@ -8,6 +7,7 @@ import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.SpanCursor;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
+import dev.queencell.broker.writer.state.DueTimes;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.Partition;
@@ -149,10 +149,7 @@ public final class TenantLoader {
     }
     var partition =
         new Partition(queue, row.id(), row.name(), row.createdAtMicros(), stored.contents());
-    if (queue.options.delaysMessages()) {
-      // Only a saved queue has the due times, so after a crash any delay is possible.
-      partition.noteDelay(partition.newestAtMicros, Limits.DELAY_SECONDS_MAX);
-    }
+    new DueTimes(partition).load(stored.lastDueMicros(), cursors.commit().timeline());
     directory.add(partition);
     queue.idle.load(partition, stored.idleOffset());
     partitions.put(partition.id, partition);

@@ -2,8 +2,6 @@ package dev.queencell.broker.writer.state;
 
 import java.util.ArrayDeque;
 import java.util.Iterator;
-import java.util.List;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -13,6 +11,10 @@ import java.util.stream.Stream;
  * <p>A partition <em>has work</em> from an append until every group that reads it has completed all
  * its messages. A later seek or subscription does not change that: what it replays is paged in and
  * out as it is read, so it takes little heap, and no producer is refused for it.
+ *
+ * <p>A seek or subscription can skip a delayed job, and another one can bring it back. Only a
+ * cursor in memory defers a job, so the job <em>pins</em> its idle partition in memory until it is
+ * due. Pinned partitions count against the tenant's memory, and against none of the limits here.
  */
 public final class IdlePartitions {
   /** So many idle partitions may wait for their time to leave; further ones leave at once. */
@@ -24,11 +26,10 @@ public final class IdlePartitions {
   /** A replay may keep so many times as many partitions in memory, whatever its tenant holds. */
   private static final int OVERFLOW_FACTOR = 8;
 
-  // The shares of a replay's memory up to which it reads ahead, and waits for delayed messages.
-  private static final double PAGE_AHEAD_SHARE = 0.5;
-  private static final double DELAYED_SHARE = 0.75;
-
   private static final int STORED_PER_COMMIT = 1_000;
+
+  /** Pins end at whole seconds, so that they share the writer's passes. */
+  private static final long PIN_STEP_MICROS = 1_000_000;
 
   /** Longest idle first. A listed partition may have work again, or be deleted. */
   public final ArrayDeque<Partition> recent = new ArrayDeque<>(0);
@@ -54,6 +55,10 @@ public final class IdlePartitions {
   private final Queue queue;
   private final OpenCommit commit;
   private int withWork;
+  private int pinned;
+
+  /** The pinned partitions by their last due time; null while there are none. */
+  private Alarms<Partition> pins;
 
   IdlePartitions(Queue queue, OpenCommit commit) {
     this.queue = queue;
@@ -65,9 +70,9 @@ public final class IdlePartitions {
     return withWork;
   }
 
-  /** The idle partitions in memory. */
+  /** The idle partitions in memory, without the pinned ones. */
   public int count() {
-    return queue.partitions.size() - withWork;
+    return queue.partitions.size() - withWork - pinned;
   }
 
   /** Counts a partition that gets a message. */
@@ -90,6 +95,7 @@ public final class IdlePartitions {
   }
 
   private void addWork(Partition partition) {
+    unpin(partition);
     partition.isStoredIdle = false;
     partition.hasWork = true;
     withWork++;
@@ -152,7 +158,7 @@ public final class IdlePartitions {
   /** Takes a partition as idle, whatever its backlog. */
   void add(Partition partition) {
     endWork(partition);
-    if (!partition.isListedIdle && isPageable()) {
+    if (!updatePin(partition) && !partition.isListedIdle && isPageable()) {
       partition.isListedIdle = true;
       recent.add(partition);
     }
@@ -160,6 +166,48 @@ public final class IdlePartitions {
         || excess() > 0
         || queue.pagedOut.sums.backlog.messages() > 0) {
       commit.pagingDue.add(queue);
+    }
+  }
+
+  /** Pins or unpins an idle partition; true if it is pinned. */
+  public boolean updatePin(Partition partition) {
+    if (partition.lastDueMicros == 0 || !mayPageOut()) {
+      unpin(partition);
+      return false;
+    }
+    long endMicros = partition.delayEndMicros(commit.timeline());
+    boolean isRunning = endMicros > commit.nowMicros() && partition.isFilled();
+    // A due job stays open until a pop takes it, and must not use up the memory of other replays.
+    if (!isRunning && Stream.of(partition.cursors()).allMatch(cursor -> cursor.openCount() == 0)) {
+      unpin(partition);
+    } else if (partition.pin == null) {
+      pins = pinned++ == 0 ? new Alarms<>() : pins;
+      long at = Math.ceilDiv(endMicros, PIN_STEP_MICROS) * PIN_STEP_MICROS;
+      partition.pin = pins.at(isRunning ? at : Long.MAX_VALUE, partition);
+      commit.pagingDue.add(queue);
+    }
+    return partition.pin != null;
+  }
+
+  private void unpin(Partition partition) {
+    if (partition.pin != null) {
+      partition.pin.cancel();
+      partition.pin = null;
+      pins = --pinned == 0 ? null : pins;
+    }
+  }
+
+  /** When the next pin ends; the largest number for never. */
+  public long pinEndMicros() {
+    return pins == null ? Long.MAX_VALUE : pins.untilNext(0, Long.MAX_VALUE);
+  }
+
+  /** Lists up to so many partitions again whose jobs have fallen due. */
+  public void endPins(int partitionsMax) {
+    for (int i = 0; i < partitionsMax && pinEndMicros() <= commit.nowMicros(); i++) {
+      var partition = pins.takeDue(commit.nowMicros());
+      unpin(partition);
+      add(partition);
     }
   }
 
@@ -173,13 +221,6 @@ public final class IdlePartitions {
     return isPageable() && queue.partitionCount() > commit.idlePartitionsKept;
   }
 
-  /** The listed partitions that still exist and pass a test; a copy. */
-  public List<Partition> matching(Predicate<Partition> test) {
-    return Stream.concat(recent.stream(), recurring.stream())
-        .filter(one -> test.test(one) && queue.partitionsById.get(one.id) == one)
-        .toList();
-  }
-
   private void endWork(Partition partition) {
     withWork -= partition.hasWork ? 1 : 0;
     partition.hasWork = false;
@@ -187,6 +228,7 @@ public final class IdlePartitions {
 
   /** Forgets a partition that has left its queue. */
   void remove(Partition partition) {
+    unpin(partition);
     endWork(partition);
     if (partition.isListedIdle && recent.size() + recurring.size() > 2 * queue.partitions.size()) {
       recent.removeIf(one -> queue.partitionsById.get(one.id) != one);
@@ -222,22 +264,8 @@ public final class IdlePartitions {
 
   /** Whether more partitions may be paged in that no request names. */
   public boolean admitsPage() {
-    return isBelowReplayLimit(1);
-  }
-
-  /** Whether partitions may be paged in ahead of a replay, which keeps half its memory for pops. */
-  public boolean admitsPageAhead() {
-    return isBelowReplayLimit(PAGE_AHEAD_SHARE);
-  }
-
-  /** Whether one more idle partition may wait in memory for a delayed message. */
-  public boolean admitsDelayed() {
-    return isBelowReplayLimit(DELAYED_SHARE);
-  }
-
-  private boolean isBelowReplayLimit(double fraction) {
-    return Math.min(count(), recent.size()) < fraction * OVERFLOW_FACTOR * waitingMax()
-        || queue.charge.admitsReplay(fraction);
+    return Math.min(count(), recent.size()) < OVERFLOW_FACTOR * waitingMax()
+        || queue.charge.admitsReplay();
   }
 
   public void cancelAlarm() {

@@ -215,7 +215,8 @@ public final class OpenCommit {
             partition.contents(),
             partition.queue.pagedOut.epoch,
             partition.usedMicros(),
-            partition.segmentCount == 0 ? 0 : partition.lastDueMicros));
+            partition.backlogDueMicros(nowMicros()),
+            partition.hasOrphanedJobs ? partition.queue.options.orphanedAtMicros() : 0));
   }
 
   /** Takes the partitions that were paged out off the next checkpoint. */

@@ -2,6 +2,7 @@ package dev.queencell.broker.writer.state;
 
 import dev.queencell.broker.rule.RetentionPolicy;
 import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.writer.state.PagedGroup.Placement;
 import dev.queencell.broker.writer.state.PagedOut.Expiry;
@@ -34,9 +35,6 @@ public record PagedChanges(PagedOut paged) {
     own.add(new Placement(isPlainSeek ? Placement.Kind.SEEK : kind, ++paged.epoch, startMicros));
     own.hasConsumed |= skipsAll && !paged.queue.options.leasesSpans();
     paged.sums.readByGroup.put(group, paged.sums.stored);
-    if (!skipsAll) {
-      startPagingInDelayed(paged.nowMicros());
-    }
     readersChanged();
     if (!changesNoBacklog) {
       updateBacklog(group, startMicros);
@@ -106,47 +104,22 @@ public record PagedChanges(PagedOut paged) {
           .resize(RetentionPolicy.of(before).storedSize(before), paged.queue.storedSize());
       if (Visibility.delayMicros(paged.queue.options) < Visibility.delayMicros(before)) {
         paged.groups.values().forEach(PagedGroup::forgetDueTimes);
-        // A cursor defers only the messages whose own delay is longer than the queue's.
-        startPagingInDelayed(paged.nowMicros());
       }
       paged.touchLaggingGroups();
       paged.changed();
     }
   }
 
-  /**
-   * Pages in the partitions with the jobs that a group inherits, and then runs a task. The group
-   * replays the partitions that don't fit in memory from their beginning, so that no job is lost.
-   */
+  /** Pages in the partitions with the jobs that a group inherits, and then runs a task. */
   public void pageInInherited(Group group, Runnable then) {
-    if (!group.inherits() || !startPagingInDelayed(group.subscribedFromMicros)) {
+    if (!group.inherits() || paged.count() == 0) {
       then.run();
       return;
     }
-    paged.delays.waiting.add(
-        isComplete -> {
-          if (group.isInheriting() && !isComplete) {
-            paged
-                .of(group)
-                .add(
-                    new Placement(
-                        Placement.Kind.INHERITANCE, ++paged.epoch, group.subscribedFromMicros));
-            new Recounts(paged).backlogChanged(group, false);
-          }
-          then.run();
-        });
-  }
-
-  /** Returns false if no partition is concerned. */
-  private boolean startPagingInDelayed(long dueAfterMicros) {
-    if (paged.delays.lastDueMicros <= dueAfterMicros
-        || !QueueOptions.DELIVERY_SHARED.equals(paged.queue.options.delivery())) {
-      return false;
-    }
-    paged.delays.after = paged.delays.after.rewoundTo(dueAfterMicros);
-    // The new epoch discards a read that began at the former position.
+    paged.inheritance.after = Position.before(group.subscribedFromMicros);
+    paged.inheritance.waiting.add(then);
+    // The new epoch discards a read that began at another position.
     paged.epoch++;
     paged.changed();
-    return true;
   }
 }

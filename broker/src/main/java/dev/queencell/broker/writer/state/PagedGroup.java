@@ -10,14 +10,6 @@ public final class PagedGroup {
   private static final int PLACEMENTS_MAX = 16;
 
   /**
-   * A revisit pages in all its partitions again, so it waits a minute, and longer for each
-   * partition.
-   */
-  private static final long REVISIT_PAUSE_MICROS = 60_000_000;
-
-  private static final long REVISIT_PAUSE_MICROS_EACH = 5_000;
-
-  /**
    * A subscription or seek that the partitions of earlier epochs have yet to see.
    *
    * @param sinceMicros the first message written since then is the next one
@@ -29,13 +21,11 @@ public final class PagedGroup {
       SUBSCRIPTION,
       SEEK,
       /** Moves no cursor forward. */
-      SEEK_BACK,
-      /** Rewinds the partitions with a message that falls due after the placement's time. */
-      INHERITANCE
+      SEEK_BACK
     }
 
     boolean isSeek() {
-      return kind == Kind.SEEK || kind == Kind.SEEK_BACK;
+      return kind != Kind.SUBSCRIPTION;
     }
   }
 
@@ -45,13 +35,8 @@ public final class PagedGroup {
   /** The replay reads its next page after this position, in the order of last writes. */
   public Position replayAfter = Position.END;
 
-  /** Where the replay will revisit the partitions whose next message was not due. */
+  /** Up to here, the replay has paged out no partition whose next message was not due. */
   private Position delayedAfter = Position.END;
-
-  /** When the first of those messages is due. */
-  private long firstDueMicros;
-
-  private long revisitPauseEndMicros;
 
   /** The group has passed no message that was written at this time or later. */
   long passedBeforeMicros;
@@ -76,19 +61,13 @@ public final class PagedGroup {
     delayedAfter = Position.END;
   }
 
-  /** Notes a partition that is paged out with a backlog, and when its next message is due. */
-  void addBacklog(long writtenMicros, long dueMicros, long nowMicros) {
-    if (dueMicros <= nowMicros) {
+  /** Notes a partition that is paged out with a backlog. The replay skips a delayed one. */
+  void addBacklog(long writtenMicros, boolean isDelayed) {
+    if (isDelayed) {
+      delayedAfter = delayedAfter.rewoundTo(writtenMicros);
+    } else {
       replayAfter = replayAfter.rewoundTo(writtenMicros);
-      return;
     }
-    if (!hasDelayedBacklog()) {
-      firstDueMicros = dueMicros;
-      revisitPauseEndMicros = nowMicros + REVISIT_PAUSE_MICROS;
-    }
-    delayedAfter = delayedAfter.rewoundTo(writtenMicros);
-    firstDueMicros = Math.min(firstDueMicros, dueMicros);
-    revisitPauseEndMicros += REVISIT_PAUSE_MICROS_EACH;
   }
 
   boolean hasDelayedBacklog() {
@@ -97,20 +76,12 @@ public final class PagedGroup {
 
   /** Takes the delayed messages as due, after the queue's delay was shortened. */
   void forgetDueTimes() {
-    firstDueMicros = 0;
+    replayAfter = backlogAfter();
+    clearDelayedBacklog();
   }
 
-  /**
-   * When a replay that has ended goes back to its delayed partitions; the largest number for never.
-   */
-  public long revisitMicros() {
-    return replayAfter.isEnd() && hasDelayedBacklog()
-        ? Math.max(firstDueMicros, revisitPauseEndMicros)
-        : Long.MAX_VALUE;
-  }
-
-  public void beginRevisit() {
-    replayAfter = delayedAfter;
+  /** Notes that no paged-out partition has a delayed backlog. */
+  public void clearDelayedBacklog() {
     delayedAfter = Position.END;
   }
 
@@ -123,7 +94,7 @@ public final class PagedGroup {
       sinceMicros = Math.min(sinceMicros, placements.removeLast().sinceMicros);
     }
     placements.add(new Placement(next.kind, next.epoch, sinceMicros));
-    replayAfter = replayAfter.rewoundTo(next.kind == Placement.Kind.INHERITANCE ? 0 : sinceMicros);
+    replayAfter = replayAfter.rewoundTo(sinceMicros);
     passedBeforeMicros = Math.max(sinceMicros, next.isSeek() ? 0 : passedBeforeMicros);
     foundNothing = false;
   }

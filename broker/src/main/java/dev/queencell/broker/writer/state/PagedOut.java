@@ -49,7 +49,7 @@ public final class PagedOut {
 
   public final PagedSums sums = new PagedSums();
   public final PagedReads reads = new PagedReads();
-  public final PagedDelays delays = new PagedDelays();
+  public final InheritanceWalk inheritance = new InheritanceWalk();
   public final Map<Group, PagedGroup> groups = new LinkedHashMap<>();
 
   /** For each rule, the position up to which no partition needs it. */
@@ -57,6 +57,9 @@ public final class PagedOut {
 
   /** The partitions that were paged in for retention, and may still wait for it. */
   public final List<Partition> expiring = new ArrayList<>(0);
+
+  /** Up to here, in the order of due times, no partition has a delayed backlog. */
+  public Position dueAfter = Position.END;
 
   public long epoch = 1;
 
@@ -225,7 +228,6 @@ public final class PagedOut {
     }
     lastName = isBeyondLast(partition.name) ? partition.name : lastName;
     newestMicros = Math.max(newestMicros, partition.newestAtMicros);
-    delays.lastDueMicros = Math.max(delays.lastDueMicros, partition.lastDueMicros);
     spanMicrosMax = Math.max(spanMicrosMax, partition.spanMicros());
     unscanned++;
   }
@@ -256,10 +258,10 @@ public final class PagedOut {
         paged.passedBeforeMicros = Math.max(paged.passedBeforeMicros, partition.newestAtMicros + 1);
       }
       if (partition.pendingFor(group) > 0) {
-        paged.addBacklog(
-            partition.writtenMicros(),
-            cursor == null ? 0 : cursor.delayedUntilMicros(),
-            nowMicros());
+        long dueMicros = cursor == null ? 0 : cursor.delayedUntilMicros();
+        boolean isDelayed = dueMicros > nowMicros();
+        paged.addBacklog(partition.writtenMicros(), isDelayed);
+        dueAfter = isDelayed ? dueAfter.rewoundTo(dueMicros) : dueAfter;
       }
     }
   }
@@ -308,16 +310,11 @@ public final class PagedOut {
     return groups.containsKey(group) && of(group).hasDelayedBacklog();
   }
 
-  /**
-   * When the first {@linkplain PagedGroup#revisitMicros revisit} is due; the largest number for
-   * never.
-   */
-  public long revisitMicros() {
-    long micros = Long.MAX_VALUE;
-    for (var group : groups.values()) {
-      micros = Math.min(micros, group.revisitMicros());
-    }
-    return micros;
+  /** When the next delayed backlog falls due; the largest number for never. */
+  public long dueMicros() {
+    return groups.values().stream().anyMatch(PagedGroup::hasDelayedBacklog)
+        ? dueAfter.micros()
+        : Long.MAX_VALUE;
   }
 
   /** Marks the groups with a paged-out backlog for the next match. */

@@ -15,7 +15,7 @@ import java.util.stream.LongStream;
  * stay readable.
  */
 final class PagingState {
-  private static final int FORMAT = 2;
+  private static final int FORMAT = 3;
 
   /** Stands for the end of time, which a move must not shift. */
   private static final long NEVER = -1;
@@ -33,7 +33,6 @@ final class PagingState {
     out.each(paged.groups.keySet(), group -> saveGroup(paged, group, out, times));
     out.number(paged.spanMicrosMax)
         .optional(paged.recount(), recount -> out.flag(recount.countsBytes));
-    times.add(paged.delays.lastDueMicros).add(paged.delays.after.micros());
     paged.groups.values().forEach(own -> times.add(own.passedBeforeMicros));
     return new PagingRow(
         queue.id,
@@ -83,9 +82,10 @@ final class PagingState {
     paged.sums.backlog = Tally.restore(in);
     in.each(
         () -> restoreGroup(paged, Objects.requireNonNull(queue.groups.get(in.text())), in, times));
-    if (format > 1) {
-      paged.delays.lastDueMicros = times.getAsLong();
-      paged.delays.after = Position.before(times.getAsLong());
+    if (format == 2) {
+      // Format 2 has two unused times here.
+      var _ = times.getAsLong();
+      var _ = times.getAsLong();
     }
     // Format 1 lacks these bounds, and the bytes of each group's backlog.
     paged

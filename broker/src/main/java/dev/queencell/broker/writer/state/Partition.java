@@ -6,6 +6,7 @@ import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader.Source;
+import dev.queencell.broker.store.Timeline;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -57,6 +58,9 @@ public final class Partition {
   public boolean isListedIdle;
   public byte idleReviews;
 
+  /** Set while delayed jobs pin the idle partition in memory; rings when the last job is due. */
+  Alarms.Alarm<Partition> pin;
+
   /** The object has left memory, or is a copy of stored rows that is only looked at. */
   public boolean isPagedOut;
 
@@ -87,6 +91,14 @@ public final class Partition {
 
   /** No message falls due by its own delay after this time; 0 without such messages. */
   public long lastDueMicros;
+
+  /** The last due time that the partition's row is known to cover, in minutes since the epoch. */
+  int storedDueMinutes;
+
+  /**
+   * A delay was running when the queue's last group was deleted, so a group can inherit the job.
+   */
+  public boolean hasOrphanedJobs;
 
   /** When retention next checks the partition, by the message clock; or null. */
   public Alarms.Alarm<Partition> due;
@@ -139,14 +151,29 @@ public final class Partition {
     queue.filled.follow(this);
   }
 
-  /** Notes a delayed message. An added second covers the time until its segment is sealed. */
-  public void noteDelay(long writtenMicros, int delaySeconds) {
-    lastDueMicros = Math.max(lastDueMicros, writtenMicros + (delaySeconds + 1) * 1_000_000L);
+  /** When the first cursor that waits for a delayed message can go on; 0 if none waits. */
+  long backlogDueMicros(long nowMicros) {
+    long first = Long.MAX_VALUE;
+    for (var cursor : cursors) {
+      long due = cursor.delayedUntilMicros();
+      first = due > nowMicros ? Math.min(first, due) : first;
+    }
+    return first == Long.MAX_VALUE ? 0 : first;
+  }
+
+  /** The {@link #lastDueMicros}, corrected for outages that a wrong wall clock has overstated. */
+  long delayEndMicros(Timeline timeline) {
+    return lastDueMicros == 0
+        ? 0
+        : lastDueMicros + timeline.ageFrom(oldestAtMicros) - oldestAtMicros;
   }
 
   /** Gives up the messages below an offset. */
   public void startAt(long offset) {
     firstOffset = offset;
+    if (offset == nextOffset) {
+      lastDueMicros = Math.min(lastDueMicros, newestAtMicros);
+    }
     queue.filled.follow(this);
   }
 

@@ -179,8 +179,8 @@ public final class QueueCharge {
   }
 
   /** See {@link MemoryAccounting#admitsReplay}. */
-  boolean admitsReplay(double fraction) {
-    return accounting.admitsReplay(queue.key.tenant(), fraction);
+  boolean admitsReplay() {
+    return accounting.admitsReplay(queue.key.tenant());
   }
 
   /** See {@link MemoryAccounting#isShort}. */

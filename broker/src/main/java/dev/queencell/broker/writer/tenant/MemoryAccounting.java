@@ -100,12 +100,10 @@ public final class MemoryAccounting {
   /**
    * Whether a tenant's replays may keep more partitions in memory than each queue is granted. No
    * cap counts those, so a tenant with a cap may hold only a small part of what is free.
-   *
-   * @param fraction how much of that part may be used, up to 1
    */
-  public boolean admitsReplay(UUID tenant, double fraction) {
+  public boolean admitsReplay(UUID tenant) {
     return budget.held(tenant) + potentialBytes(tenant)
-        < fraction * budget.free() / (isCapped.test(tenant) ? REPLAY_PARTS : 1);
+        < budget.free() / (isCapped.test(tenant) ? REPLAY_PARTS : 1);
   }
 
   private boolean noted(boolean admitted) {

@@ -1,0 +1,52 @@
+package dev.queencell.broker.writer.state;
+
+import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.store.Timeline;
+
+/**
+ * Tracks when a partition's last delayed message falls due, over crashes and moves. The row has
+ * that time rounded up to a minute, so a stream of equal delays writes it once a minute.
+ */
+public record DueTimes(Partition partition) {
+  private static final long SECOND_MICROS = 1_000_000;
+  private static final long MINUTE_MICROS = 60 * SECOND_MICROS;
+
+  /** A delay up to this long writes no row; a load assumes it for the newest message. */
+  private static final int UNSTORED_SECONDS_MAX = 60;
+
+  /** Notes a delayed message that the open commit appends. */
+  public void add(int delaySeconds, OpenCommit commit) {
+    raise(commit.nowMicros(), delaySeconds);
+    int minutes = (int) Math.ceilDiv(partition.lastDueMicros, MINUTE_MICROS);
+    if (delaySeconds > UNSTORED_SECONDS_MAX && minutes > partition.storedDueMinutes) {
+      partition.storedDueMinutes = minutes;
+      commit.rows().paging.lastDueMicros.put(partition.id, minutes * MINUTE_MICROS);
+    }
+  }
+
+  /**
+   * Restores an upper bound from the partition's row; without a stored time, any delay is possible.
+   */
+  public void load(Long storedMicros, Timeline timeline) {
+    if (partition.queue.options.delaysMessages()) {
+      partition.lastDueMicros = storedMicros == null ? 0 : storedMicros;
+      raise(
+          partition.newestAtMicros,
+          storedMicros == null ? Limits.DELAY_SECONDS_MAX : UNSTORED_SECONDS_MAX);
+      markOrphanedJobs(timeline);
+    }
+  }
+
+  /** Records whether a delay was running when the queue's last group was deleted. */
+  public void markOrphanedJobs(Timeline timeline) {
+    long orphanedAt = partition.queue.options.orphanedAtMicros();
+    partition.hasOrphanedJobs =
+        partition.oldestAtMicros < orphanedAt && orphanedAt <= partition.delayEndMicros(timeline);
+  }
+
+  /** An added second covers the time until the message's segment is sealed. */
+  private void raise(long writtenMicros, int delaySeconds) {
+    partition.lastDueMicros =
+        Math.max(partition.lastDueMicros, writtenMicros + (delaySeconds + 1) * SECOND_MICROS);
+  }
+}
