@@ -135,11 +135,22 @@ final class Invariants {
     for (var queue : queues) {
       require(queue.charge.bytes() == queue.charge.recounted(), "a charge adds up", queue.key);
       bytes += queue.charge.bytes();
+      checkWindows(queue);
     }
     require(bytes == writer.accounting.use().used(), "the ledger adds up", bytes);
   }
 
-  /** Whether a replay waits for memory, or for delayed messages that memory had no room for. */
+  private static void checkWindows(Queue queue) {
+    int inWindows = 0;
+    for (var group : queue.groups.values()) {
+      long size = group.ready.stream().filter(cursor -> cursor.inWindow).count();
+      require(size == group.windowSize, "a replay's window is counted", group.name);
+      inWindows += group.windowSize;
+    }
+    require(inWindows == queue.idle.inWindows, "a queue's windows add up", queue.key);
+  }
+
+  /** Whether a replay waits for memory, or for paged-out messages to fall due. */
   private static boolean isReplayLimited(Group group, long nowMicros) {
     var paged = group.queue.pagedOut;
     return !group.queue.idle.admitsPage()

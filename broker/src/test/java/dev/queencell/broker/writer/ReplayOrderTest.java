@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopRequests;
+import dev.queencell.broker.engine.Seeds;
 import dev.queencell.platform.Json;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,7 +20,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A replay begins finished partitions in the order of their last writes, paged out or not. */
 class ReplayOrderTest extends PagingFixture {
-  private static final int SOME_ORDERS = 400;
+  private static final int SOME_ORDERS = 800;
+  private static final int HISTORIES = 3;
 
   /** The time just before each order. */
   private final List<Long> times = new ArrayList<>();
@@ -38,7 +40,7 @@ class ReplayOrderTest extends PagingFixture {
   private void pageOutIf(boolean condition) {
     if (condition) {
       simulation.pass(Duration.ofMinutes(1));
-      assertTrue(simulation.pagedOutPartitions() > SOME_ORDERS / 2);
+      assertTrue(simulation.pagedOutPartitions() > 200);
     }
   }
 
@@ -80,15 +82,47 @@ class ReplayOrderTest extends PagingFixture {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aSeekSkipsAheadWhileANewPushWaitsItsTurn(boolean pagesOut) {
+    handleOneByOne("ordered");
+    pageOutIf(pagesOut);
+    simulation.seek(all(PopRequest.QUEUE_MODE), 0);
+    assertEquals(range(0, 5), complete(5));
+    queue.pushTo("new", 0, "-1");
+    for (int first = 5; first < 285; first += 20) {
+      assertEquals(range(first, first + 20), complete(20));
+    }
+
+    simulation.seek(all(PopRequest.QUEUE_MODE), times.get(SOME_ORDERS - 50));
+
+    assertEquals(51, queue.view().pending());
+  }
+
+  @Test
+  void pushesPopsAndSeeksGetTheSameResponsesWithAndWithoutPaging() {
+    Seeds.run(
+        "REPLAYS",
+        HISTORIES,
+        seed -> {
+          var expected = ReplayHistory.run(seed, false);
+          var actual = ReplayHistory.run(seed, true);
+          for (int step = 0; step < expected.size(); step++) {
+            assertEquals(expected.get(step), actual.get(step), "step " + step);
+          }
+          return expected;
+        });
+  }
+
   @Test
   void aPushAndAPopByNameDoNotWaitForTheReplay() {
     handleOneByOne("ordered");
     pageOutIf(true);
     simulation.seek(all(PopRequest.QUEUE_MODE), 0);
-    queue.pushTo("order-399", 0, "-1");
+    queue.pushTo("order-799", 0, "-1");
 
-    assertEquals(List.of(-1, 0, 399), complete(3).stream().sorted().toList());
-    assertEquals(List.of("398"), SimulatedQueue.texts(queue.startOn("order-398", 0).getNow(null)));
+    assertEquals(List.of(-1, 0, 799), complete(3).stream().sorted().toList());
+    assertEquals(List.of("798"), SimulatedQueue.texts(queue.startOn("order-798", 0).getNow(null)));
   }
 
   @Test

@@ -9,7 +9,7 @@ import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.DeadLetterFiling;
 import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.MessageTimeouts;
-import dev.queencell.broker.writer.delivery.ReplayOrder;
+import dev.queencell.broker.writer.delivery.ReplayWindow;
 import dev.queencell.broker.writer.delivery.Requeue;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.pop.ParkedPops;
@@ -164,7 +164,7 @@ public record GroupAdmin(
   /** Restarts a group's replay at the oldest partitions, after a seek of the whole queue. */
   public void restartReplay(CursorKey key) {
     named(key.tenant(), key.group(), key.queue())
-        .forEach(group -> new ReplayOrder(cursors, group).restart());
+        .forEach(group -> new ReplayWindow(cursors, group).restart());
   }
 
   /** How many partitions a step of a seek has taken, and how many of them were there. */
@@ -251,6 +251,7 @@ public record GroupAdmin(
         deleted++;
       }
     }
+    group.ready.forEach(GroupCursor::leaveReady);
     group.ready.clear();
     group.seeding = false;
     directory.remove(group);

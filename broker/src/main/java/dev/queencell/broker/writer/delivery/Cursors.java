@@ -243,7 +243,7 @@ public record Cursors(
 
   private void sortReady(Group group) {
     group.sortReady(Map.of());
-    new ReplayOrder(this, group).restart();
+    new ReplayWindow(this, group).restart();
   }
 
   /** The cursors of a subscribing group that need a {@link Backfill}, except for some. */

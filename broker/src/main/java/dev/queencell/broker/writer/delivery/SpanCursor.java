@@ -70,8 +70,8 @@ public final class SpanCursor extends GroupCursor {
   }
 
   @Override
-  public boolean awaitsReplay() {
-    return super.awaitsReplay() && attempts == 0;
+  protected boolean hasRedelivery() {
+    return attempts > 0;
   }
 
   @Override

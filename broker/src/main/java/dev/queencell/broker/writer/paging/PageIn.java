@@ -4,7 +4,7 @@ import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.writer.delivery.Cursors;
-import dev.queencell.broker.writer.delivery.ReplayOrder;
+import dev.queencell.broker.writer.delivery.ReplayWindow;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.OpenCommit;
@@ -113,7 +113,6 @@ public record PageIn(
 
   /** Pages in a partition that a read has built. */
   void take(Partition partition) {
-    partition.queue.groups.values().forEach(group -> new ReplayOrder(cursors, group).update());
     directory.pageIn(partition);
     if (partition.sweepDue) {
       commit.contentsChanged(partition);
@@ -129,7 +128,7 @@ public record PageIn(
     for (var group : partition.queue.groups.values()) {
       if (partition.cursor(group) == null && partition.pendingFor(group) > 0) {
         cursors.addIfNeeded(group, partition);
-        new ReplayOrder(cursors, group).addCursorIfAhead(partition);
+        new ReplayWindow(cursors, group).addCursorIfAhead(partition);
         group.consumers.touch(partition.name);
       }
     }

@@ -3,6 +3,7 @@ package dev.queencell.broker.writer.paging;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.writer.dedup.DedupBudget;
 import dev.queencell.broker.writer.delivery.EndedLeases;
+import dev.queencell.broker.writer.delivery.ReplayWindow;
 import dev.queencell.broker.writer.delivery.SpanCursor;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.Group;
@@ -208,14 +209,13 @@ public record PageOut(
     if (cursor != null && isDelayed(cursor)) {
       return cursor.delayedUntilMicros() <= commit.nowMicros() + Walks.DUE_LEAD_MICROS;
     }
-    if (cursor != null && cursor.inReady && isConsuming(group)) {
+    if (cursor != null && cursor.inReady && keepsPlace(cursor)) {
       return true;
     }
-    var paged = group.queue.pagedOut.groups.get(group);
     // A pop by namespace that waits for room is not among the group's consumers.
     boolean awaitsRoom = group.starvedCursors > 0 && hasPoppedLately(group);
     return !group.isAheadOfReplay(partition)
-        && (group.consumers.awaitsAny() || awaitsRoom || (paged != null && paged.wantsPage));
+        && (group.consumers.awaitsAny() || awaitsRoom || group.queue.pagedOut.pagesInFor(group));
   }
 
   private boolean hasPoppedLately(Group group) {
@@ -223,13 +223,20 @@ public record PageOut(
   }
 
   /**
-   * Whether a group will soon take its ready partitions. Paging one out would rewind its replay.
+   * Whether a ready cursor stays in memory. Paging it out would change the order of delivery, and
+   * rewind the replay. The windows of groups that pause share room for one window.
    */
-  private boolean isConsuming(Group group) {
-    return commit.idlePartitionsKept > 0
-        && hasPoppedLately(group)
-        && group.ready.size() <= READY_KEPT_MAX
-        && group.queue.idle.admitsPage();
+  private boolean keepsPlace(GroupCursor cursor) {
+    var group = cursor.group;
+    var queue = group.queue;
+    if (commit.idlePartitionsKept == 0) {
+      return false;
+    }
+    return hasPoppedLately(group)
+        ? group.ready.size() - queue.idle.withWork() <= READY_KEPT_MAX && queue.idle.admitsPage()
+        : cursor.inWindow
+            && queue.idle.inWindows <= ReplayWindow.PAGED_SIZE_MAX
+            && !queue.charge.isMemoryShort();
   }
 
   private boolean isDelayed(GroupCursor cursor) {

@@ -4,7 +4,7 @@ import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.writer.delivery.Cursors;
-import dev.queencell.broker.writer.delivery.ReplayOrder;
+import dev.queencell.broker.writer.delivery.ReplayWindow;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.Group;
@@ -81,10 +81,9 @@ public record Walks(
         own.clearBacklog();
       }
       if (!own.replayAfter.equals(before)) {
-        new ReplayOrder(cursors, group).update();
         commit.later(() -> group.consumers.touch(null));
       }
-      if (own.wantsPage || (withSamples && group.lacksSample())) {
+      if (own.wantedSize > 0 || (withSamples && group.lacksSample())) {
         // The groups take turns.
         paged.groups.put(group, paged.groups.remove(group));
         pageIn.read(
@@ -99,20 +98,24 @@ public record Walks(
     var paged = group.queue.pagedOut;
     var reached = Objects.requireNonNullElse(page.next(), Position.END);
     own.foundNothing = true;
+    // Unless a pop has asked, one partition is enough, as a sample of the lag.
+    int missing = own.wantedSize - group.windowSize;
     for (var partition : page.partitions()) {
       if (partition.pendingFor(group) > 0) {
         pageIn.take(partition);
         group.lastPagedIn = cursors.need(partition, group.name);
         own.foundNothing = false;
-        if (!own.wantsPage) {
+        if (--missing <= 0) {
           reached = partition.position();
           break;
         }
       }
     }
-    own.wantsPage = false;
     own.replayAfter = reached;
-    new ReplayOrder(cursors, group).update();
+    new ReplayWindow(cursors, group).fillFromMemory(own.wantedSize);
+    if (!paged.needsPage(group, own.wantedSize)) {
+      own.wantedSize = 0;
+    }
     group.consumers.touch(null);
     if (own.backlogAfter().isEnd()
         && !paged.isRecounting(group)

@@ -83,7 +83,7 @@ final class BatchLinger {
     while (group.readyCount() > 0 && partitionsLeft > 0 && messages < request.batch()) {
       var cursor = cursors.firstReady(group);
       counted.add(group.ready.remove());
-      cursor.inReady = false;
+      cursor.leaveReady();
       if (cursor.isReady()) {
         messages += cursor.deliverable();
         partitionsLeft--;

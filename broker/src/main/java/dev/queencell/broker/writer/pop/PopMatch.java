@@ -7,7 +7,7 @@ import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.rule.DeliveryOptions;
 import dev.queencell.broker.share.RecountWaits;
 import dev.queencell.broker.writer.delivery.Cursors;
-import dev.queencell.broker.writer.delivery.ReplayOrder;
+import dev.queencell.broker.writer.delivery.ReplayWindow;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.GrowthLimits;
@@ -217,25 +217,27 @@ public final class PopMatch {
     if (pops.parked.isEmpty()) {
       return;
     }
-    new ReplayOrder(cursors, group).update();
-    if (awaitPageIfNeeded(pops.parked.getFirst(), group, widthMax(pops.parked.getFirst()))) {
+    if (awaitsWindow(pops.parked.getFirst(), group)) {
       return;
     }
     boolean held = false;
     for (int tries = pops.parked.size(); tries > 0 && !held && group.readyCount() > 0; tries--) {
       var pop = pops.parked.getFirst();
+      if (awaitsWindow(pop, group)) {
+        return;
+      }
       held = pops.linger.holds(clock, cursors, group, pop, nanoTime);
       if (!held) {
         serveParked(pops, pop, nanoTime);
       }
     }
     pops.linger.awaitsRead &= group.fetching > 0;
-    boolean pagesIn = group.queue.pagedOut.pagesInFor(group, 1);
+    boolean refills = !pops.parked.isEmpty() && new ReplayWindow(cursors, group).refillIfEmpty();
     for (var pop : new ArrayList<>(pops.impatient)) {
       if (held && group.readyCount() > 0) {
         serveParked(pops, pop, nanoTime);
       }
-      boolean reads = pagesIn || group.fetching > 0 || pop.reads.awaitsRecount(group);
+      boolean reads = refills || group.fetching > 0 || pop.reads.awaitsRecount(group);
       boolean foundNothing = !pop.isOver() && !reads && !parked.awaitsRoom(pop);
       if (foundNothing && pops.polls.holds(nanoTime, pollHoldNanos) && pop.mayHold()) {
         pops.impatient.remove(pop);
@@ -247,11 +249,18 @@ public final class PopMatch {
   }
 
   /**
-   * Asks for a page of a group's backlog if a pop needs one, and notes whether the pop waits for
-   * it.
+   * Refills a replay's window for a pop, and notes whether the pop waits for pages. A pop that has
+   * begun to read segments has had its refill, unless none of them was due.
    */
-  private static boolean awaitPageIfNeeded(PopCommand pop, Group group, int partitions) {
-    pop.reads.awaitsPage = group.queue.pagedOut.holdsPop(group, partitions) && pop.reads.mayGoOn();
+  private boolean awaitsWindow(PopCommand pop, Group group) {
+    boolean refills =
+        group.isReplaying()
+            && (!pop.reads.haveBegun() || (group.windowSize == 0 && !pop.reads.areUnderWay()));
+    if (refills) {
+      new ReplayWindow(cursors, group).refillFor(widthMax(pop));
+    }
+    pop.reads.awaitsPage =
+        refills && group.queue.pagedOut.holdsPop(group, widthMax(pop)) && pop.reads.mayGoOn();
     return pop.reads.awaitsPage;
   }
 
@@ -315,13 +324,13 @@ public final class PopMatch {
         register(group, pop);
         group.popped();
         pop.asks(group);
-        new ReplayOrder(cursors, group).update();
-        fetching |= group.queue.pagedOut.pagesInFor(group, 1) || group.fetching > 0;
+        fetching |= group.queue.pagedOut.pagesInFor(group) || group.fetching > 0;
         // A group that becomes ready during the reads stays skipped, as it would be without reads.
         if (group.seeding || (pop.reads.mayGoOn() && pop.reads.skipped.contains(group))) {
           skipped.add(group);
         } else if (group.readyCount() > 0
             || group.starvedCursors > 0
+            || group.isReplaying()
             || queue.pagedOut.hasBegun()) {
           candidates.add(group);
         }
@@ -332,8 +341,7 @@ public final class PopMatch {
     boolean mayRetry = skipped.stream().anyMatch(group -> !group.seeding);
     for (var group : candidates) {
       // Queues of lower rank wait while this backlog is counted or paged in.
-      if (pop.reads.awaitsRecount(group)
-          || awaitPageIfNeeded(pop, group, pop.reads.haveBegun() ? 1 : widthMax(pop))) {
+      if (pop.reads.awaitsRecount(group) || awaitsWindow(pop, group)) {
         fetching = true;
         break;
       }
@@ -342,7 +350,9 @@ public final class PopMatch {
       } else if (group.starvedCursors > 0 && group.readyCount() == 0 && group.fetching == 0) {
         skipped.add(group);
       }
-      fetching |= group.queue.pagedOut.pagesInFor(group, 1) || group.fetching > 0;
+      fetching |=
+          (group.readyCount() == 0 && new ReplayWindow(cursors, group).refillIfEmpty())
+              || group.fetching > 0;
     }
     if (server.serve(claims)) {
       serving.forEach(queue -> queue.served = ++servings);

@@ -89,7 +89,8 @@ final class SavedQueue {
       for (var cursor : group.ready) {
         if (!cursor.gone) {
           name(begin(out, Entry.READY_CURSOR), cursor)
-              .number(FilledPartitions.countAhead(filled, cursor));
+              .number(FilledPartitions.countAhead(filled, cursor))
+              .flag(cursor.inWindow);
         }
       }
     }
@@ -133,7 +134,7 @@ final class SavedQueue {
         var partition = partition(queue);
         cursors.add(groups.get(in.number()), partition, in.number());
       }
-      case READY_CURSOR -> cursor(queue, groups).lineUpBehind(in.number());
+      case READY_CURSOR -> cursor(queue, groups).lineUpBehind(in.number(), in.flag());
       case END -> queue.served = in.number();
     }
     return entry != Entry.END;

@@ -69,12 +69,15 @@ public final class Group {
 
   /**
    * The cursor that was last paged in for the group's backlog, or null. It stays in memory while it
-   * lags, so that the lag has an age. The next page is due once it has had its turn.
+   * lags, so that the lag has an age.
    */
   public GroupCursor lastPagedIn;
 
-  /** Idle partitions after this position stay out of the ready list; see {@code ReplayOrder}. */
+  /** Idle partitions after this position stay out of the ready list; see {@code ReplayWindow}. */
   public Position replayedUpTo = Position.END;
+
+  /** The ready cursors that are {@linkplain GroupCursor#inWindow in the replay's window}. */
+  public int windowSize;
 
   /** Cursors whose next segments are being read. */
   public int fetching;
@@ -177,7 +180,7 @@ public final class Group {
   /** Takes the first cursor out of the ready list. */
   public GroupCursor takeReady() {
     var cursor = ready.remove();
-    cursor.inReady = false;
+    cursor.leaveReady();
     cursor.readyAs = cursor.readyAs < 0 ? cursor.readyAs : ++taken;
     return cursor;
   }
@@ -223,6 +226,11 @@ public final class Group {
     var partition = cursor.partition;
     long since = cursor.head().sinceMicros();
     return since == 0 ? nextMicros.getOrDefault(partition.id, partition.oldestAtMicros) : since;
+  }
+
+  /** Whether partitions may have yet to join the replay's window. */
+  public boolean isReplaying() {
+    return !replayedUpTo.isEnd() || !queue.pagedOut.replayAfter(this).isEnd();
   }
 
   /** Whether a partition is idle, and the group's replay has older ones to deliver first. */
@@ -275,6 +283,7 @@ public final class Group {
   public void save(StateOutput out) {
     out.number(lastPopMicros).number(lastAckMicros).number(defersFromMicros);
     out.optional(terms, last -> out.number(last.openMax()).number(last.deferredBytesMax()));
+    out.number(replayedUpTo.micros()).text(replayedUpTo.name());
   }
 
   public void restore(StateInput in) {
@@ -282,5 +291,6 @@ public final class Group {
     lastAckMicros = in.number();
     defersFromMicros = in.number();
     terms = in.optional(() -> MessageLimits.ordinary(in.integer()).deferring(in.number()));
+    replayedUpTo = new Position(in.number(), in.text());
   }
 }

@@ -33,6 +33,9 @@ public abstract class GroupCursor {
   /** The cursor is in its group's ready list. */
   public boolean inReady;
 
+  /** The cursor is in that list for a replay: its partition was idle, and had no redelivery. */
+  public boolean inWindow;
+
   /**
    * Unread {@link FilledPartitions} up to this number come before the cursor in that list. Negative
    * once a pop has taken the cursor out: the order in which that happened.
@@ -138,7 +141,11 @@ public abstract class GroupCursor {
 
   /** Whether the group's replay has yet to reach the cursor. A redelivery never waits. */
   public boolean awaitsReplay() {
-    return group.isAheadOfReplay(partition) && openCount() <= waitingCount() + processing();
+    return group.isAheadOfReplay(partition) && !hasRedelivery();
+  }
+
+  protected boolean hasRedelivery() {
+    return openCount() > waitingCount() + processing();
   }
 
   /** When the delay of the next new message ends; 0 if no delay is known. */
@@ -169,13 +176,31 @@ public abstract class GroupCursor {
 
   /** Adds the cursor to its group's ready list, unless it is there. */
   public void lineUp(boolean inFront) {
-    if (!inReady && inFront) {
+    if (inReady) {
+      return;
+    }
+    if (inFront) {
       returnToFront();
-    } else if (!inReady) {
+    } else {
       readyAs = group.queue.filled.fills;
       group.ready.addLast(this);
     }
     inReady = true;
+    setInWindow(!partition.hasWork && !hasRedelivery());
+  }
+
+  /** Notes that the cursor leaves the ready list; the caller removes its entry. */
+  public void leaveReady() {
+    inReady = false;
+    setInWindow(false);
+  }
+
+  private void setInWindow(boolean isIn) {
+    if (isIn != inWindow) {
+      inWindow = isIn;
+      group.windowSize += isIn ? 1 : -1;
+      group.queue.idle.inWindows += isIn ? 1 : -1;
+    }
   }
 
   /** Cursors return in the order in which they left, whichever read ends first. */
@@ -192,8 +217,9 @@ public abstract class GroupCursor {
   }
 
   /** Adds a loaded cursor to the ready list, behind so many of the {@link FilledPartitions}. */
-  public void lineUpBehind(long filledPartitions) {
+  public void lineUpBehind(long filledPartitions, boolean isInWindow) {
     lineUp(false);
+    setInWindow(isInWindow);
     readyAs = filledPartitions;
   }
 

@@ -52,6 +52,9 @@ public final class IdlePartitions {
 
   public long alarmMicros;
 
+  /** The cursors in the replay windows of all groups. */
+  public int inWindows;
+
   private final Queue queue;
   private final OpenCommit commit;
   private int withWork;

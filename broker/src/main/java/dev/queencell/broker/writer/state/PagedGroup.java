@@ -44,8 +44,11 @@ public final class PagedGroup {
   /** The group has completed a message that was delivered from one of the partitions. */
   public boolean hasConsumed;
 
-  /** A pop has asked for the next page of the backlog. */
-  public boolean wantsPage;
+  /** Pages are read until the replay's window has this size; 0 while no pop has asked. */
+  public int wantedSize;
+
+  /** When a pop asked for those pages. */
+  long askedMicros;
 
   /** The last page had no backlog, so the search may take long, and pops take what is ready. */
   public boolean foundNothing;

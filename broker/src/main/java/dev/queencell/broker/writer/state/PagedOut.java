@@ -27,10 +27,10 @@ public final class PagedOut {
   /** Shared by the queues that have never paged out a partition, and never changed. */
   static final PagedOut NONE = new PagedOut(null, null);
 
-  /**
-   * A pop waits for a page of the backlog while fewer partitions are ready than it takes, up to
-   * these.
-   */
+  /** Pops wait so long for a replay's window to be refilled, which keeps the order of delivery. */
+  private static final long REFILL_WAIT_MICROS = 1_000_000;
+
+  /** After that, a pop waits while fewer partitions are ready than it takes, up to these. */
   private static final int READY_WANTED_MAX = 256;
 
   /** A rule of retention, with the order in which it reaches partitions. */
@@ -272,37 +272,39 @@ public final class PagedOut {
 
   // Pops.
 
-  /**
-   * Asks for the next page of a group's backlog if a pop for so many partitions needs it; true
-   * while a page is on its way.
-   */
-  public boolean pagesInFor(Group group, int partitions) {
-    var paged = groups.get(group);
-    if (paged == null || paged.wantsPage) {
-      return paged != null;
-    }
-    boolean isDue =
-        lacksReady(group, partitions) || group.lastPagedIn == null || !group.lastPagedIn.inReady;
-    if (isDue
-        && !paged.replayAfter.isEnd()
-        && !group.seeding
-        && !queue.options.paused().pops()
-        && queue.idle.admitsPage()) {
-      paged.wantsPage = true;
+  /** Has pages of a group's backlog read until its replay's window has a size, if memory allows. */
+  public void pageInFor(Group group, int windowSize) {
+    if (needsPage(group, windowSize)) {
+      var own = of(group);
+      own.askedMicros = own.wantedSize == 0 ? nowMicros() : own.askedMicros;
+      own.wantedSize = Math.max(own.wantedSize, windowSize);
       commit.pagingDue.add(queue);
     }
-    return paged.wantsPage;
   }
 
-  /** The same; true if the pop is to take nothing before that page has come. */
+  /** Whether a group's window is below a size, and a further page can be read for it. */
+  public boolean needsPage(Group group, int windowSize) {
+    return group.windowSize < windowSize
+        && !replayAfter(group).isEnd()
+        && !group.seeding
+        && !queue.options.paused().pops()
+        && queue.idle.admitsPage();
+  }
+
+  /** Whether pages of a group's backlog are on their way. */
+  public boolean pagesInFor(Group group) {
+    var own = groups.get(group);
+    return own != null && own.wantedSize > 0;
+  }
+
+  /** Whether a pop for so many partitions is to take nothing before the next page has come. */
   public boolean holdsPop(Group group, int partitions) {
-    return pagesInFor(group, partitions)
-        && !of(group).foundNothing
-        && lacksReady(group, partitions);
-  }
-
-  private static boolean lacksReady(Group group, int partitions) {
-    return group.readyCount() < Math.min(partitions, READY_WANTED_MAX);
+    if (!pagesInFor(group)) {
+      return false;
+    }
+    boolean lacksReady = group.readyCount() < Math.min(partitions, READY_WANTED_MAX);
+    return nowMicros() - of(group).askedMicros < REFILL_WAIT_MICROS
+        || (lacksReady && !of(group).foundNothing);
   }
 
   /** Whether a group's replay has paged out partitions whose next message was not due. */

@@ -104,6 +104,7 @@ final class PagingState {
     paged.sums.readByGroup.put(group, Tally.restore(in));
     paged.sums.backlogByGroup.put(group, Tally.restore(in));
     own.replayAfter = Position.before(times.getAsLong());
+    group.replayedUpTo = own.replayAfter;
     own.hasConsumed = in.flag();
     in.each(
         () ->

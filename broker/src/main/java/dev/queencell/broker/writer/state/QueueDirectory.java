@@ -403,7 +403,7 @@ public final class QueueDirectory {
     partition.isPagedOut = true;
     for (var cursor : partition.cursors()) {
       cursor.group.pagedOutInReady += cursor.inReady ? 1 : 0;
-      cursor.inReady = false;
+      cursor.leaveReady();
       cursor.endSuspension();
     }
     queue.filled.follow(partition);

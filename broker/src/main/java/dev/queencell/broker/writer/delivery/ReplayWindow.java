@@ -1,0 +1,103 @@
+package dev.queencell.broker.writer.delivery;
+
+import dev.queencell.broker.store.PagedRows.Position;
+import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.state.Partition;
+import java.util.TreeMap;
+
+/**
+ * Admits idle partitions to a group's ready list, oldest write first and a bounded number at a
+ * time. The admitted ones are the replay's <em>window</em>. Only pops refill it, and by the same
+ * rule from memory as from pages, so the order of delivery does not depend on which partitions are
+ * paged out. A partition with work joins the ready list at once, because it counts against the
+ * plan's cap.
+ */
+public record ReplayWindow(Cursors cursors, Group group) {
+  /** A pop finds at least so many partitions in the window, and a refill adds as many more. */
+  private static final int STEP = 256;
+
+  private static final int TEST_STEP = 1;
+
+  /** A pop gets the segments of no more partitions from PostgreSQL. */
+  private static final int PAGED_WIDTH_MAX = 512;
+
+  /** The largest window that is filled from pages. */
+  public static final int PAGED_SIZE_MAX = PAGED_WIDTH_MAX + STEP;
+
+  /** Empties the window after a seek or subscription, if the queue is large enough to page. */
+  public void restart() {
+    if (group.queue.idle.mayPageOut()) {
+      group.replayedUpTo = Position.START;
+      group.ready.stream().filter(GroupCursor::awaitsReplay).forEach(GroupCursor::leaveReady);
+      group.ready.removeIf(cursor -> !cursor.inReady);
+      group.queue.partitions.values().forEach(this::addCursorIfAhead);
+      group.consumers.touch(null);
+    }
+  }
+
+  /** Refills a window that runs low, before a pop takes up to so many partitions. */
+  public void refillFor(int width) {
+    if (!group.isReplaying() || group.seeding || group.queue.options.paused().pops()) {
+      return;
+    }
+    int step = cursors.commit().idlePartitionsKept == 0 ? TEST_STEP : STEP;
+    int needed = Math.max(width, step);
+    int neededFromPages = Math.min(needed, PAGED_WIDTH_MAX);
+    int before = group.windowSize;
+    if (before < needed) {
+      fillFromMemory(needed + step);
+    }
+    if (before < neededFromPages) {
+      group.queue.pagedOut.pageInFor(group, neededFromPages + step);
+    }
+  }
+
+  /** Refills an empty window; true if that has added partitions, or a page is on its way. */
+  public boolean refillIfEmpty() {
+    boolean wasEmpty = group.windowSize == 0;
+    if (wasEmpty) {
+      refillFor(1);
+    }
+    return (wasEmpty && group.windowSize > 0) || group.queue.pagedOut.pagesInFor(group);
+  }
+
+  /** Fills the window up to a size with the partitions in memory that the pager has passed. */
+  public void fillFromMemory(int size) {
+    var end = pagerPosition();
+    int missing = size - group.windowSize;
+    if (missing <= 0 || group.seeding || end.compareTo(group.replayedUpTo) <= 0) {
+      return;
+    }
+    var oldest = new TreeMap<Position, GroupCursor>();
+    for (var partition : group.queue.partitions.values()) {
+      addCursorIfAhead(partition);
+      var cursor = partition.isAfter(end) ? null : partition.cursor(group);
+      if (cursor != null && !cursor.inReady && cursor.awaitsReplay() && cursor.isReady()) {
+        oldest.put(partition.position(), cursor);
+        if (oldest.size() > missing) {
+          oldest.pollLastEntry();
+          end = oldest.lastKey();
+        }
+      }
+    }
+    group.replayedUpTo = end;
+    oldest.values().forEach(GroupCursor::markReady);
+  }
+
+  /** Gives an unread partition a cursor if the replay has not reached it, so that pops skip it. */
+  public void addCursorIfAhead(Partition partition) {
+    if (group.unread > 0
+        && partition.isFilled()
+        && group.isAheadOfReplay(partition)
+        && group.queue.charge.admitsSpareCursors()) {
+      var _ = cursors.need(partition, group.name);
+    }
+  }
+
+  /** While memory allows no further page, the group may take all partitions in memory. */
+  private Position pagerPosition() {
+    var after = group.queue.pagedOut.replayAfter(group);
+    return after.isEnd() || group.queue.idle.admitsPage() ? after : Position.END;
+  }
+}
