@@ -29,10 +29,12 @@ import java.util.concurrent.Future;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A queue's totals equal the sum of its partitions, after any change of the whole queue. */
 class PagedTotalsTest {
@@ -291,23 +293,52 @@ class PagedTotalsTest {
     assertEquals(ORDERS, backlog());
   }
 
-  @Test
-  void theFirstFormatOfThePagingStateStillOpens() {
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void earlierFormatsOfThePagingStateStillOpen(int format) {
     start(1, "shared");
     simulation.seek(all("billing"), times.get(10));
     simulation.pass(Duration.ofSeconds(1));
-    // Format 1 ends before the longest span, which takes one byte here, and before three times.
+    // Format 1 ends before the longest span, which takes one byte here, and before the last time.
+    // Format 2 has two more times in front of that one.
     simulation.storage.changePagingStates(
         row -> {
-          var state = Arrays.copyOf(row.state(), row.state().length - 1);
-          state[0] = new StateOutput().number(1).toBytes()[0];
+          var state = Arrays.copyOf(row.state(), row.state().length - (format == 1 ? 1 : 0));
+          state[0] = new StateOutput().number(format).toBytes()[0];
+          int last = row.times().length - 1;
+          var more = format == 1 ? LongStream.empty() : LongStream.of(0, -1, row.times()[last]);
           return new PagingRow(
-              row.queueId(), state, Arrays.copyOf(row.times(), row.times().length - 3));
+              row.queueId(),
+              state,
+              LongStream.concat(Arrays.stream(row.times(), 0, last), more).toArray());
         });
     simulation.kill();
 
     checkAgainstPartitions();
     assertEquals(30, backlog());
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {0, Long.MAX_VALUE})
+  void theBacklogGrowsWithEachStepOfASeekAndNeverOvershoots(long fromMicros) {
+    start(1, "span");
+    simulation.seek(all("billing"), fromMicros);
+    simulation.holdReads(true);
+    seek("billing", times.get(10), false);
+    // The helper leaves the sample of the former backlog where it is.
+    long expected = fromMicros == 0 ? 31 : 30;
+    var backlogs = new ArrayList<Long>();
+    for (; queue.view().recounting(); runOneRead()) {
+      backlogs.add(queue.view().pending());
+      assertEquals(
+          backlogs.getLast(),
+          simulation.engine().queue(TENANT, QUEUE, "billing").orElseThrow().pending());
+    }
+    backlogs.add(backlog());
+
+    assertEquals(expected, backlogs.getLast());
+    assertEquals(backlogs.stream().sorted().toList(), backlogs);
+    assertTrue(backlogs.stream().distinct().count() > 4, backlogs::toString);
   }
 
   @Test

@@ -49,7 +49,8 @@ public record PagedChanges(PagedOut paged) {
             && startMicros != Long.MAX_VALUE
             && startMicros <= paged.expiresAfter.get(Expiry.AGE).micros();
     boolean isKnown = readsAll || own.backlogAfter().isEnd();
-    if (isKnown) {
+    // A seek that may skip messages leaves nothing of the former backlog to build on.
+    if (isKnown || own.placements.getLast().kind() == Placement.Kind.SEEK) {
       paged.sums.backlogByGroup.put(
           group, readsAll ? paged.sums.stored.unread() : PagedSums.Tally.NONE);
     }

@@ -30,6 +30,10 @@ public final class PagedSums {
       return new Tally(filled, filled, messages, 0, bytes);
     }
 
+    Tally max(Tally other) {
+      return other.messages > messages ? other : this;
+    }
+
     Tally withBytes(long other) {
       return new Tally(partitions, filled, messages, segments, other);
     }
@@ -127,6 +131,11 @@ public final class PagedSums {
       return true;
     }
     return false;
+  }
+
+  /** Sets the queue's backlog to that of its most lagging group, which is a lower bound. */
+  void resetBacklog() {
+    backlog = backlogByGroup.values().stream().reduce(Tally.NONE, Tally::max);
   }
 
   void remove(Group group) {

@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
  * Finds the {@link PagedSums} that a change of the whole queue has left unknown. Some follow from
  * the others. A <em>recount</em> gets the rest, in steps along the order of last writes: PostgreSQL
  * adds up the partitions whose backlog follows from their own row, and only the other partitions
- * are read with their cursors.
+ * are read with their cursors. A backlog grows with each step, and never exceeds its true value.
  */
 public record Recounts(PagedOut paged) {
 
@@ -39,6 +39,7 @@ public record Recounts(PagedOut paged) {
   /** Follows a change of one group's backlog. A recount of other groups keeps its progress. */
   void backlogChanged(Group group, boolean isKnown) {
     var unknown = unknownGroups();
+    paged.sums.resetBacklog();
     if (!isKnown) {
       unknown.add(group);
     } else if (!unknown.remove(group) && !unknown.isEmpty() && !paged.recount.countsBytes) {
@@ -116,7 +117,22 @@ public record Recounts(PagedOut paged) {
     recount.after = sum.next();
     if (sum.next().isEnd()) {
       publish(recount);
+    } else {
+      publishProgress(recount);
     }
+  }
+
+  private void publishProgress(Recount recount) {
+    var sums = paged.sums;
+    for (var group : recount.groups) {
+      var backlog =
+          sums.backlogByGroup.merge(group, recount.sums.backlogOf(group), PagedSums.Tally::max);
+      sums.backlog = sums.backlog.max(backlog);
+    }
+    if (!recount.isQueueBacklogOutdated) {
+      sums.backlog = sums.backlog.max(recount.sums.backlog);
+    }
+    paged.queue.size.readersChanged();
   }
 
   /** Wakes the pops that wait for a recount which is about to end or be replaced. */
