@@ -37,8 +37,7 @@ record QueueDocuments(QueueView queue) {
         .putUnlessNull("delivery", delivery)
         .putUnlessNull("sqs", sqs())
         .putAll(storage())
-        .put("messages", messages)
-        .putUnlessNull("recounting", queue.recounting() ? true : null);
+        .put("messages", messages);
   }
 
   /** The redrive policy of an SQS queue; null for a native queue. */
@@ -106,6 +105,7 @@ record QueueDocuments(QueueView queue) {
         .put("conflation", queue.conflation())
         .put("effectivePending", queue.conflation() ? queue.pendingPartitions() : queue.pending())
         .put("effectiveReady", queue.conflation() ? queue.readyPartitions() : queue.ready())
+        .putAll(recounting())
         .put("partitions", partitions.map(Depth::of));
   }
 
@@ -126,7 +126,12 @@ record QueueDocuments(QueueView queue) {
         .put("name", queue.name())
         .put("namespace", queue.namespace())
         .put("task", queue.task())
-        .put("createdAt", queue.createdAt());
+        .put("createdAt", queue.createdAt())
+        .putAll(recounting());
+  }
+
+  private Document recounting() {
+    return new Document().putUnlessNull("recounting", queue.recounting() ? true : null);
   }
 
   private Document row() {

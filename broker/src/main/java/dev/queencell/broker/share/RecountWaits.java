@@ -19,8 +19,8 @@ public final class RecountWaits {
   /** Ends before the timeouts of the control plane, the proxy and published clients. */
   public static final int WAIT_SECONDS_MAX = 15;
 
-  private static final int WAITS_MAX = 16;
-  private static final int WAITS_OF_TENANT_MAX = 2;
+  private static final int WAITS_MAX = 32;
+  private static final int WAITS_OF_TENANT_MAX = 8;
 
   private final Budget<UUID> waits = new Budget<>(WAITS_MAX);
 

@@ -13,11 +13,15 @@ import dev.queencell.broker.engine.SkippingHost;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.writer.HistoryCalls;
 import dev.queencell.broker.writer.WriterMemory;
+import dev.queencell.cell.queue.QueueMain;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -171,7 +175,7 @@ class PagedPartitionsIT {
   }
 
   @Test
-  void twoChangesWaitForASlowRecountAndNoReadDoes() {
+  void eightChangesWaitForASlowRecountAndNoReadDoes() throws InterruptedException {
     var since = Instant.now();
     handle(NAMES.stream().map(name -> "later-" + name).toList());
     var seek = Json.object().put("timestamp", since.toString());
@@ -189,9 +193,12 @@ class PagedPartitionsIT {
         Await.until(
             "the recount begins",
             () -> get("/api/v1/resources/queues").at("/queues/0").has("recounting"));
-        Stream.of(deleting, configuring)
+        Stream.concat(Stream.of(deleting), Collections.nCopies(7, configuring).stream())
             .forEach(change -> changes.add(CompletableFuture.supplyAsync(change, threads)));
         Await.until("one change does not wait", () -> changes.stream().anyMatch(Future::isDone));
+        assertTrue(get(QUEUE + "/depth?partitionLimit=1").has("recounting"));
+        assertTrue(get(QUEUE + "?partitionLimit=1").has("recounting"));
+        assertTrue(listByScript().contains("+ "), "the backlog is marked as a lower bound");
         client.push("other", "p", "m");
         assertEquals(1, get("/api/v1/resources/queues/other/depth").get("pending").intValue());
         assertEquals(200, client.delete("/api/v1/resources/queues/other").status());
@@ -210,6 +217,16 @@ class PagedPartitionsIT {
       assertEquals(1, changes.stream().filter(change -> change.join().has("recounting")).count());
       assertEquals(ORDERS, get(QUEUE + "/depth?partitionLimit=1").get("pending").intValue());
     }
+  }
+
+  private String listByScript() throws InterruptedException {
+    var out = new StringWriter();
+    var args =
+        new String[] {
+          "--url=http://127.0.0.1:" + api.port(), "--tenant=" + client.tenant(), "list"
+        };
+    assertEquals(0, QueueMain.run(new PrintWriter(out), new PrintWriter(out), args));
+    return out.toString();
   }
 
   @Test
