@@ -196,8 +196,8 @@ class PagedPartitionsIT {
         Stream.concat(Stream.of(deleting), Collections.nCopies(7, configuring).stream())
             .forEach(change -> changes.add(CompletableFuture.supplyAsync(change, threads)));
         Await.until("one change does not wait", () -> changes.stream().anyMatch(Future::isDone));
-        assertTrue(get(QUEUE + "/depth?partitionLimit=1").has("recounting"));
-        assertTrue(get(QUEUE + "?partitionLimit=1").has("recounting"));
+        assertTrue(get(QUEUE + "/depth?partitionName=longer-than-all-names").has("recounting"));
+        assertTrue(get(QUEUE + "?partitionName=longer-than-all-names").has("recounting"));
         assertTrue(listByScript().contains("+ "), "the backlog is marked as a lower bound");
         client.push("other", "p", "m");
         assertEquals(1, get("/api/v1/resources/queues/other/depth").get("pending").intValue());

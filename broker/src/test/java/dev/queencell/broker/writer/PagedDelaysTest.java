@@ -2,6 +2,7 @@ package dev.queencell.broker.writer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
@@ -12,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -212,6 +214,55 @@ class PagedDelaysTest extends PagingFixture {
     simulation.pass(Duration.ofMinutes(1));
     schedule(3_000, 4_000);
     assertEquals(1_000, queue.view().pending());
+  }
+
+  @Test
+  void aPopGoesOnBehindAWindowInWhichNothingIsDue() {
+    simulation.skipInvariants();
+    schedule(-600, 0);
+    push(0, BATCH);
+    simulation.seek(all("billing"), Long.MAX_VALUE);
+    simulation.seek(all("billing"), 0);
+
+    assertEquals(range(0, BATCH), drain("billing"));
+  }
+
+  @Test
+  void aPopWaitsForThePagesOfABacklogThatHasFallenDue() {
+    simulation.restartPagingOutAtOnce(true);
+    push(0, 9);
+    drain("billing");
+    queue.configure("'delayedProcessing':60");
+    assertEquals(List.of(), queue.pop(1));
+    simulation.holdReads(true);
+    simulation.pass(Duration.ofSeconds(61));
+    var pops =
+        Stream.generate(() -> queue.start(1, 0, null, SimulatedQueue.ORDINARY)).limit(9).toList();
+    simulation.holdReads(false);
+
+    pops.forEach(pop -> assertEquals(1, pop.getNow(List.of()).size()));
+  }
+
+  @Test
+  void pagedOutJobsThatAGroupCanInheritCountAgainstTheirTenantsMemory() {
+    simulation.skipInvariants();
+    simulation.restartWithLedger(4L << 20);
+    queue.configure("'delivery':'shared','dedupWindowSeconds':0");
+    admitOnFree();
+    IntStream.range(0, 3).forEach(step -> skipScheduledJobs(1_000 * step, 1_000 * (step + 1)));
+    push(0, 1);
+    deleteGroup("billing", true);
+    for (int minute = 0; minute < 8; minute++) {
+      assertEquals(3_001, queue.view().pending());
+      simulation.pass(Duration.ofMinutes(1));
+    }
+    simulation.kill();
+    assertEquals(3_001, queue.view().pending());
+    assertTrue(inMemory() < 100, inMemory() + " are in memory");
+
+    assertEquals(PushOutcome.MEMORY_FULL, push(3_000, 4_000).getLast().failure());
+    inMemoryMax = 4_000;
+    assertTrue(drainByLongPolls("successor").containsAll(range(0, 3_000)));
   }
 
   @Test

@@ -299,11 +299,11 @@ class PagedTotalsTest {
     start(1, "shared");
     simulation.seek(all("billing"), times.get(10));
     simulation.pass(Duration.ofSeconds(1));
-    // Format 1 ends before the longest span, which takes one byte here, and before the last time.
-    // Format 2 has two more times in front of that one.
+    // Format 2 lacks the last number, one byte here, and has two more times before the last one.
+    // Format 1 lacks another byte, and the last time.
     simulation.storage.changePagingStates(
         row -> {
-          var state = Arrays.copyOf(row.state(), row.state().length - (format == 1 ? 1 : 0));
+          var state = Arrays.copyOf(row.state(), row.state().length - (3 - format));
           state[0] = new StateOutput().number(format).toBytes()[0];
           int last = row.times().length - 1;
           var more = format == 1 ? LongStream.empty() : LongStream.of(0, -1, row.times()[last]);

@@ -126,6 +126,39 @@ class ReplayOrderTest extends PagingFixture {
   }
 
   @Test
+  void aSlowRefillHoldsNewMessagesForASecondAndNeverPastADeadline() {
+    handleOneByOne("ordered");
+    pageOutIf(true);
+    simulation.seek(all(PopRequest.QUEUE_MODE), 0);
+    simulation.holdReads(true);
+    List.of("order-800", "order-801").forEach(partition -> queue.pushTo(partition, 0, "-1"));
+    var first = queue.start(1, 0, null, SimulatedQueue.ORDINARY);
+    var second = queue.start(1, 300, null, SimulatedQueue.ORDINARY);
+
+    simulation.pass(Duration.ofMillis(400));
+    assertEquals(1, second.getNow(List.of()).size());
+    simulation.pass(Duration.ofMillis(700));
+    assertEquals(1, first.getNow(List.of()).size());
+  }
+
+  @Test
+  void aPopPagesInNoMoreRedeliveriesThanAWindowHolds() {
+    simulation.skipInvariants();
+    queue.configure("'leaseTime':30");
+    handle(0, 2 * ORDERS);
+    for (int leased = 0; leased < 2 * ORDERS; leased += BATCH) {
+      assertEquals(BATCH, queue.pop(BATCH).size());
+    }
+    simulation.pass(Duration.ofMinutes(20));
+    var counters = simulation.engine().calls().term().counters;
+    long before = counters.coldReads.sum();
+
+    assertEquals(1, complete(1).size());
+    long reads = counters.coldReads.sum() - before;
+    assertTrue(reads <= 6, reads + " reads");
+  }
+
+  @Test
   void aPollAtTheLimitOfOpenMessagesDoesNotPageItsBacklogInAndOut() {
     simulation.skipInvariants();
     var engine = simulation.engine();

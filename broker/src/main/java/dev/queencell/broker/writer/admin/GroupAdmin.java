@@ -226,6 +226,7 @@ public record GroupAdmin(
     if (atMicros != queue.options.orphanedAtMicros()) {
       queue.options = OptionsJson.orphaned(queue.options, atMicros);
       directory.write(queue);
+      new PagedChanges(queue.pagedOut).forgetOrphanedJobs();
       queue
           .partitions
           .values()

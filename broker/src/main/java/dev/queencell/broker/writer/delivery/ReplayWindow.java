@@ -3,8 +3,10 @@ package dev.queencell.broker.writer.delivery;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.state.PagedOut;
 import dev.queencell.broker.writer.state.Partition;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Admits idle partitions to a group's ready list, oldest write first and a bounded number at a
@@ -19,11 +21,8 @@ public record ReplayWindow(Cursors cursors, Group group) {
 
   private static final int TEST_STEP = 1;
 
-  /** A pop gets the segments of no more partitions from PostgreSQL. */
-  private static final int PAGED_WIDTH_MAX = 512;
-
-  /** The largest window that is filled from pages. */
-  public static final int PAGED_SIZE_MAX = PAGED_WIDTH_MAX + STEP;
+  /** One pop reads the segments of at most so many partitions from PostgreSQL. */
+  private static final int PAGED_WIDTH_MAX = PagedOut.WINDOW_MAX - STEP;
 
   /** Empties the window after a seek or subscription, if the queue is large enough to page. */
   public void restart() {
@@ -41,7 +40,7 @@ public record ReplayWindow(Cursors cursors, Group group) {
     if (!group.isReplaying() || group.seeding || group.queue.options.paused().pops()) {
       return;
     }
-    int step = cursors.commit().idlePartitionsKept == 0 ? TEST_STEP : STEP;
+    int step = group.queue.idle.pagesOutAtOnce() ? TEST_STEP : STEP;
     int needed = Math.max(width, step);
     int neededFromPages = Math.min(needed, PAGED_WIDTH_MAX);
     int before = group.windowSize;
@@ -59,7 +58,11 @@ public record ReplayWindow(Cursors cursors, Group group) {
     if (wasEmpty) {
       refillFor(1);
     }
-    return (wasEmpty && group.windowSize > 0) || group.queue.pagedOut.pagesInFor(group);
+    if (wasEmpty && group.windowSize > 0) {
+      group.touchLater();
+      return true;
+    }
+    return group.queue.pagedOut.pagesInFor(group) || group.queue.pagedOut.pagesInDueFor(group);
   }
 
   /** Fills the window up to a size with the partitions in memory that the pager has passed. */
@@ -70,11 +73,12 @@ public record ReplayWindow(Cursors cursors, Group group) {
       return;
     }
     var oldest = new TreeMap<Position, GroupCursor>();
-    for (var partition : group.queue.partitions.values()) {
-      addCursorIfAhead(partition);
-      var cursor = partition.isAfter(end) ? null : partition.cursor(group);
-      if (cursor != null && !cursor.inReady && cursor.awaitsReplay() && cursor.isReady()) {
-        oldest.put(partition.position(), cursor);
+    var idle = group.queue.idle;
+    var pinned = idle.pinnedBetween(group.replayedUpTo, end).filter(this::awaitsAdmission);
+    var listed = idle.listed().filter(this::awaitsAdmission);
+    for (var partition : Stream.concat(pinned.limit(missing + 1L), listed).toList()) {
+      if (!partition.isAfter(end)) {
+        oldest.put(partition.position(), partition.cursor(group));
         if (oldest.size() > missing) {
           oldest.pollLastEntry();
           end = oldest.lastKey();
@@ -83,6 +87,12 @@ public record ReplayWindow(Cursors cursors, Group group) {
     }
     group.replayedUpTo = end;
     oldest.values().forEach(GroupCursor::markReady);
+  }
+
+  private boolean awaitsAdmission(Partition partition) {
+    addCursorIfAhead(partition);
+    var cursor = partition.cursor(group);
+    return cursor != null && !cursor.inReady && cursor.awaitsReplay() && cursor.isReady();
   }
 
   /** Gives an unread partition a cursor if the replay has not reached it, so that pops skip it. */

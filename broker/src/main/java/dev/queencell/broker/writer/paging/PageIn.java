@@ -32,7 +32,7 @@ public record PageIn(
 
   /** How many partitions one read brings with their cursors. */
   int pageSize(Queue queue) {
-    return commit.idlePartitionsKept == 0
+    return queue.idle.pagesOutAtOnce()
         ? TEST_PAGE_PARTITIONS
         : Math.clamp(PAGE_CURSORS_MAX / Math.max(1, queue.groups.size()), 1, PAGE_PARTITIONS_MAX);
   }

@@ -3,13 +3,13 @@ package dev.queencell.broker.writer.paging;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.writer.dedup.DedupBudget;
 import dev.queencell.broker.writer.delivery.EndedLeases;
-import dev.queencell.broker.writer.delivery.ReplayWindow;
 import dev.queencell.broker.writer.delivery.SpanCursor;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.IdlePartitions;
 import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.PagedOut;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
@@ -102,7 +102,7 @@ public record PageOut(
 
   private void trim(Queue queue, int floor, Predicate<Partition> mayLeave) {
     var idle = queue.idle;
-    boolean takesRecurring = queue.charge.isMemoryShort() || commit.idlePartitionsKept == 0;
+    boolean takesRecurring = queue.charge.isMemoryShort() || queue.idle.pagesOutAtOnce();
     for (var list : takesRecurring ? List.of(idle.recurring, idle.recent) : List.of(idle.recent)) {
       for (int visits = Math.min(list.size(), STEP_VISITS_MAX);
           visits > 0 && idle.count() > floor && idle.excess() > -EXCESS_MARGIN;
@@ -229,13 +229,13 @@ public record PageOut(
   private boolean keepsPlace(GroupCursor cursor) {
     var group = cursor.group;
     var queue = group.queue;
-    if (commit.idlePartitionsKept == 0) {
+    if (queue.idle.pagesOutAtOnce()) {
       return false;
     }
     return hasPoppedLately(group)
         ? group.ready.size() - queue.idle.withWork() <= READY_KEPT_MAX && queue.idle.admitsPage()
         : cursor.inWindow
-            && queue.idle.inWindows <= ReplayWindow.PAGED_SIZE_MAX
+            && queue.idle.inWindows <= PagedOut.WINDOW_MAX
             && !queue.charge.isMemoryShort();
   }
 

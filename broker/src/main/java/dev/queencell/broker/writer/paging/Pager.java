@@ -106,7 +106,7 @@ public record Pager(
             walks::list,
             one -> walks.replay(one, isLoaded),
             walks::inherit,
-            one -> isLoaded && walks.due(one),
+            one -> walks.due(one, isLoaded),
             one -> isLoaded && walks.recount(one),
             one -> isLoaded && walks.expire(one));
     int turn = queue.pagedOut.reads.turn++;

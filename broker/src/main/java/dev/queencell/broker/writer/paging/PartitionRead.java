@@ -146,8 +146,8 @@ final class PartitionRead {
     var partition =
         new Partition(queue, identity.id(), identity.name(), identity.createdAtMicros(), contents);
     partition.isPagedOut = true;
-    partition.hasOrphanedJobs =
-        !isPurged && row.orphanedMicros() >= Math.max(1, queue.options.orphanedAtMicros());
+    long orphanedAt = queue.options.orphanedAtMicros();
+    partition.hasOrphanedJobs = !isPurged && orphanedAt != 0 && row.orphanedMicros() >= orphanedAt;
     partition.usedAtSeconds =
         (int)
             TimeUnit.MICROSECONDS.toSeconds(

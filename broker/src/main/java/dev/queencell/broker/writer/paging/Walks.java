@@ -81,7 +81,7 @@ public record Walks(
         own.clearBacklog();
       }
       if (!own.replayAfter.equals(before)) {
-        commit.later(() -> group.consumers.touch(null));
+        group.touchLater();
       }
       if (own.wantedSize > 0 || (withSamples && group.lacksSample())) {
         // The groups take turns.
@@ -126,9 +126,10 @@ public record Walks(
   }
 
   /** Pages in the next partitions whose delayed backlog has fallen due. */
-  boolean due(Queue queue) {
+  boolean due(Queue queue, boolean isLoaded) {
     var paged = queue.pagedOut;
-    if (paged.dueMicros() > commit.nowMicros() || !queue.idle.admitsPage()) {
+    boolean isDue = isLoaded && paged.dueMicros() <= commit.nowMicros() && queue.idle.admitsPage();
+    if (!isDue && !paged.isDuePageAwaited) {
       return false;
     }
     pageIn.read(queue, Order.DUE, paged.dueAfter, this::takeDueBacklog);
@@ -137,6 +138,8 @@ public record Walks(
 
   private void takeDueBacklog(PartitionRead read, PagedReads.Page page) {
     var paged = read.queue.pagedOut;
+    paged.isDuePageAwaited = false;
+    read.queue.groups.values().forEach(group -> group.consumers.touch(null));
     for (int i = 0; i < read.rows.size(); i++) {
       long dueMicros = read.rows.get(i).dueMicros();
       if (dueMicros > commit.nowMicros() + DUE_LEAD_MICROS) {
@@ -162,7 +165,7 @@ public record Walks(
         Order.ORPHANING,
         walk.after,
         (_, page) -> {
-          page.partitions().forEach(pageIn::take);
+          page.partitions().stream().filter(one -> one.hasOrphanedJobs).forEach(pageIn::take);
           walk.after = Objects.requireNonNullElse(page.next(), Position.END);
           if (walk.after.isEnd()) {
             walk.waiting.forEach(commit::later);

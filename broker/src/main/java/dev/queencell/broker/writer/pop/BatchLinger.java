@@ -89,6 +89,7 @@ final class BatchLinger {
         partitionsLeft--;
       }
     }
+    counted.removeIf(cursor -> cursor.gone);
     counted.reversed().forEach(cursor -> cursor.lineUp(true));
     return messages;
   }

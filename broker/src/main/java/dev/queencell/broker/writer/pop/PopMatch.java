@@ -217,14 +217,13 @@ public final class PopMatch {
     if (pops.parked.isEmpty()) {
       return;
     }
-    if (awaitsWindow(pops.parked.getFirst(), group)) {
-      return;
-    }
+    var _ = awaitsWindow(pops.parked.getFirst(), group);
     boolean held = false;
     for (int tries = pops.parked.size(); tries > 0 && !held && group.readyCount() > 0; tries--) {
       var pop = pops.parked.getFirst();
       if (awaitsWindow(pop, group)) {
-        return;
+        moveBack(pops, pop);
+        continue;
       }
       held = pops.linger.holds(clock, cursors, group, pop, nanoTime);
       if (!held) {
@@ -259,8 +258,13 @@ public final class PopMatch {
     if (refills) {
       new ReplayWindow(cursors, group).refillFor(widthMax(pop));
     }
+    boolean waited = pop.reads.awaitsPage;
     pop.reads.awaitsPage =
         refills && group.queue.pagedOut.holdsPop(group, widthMax(pop)) && pop.reads.mayGoOn();
+    long endMicros = pop.reads.awaitsPage ? group.queue.pagedOut.refillWaitEndMicros(group) : 0;
+    if (endMicros != 0 && !waited) {
+      var _ = clock.atMicros(endMicros, () -> group.consumers.touch(null));
+    }
     return pop.reads.awaitsPage;
   }
 
@@ -350,9 +354,13 @@ public final class PopMatch {
       } else if (group.starvedCursors > 0 && group.readyCount() == 0 && group.fetching == 0) {
         skipped.add(group);
       }
-      fetching |=
-          (group.readyCount() == 0 && new ReplayWindow(cursors, group).refillIfEmpty())
-              || group.fetching > 0;
+      fetching |= group.fetching > 0;
+      if (group.readyCount() == 0 && new ReplayWindow(cursors, group).refillIfEmpty()) {
+        fetching = true;
+        if (group.readyCount() > 0 || group.queue.pagedOut.holdsPop(group, 1)) {
+          break;
+        }
+      }
     }
     if (server.serve(claims)) {
       serving.forEach(queue -> queue.served = ++servings);

@@ -41,7 +41,9 @@ public record DueTimes(Partition partition) {
   public void markOrphanedJobs(Timeline timeline) {
     long orphanedAt = partition.queue.options.orphanedAtMicros();
     partition.hasOrphanedJobs =
-        partition.oldestAtMicros < orphanedAt && orphanedAt <= partition.delayEndMicros(timeline);
+        partition.firstOffset < partition.nextOffset
+            && partition.oldestAtMicros < orphanedAt
+            && orphanedAt <= partition.delayEndMicros(timeline);
   }
 
   /** An added second covers the time until the message's segment is sealed. */

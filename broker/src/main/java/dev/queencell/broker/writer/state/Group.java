@@ -256,6 +256,11 @@ public final class Group {
         || Math.max(createdAtMicros, Math.max(lastPopMicros, lastAckMicros)) >= sinceMicros;
   }
 
+  /** Marks the group for the match of the next pass, and makes sure that there is one. */
+  public void touchLater() {
+    commit.later(() -> consumers.touch(null));
+  }
+
   /** Notes that a pop has come or ended. */
   public void popped() {
     lastPopMicros = commit.nowMicros();

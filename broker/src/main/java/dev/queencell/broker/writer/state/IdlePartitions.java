@@ -1,7 +1,13 @@
 package dev.queencell.broker.writer.state;
 
+import dev.queencell.broker.store.PagedRows.Position;
 import java.util.ArrayDeque;
+import java.util.Collections;
 import java.util.Iterator;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
@@ -14,7 +20,7 @@ import java.util.stream.Stream;
  *
  * <p>A seek or subscription can skip a delayed job, and another one can bring it back. Only a
  * cursor in memory defers a job, so the job <em>pins</em> its idle partition in memory until it is
- * due. Pinned partitions count against the tenant's memory, and against none of the limits here.
+ * due. Pinned partitions count against the tenant's memory only.
  */
 public final class IdlePartitions {
   /** So many idle partitions may wait for their time to leave; further ones leave at once. */
@@ -58,7 +64,9 @@ public final class IdlePartitions {
   private final Queue queue;
   private final OpenCommit commit;
   private int withWork;
-  private int pinned;
+
+  /** The pinned partitions in the order of their last writes. */
+  private NavigableMap<Position, Partition> pinned = Collections.emptyNavigableMap();
 
   /** The pinned partitions by their last due time; null while there are none. */
   private Alarms<Partition> pins;
@@ -75,7 +83,7 @@ public final class IdlePartitions {
 
   /** The idle partitions in memory, without the pinned ones. */
   public int count() {
-    return queue.partitions.size() - withWork - pinned;
+    return queue.partitions.size() - withWork - pinned.size();
   }
 
   /** Counts a partition that gets a message. */
@@ -174,7 +182,9 @@ public final class IdlePartitions {
 
   /** Pins or unpins an idle partition; true if it is pinned. */
   public boolean updatePin(Partition partition) {
-    if (partition.lastDueMicros == 0 || !mayPageOut()) {
+    if ((partition.lastDueMicros == 0 && !partition.hasOrphanedJobs)
+        || partition.open != null
+        || !mayPageOut()) {
       unpin(partition);
       return false;
     }
@@ -184,7 +194,11 @@ public final class IdlePartitions {
     if (!isRunning && Stream.of(partition.cursors()).allMatch(cursor -> cursor.openCount() == 0)) {
       unpin(partition);
     } else if (partition.pin == null) {
-      pins = pinned++ == 0 ? new Alarms<>() : pins;
+      if (pins == null) {
+        pins = new Alarms<>();
+        pinned = new TreeMap<>();
+      }
+      pinned.put(partition.position(), partition);
       long at = Math.ceilDiv(endMicros, PIN_STEP_MICROS) * PIN_STEP_MICROS;
       partition.pin = pins.at(isRunning ? at : Long.MAX_VALUE, partition);
       commit.pagingDue.add(queue);
@@ -196,8 +210,24 @@ public final class IdlePartitions {
     if (partition.pin != null) {
       partition.pin.cancel();
       partition.pin = null;
-      pins = --pinned == 0 ? null : pins;
+      pinned.remove(partition.position());
+      pins = pinned.isEmpty() ? null : pins;
     }
+  }
+
+  /** The pinned partitions after one position and up to another, oldest write first. */
+  public Stream<Partition> pinnedBetween(Position after, Position last) {
+    // A stream of the range itself would count its entries first.
+    return Stream.iterate(
+            pinned.higherEntry(after), Objects::nonNull, one -> pinned.higherEntry(one.getKey()))
+        .map(Map.Entry::getValue)
+        .takeWhile(one -> !one.isAfter(last));
+  }
+
+  /** The listed partitions that still exist. */
+  public Stream<Partition> listed() {
+    return Stream.concat(recent.stream(), recurring.stream())
+        .filter(one -> queue.partitionsById.get(one.id) == one);
   }
 
   /** When the next pin ends; the largest number for never. */
@@ -217,6 +247,11 @@ public final class IdlePartitions {
   /** A standard queue of SQS has a few partitions, and chooses among them by their number. */
   private boolean isPageable() {
     return queue.options.sqs() == null || queue.isFifo();
+  }
+
+  /** Whether a test has every idle partition paged out at once. */
+  public boolean pagesOutAtOnce() {
+    return commit.idlePartitionsKept == 0;
   }
 
   /** Whether the queue has more partitions than always stay in memory. */
@@ -246,7 +281,7 @@ public final class IdlePartitions {
 
   /** How many partitions have to leave before their time. */
   public int excess() {
-    if (commit.idlePartitionsKept == 0) {
+    if (pagesOutAtOnce()) {
       return Math.min(count(), recent.size() + recurring.size());
     }
     if (count() <= WAITING_MAX_WHEN_SHORT) {

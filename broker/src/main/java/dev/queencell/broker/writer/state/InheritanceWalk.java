@@ -6,8 +6,8 @@ import java.util.List;
 
 /**
  * Tracks the page-in of the partitions with the delayed jobs that a queue's last group has left.
- * They were all in memory when that group was deleted, so their number is bounded. The walk is not
- * stored: after a crash, the inheriting group's next pop starts it again.
+ * They count as their tenant's potential heap, which bounds their number. The walk is not stored:
+ * after a crash, the inheriting group's next pop starts it again.
  */
 public final class InheritanceWalk {
   /** The partitions after this position have yet to be paged in. */

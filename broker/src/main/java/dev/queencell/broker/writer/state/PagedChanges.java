@@ -90,6 +90,7 @@ public record PagedChanges(PagedOut paged) {
       paged.purgedEpoch = ++paged.epoch;
       paged.purgedAtMicros = paged.nowMicros();
       paged.sums.purge();
+      forgetOrphanedJobs();
       paged.groups.values().forEach(PagedGroup::clearBacklog);
       new Recounts(paged).finish();
     }
@@ -107,6 +108,15 @@ public record PagedChanges(PagedOut paged) {
         paged.groups.values().forEach(PagedGroup::forgetDueTimes);
       }
       paged.touchLaggingGroups();
+      paged.changed();
+    }
+  }
+
+  /** Notes that no group can inherit a job from the partitions that are paged out by now. */
+  public void forgetOrphanedJobs() {
+    if (paged.orphaned > 0) {
+      paged.orphaned = 0;
+      paged.queue.charge.update();
       paged.changed();
     }
   }

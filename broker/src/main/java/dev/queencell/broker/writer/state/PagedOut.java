@@ -30,6 +30,9 @@ public final class PagedOut {
   /** Pops wait so long for a replay's window to be refilled, which keeps the order of delivery. */
   private static final long REFILL_WAIT_MICROS = 1_000_000;
 
+  /** No page is read for a group with so many ready idle partitions, redeliveries included. */
+  public static final int WINDOW_MAX = 768;
+
   /** After that, a pop waits while fewer partitions are ready than it takes, up to these. */
   private static final int READY_WANTED_MAX = 256;
 
@@ -60,6 +63,12 @@ public final class PagedOut {
 
   /** Up to here, in the order of due times, no partition has a delayed backlog. */
   public Position dueAfter = Position.END;
+
+  /** A pop waits for the page after {@link #dueAfter}. */
+  public boolean isDuePageAwaited;
+
+  /** The number of partitions that {@linkplain Partition#hasOrphanedJobs have orphaned jobs}. */
+  long orphaned;
 
   public long epoch = 1;
 
@@ -237,6 +246,7 @@ public final class PagedOut {
   }
 
   private void addToSums(Partition partition, int sign) {
+    orphaned = Math.max(0, orphaned + (partition.hasOrphanedJobs ? sign : 0));
     sums.count(partition, sign);
     if (recount != null && !partition.isAfter(recount.after)) {
       recount.sums.count(partition, sign);
@@ -286,6 +296,7 @@ public final class PagedOut {
   public boolean needsPage(Group group, int windowSize) {
     return group.windowSize < windowSize
         && !replayAfter(group).isEnd()
+        && group.ready.size() - queue.idle.withWork() < WINDOW_MAX
         && !group.seeding
         && !queue.options.paused().pops()
         && queue.idle.admitsPage();
@@ -297,19 +308,37 @@ public final class PagedOut {
     return own != null && own.wantedSize > 0;
   }
 
+  /** Until when all pops wait for the pages that are on their way; 0 once that time has passed. */
+  public long refillWaitEndMicros(Group group) {
+    long endMicros = of(group).askedMicros + REFILL_WAIT_MICROS;
+    return endMicros > nowMicros() ? endMicros : 0;
+  }
+
   /** Whether a pop for so many partitions is to take nothing before the next page has come. */
   public boolean holdsPop(Group group, int partitions) {
     if (!pagesInFor(group)) {
       return false;
     }
     boolean lacksReady = group.readyCount() < Math.min(partitions, READY_WANTED_MAX);
-    return nowMicros() - of(group).askedMicros < REFILL_WAIT_MICROS
-        || (lacksReady && !of(group).foundNothing);
+    return refillWaitEndMicros(group) != 0 || (lacksReady && !of(group).foundNothing);
   }
 
   /** Whether a group's replay has paged out partitions whose next message was not due. */
   public boolean hasDelayedBacklog(Group group) {
     return groups.containsKey(group) && of(group).hasDelayedBacklog();
+  }
+
+  /**
+   * Asks for the pages of a group's delayed backlog that has fallen due; false if none can come.
+   */
+  public boolean pagesInDueFor(Group group) {
+    boolean isDue =
+        hasDelayedBacklog(group) && dueAfter.micros() <= nowMicros() && queue.idle.admitsPage();
+    if (isDue) {
+      isDuePageAwaited = true;
+      commit.pagingDue.add(queue);
+    }
+    return isDue;
   }
 
   /** When the next delayed backlog falls due; the largest number for never. */

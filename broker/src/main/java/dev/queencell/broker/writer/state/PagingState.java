@@ -33,6 +33,7 @@ final class PagingState {
     out.each(paged.groups.keySet(), group -> saveGroup(paged, group, out, times));
     out.number(paged.spanMicrosMax)
         .optional(paged.recount(), recount -> out.flag(recount.countsBytes));
+    out.number(paged.orphaned);
     paged.groups.values().forEach(own -> times.add(own.passedBeforeMicros));
     return new PagingRow(
         queue.id,
@@ -97,6 +98,8 @@ final class PagingState {
     if (wasRecounting || format == 1) {
       new Recounts(paged).updateSums(paged.groups.keySet(), wasRecounting && in.flag());
     }
+    paged.orphaned = format < 3 ? 0 : in.number();
+    queue.charge.update();
   }
 
   private static void restoreGroup(PagedOut paged, Group group, StateInput in, LongSupplier times) {

@@ -173,6 +173,7 @@ public final class Partition {
     firstOffset = offset;
     if (offset == nextOffset) {
       lastDueMicros = Math.min(lastDueMicros, newestAtMicros);
+      hasOrphanedJobs = false;
     }
     queue.filled.follow(this);
   }

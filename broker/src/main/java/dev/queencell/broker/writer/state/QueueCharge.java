@@ -217,9 +217,12 @@ public final class QueueCharge {
     return fresh.chargedBytes;
   }
 
-  private void update() {
+  void update() {
     long chargedCursors = Math.max(queue.partitions.size(), cursors);
-    long potential = released ? 0 : Math.max(0, possibleCursors(0) - chargedCursors) * cursorBytes;
+    long spareCursors = Math.max(0, possibleCursors(0) - chargedCursors);
+    // An inheriting group pages in all partitions with orphaned jobs together.
+    long orphanedBytes = queue.pagedOut.orphaned * (PARTITION_BYTES + cursorBytes);
+    long potential = released ? 0 : spareCursors * cursorBytes + orphanedBytes;
     if (potential != potentialBytes) {
       accounting.addPotential(queue.key.tenant(), potential - potentialBytes);
       potentialBytes = potential;
