@@ -241,7 +241,8 @@ final class Invariants {
         var cursor = partition.cursor(group);
         fetching += cursor != null && cursor.fetching ? 1 : 0;
         open += cursor instanceof MessageCursor messages ? messages.open.size() : 0;
-        shelved += cursor instanceof MessageCursor messages ? messages.shelvedCount() : 0;
+        shelved +=
+            cursor instanceof MessageCursor messages ? messages.offloaded().shelvedCount() : 0;
       }
       require(open + shelved == group.openMessages, "a group's open messages add up", group.name);
       openMessages += open;
@@ -328,8 +329,8 @@ final class Invariants {
         partition);
     int due = 0;
     for (var row : stored.values()) {
-      boolean isDeferred = cursor.isDeferred(row.offset());
-      boolean isShelved = cursor.isShelved(row.offset());
+      boolean isDeferred = cursor.offloaded().isDeferred(row.offset());
+      boolean isShelved = cursor.offloaded().isShelved(row.offset());
       require(
           (isDeferred ? 1 : 0) + (isShelved ? 1 : 0)
               == (cursor.open.at(row.offset()) == null ? 1 : 0),
@@ -346,7 +347,7 @@ final class Invariants {
       due += isDeferred && row.dueAtMicros() <= writer.commit.nowMicros() ? 1 : 0;
     }
     require(
-        cursor.dueDeferredCount() <= due + 1,
+        cursor.offloaded().dueDeferredCount() <= due + 1,
         "deferred messages count as due at their time",
         partition);
     int leased = 0;

@@ -164,21 +164,23 @@ final class MessageAcks implements Acks {
     for (int i = 0; i < messages.length; i++) {
       long offset = items.get(i).offset();
       boolean mayBeInRow =
-          offset >= 0 ? cursor.isInRowAlone(offset) : !notInRows.get(i) && isNotInMemory(i);
+          offset >= 0 ? cursor.offloaded().contains(offset) : !notInRows.get(i) && isNotInMemory(i);
       if (mayBeInRow && !isOver(leaseIds[i], now)) {
         var _ = offset >= 0 ? offsets.add(offset) : byKey.add(i);
       }
     }
     if (!offsets.isEmpty()) {
-      cursor.loadAt(List.copyOf(offsets), waiter::resumeInTime);
+      cursor.offloaded().loadAt(List.copyOf(offsets), waiter::resumeInTime);
     } else if (!byKey.isEmpty()) {
       var keys = byKey.stream().map(index -> batch.keys[index]).distinct().toList();
-      cursor.loadByKeys(
-          keys,
-          () -> {
-            byKey.stream().filter(this::isNotInMemory).forEach(notInRows::set);
-            waiter.resumeInTime();
-          });
+      cursor
+          .offloaded()
+          .loadByKeys(
+              keys,
+              () -> {
+                byKey.stream().filter(this::isNotInMemory).forEach(notInRows::set);
+                waiter.resumeInTime();
+              });
     } else {
       return false;
     }
@@ -261,7 +263,7 @@ final class MessageAcks implements Acks {
       return null;
     }
     long found = offset < 0 ? lookup.resolve(key, cursor.passed(), true) : offset;
-    if (found >= 0 && cursor.isInRowAlone(found)) {
+    if (found >= 0 && cursor.offloaded().contains(found)) {
       return Verdict.NOT_HELD;
     }
     if (found == AckRules.BELOW_CURSOR || (found >= 0 && found <= cursor.passed())) {

@@ -69,7 +69,8 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
         if (place != null
             && (group == null || group.equals(cursor.group.name))
             && cursor instanceof MessageCursor messages
-            && (messages.deferredCount() > 0 || messages.shelvedFrom(0) < partition.firstOffset)) {
+            && (messages.offloaded().deferredCount() > 0
+                || messages.offloaded().shelvedFrom(0) < partition.firstOffset)) {
           targets.add(new Target(queue.key.name(), cursor.group.name, partition.id, place));
         }
       }
@@ -89,10 +90,10 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
     } else if (!hasSoughtShelved
         && (below == Long.MAX_VALUE || below == 0)
         && seek.isByTime()
-        && cursor.shelvedCount() > 0) {
+        && cursor.offloaded().shelvedCount() > 0) {
       hasSoughtShelved = true;
       cursor.shelved().seekCopies(seek, 0, this::resume);
-    } else if (below == 0 || cursor.deferredCount() == 0) {
+    } else if (below == 0 || cursor.offloaded().deferredCount() == 0) {
       finish(new Swept(0, 0));
     } else {
       read(cursors, cursor);

@@ -60,8 +60,8 @@ public record GroupAdmin(
       work.finish(Outcome.NOT_FIRST);
     } else if (deadLetters.isOverQuota(cursor)) {
       work.finish(Outcome.OVER_QUOTA);
-    } else if (cursor instanceof MessageCursor messages && messages.isInRowAlone(offset)) {
-      messages.loadAt(List.of(offset), work::resume);
+    } else if (cursor instanceof MessageCursor messages && messages.offloaded().contains(offset)) {
+      messages.offloaded().loadAt(List.of(offset), work::resume);
     } else if (!deadLetters.reads(lookup, cursor, offset, work::resume)
         && !deadLetters.looksUpTarget(cursor, work::resume)) {
       if (lookup.holds(offset)) {

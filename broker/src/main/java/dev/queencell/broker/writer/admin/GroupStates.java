@@ -171,7 +171,7 @@ public record GroupStates(
   /** When the next message that no consumer has is due, as far as memory knows. */
   private Instant nextDueAt(GroupCursor cursor) {
     var ofNew = cachedDueAt(cursor, cursor.nextWanted());
-    if (cursor instanceof MessageCursor messages && messages.dueDeferredCount() > 0) {
+    if (cursor instanceof MessageCursor messages && messages.offloaded().dueDeferredCount() > 0) {
       var ofDeferred = instantOf(messages.deferred().first().dueAtMicros());
       return ofNew == null || ofDeferred.isBefore(ofNew) ? ofDeferred : ofNew;
     }

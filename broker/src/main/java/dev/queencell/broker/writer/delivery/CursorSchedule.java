@@ -66,7 +66,7 @@ record CursorSchedule(MessageCursor cursor) {
       cursor.deferred.review(cursor.nowMicros());
     }
     if (cursor.shelvesAtMicros <= cursor.nowMicros()) {
-      cursor.shelveReturned();
+      cursor.offloaded().shelveReturned();
     }
     if (cursor.shelved != null) {
       cursor.shelved.review(cursor.nowMicros());

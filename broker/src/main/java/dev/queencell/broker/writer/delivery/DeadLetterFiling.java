@@ -219,17 +219,16 @@ public record DeadLetterFiling(
     return true;
   }
 
-  /** A message with its deliveries so far. One that is not open has had none. */
+  /** A message with its deliveries so far. */
   private Received received(GroupCursor cursor, Segment segment, long offset) {
-    var open = cursor instanceof MessageCursor messages ? messages.open.at(offset) : null;
-
+    var deliveries = cursor.deliveriesOf(segment, offset);
     var frame = segment.frameAt(offset);
     return new Received(
-        new Received.Handle(cursor.partition.uuid(), offset, open == null ? null : open.leaseId),
+        new Received.Handle(cursor.partition.uuid(), offset, deliveries.leaseId()),
         cursor.partition.name,
-        open == null ? 0 : open.deliveries,
-        open == null ? 0 : open.firstDeliveredMicros,
-        open == null ? segment.createdAtMicros() : open.createdAtMicros,
+        deliveries.count(),
+        deliveries.firstMicros(),
+        deliveries.createdAtMicros(),
         0,
         frame,
         encryption.opened(frame.payload()),

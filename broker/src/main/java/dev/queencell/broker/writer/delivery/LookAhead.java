@@ -125,7 +125,7 @@ final class LookAhead {
       }
       var message = new OpenMessage(next, TransactionKey.of(frame), segment.createdAtMicros());
       message.dueMicros = due;
-      cursor.passDeferred(message, walk.only(segment, next));
+      cursor.offloaded().passDeferred(message, walk.only(segment, next));
     }
     nextMicros = now;
   }

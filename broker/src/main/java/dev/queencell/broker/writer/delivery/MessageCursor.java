@@ -1,7 +1,6 @@
 package dev.queencell.broker.writer.delivery;
 
 import dev.queencell.broker.engine.ReadPosition;
-import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.store.QueueOptions;
@@ -30,10 +29,9 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
  * A cursor with a lease for each message. It knows the highest offset that was handed out, and the
- * {@link OpenMessages}; what was handed out and is not open is completed. Of a {@code shared}
- * queue's open messages, those that wait long are {@link DeferredMessages}. Those that came back
- * and that no pop takes are {@link PagedOutMessages}. {@link #committed} stays the offset up to
- * which no segment is needed.
+ * {@link OpenMessages}; what was handed out and is not open is completed. Open messages that wait
+ * long leave memory, see {@link OffloadedMessages}. {@link #committed} stays the offset up to which
+ * no segment is needed.
  *
  * <p>In a {@code shared} queue any number of consumers work on a partition at once, and messages
  * that came back are delivered before new ones. In an {@code ordered} queue no message is delivered
@@ -134,18 +132,18 @@ public final class MessageCursor extends GroupCursor {
 
   /** The messages in memory that a pop may take now, in the order of their delivery. */
   public Iterator<OpenMessage> returned() {
-    return open.visibleBelow(shelvedFrom(0), ordered);
+    return open.visibleBelow(offloaded().shelvedFrom(0), ordered);
   }
 
   /** Whether shelved messages follow the last of the {@link #returned} ones; -1 for none. */
   public boolean reachesShelved(long lastReturned) {
     var next = ordered ? open.after(lastReturned) : null;
-    return shelvedFrom(0) < (next == null ? Long.MAX_VALUE : next.offset);
+    return offloaded().shelvedFrom(0) < (next == null ? Long.MAX_VALUE : next.offset);
   }
 
   /** Whether new messages may follow, once all {@link #returned} ones are taken. */
   public boolean admitsNew() {
-    return shelvedCount() == 0 && (!ordered || open.visible().size() == open.size());
+    return offloaded().shelvedCount() == 0 && (!ordered || open.visible().size() == open.size());
   }
 
   /** Whether no message may overtake another, and no lease act after its deadline. */
@@ -176,7 +174,7 @@ public final class MessageCursor extends GroupCursor {
 
   @Override
   public int openCount() {
-    return open.size() + deferredCount() + shelvedCount();
+    return open.size() + offloaded().deferredCount() + offloaded().shelvedCount();
   }
 
   /** Whether messages that wait long leave memory. In order, a partition has few open messages. */
@@ -184,35 +182,8 @@ public final class MessageCursor extends GroupCursor {
     return !keepsOrder() && options().sqs() == null;
   }
 
-  public int deferredCount() {
-    return deferred == null ? 0 : deferred.count();
-  }
-
-  /** The deferred messages that are known to be due. */
-  public int dueDeferredCount() {
-    return deferred == null ? 0 : deferred.dueCount();
-  }
-
-  public boolean isDeferred(long offset) {
-    return deferred != null && deferred.contains(offset);
-  }
-
-  public int shelvedCount() {
-    return shelved == null ? 0 : shelved.count();
-  }
-
-  /** The first shelved offset from one on; {@link Long#MAX_VALUE} for none. */
-  public long shelvedFrom(long offset) {
-    return shelved == null ? Long.MAX_VALUE : shelved.firstFrom(offset);
-  }
-
-  public boolean isShelved(long offset) {
-    return shelved != null && shelved.contains(offset);
-  }
-
-  /** The first shelved message, as a copy; null without one. */
-  public OpenMessage firstShelved() {
-    return shelved == null ? null : shelved.first();
+  public OffloadedMessages offloaded() {
+    return new OffloadedMessages(this);
   }
 
   public PagedOutMessages shelved() {
@@ -222,42 +193,12 @@ public final class MessageCursor extends GroupCursor {
     return shelved;
   }
 
-  /** Whether an open message is deferred or shelved, and must be loaded before it can change. */
-  public boolean isInRowAlone(long offset) {
-    return isDeferred(offset) || isShelved(offset);
-  }
-
-  /** Loads messages that are in their rows alone: the shelved ones, else the deferred ones. */
-  public void loadAt(List<Long> offsets, Runnable then) {
-    if (offsets.stream().anyMatch(this::isShelved)) {
-      shelved.loadAt(offsets, then);
-    } else {
-      deferred().loadAt(offsets, then);
-    }
-  }
-
-  /** Loads the deferred and the shelved messages that have some transaction keys. */
-  public void loadByKeys(List<TransactionKey> keys, Runnable then) {
-    Runnable ofShelved = () -> shelved().loadByKeys(keys, then);
-    if (deferredCount() == 0) {
-      ofShelved.run();
-    } else {
-      deferred.loadByKeys(keys, shelvedCount() == 0 ? then : ofShelved);
-    }
-  }
-
   /**
    * Whether a call may lease a message again, or make it wait. Calls load shelved messages whatever
    * the budget says, and only a visible message leaves memory again.
    */
   public boolean mayHide(OpenMessage message) {
     return message.state() != State.VISIBLE || !budget.isOverdrawn(group);
-  }
-
-  /** The deferred message that falls due first, as a copy; null without one. */
-  OpenMessage firstDeferred() {
-    var row = deferred == null ? null : deferred.first();
-    return row == null ? null : new OpenMessage(row);
   }
 
   /** When the first new message is due; 0 when no look-ahead has seen it. */
@@ -280,26 +221,17 @@ public final class MessageCursor extends GroupCursor {
   @Override
   public void addCopiedOffsets(Roaring64NavigableMap offsets) {
     open.below(partition.firstOffset).forEach(offsets::addLong);
-    addOffsetsInRowsAlone(offsets);
+    offloaded().addOffsetsTo(offsets);
   }
 
   public void addOpenOffsets(Roaring64NavigableMap offsets) {
     open.below(Long.MAX_VALUE).forEach(offsets::addLong);
-    addOffsetsInRowsAlone(offsets);
-  }
-
-  private void addOffsetsInRowsAlone(Roaring64NavigableMap offsets) {
-    if (deferred != null) {
-      deferred.addOffsetsTo(offsets);
-    }
-    if (shelved != null) {
-      shelved.addOffsetsTo(offsets);
-    }
+    offloaded().addOffsetsTo(offsets);
   }
 
   @Override
   public int waitingCount() {
-    return open.waiting().size() + deferredCount() - dueDeferredCount();
+    return open.waiting().size() + offloaded().deferredCount() - offloaded().dueDeferredCount();
   }
 
   @Override
@@ -316,7 +248,7 @@ public final class MessageCursor extends GroupCursor {
   boolean outlivesSegments() {
     var first = open.after(-1);
     return (first != null && first.offset < partition.firstOffset)
-        || shelvedFrom(0) < partition.firstOffset
+        || offloaded().shelvedFrom(0) < partition.firstOffset
         || (deferred != null && deferred.countBelow(partition.firstOffset) > 0);
   }
 
@@ -329,7 +261,7 @@ public final class MessageCursor extends GroupCursor {
   }
 
   boolean isOpen(long offset) {
-    return open.at(offset) != null || isInRowAlone(offset);
+    return open.at(offset) != null || offloaded().contains(offset);
   }
 
   @Override
@@ -337,7 +269,7 @@ public final class MessageCursor extends GroupCursor {
     var first = open.after(segment.base() - 1);
     return super.needs(segment)
         || (first != null && first.offset < segment.end())
-        || shelvedFrom(segment.base()) < segment.end();
+        || offloaded().shelvedFrom(segment.base()) < segment.end();
   }
 
   @Override
@@ -356,7 +288,7 @@ public final class MessageCursor extends GroupCursor {
     if (shelved != null && !starved && (messages > 0 || reachesShelved(-1))) {
       messages += shelved.count();
     }
-    messages += starved ? 0 : dueDeferredCount();
+    messages += starved ? 0 : offloaded().dueDeferredCount();
     if (!starved && headDueMicros == 0 && admitsNew()) {
       messages += undelivered();
     }
@@ -366,7 +298,8 @@ public final class MessageCursor extends GroupCursor {
   @Override
   public long deliverableAfterRead() {
     // New messages may follow once the shelved ones are in memory.
-    return Math.min(deliverable() + (shelvedCount() > 0 ? undelivered() : 0), concurrencyRoom());
+    return Math.min(
+        deliverable() + (offloaded().shelvedCount() > 0 ? undelivered() : 0), concurrencyRoom());
   }
 
   /** How many more messages {@code partitionConcurrency} lets be leased. */
@@ -402,30 +335,13 @@ public final class MessageCursor extends GroupCursor {
     changed(message);
   }
 
-  /** Opens a new message whose due time is set, and defers it. */
-  public void addDeferred(OpenMessage message, Segment alone) {
-    message.become(State.WAITING);
-    message.openedAtMicros = nowMicros();
-    writeCopy(message, alone);
-    storeDeferred(message);
-  }
-
   /**
    * Defers a message of a {@link Backfill}, which the cursor has passed or whose segment is gone.
    */
   void addBackfilled(OpenMessage message, Segment alone) {
     handedOut = Math.max(passed(), partition.firstOffset - 1);
-    addDeferred(message, alone);
+    offloaded().addDeferred(message, alone);
     deferred.rewindTo(message.dueMicros);
-  }
-
-  /** Defers the first new message without a pop, and moves the cursor behind it. */
-  void passDeferred(OpenMessage message, Segment alone) {
-    addDeferred(message, alone);
-    headDueMicros = 0;
-    long before = passedByPops();
-    pass(message.offset);
-    beforeLookAhead = before;
   }
 
   @Override
@@ -444,25 +360,13 @@ public final class MessageCursor extends GroupCursor {
     budget.deferred(this, moreBytes);
   }
 
-  /** Defers a waiting message that has a copy. */
-  void defer(OpenMessage waiting) {
-    release(waiting);
-    storeDeferred(waiting);
-  }
-
-  private void storeDeferred(OpenMessage message) {
-    message.deferred = true;
-    changed(message);
-    deferred().add(message.toRow(this));
-  }
-
   /** Gives the row of a message in memory a copy, so that the message's segment may go. */
   void copy(OpenMessage message, Segment alone) {
     partition.queue.copyBytes += alone.frames().length - message.copyBytes;
     writeCopy(message, alone);
   }
 
-  private void writeCopy(OpenMessage message, Segment alone) {
+  void writeCopy(OpenMessage message, Segment alone) {
     message.copyBytes = alone.frames().length;
     writeCopy(message.offset, alone);
   }
@@ -479,18 +383,8 @@ public final class MessageCursor extends GroupCursor {
     markDirty();
   }
 
-  /** Shelves some of the visible messages that a commit has taken, unless a read is under way. */
-  void shelveReturned() {
-    new CursorSchedule(this).pauseShelving();
-    if (gone || fetching || shelved().isReading()) {
-      return;
-    }
-    var durable = open.visible().stream().filter(message -> !message.dirty);
-    for (var message : durable.limit(MessageTimeouts.COMMIT_MESSAGES_MAX).toList()) {
-      shelved.add(message.toRow(this));
-      release(message);
-    }
-    // The bound that the cursor has met may be one that holds only new messages back.
+  /** Ends the wait for room in the {@link OpenBudget}. */
+  void unstarve() {
     budget.unstarve(this);
   }
 
@@ -554,7 +448,7 @@ public final class MessageCursor extends GroupCursor {
   }
 
   /** Takes a message out of memory. */
-  private void release(OpenMessage message) {
+  void release(OpenMessage message) {
     unlist(message);
     open.remove(message);
     budget.closed(this);
@@ -586,7 +480,7 @@ public final class MessageCursor extends GroupCursor {
     }
   }
 
-  private void changed(OpenMessage message) {
+  void changed(OpenMessage message) {
     if (unwritten.isEmpty()) {
       unwritten = new ArrayList<>();
       markDirty();
@@ -626,10 +520,7 @@ public final class MessageCursor extends GroupCursor {
 
   @Override
   public long heldBytes() {
-    return open.heapBytes()
-        + rate.heapBytes()
-        + (deferredCount() == 0 ? 0 : DeferredMessages.HEAP_BYTES)
-        + (shelved == null ? 0 : shelved.heapBytes());
+    return open.heapBytes() + rate.heapBytes() + offloaded().heapBytes();
   }
 
   /** Brings the memory accounting up to date with the open messages. */
@@ -719,6 +610,18 @@ public final class MessageCursor extends GroupCursor {
   }
 
   @Override
+  public Deliveries deliveriesOf(Segment segment, long offset) {
+    var message = open.at(offset);
+    return message == null
+        ? super.deliveriesOf(segment, offset)
+        : new Deliveries(
+            message.deliveries,
+            message.firstDeliveredMicros,
+            message.leaseId,
+            message.createdAtMicros);
+  }
+
+  @Override
   public int failuresOf(long offset) {
     return open.at(offset) == null ? 0 : open.at(offset).failures;
   }
@@ -738,12 +641,7 @@ public final class MessageCursor extends GroupCursor {
     var move = CursorSeek.of(this, newCommitted, seek);
     handedOut = move.handedOut();
     List.copyOf(open.all()).forEach(message -> apply(move, message));
-    if (shelved != null) {
-      shelved.closeBetween(move.closesShelvedFrom(), Long.MAX_VALUE);
-    }
-    if (deferred != null) {
-      deferred.closeAbove(move.closesDeferredAbove(), offset -> !closeUnwritten(offset));
-    }
+    offloaded().close(move, offset -> !closeUnwritten(offset));
     committed = Math.min(committed, handedOut);
     beforeLookAhead = Long.MAX_VALUE;
     lookAnew();
@@ -787,12 +685,7 @@ public final class MessageCursor extends GroupCursor {
     gone = true;
     budget.unstarve(this);
     List.copyOf(open.all()).forEach(message -> forget(message));
-    if (deferred != null) {
-      deferred.clear();
-    }
-    if (shelved != null) {
-      shelved.clear();
-    }
+    offloaded().clear();
     rate = PartitionRate.UNUSED;
     charge();
     cancelAlarm();
@@ -827,14 +720,14 @@ public final class MessageCursor extends GroupCursor {
     return starved
         || (headDueMicros != 0 && defers() && budget.isFull(group))
         || (group.terms != null
-            && undelivered() + dueDeferredCount() > 0
+            && undelivered() + offloaded().dueDeferredCount() > 0
             && budget.room(group, group.terms) == 0);
   }
 
   @Override
   public ReadPosition position() {
     var inRowsAlone = new Roaring64NavigableMap(false, false);
-    addOffsetsInRowsAlone(inRowsAlone);
+    offloaded().addOffsetsTo(inRowsAlone);
     return open.position(
         group.name, passed(), inRowsAlone::contains, nowMicros(), commit.timeline());
   }

@@ -296,7 +296,7 @@ public final class MessageTimeouts {
     if (message.copyBytes == 0) {
       cursor.copy(message, alone);
     }
-    cursor.defer(message);
+    cursor.offloaded().defer(message);
   }
 
   /**

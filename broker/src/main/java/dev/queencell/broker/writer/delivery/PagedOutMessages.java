@@ -285,7 +285,7 @@ public final class PagedOutMessages {
     }
     Runnable next =
         () -> {
-          cursor.shelveReturned();
+          cursor.offloaded().shelveReturned();
           cursor.shelved().seekCopies(seek, copies.getLast() + 1, then);
           cursor.settle();
         };

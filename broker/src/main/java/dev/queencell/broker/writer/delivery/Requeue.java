@@ -72,7 +72,8 @@ public final class Requeue {
             .filter(
                 cursor ->
                     cursor.outlivesSegments()
-                        || (cursor.deferredCount() > 0 && group.queue.groups.size() > 1));
+                        || (cursor.offloaded().deferredCount() > 0
+                            && group.queue.groups.size() > 1));
   }
 
   /**
@@ -174,7 +175,7 @@ public final class Requeue {
     boolean isLastGroup =
         others.stream().allMatch(group -> group.seeding || group.isBeingDeleted());
     int saved = 0;
-    for (; saved < lost.size() && !cursor.isInRowAlone(lost.get(saved).offset()); saved++) {
+    for (; saved < lost.size() && !cursor.offloaded().contains(lost.get(saved).offset()); saved++) {
       save(lost.get(saved), isLastGroup);
     }
     cursor.settle();
@@ -186,8 +187,10 @@ public final class Requeue {
       var alike =
           rest.stream()
               .map(Copy::offset)
-              .filter(offset -> cursor.isShelved(offset) == cursor.isShelved(first));
-      cursor.loadAt(alike.toList(), () -> save(rest));
+              .filter(
+                  offset ->
+                      cursor.offloaded().isShelved(offset) == cursor.offloaded().isShelved(first));
+      cursor.offloaded().loadAt(alike.toList(), () -> save(rest));
     }
   }
 

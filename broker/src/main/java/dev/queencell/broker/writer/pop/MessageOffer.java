@@ -107,10 +107,10 @@ public final class MessageOffer implements PopClaims.Offer {
     tooEarly.forEach((message, dueMicros) -> cursor.place(message, State.WAITING, null, dueMicros));
     // The offer may never be taken, and then nothing settles the cursor.
     cursor.charge();
-    if (end == End.EXHAUSTED && cursor.shelvedCount() > 0) {
+    if (end == End.EXHAUSTED && cursor.offloaded().shelvedCount() > 0) {
       end = pieces.isEmpty() && loadsShelved() ? End.READING : End.COMPLETE;
     }
-    if (end == End.EXHAUSTED && !cursor.starved && cursor.dueDeferredCount() > 0) {
+    if (end == End.EXHAUSTED && !cursor.starved && cursor.offloaded().dueDeferredCount() > 0) {
       end = loadDeferred();
     }
     // Pinned pops get here while the partition is not ready; two would alternate reads for ever.
@@ -236,7 +236,7 @@ public final class MessageOffer implements PopClaims.Offer {
 
   /** Loads shelved messages if the pop will get as far as these; true when it waits for that. */
   private boolean loadsShelved() {
-    if (cursor.shelvedCount() == 0 || !claims.hasRoom()) {
+    if (cursor.offloaded().shelvedCount() == 0 || !claims.hasRoom()) {
       return false;
     }
     int missing = left;
@@ -257,7 +257,7 @@ public final class MessageOffer implements PopClaims.Offer {
       return false;
     }
     if (missing == left) {
-      closeIfAlone(cursor.firstShelved());
+      closeIfAlone(cursor.offloaded().firstShelved());
     }
     load(cursor.shelved()::loadFirst, missing, room);
     return true;
@@ -406,7 +406,7 @@ public final class MessageOffer implements PopClaims.Offer {
   private void pass() {
     setAside.forEach(message -> cursor.add(message, State.WAITING, null, message.dueMicros));
     setAside.clear();
-    toDefer.forEach(piece -> cursor.addDeferred(piece.message(), piece.segment()));
+    toDefer.forEach(piece -> cursor.offloaded().addDeferred(piece.message(), piece.segment()));
     toDefer.clear();
     if (next > cursor.nextWanted()) {
       cursor.completeBelow(next);

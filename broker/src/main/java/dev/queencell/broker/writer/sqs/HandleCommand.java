@@ -67,9 +67,9 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
   private boolean loadsShelved(QueueDirectory directory, Queue queue) {
     for (var handle : handles) {
       var cursor = cursor(directory, queue, handle);
-      if (cursor != null && cursor.isShelved(handle.offset())) {
+      if (cursor != null && cursor.offloaded().isShelved(handle.offset())) {
         var same = handles.stream().filter(each -> each.partitionId().equals(handle.partitionId()));
-        cursor.loadAt(same.map(Handle::offset).toList(), this::resumeInTime);
+        cursor.offloaded().loadAt(same.map(Handle::offset).toList(), this::resumeInTime);
         return true;
       }
     }

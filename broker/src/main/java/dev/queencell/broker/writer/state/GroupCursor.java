@@ -107,6 +107,9 @@ public abstract class GroupCursor {
     }
   }
 
+  /** The deliveries of a single message so far; {@code leaseId} is null without a lease. */
+  public record Deliveries(int count, long firstMicros, UUID leaseId, long createdAtMicros) {}
+
   /** How many spans or messages a renewal has found alive, and the time left to the first. */
   public record Renewal(int count, long earliestNanos) {}
 
@@ -394,6 +397,11 @@ public abstract class GroupCursor {
 
   /** Whether a person may make a message a dead letter. */
   public abstract boolean mayGiveUp(long offset);
+
+  /** The deliveries of a message in a segment. Only an open message has had any. */
+  public Deliveries deliveriesOf(Segment segment, long offset) {
+    return new Deliveries(0, 0, null, segment.createdAtMicros());
+  }
 
   /** The failures of a message that count towards {@code retryLimit}. */
   public abstract int failuresOf(long offset);

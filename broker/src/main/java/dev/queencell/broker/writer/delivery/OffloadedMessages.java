@@ -1,0 +1,155 @@
+package dev.queencell.broker.writer.delivery;
+
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.writer.delivery.OpenMessage.State;
+import java.util.List;
+import java.util.function.Predicate;
+import org.roaringbitmap.longlong.Roaring64NavigableMap;
+
+/**
+ * The open messages of a {@link MessageCursor} that exist only as rows: counts them, takes them out
+ * of memory and loads them again. Those of a {@code shared} queue that wait long are {@link
+ * DeferredMessages}. Those that came back and that no pop takes are {@link PagedOutMessages}. This
+ * view is made on demand, so that it costs a cursor no heap.
+ */
+public record OffloadedMessages(MessageCursor cursor) {
+  public int deferredCount() {
+    return cursor.deferred == null ? 0 : cursor.deferred.count();
+  }
+
+  /** The deferred messages that are known to be due. */
+  public int dueDeferredCount() {
+    return cursor.deferred == null ? 0 : cursor.deferred.dueCount();
+  }
+
+  public boolean isDeferred(long offset) {
+    return cursor.deferred != null && cursor.deferred.contains(offset);
+  }
+
+  /** The deferred message that falls due first, as a copy; null without one. */
+  OpenMessage firstDeferred() {
+    var row = cursor.deferred == null ? null : cursor.deferred.first();
+    return row == null ? null : new OpenMessage(row);
+  }
+
+  public int shelvedCount() {
+    return cursor.shelved == null ? 0 : cursor.shelved.count();
+  }
+
+  /** The first shelved offset from one on; {@link Long#MAX_VALUE} for none. */
+  public long shelvedFrom(long offset) {
+    return cursor.shelved == null ? Long.MAX_VALUE : cursor.shelved.firstFrom(offset);
+  }
+
+  public boolean isShelved(long offset) {
+    return cursor.shelved != null && cursor.shelved.contains(offset);
+  }
+
+  /** The first shelved message, as a copy; null without one. */
+  public OpenMessage firstShelved() {
+    return cursor.shelved == null ? null : cursor.shelved.first();
+  }
+
+  /** Whether an open message is deferred or shelved, and must be loaded before it can change. */
+  public boolean contains(long offset) {
+    return isDeferred(offset) || isShelved(offset);
+  }
+
+  void addOffsetsTo(Roaring64NavigableMap offsets) {
+    if (cursor.deferred != null) {
+      cursor.deferred.addOffsetsTo(offsets);
+    }
+    if (cursor.shelved != null) {
+      cursor.shelved.addOffsetsTo(offsets);
+    }
+  }
+
+  /** Loads messages that are in their rows alone: the shelved ones, else the deferred ones. */
+  public void loadAt(List<Long> offsets, Runnable then) {
+    if (offsets.stream().anyMatch(this::isShelved)) {
+      cursor.shelved.loadAt(offsets, then);
+    } else {
+      cursor.deferred().loadAt(offsets, then);
+    }
+  }
+
+  /** Loads the deferred and the shelved messages that have some transaction keys. */
+  public void loadByKeys(List<TransactionKey> keys, Runnable then) {
+    Runnable ofShelved = () -> cursor.shelved().loadByKeys(keys, then);
+    if (deferredCount() == 0) {
+      ofShelved.run();
+    } else {
+      cursor.deferred.loadByKeys(keys, shelvedCount() == 0 ? then : ofShelved);
+    }
+  }
+
+  /** Opens a new message whose due time is set, and defers it. */
+  public void addDeferred(OpenMessage message, Segment alone) {
+    message.become(State.WAITING);
+    message.openedAtMicros = cursor.nowMicros();
+    cursor.writeCopy(message, alone);
+    storeDeferred(message);
+  }
+
+  /** Defers the first new message without a pop, and moves the cursor behind it. */
+  void passDeferred(OpenMessage message, Segment alone) {
+    addDeferred(message, alone);
+    cursor.headDueMicros = 0;
+    long before = cursor.passedByPops();
+    cursor.pass(message.offset);
+    cursor.beforeLookAhead = before;
+  }
+
+  /** Defers a waiting message that has a copy. */
+  void defer(OpenMessage waiting) {
+    cursor.release(waiting);
+    storeDeferred(waiting);
+  }
+
+  private void storeDeferred(OpenMessage message) {
+    message.deferred = true;
+    cursor.changed(message);
+    cursor.deferred().add(message.toRow(cursor));
+  }
+
+  /** Shelves some of the visible messages that a commit has taken, unless a read is under way. */
+  void shelveReturned() {
+    new CursorSchedule(cursor).pauseShelving();
+    if (cursor.gone || cursor.fetching || cursor.shelved().isReading()) {
+      return;
+    }
+    var durable = cursor.open.visible().stream().filter(message -> !message.dirty);
+    for (var message : durable.limit(MessageTimeouts.COMMIT_MESSAGES_MAX).toList()) {
+      cursor.shelved.add(message.toRow(cursor));
+      cursor.release(message);
+    }
+    // The bound that the cursor has met may be one that holds only new messages back.
+    cursor.unstarve();
+  }
+
+  /** Completes the messages that a seek ends; see {@link DeferredMessages#closeAbove}. */
+  void close(CursorSeek move, Predicate<Long> hasRow) {
+    if (cursor.shelved != null) {
+      cursor.shelved.closeBetween(move.closesShelvedFrom(), Long.MAX_VALUE);
+    }
+    if (cursor.deferred != null) {
+      cursor.deferred.closeAbove(move.closesDeferredAbove(), hasRow);
+    }
+  }
+
+  /** Forgets all messages, and writes nothing. */
+  void clear() {
+    if (cursor.deferred != null) {
+      cursor.deferred.clear();
+    }
+    if (cursor.shelved != null) {
+      cursor.shelved.clear();
+    }
+  }
+
+  long heapBytes() {
+    return (deferredCount() == 0 ? 0 : DeferredMessages.HEAP_BYTES)
+        + (cursor.shelved == null ? 0 : cursor.shelved.heapBytes());
+  }
+}
