@@ -100,7 +100,7 @@ final class PostgresQueues implements StoredQueues {
             row.getLong("created_at_micros")),
         contents(row),
         row.getLong("idle_offset"),
-        row.getObject("last_due_micros", Long.class));
+        row.getLong("last_due_micros"));
   }
 
   static Contents contents(ResultSet row) throws SQLException {

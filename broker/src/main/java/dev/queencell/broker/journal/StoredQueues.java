@@ -26,10 +26,10 @@ public interface StoredQueues extends AutoCloseable {
    * A partition as of its last checkpoint.
    *
    * @param idleOffset the partition has no work if this is its next offset
-   * @param lastDueMicros no message with a long delay falls due later; null for unknown
+   * @param lastDueMicros no message with a long delay falls due later
    */
   record StoredPartition(
-      PartitionRow row, Contents contents, long idleOffset, Long lastDueMicros) {}
+      PartitionRow row, Contents contents, long idleOffset, long lastDueMicros) {}
 
   /** The dead letters of a partition, and what they count towards their tenant's storage. */
   record DeadLetterSum(long queueId, long partitionId, long count, long bytes) {}

@@ -5,7 +5,7 @@ import static dev.queencell.broker.move.MovedTable.SQL;
 /**
  * Knows where a tenant's rows hold broker time. Each cell has a broker time of its own, so a move
  * shifts these values, and every age and deadline stays as it was. A column whose name ends in
- * {@code _micros} needs no entry here.
+ * {@code _micros} is shifted by default.
  */
 final class TimeColumns {
   private TimeColumns() {}

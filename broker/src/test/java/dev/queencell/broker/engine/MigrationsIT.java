@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.engine.EngineFixture.Got;
 import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.store.Database;
+import dev.queencell.broker.store.Slice;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.TestDatabase;
@@ -68,6 +69,9 @@ class MigrationsIT {
     keyed = cell.pushWithId(KEPT, "p", "key", "5");
     cell.push(AGED, "p", "6", "7");
     cell.push("dead", "p", "8", "9");
+    cell.engine.push(
+        TENANT,
+        List.of(new PushItem("later", "job", null, null, Slice.utf8("1"), null, 86_400, null)));
     var got = cell.pop(request(KEPT, "p", PopRequest.QUEUE_MODE, 2));
     assertTrue(cell.ack(got.getFirst(), AckStatus.COMPLETED).success());
     held = got.getLast();
@@ -145,6 +149,11 @@ class MigrationsIT {
       // The neighbour goes on where it was, and is checked at the end.
       now.neighbour = cell.neighbour.at(() -> now.engine);
       assertSame(now);
+      assertEquals(
+          1,
+          OLD.number(
+              "SELECT count(*) FROM queen.partitions WHERE last_due_micros > extract(epoch FROM now() + '1 day') * 1000000"),
+          "only the delayed job's partition has a due time");
       assertLeasesAndCursors(now);
       assertEquals(
           1, now.lettersOf("dead", cell.lettersOf("dead", null).getFirst().signature()).size());

@@ -1,6 +1,5 @@
 package dev.queencell.broker.writer.state;
 
-import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.store.Timeline;
 
 /**
@@ -24,15 +23,11 @@ public record DueTimes(Partition partition) {
     }
   }
 
-  /**
-   * Restores an upper bound from the partition's row; without a stored time, any delay is possible.
-   */
-  public void load(Long storedMicros, Timeline timeline) {
+  /** Restores an upper bound from the partition's row. */
+  public void load(long storedMicros, Timeline timeline) {
     if (partition.queue.options.delaysMessages()) {
-      partition.lastDueMicros = storedMicros == null ? 0 : storedMicros;
-      raise(
-          partition.newestAtMicros,
-          storedMicros == null ? Limits.DELAY_SECONDS_MAX : UNSTORED_SECONDS_MAX);
+      partition.lastDueMicros = storedMicros;
+      raise(partition.newestAtMicros, UNSTORED_SECONDS_MAX);
       markOrphanedJobs(timeline);
     }
   }
