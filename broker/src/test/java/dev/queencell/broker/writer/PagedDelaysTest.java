@@ -2,6 +2,7 @@ package dev.queencell.broker.writer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.Answers;
@@ -263,6 +264,8 @@ class PagedDelaysTest extends PagingFixture {
     assertEquals(PushOutcome.MEMORY_FULL, push(3_000, 4_000).getLast().failure());
     inMemoryMax = 4_000;
     assertTrue(drainByLongPolls("successor").containsAll(range(0, 3_000)));
+    simulation.pass(Duration.ofMinutes(1));
+    assertNull(push(4_000, 6_000).getLast().failure(), "completed jobs take no memory");
   }
 
   @Test

@@ -199,6 +199,7 @@ public record Cursors(
       placeSince(group, own);
     }
     group.queue.idle.storeReplayed();
+    group.queue.charge.update();
   }
 
   private void subscribe(Group group, PopRequest request) {

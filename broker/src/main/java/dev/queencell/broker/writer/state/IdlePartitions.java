@@ -182,9 +182,7 @@ public final class IdlePartitions {
 
   /** Pins or unpins an idle partition; true if it is pinned. */
   public boolean updatePin(Partition partition) {
-    if ((partition.lastDueMicros == 0 && !partition.hasOrphanedJobs)
-        || partition.open != null
-        || !mayPageOut()) {
+    if (partition.lastDueMicros == 0 || partition.open != null || !mayPageOut()) {
       unpin(partition);
       return false;
     }

@@ -79,6 +79,7 @@ public record PagedChanges(PagedOut paged) {
     if (paged.hasBegun()) {
       paged.rewind(Expiry.COMPLETION, paged.expiresAfter.get(Expiry.AGE).micros());
       paged.epoch++;
+      paged.queue.charge.update();
       paged.changed();
     }
   }
@@ -106,6 +107,8 @@ public record PagedChanges(PagedOut paged) {
           .resize(RetentionPolicy.of(before).storedSize(before), paged.queue.storedSize());
       if (Visibility.delayMicros(paged.queue.options) < Visibility.delayMicros(before)) {
         paged.groups.values().forEach(PagedGroup::forgetDueTimes);
+        // The new epoch discards a page that would undo the rewind.
+        paged.epoch++;
       }
       paged.touchLaggingGroups();
       paged.changed();

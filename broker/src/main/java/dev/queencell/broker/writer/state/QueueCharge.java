@@ -102,7 +102,14 @@ public final class QueueCharge {
   public long ofRegistering(String groupName) {
     var group = queue.groups.get(groupName);
     boolean isPaid = (group != null && group.registered) || registeredGroups == 0;
-    return ofGroup(groupName) + (isPaid ? 0 : (long) queue.partitions.size() * cursorBytes);
+    // An inheritance counts as potential heap already, so it is refused only if the cell can't hold
+    // it.
+    long inherited = group != null && group.subscribes() ? 0 : inheritanceBytes();
+    boolean fits =
+        inherited == 0 || accounting.admitsOverdraft(accounting.potentialBytes(queue.key.tenant()));
+    return (fits ? 0 : inherited)
+        + ofGroup(groupName)
+        + (isPaid ? 0 : (long) queue.partitions.size() * cursorBytes);
   }
 
   /** What it adds that a group, which may be new, gets some cursors. */
@@ -217,12 +224,11 @@ public final class QueueCharge {
     return fresh.chargedBytes;
   }
 
-  void update() {
+  /** Brings the ledger up to date with the queue. */
+  public void update() {
     long chargedCursors = Math.max(queue.partitions.size(), cursors);
     long spareCursors = Math.max(0, possibleCursors(0) - chargedCursors);
-    // An inheriting group pages in all partitions with orphaned jobs together.
-    long orphanedBytes = queue.pagedOut.orphaned * (PARTITION_BYTES + cursorBytes);
-    long potential = released ? 0 : spareCursors * cursorBytes + orphanedBytes;
+    long potential = released ? 0 : spareCursors * cursorBytes + inheritanceBytes();
     if (potential != potentialBytes) {
       accounting.addPotential(queue.key.tenant(), potential - potentialBytes);
       potentialBytes = potential;
@@ -244,6 +250,15 @@ public final class QueueCharge {
       accounting.prepaidBytes.addAndGet(prepaid - prepaidBytes);
       prepaidBytes = prepaid;
     }
+  }
+
+  /** The heap of the paged-out partitions that an inheriting group would page in together. */
+  private long inheritanceBytes() {
+    boolean isPending =
+        queue.pagedOut.orphaned > 0
+            && queue.groups.values().stream()
+                .allMatch(group -> !group.subscribes() || group.isInheriting());
+    return isPending ? queue.pagedOut.orphaned * (PARTITION_BYTES + cursorBytes) : 0;
   }
 
   private long possibleCursors(long morePinned) {
