@@ -1,12 +1,14 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.journal.MemoryStorage;
+import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.TenantSummary;
 import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.OpenMessage;
+import dev.queencell.broker.writer.delivery.ReplayWindow;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.Partition;
@@ -20,6 +22,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** What holds for the writer's memory between any two passes. */
 final class Invariants {
@@ -148,6 +152,20 @@ final class Invariants {
       inWindows += group.windowSize;
     }
     require(inWindows == queue.idle.inWindows, "a queue's windows add up", queue.key);
+    if (queue.idle.mayPageOut()) {
+      var known =
+          Stream.concat(queue.idle.listed(), queue.idle.pinnedBetween(Position.START, Position.END))
+              .collect(Collectors.toSet());
+      queue
+          .partitions
+          .values()
+          .forEach(
+              one ->
+                  require(
+                      one.hasWork || !one.isFilled() || known.contains(one),
+                      "a replay can find each idle partition",
+                      one));
+    }
   }
 
   /** Whether a replay waits for memory, or for paged-out messages to fall due. */
@@ -163,6 +181,11 @@ final class Invariants {
   static void checkAtRest(WriterParts writer) {
     for (var pop : writer.parkedPops()) {
       if (pop.group == null || pop.isOver() || writer.parked.awaitsRoom(pop)) {
+        continue;
+      }
+      if (pop.group.starvedCursors >= ReplayWindow.SIZE_MAX) {
+        // A replay goes no further while so many of its partitions wait for the limit of open
+        // messages.
         continue;
       }
       var pinned = pop.request.partition();

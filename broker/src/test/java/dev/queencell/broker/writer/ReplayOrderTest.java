@@ -4,15 +4,21 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.AckStatus;
+import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopRequests;
 import dev.queencell.broker.engine.Seeds;
+import dev.queencell.broker.store.Caller;
 import dev.queencell.platform.Json;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -156,6 +162,71 @@ class ReplayOrderTest extends PagingFixture {
     assertEquals(1, complete(1).size());
     long reads = counters.coldReads.sum() - before;
     assertTrue(reads <= 6, reads + " reads");
+  }
+
+  @Test
+  void aPopAtTheLimitOfOpenMessagesPagesInTwoWindowsAtMost() {
+    simulation.skipInvariants();
+    queue.configure("'delivery':'shared'");
+    handle(0, 2 * ORDERS);
+    var terms = MessageLimits.ordinary(1);
+    var leased = queue.pop(1, null, terms);
+
+    assertEquals(List.of(), queue.pop(1, null, terms));
+    assertTrue(inMemory() <= 64 + 2 * 512, inMemory() + " partitions are in memory");
+    queue.ack(leased, AckStatus.COMPLETED);
+    assertEquals(range(1, 2 * ORDERS), drainByLongPolls(PopRequest.QUEUE_MODE));
+  }
+
+  @Test
+  void redeliveriesThatKeepFailingDoNotStopAReplay() {
+    simulation.skipInvariants();
+    queue.configure("'delivery':'ordered','retryLimit':1000");
+    handle(0, 2 * ORDERS);
+    queue.ack(queue.pop(500), AckStatus.FAILED);
+    var seen = new HashSet<String>();
+    for (int pops = 0; pops < 20_000 && seen.size() < 1_800; pops++) {
+      var messages = queue.pop(BATCH);
+      seen.addAll(SimulatedQueue.texts(messages));
+      queue.ack(messages, AckStatus.FAILED);
+    }
+
+    assertTrue(seen.size() >= 1_800, seen.size() + " were delivered");
+  }
+
+  @Test
+  void autopilotSharesTheWholeReplayAmongItsConsumers() {
+    simulation.skipInvariants();
+    handle(0, ORDERS);
+    var request =
+        new PopRequest(
+            TENANT,
+            "orders",
+            null,
+            null,
+            null,
+            "billing",
+            100,
+            1,
+            false,
+            5_000,
+            0,
+            false,
+            null,
+            PopRequest.Width.AUTOPILOT,
+            false,
+            null,
+            PlanHeaders.NO_LIMIT,
+            Caller.UNKNOWN,
+            SimulatedQueue.ORDINARY);
+    simulation.seek(all("billing"), 0);
+    simulation.hold();
+    var polls = Stream.generate(() -> simulation.engine().pop(request).result()).limit(10).toList();
+    simulation.release();
+
+    assertEquals(
+        Collections.nCopies(10, 100),
+        polls.stream().map(poll -> SimulatedQueue.messages(poll.getNow(null)).size()).toList());
   }
 
   @Test

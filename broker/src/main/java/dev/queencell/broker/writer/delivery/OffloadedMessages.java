@@ -65,7 +65,7 @@ public record OffloadedMessages(MessageCursor cursor) {
     }
   }
 
-  /** Loads messages that are in their rows alone: the shelved ones, else the deferred ones. */
+  /** Loads some of the messages: the shelved ones, else the deferred ones. */
   public void loadAt(List<Long> offsets, Runnable then) {
     if (offsets.stream().anyMatch(this::isShelved)) {
       cursor.shelved.loadAt(offsets, then);

@@ -3,7 +3,6 @@ package dev.queencell.broker.writer.delivery;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
-import dev.queencell.broker.writer.state.PagedOut;
 import dev.queencell.broker.writer.state.Partition;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -22,7 +21,13 @@ public record ReplayWindow(Cursors cursors, Group group) {
   private static final int TEST_STEP = 1;
 
   /** One pop reads the segments of at most so many partitions from PostgreSQL. */
-  private static final int PAGED_WIDTH_MAX = PagedOut.WINDOW_MAX - STEP;
+  private static final int PAGED_WIDTH_MAX = 512;
+
+  /** The largest window that is filled from pages. */
+  public static final int SIZE_MAX = PAGED_WIDTH_MAX + STEP;
+
+  /** All pops wait so long for the pages of a refill, which keeps the order of delivery. */
+  private static final long REFILL_WAIT_MICROS = 1_000_000;
 
   /** Empties the window after a seek or subscription, if the queue is large enough to page. */
   public void restart() {
@@ -37,18 +42,23 @@ public record ReplayWindow(Cursors cursors, Group group) {
 
   /** Refills a window that runs low, before a pop takes up to so many partitions. */
   public void refillFor(int width) {
-    if (!group.isReplaying() || group.seeding || group.queue.options.paused().pops()) {
+    if (!group.isReplaying() || !delivers()) {
       return;
     }
     int step = group.queue.idle.pagesOutAtOnce() ? TEST_STEP : STEP;
     int needed = Math.max(width, step);
     int neededFromPages = Math.min(needed, PAGED_WIDTH_MAX);
     int before = group.windowSize;
-    if (before < needed) {
-      fillFromMemory(needed + step);
+    // A crowded group gets one refill for each round, so that failing messages can't stop its
+    // replay.
+    boolean hasHadRound = group.takenSinceRefill >= SIZE_MAX && group.starvedCursors == 0;
+    if (before >= needed || (isCrowded(needed) && !hasHadRound)) {
+      return;
     }
-    if (before < neededFromPages) {
-      group.queue.pagedOut.pageInFor(group, neededFromPages + step);
+    group.takenSinceRefill = 0;
+    fillFromMemory(needed + step);
+    if (before < neededFromPages && lacksPage(neededFromPages + step)) {
+      group.queue.pagedOut.requestPages(group, neededFromPages + step);
     }
   }
 
@@ -62,11 +72,59 @@ public record ReplayWindow(Cursors cursors, Group group) {
       group.touchLater();
       return true;
     }
-    return group.queue.pagedOut.pagesInFor(group) || group.queue.pagedOut.pagesInDueFor(group);
+    var paged = group.queue.pagedOut;
+    if (paged.hasDueBacklog(group) && admitsPage()) {
+      paged.requestDuePage();
+      return true;
+    }
+    return paged.pagesInFor(group);
+  }
+
+  /** Goes on with a refill after a page has come; true if the refill needs another one. */
+  public boolean continueRefill(int size) {
+    fillFromMemory(size);
+    return lacksPage(size) && !isCrowded(size);
+  }
+
+  /** Until when all pops wait for the pages that are on their way. */
+  public long refillWaitEndMicros() {
+    return group.queue.pagedOut.groups.get(group).askedMicros + REFILL_WAIT_MICROS;
+  }
+
+  /** Whether a pop for so many partitions is to take nothing before the next page has come. */
+  public boolean holdsPop(int width) {
+    var paged = group.queue.pagedOut;
+    return paged.pagesInFor(group)
+        && (paged.nowMicros() < refillWaitEndMicros()
+            || (group.readyCount() < Math.min(width, STEP)
+                && !paged.groups.get(group).foundNothing));
+  }
+
+  private boolean lacksPage(int size) {
+    return group.windowSize < size
+        && !group.queue.pagedOut.replayAfter(group).isEnd()
+        && admitsPage();
+  }
+
+  private boolean admitsPage() {
+    return delivers() && group.queue.idle.admitsPage();
+  }
+
+  private boolean delivers() {
+    return !group.seeding && !group.queue.options.paused().pops();
+  }
+
+  /**
+   * Whether the group has a window's worth of idle partitions waiting already, with redeliveries
+   * and those at the limit of open messages.
+   */
+  private boolean isCrowded(int size) {
+    int waiting = group.ready.size() + group.starvedCursors - group.queue.idle.withWork();
+    return waiting >= Math.max(size, SIZE_MAX);
   }
 
   /** Fills the window up to a size with the partitions in memory that the pager has passed. */
-  public void fillFromMemory(int size) {
+  private void fillFromMemory(int size) {
     var end = pagerPosition();
     int missing = size - group.windowSize;
     if (missing <= 0 || group.seeding || end.compareTo(group.replayedUpTo) <= 0) {

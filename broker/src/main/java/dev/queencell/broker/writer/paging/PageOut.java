@@ -3,13 +3,13 @@ package dev.queencell.broker.writer.paging;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.writer.dedup.DedupBudget;
 import dev.queencell.broker.writer.delivery.EndedLeases;
+import dev.queencell.broker.writer.delivery.ReplayWindow;
 import dev.queencell.broker.writer.delivery.SpanCursor;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.IdlePartitions;
 import dev.queencell.broker.writer.state.OpenCommit;
-import dev.queencell.broker.writer.state.PagedOut;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
@@ -224,7 +224,7 @@ public record PageOut(
 
   /**
    * Whether a ready cursor stays in memory. Paging it out would change the order of delivery, and
-   * rewind the replay. The windows of groups that pause share room for one window.
+   * rewind the replay. The windows of groups without a recent pop share room for one window.
    */
   private boolean keepsPlace(GroupCursor cursor) {
     var group = cursor.group;
@@ -235,7 +235,7 @@ public record PageOut(
     return hasPoppedLately(group)
         ? group.ready.size() - queue.idle.withWork() <= READY_KEPT_MAX && queue.idle.admitsPage()
         : cursor.inWindow
-            && queue.idle.inWindows <= PagedOut.WINDOW_MAX
+            && queue.idle.inWindows <= ReplayWindow.SIZE_MAX
             && !queue.charge.isMemoryShort();
   }
 

@@ -112,8 +112,7 @@ public record Walks(
       }
     }
     own.replayAfter = reached;
-    new ReplayWindow(cursors, group).fillFromMemory(own.wantedSize);
-    if (!paged.needsPage(group, own.wantedSize)) {
+    if (!new ReplayWindow(cursors, group).continueRefill(own.wantedSize)) {
       own.wantedSize = 0;
     }
     group.consumers.touch(null);

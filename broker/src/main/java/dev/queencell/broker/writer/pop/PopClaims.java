@@ -143,7 +143,11 @@ public final class PopClaims {
     if (request.width() != Width.AUTOPILOT && request.width() != Width.SHADOW) {
       return sent;
     }
-    int share = Math.ceilDiv(group.readyCount(), Math.max(1, GroupPops.of(group).parked.size()));
+    // The ready list has only a small part of a replay.
+    int share =
+        group.isReplaying()
+            ? request.batch()
+            : Math.ceilDiv(group.readyCount(), Math.max(1, GroupPops.of(group).parked.size()));
     // An earlier round may have taken partitions without due messages out of the ready list.
     width = Math.clamp(Math.max(share, pop.reads.width(group)), 1, request.batch());
     widths.put(group, width);

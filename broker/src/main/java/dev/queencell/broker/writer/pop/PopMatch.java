@@ -217,11 +217,12 @@ public final class PopMatch {
     if (pops.parked.isEmpty()) {
       return;
     }
-    var _ = awaitsWindow(pops.parked.getFirst(), group);
+    refillWindow(pops.parked.getFirst(), group);
     boolean held = false;
     for (int tries = pops.parked.size(); tries > 0 && !held && group.readyCount() > 0; tries--) {
       var pop = pops.parked.getFirst();
-      if (awaitsWindow(pop, group)) {
+      refillWindow(pop, group);
+      if (pop.reads.awaitsPage) {
         moveBack(pops, pop);
         continue;
       }
@@ -249,23 +250,25 @@ public final class PopMatch {
 
   /**
    * Refills a replay's window for a pop, and notes whether the pop waits for pages. A pop that has
-   * begun to read segments has had its refill, unless none of them was due.
+   * begun to read segments has had its refill, unless the window has since become too small for it.
    */
-  private boolean awaitsWindow(PopCommand pop, Group group) {
-    boolean refills =
-        group.isReplaying()
-            && (!pop.reads.haveBegun() || (group.windowSize == 0 && !pop.reads.areUnderWay()));
-    if (refills) {
+  private void refillWindow(PopCommand pop, Group group) {
+    pop.reads.awaitsPage = false;
+    if (group.isReplaying()
+        && (!pop.reads.haveBegun()
+            || (group.windowSize < widthMax(pop) && !pop.reads.areUnderWay()))) {
       new ReplayWindow(cursors, group).refillFor(widthMax(pop));
+      waitForPageIfHeld(pop, group);
     }
-    boolean waited = pop.reads.awaitsPage;
-    pop.reads.awaitsPage =
-        refills && group.queue.pagedOut.holdsPop(group, widthMax(pop)) && pop.reads.mayGoOn();
-    long endMicros = pop.reads.awaitsPage ? group.queue.pagedOut.refillWaitEndMicros(group) : 0;
-    if (endMicros != 0 && !waited) {
-      var _ = clock.atMicros(endMicros, () -> group.consumers.touch(null));
+  }
+
+  private void waitForPageIfHeld(PopCommand pop, Group group) {
+    var window = new ReplayWindow(cursors, group);
+    pop.reads.awaitsPage = pop.reads.mayGoOn() && window.holdsPop(widthMax(pop));
+    if (pop.reads.awaitsPage && pop.reads.pageAlarmMicros != window.refillWaitEndMicros()) {
+      pop.reads.pageAlarmMicros = window.refillWaitEndMicros();
+      var _ = clock.atMicros(pop.reads.pageAlarmMicros, () -> group.consumers.touch(null));
     }
-    return pop.reads.awaitsPage;
   }
 
   /**
@@ -344,8 +347,9 @@ public final class PopMatch {
     var serving = new ArrayList<Queue>();
     boolean mayRetry = skipped.stream().anyMatch(group -> !group.seeding);
     for (var group : candidates) {
+      refillWindow(pop, group);
       // Queues of lower rank wait while this backlog is counted or paged in.
-      if (pop.reads.awaitsRecount(group) || awaitsWindow(pop, group)) {
+      if (pop.reads.awaitsRecount(group) || pop.reads.awaitsPage) {
         fetching = true;
         break;
       }
@@ -357,7 +361,8 @@ public final class PopMatch {
       fetching |= group.fetching > 0;
       if (group.readyCount() == 0 && new ReplayWindow(cursors, group).refillIfEmpty()) {
         fetching = true;
-        if (group.readyCount() > 0 || group.queue.pagedOut.holdsPop(group, 1)) {
+        waitForPageIfHeld(pop, group);
+        if (pop.reads.awaitsPage || (group.readyCount() > 0 && pop.reads.mayGoOn())) {
           break;
         }
       }

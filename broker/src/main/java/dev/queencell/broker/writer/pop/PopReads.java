@@ -38,6 +38,9 @@ final class PopReads {
   /** The pop waits for a page of paged-out partitions. */
   boolean awaitsPage;
 
+  /** The time of the last alarm that was set to end such a wait. */
+  long pageAlarmMicros;
+
   /**
    * The groups that the pop has subscribed, each with the alarm that ends the wait for its recount.
    */

@@ -79,6 +79,9 @@ public final class Group {
   /** The ready cursors that are {@linkplain GroupCursor#inWindow in the replay's window}. */
   public int windowSize;
 
+  /** How many cursors pops have taken since the window was last refilled. */
+  public long takenSinceRefill;
+
   /** Cursors whose next segments are being read. */
   public int fetching;
 
@@ -181,6 +184,7 @@ public final class Group {
   public GroupCursor takeReady() {
     var cursor = ready.remove();
     cursor.leaveReady();
+    takenSinceRefill++;
     cursor.readyAs = cursor.readyAs < 0 ? cursor.readyAs : ++taken;
     return cursor;
   }

@@ -48,7 +48,7 @@ public final class PagedGroup {
   public int wantedSize;
 
   /** When a pop asked for those pages. */
-  long askedMicros;
+  public long askedMicros;
 
   /** The last page had no backlog, so the search may take long, and pops take what is ready. */
   public boolean foundNothing;

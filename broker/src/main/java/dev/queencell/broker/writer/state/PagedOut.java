@@ -27,15 +27,6 @@ public final class PagedOut {
   /** Shared by the queues that have never paged out a partition, and never changed. */
   static final PagedOut NONE = new PagedOut(null, null);
 
-  /** Pops wait so long for a replay's window to be refilled, which keeps the order of delivery. */
-  private static final long REFILL_WAIT_MICROS = 1_000_000;
-
-  /** No page is read for a group with so many ready idle partitions, redeliveries included. */
-  public static final int WINDOW_MAX = 768;
-
-  /** After that, a pop waits while fewer partitions are ready than it takes, up to these. */
-  private static final int READY_WANTED_MAX = 256;
-
   /** A rule of retention, with the order in which it reaches partitions. */
   public enum Expiry {
     /** Also reaches the partitions that a purge has emptied. */
@@ -172,7 +163,7 @@ public final class PagedOut {
     commit.pagingDue.add(queue);
   }
 
-  long nowMicros() {
+  public long nowMicros() {
     return commit.nowMicros();
   }
 
@@ -282,24 +273,12 @@ public final class PagedOut {
 
   // Pops.
 
-  /** Has pages of a group's backlog read until its replay's window has a size, if memory allows. */
-  public void pageInFor(Group group, int windowSize) {
-    if (needsPage(group, windowSize)) {
-      var own = of(group);
-      own.askedMicros = own.wantedSize == 0 ? nowMicros() : own.askedMicros;
-      own.wantedSize = Math.max(own.wantedSize, windowSize);
-      commit.pagingDue.add(queue);
-    }
-  }
-
-  /** Whether a group's window is below a size, and a further page can be read for it. */
-  public boolean needsPage(Group group, int windowSize) {
-    return group.windowSize < windowSize
-        && !replayAfter(group).isEnd()
-        && group.ready.size() - queue.idle.withWork() < WINDOW_MAX
-        && !group.seeding
-        && !queue.options.paused().pops()
-        && queue.idle.admitsPage();
+  /** Requests pages of a group's backlog until its replay's window has a size. */
+  public void requestPages(Group group, int windowSize) {
+    var own = of(group);
+    own.askedMicros = own.wantedSize == 0 ? nowMicros() : own.askedMicros;
+    own.wantedSize = Math.max(own.wantedSize, windowSize);
+    commit.pagingDue.add(queue);
   }
 
   /** Whether pages of a group's backlog are on their way. */
@@ -308,37 +287,19 @@ public final class PagedOut {
     return own != null && own.wantedSize > 0;
   }
 
-  /** Until when all pops wait for the pages that are on their way; 0 once that time has passed. */
-  public long refillWaitEndMicros(Group group) {
-    long endMicros = of(group).askedMicros + REFILL_WAIT_MICROS;
-    return endMicros > nowMicros() ? endMicros : 0;
-  }
-
-  /** Whether a pop for so many partitions is to take nothing before the next page has come. */
-  public boolean holdsPop(Group group, int partitions) {
-    if (!pagesInFor(group)) {
-      return false;
-    }
-    boolean lacksReady = group.readyCount() < Math.min(partitions, READY_WANTED_MAX);
-    return refillWaitEndMicros(group) != 0 || (lacksReady && !of(group).foundNothing);
-  }
-
   /** Whether a group's replay has paged out partitions whose next message was not due. */
   public boolean hasDelayedBacklog(Group group) {
     return groups.containsKey(group) && of(group).hasDelayedBacklog();
   }
 
-  /**
-   * Asks for the pages of a group's delayed backlog that has fallen due; false if none can come.
-   */
-  public boolean pagesInDueFor(Group group) {
-    boolean isDue =
-        hasDelayedBacklog(group) && dueAfter.micros() <= nowMicros() && queue.idle.admitsPage();
-    if (isDue) {
-      isDuePageAwaited = true;
-      commit.pagingDue.add(queue);
-    }
-    return isDue;
+  /** Whether a group has a delayed backlog of which some may have fallen due. */
+  public boolean hasDueBacklog(Group group) {
+    return hasDelayedBacklog(group) && dueAfter.micros() <= nowMicros();
+  }
+
+  public void requestDuePage() {
+    isDuePageAwaited = true;
+    commit.pagingDue.add(queue);
   }
 
   /** When the next delayed backlog falls due; the largest number for never. */
