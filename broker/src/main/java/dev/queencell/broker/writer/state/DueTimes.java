@@ -26,7 +26,7 @@ public record DueTimes(Partition partition) {
   /** Restores an upper bound from the partition's row. */
   public void load(long storedMicros, Timeline timeline) {
     if (partition.queue.options.delaysMessages()) {
-      partition.lastDueMicros = storedMicros;
+      partition.lastDueMicros = partition.firstOffset < partition.nextOffset ? storedMicros : 0;
       raise(partition.newestAtMicros, UNSTORED_SECONDS_MAX);
       markOrphanedJobs(timeline);
     }

@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer.state;
 
+import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.SqsOptions;
 import dev.queencell.broker.writer.tenant.MemoryAccounting;
@@ -99,17 +100,28 @@ public final class QueueCharge {
   }
 
   /** What it adds that a group, which may be new, reads all partitions. */
-  public long ofRegistering(String groupName) {
+  public long ofRegistering(PopRequest request) {
+    var groupName = request.group();
     var group = queue.groups.get(groupName);
     boolean isPaid = (group != null && group.registered) || registeredGroups == 0;
     // An inheritance counts as potential heap already, so it is refused only if the cell can't hold
     // it.
-    long inherited = group != null && group.subscribes() ? 0 : inheritanceBytes();
+    long inherited = wouldInherit(group, request) ? inheritanceBytes() : 0;
     boolean fits =
         inherited == 0 || accounting.admitsOverdraft(accounting.potentialBytes(queue.key.tenant()));
     return (fits ? 0 : inherited)
         + ofGroup(groupName)
         + (isPaid ? 0 : (long) queue.partitions.size() * cursorBytes);
+  }
+
+  private boolean wouldInherit(Group group, PopRequest request) {
+    if (group != null && group.registered) {
+      return !group.subscribes() && group.inherits();
+    }
+    return request.fromNew()
+        && request.from() == null
+        && !request.group().equals(PopRequest.QUEUE_MODE)
+        && queue.groups.size() == (group == null ? 0 : 1);
   }
 
   /** What it adds that a group, which may be new, gets some cursors. */
