@@ -149,6 +149,10 @@ final class Invariants {
     for (var group : queue.groups.values()) {
       long size = group.ready.stream().filter(cursor -> cursor.inWindow).count();
       require(size == group.windowSize, "a replay's window is counted", group.name);
+      require(
+          group.idleWaiting >= 0 && group.idleWaiting <= group.ready.size() + group.starvedCursors,
+          "only waiting cursors are counted",
+          group.name);
       inWindows += group.windowSize;
     }
     require(inWindows == queue.idle.inWindows, "a queue's windows add up", queue.key);

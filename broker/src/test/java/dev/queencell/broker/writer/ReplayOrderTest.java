@@ -164,16 +164,23 @@ class ReplayOrderTest extends PagingFixture {
     assertTrue(reads <= 6, reads + " reads");
   }
 
-  @Test
-  void aPopAtTheLimitOfOpenMessagesPagesInTwoWindowsAtMost() {
+  @ParameterizedTest
+  @ValueSource(ints = {0, 2_000})
+  void aPopAtTheLimitOfOpenMessagesPagesInTwoWindowsAtMost(int backlogOfOtherGroup) {
     simulation.skipInvariants();
     queue.configure("'delivery':'shared'");
     handle(0, 2 * ORDERS);
+    for (int order = 0; order < backlogOfOtherGroup; order++) {
+      queue.pushTo("new-order-" + order, 0, "-1");
+      queue.ack(queue.startOn("new-order-" + order, 0).getNow(null), AckStatus.COMPLETED);
+    }
+    inMemoryMax += backlogOfOtherGroup;
     var terms = MessageLimits.ordinary(1);
     var leased = queue.pop(1, null, terms);
 
     assertEquals(List.of(), queue.pop(1, null, terms));
-    assertTrue(inMemory() <= 64 + 2 * 512, inMemory() + " partitions are in memory");
+    assertTrue(
+        inMemory() <= 64 + 2 * 512 + backlogOfOtherGroup, inMemory() + " partitions are in memory");
     queue.ack(leased, AckStatus.COMPLETED);
     assertEquals(range(1, 2 * ORDERS), drainByLongPolls(PopRequest.QUEUE_MODE));
   }
@@ -185,10 +192,11 @@ class ReplayOrderTest extends PagingFixture {
     handle(0, 2 * ORDERS);
     queue.ack(queue.pop(500), AckStatus.FAILED);
     var seen = new HashSet<String>();
-    for (int pops = 0; pops < 20_000 && seen.size() < 1_800; pops++) {
+    for (int pops = 0; pops < 10_000 && seen.size() < 1_800; pops++) {
       var messages = queue.pop(BATCH);
       seen.addAll(SimulatedQueue.texts(messages));
       queue.ack(messages, AckStatus.FAILED);
+      simulation.pass(Duration.ofMillis(250));
     }
 
     assertTrue(seen.size() >= 1_800, seen.size() + " were delivered");

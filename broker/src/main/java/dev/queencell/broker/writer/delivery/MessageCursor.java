@@ -383,6 +383,11 @@ public final class MessageCursor extends GroupCursor {
     markDirty();
   }
 
+  @Override
+  protected boolean isStarved() {
+    return starved;
+  }
+
   /** Ends the wait for room in the {@link OpenBudget}. */
   void unstarve() {
     budget.unstarve(this);

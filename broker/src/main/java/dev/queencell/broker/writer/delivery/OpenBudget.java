@@ -257,6 +257,7 @@ public final class OpenBudget {
     var account = account(cursor);
     cursor.group.starvedCursors += cursor.starved ? 0 : 1;
     cursor.starved = true;
+    cursor.countWaiting();
     account.starved.computeIfAbsent(cursor.group, _ -> new LinkedHashSet<>()).add(cursor);
     retrySoon(account);
   }
@@ -264,6 +265,7 @@ public final class OpenBudget {
   void unstarve(MessageCursor cursor) {
     if (cursor.starved) {
       cursor.starved = false;
+      cursor.countWaiting();
       cursor.group.starvedCursors--;
       var account = account(cursor);
       var ofGroup = account.starved.get(cursor.group);

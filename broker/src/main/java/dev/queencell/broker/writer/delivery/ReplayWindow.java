@@ -119,8 +119,7 @@ public record ReplayWindow(Cursors cursors, Group group) {
    * and those at the limit of open messages.
    */
   private boolean isCrowded(int size) {
-    int waiting = group.ready.size() + group.starvedCursors - group.queue.idle.withWork();
-    return waiting >= Math.max(size, SIZE_MAX);
+    return group.idleWaiting >= Math.max(size, SIZE_MAX);
   }
 
   /** Fills the window up to a size with the partitions in memory that the pager has passed. */

@@ -233,7 +233,8 @@ public record PageOut(
       return false;
     }
     return hasPoppedLately(group)
-        ? group.ready.size() - queue.idle.withWork() <= READY_KEPT_MAX && queue.idle.admitsPage()
+        ? (cursor.inWindow ? group.windowSize : group.idleWaiting) <= READY_KEPT_MAX
+            && queue.idle.admitsPage()
         : cursor.inWindow
             && queue.idle.inWindows <= ReplayWindow.SIZE_MAX
             && !queue.charge.isMemoryShort();

@@ -79,6 +79,9 @@ public final class Group {
   /** The ready cursors that are {@linkplain GroupCursor#inWindow in the replay's window}. */
   public int windowSize;
 
+  /** The cursors of idle partitions that are ready, or wait for the limit of open messages. */
+  public int idleWaiting;
+
   /** How many cursors pops have taken since the window was last refilled. */
   public long takenSinceRefill;
 

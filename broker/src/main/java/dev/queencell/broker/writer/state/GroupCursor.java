@@ -36,6 +36,9 @@ public abstract class GroupCursor {
   /** The cursor is in that list for a replay: its partition was idle, and had no redelivery. */
   public boolean inWindow;
 
+  /** The cursor counts in {@link Group#idleWaiting}. */
+  private boolean isIdleWaiting;
+
   /**
    * Unread {@link FilledPartitions} up to this number come before the cursor in that list. Negative
    * once a pop has taken the cursor out: the order in which that happened.
@@ -198,7 +201,24 @@ public abstract class GroupCursor {
     setInWindow(false);
   }
 
+  /** Whether the cursor waits for the limit of open messages. */
+  protected boolean isStarved() {
+    return false;
+  }
+
+  /**
+   * Updates {@link Group#idleWaiting}, after the cursor has begun or ceased to be ready or starved.
+   */
+  public void countWaiting() {
+    boolean waits = !partition.hasWork && (inReady || isStarved());
+    if (waits != isIdleWaiting) {
+      isIdleWaiting = waits;
+      group.idleWaiting += waits ? 1 : -1;
+    }
+  }
+
   private void setInWindow(boolean isIn) {
+    countWaiting();
     if (isIn != inWindow) {
       inWindow = isIn;
       group.windowSize += isIn ? 1 : -1;
