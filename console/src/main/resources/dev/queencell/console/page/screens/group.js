@@ -54,7 +54,10 @@ function Move({ group, partition }) {
     const place =
       to === "end" ? { toEnd: true } : { timestamp: new Date(to === "time" ? time : 0) };
     const within = partition ? route`/partitions/${partition}` : "";
-    const { partitionsUpdated = 1, recounting } = await post(`${pathOf(group)}${within}/seek`, place);
+    const { partitionsUpdated = 1, recounting } = await post(
+      `${pathOf(group)}${within}/seek`,
+      place,
+    );
     const rest = recounting ? " The broker is still counting the backlog." : "";
     return `Reset the group's offset on ${some(partitionsUpdated, "partition")}.${rest}`;
   }
