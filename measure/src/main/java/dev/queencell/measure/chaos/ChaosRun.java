@@ -58,8 +58,12 @@ final class ChaosRun {
             ? "random faults for %d min, seed %d: %s"
                 .formatted(plan.minutes(), plan.seed(), names(possible))
             : "%d faults in %d s: %s".formatted(possible.size(), durationS, names(possible)));
-    startLoads(durationS);
+    if (plan.hasTenants()) {
+      stage.provision(ChaosPlan.TENANTS);
+    }
+    // A load has a fixed duration, so all other set-up comes before it.
     stage.startWitnesses(plan.hasTenants());
+    startLoads(durationS);
     long lastBeginEpochMs = stage.nowEpochMs() + (durationS - ChaosPlan.TAIL_S) * 1000L;
     if (plan.isRandom()) {
       runAtRandom(lastBeginEpochMs);
@@ -84,9 +88,6 @@ final class ChaosRun {
   }
 
   private void startLoads(int durationS) throws IOException, InterruptedException {
-    if (plan.hasTenants()) {
-      stage.provision(ChaosPlan.TENANTS);
-    }
     stage.say(
         "starting the loads %s, and waiting until messages come through"
             .formatted(names(plan.modes())));

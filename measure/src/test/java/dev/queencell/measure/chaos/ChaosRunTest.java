@@ -37,6 +37,7 @@ class ChaosRunTest {
     Map<String, Integer> statusOfLoad = Map.of();
     boolean witnessPasses = true;
     boolean stopsWhileHeld;
+    long witnessesStartMs;
     private boolean isHeld;
     private long nowMs;
     private long faultEndedMs = Long.MAX_VALUE;
@@ -115,7 +116,9 @@ class ChaosRunTest {
     }
 
     @Override
-    public void startWitnesses(boolean hasTenants) {}
+    public void startWitnesses(boolean hasTenants) {
+      nowMs += witnessesStartMs;
+    }
 
     @Override
     public List<Verdict> judgeWitnesses(long deadlineMs) {
@@ -183,6 +186,12 @@ class ChaosRunTest {
     cell.deliversAfterMs = 37_000;
     assertEquals(1, run(List.of("cut", "stall", "delay"), 0, 0));
     assertSaid("not recovered from: none; left out: delay; verdict status 0");
+  }
+
+  @Test
+  void slowWitnessesTakeNoTimeFromTheFaults() throws Exception {
+    cell.witnessesStartMs = 80_000;
+    assertEquals(0, run(FAULTS, 0, 0));
   }
 
   @Test
