@@ -32,7 +32,7 @@ record SeekCalls(WriterCalls calls) {
     var found =
         calls.onPartitions(
             tenant, GroupCalls.partitionOf(key), writer -> survey(writer, key, since));
-    var starts = starts(found.ends, since, offsets);
+    var starts = starts(found.ends, offsets);
     var seek =
         new Seek(
             since,
@@ -52,8 +52,7 @@ record SeekCalls(WriterCalls calls) {
     if (rest == null) {
       throw GroupCommands.tooManyGroups(groupsMax);
     }
-    return rest.pagedOut
-        + move(key, rest.queueId, starts(rest.ends, since, offsets), seek, groupsMax);
+    return rest.pagedOut + move(key, rest.queueId, starts(rest.ends, offsets), seek, groupsMax);
   }
 
   private static boolean goesBack(List<Ends> ends, Map<Long, Long> starts) {
@@ -72,27 +71,26 @@ record SeekCalls(WriterCalls calls) {
         (_, queue, page) -> {
           // No page has a partition that was paged in during the search.
           var pagedIn = queue.partitions.values().stream().filter(one -> !seen.contains(one.id));
-          var ends = endsOf(Stream.concat(page.stream(), pagedIn), key.group());
+          var ends = endsOf(Stream.concat(page.stream(), pagedIn), key.group(), since);
           seen.clear();
           seen.addAll(queue.partitionsById.keySet());
           return ends;
         };
     return new PartitionLists(calls, key.tenant(), key.queue())
         .pagesWithout(found.skipped, Position.before(since), withPagedIn)
-        .anyMatch(ends -> goesBack(ends, starts(ends, since, offsets)));
+        .anyMatch(ends -> goesBack(ends, starts(ends, offsets)));
   }
 
   private static Map<Long, Long> starts(
-      List<Ends> ends, long since, Function<long[], Map<Long, Long>> offsets) {
+      List<Ends> ends, Function<long[], Map<Long, Long>> offsets) {
     var starts = new HashMap<Long, Long>();
-    ends.forEach(end -> starts.put(end.partition, end.next));
-    if (since != Long.MAX_VALUE) {
-      ends.stream()
-          .gather(Gatherers.windowFixed(PARTITIONS_PER_MOVE))
-          .forEach(
-              some ->
-                  starts.putAll(offsets.apply(some.stream().mapToLong(Ends::partition).toArray())));
-    }
+    ends.forEach(end -> starts.put(end.partition, end.start));
+    ends.stream()
+        .filter(Ends::needsRead)
+        .gather(Gatherers.windowFixed(PARTITIONS_PER_MOVE))
+        .forEach(
+            some ->
+                starts.putAll(offsets.apply(some.stream().mapToLong(Ends::partition).toArray())));
     return starts;
   }
 
@@ -169,8 +167,14 @@ record SeekCalls(WriterCalls calls) {
     return copies.values().stream().mapToLong(Long::longValue).sum();
   }
 
-  /** A partition's next offset at one moment, and the last one that a group has had. */
-  private record Ends(long partition, long next, long passed) {}
+  /**
+   * The two ends of a cursor's move.
+   *
+   * @param passed the last offset that the group has had
+   * @param start the next offset to deliver, unless a read finds one
+   * @param needsRead the partition may hold messages from both sides of the seek's time
+   */
+  private record Ends(long partition, long passed, long start, boolean needsRead) {}
 
   /**
    * The partitions of a seek: those in memory, and the number of the others.
@@ -195,17 +199,24 @@ record SeekCalls(WriterCalls calls) {
         isWhole && !queue.options.leasesSpans() && queue.pagedOut.mayHavePassed(group, since);
     return new Survey(
         queue.id,
-        endsOf(partitions, key.group()),
+        endsOf(partitions, key.group(), since),
         isWhole ? queue.partitionCount() - queue.partitions.size() : 0,
         needsSearch ? queue.pagedOut.notPassed(group, since) : null);
   }
 
-  private static List<Ends> endsOf(Stream<Partition> partitions, String group) {
+  private static List<Ends> endsOf(Stream<Partition> partitions, String group, long since) {
     return partitions
         .map(
             one -> {
               var cursor = one.cursor(group);
-              return new Ends(one.id, one.nextOffset, cursor == null ? -1 : cursor.passedByPops());
+              boolean skipsAll =
+                  since == Long.MAX_VALUE || (one.open == null && since > one.newestAtMicros);
+              boolean readsAll = one.firstOffset < one.sealedEnd() && since <= one.oldestAtMicros;
+              return new Ends(
+                  one.id,
+                  cursor == null ? -1 : cursor.passedByPops(),
+                  readsAll ? one.firstOffset : one.nextOffset,
+                  !skipsAll && !readsAll);
             })
         .toList();
   }
